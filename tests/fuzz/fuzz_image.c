@@ -4,6 +4,7 @@
  * byte chooses.
  */
 #include "base/cleanup.h"
+#include "base/container/architecture.h"
 #include "base/err.h"
 #include "base/mem.h"
 #include "runtime/image/image.h"
@@ -31,6 +32,15 @@ static void manifest(const char *text, size_t len)
         check(image_digest_valid(m.layers[i].digest) && m.layers[i].size >= 0);
 }
 
+static bool runs_on(const struct image_index_entry *entry, const struct image_platform *platform)
+{
+    const char *variant;
+    const char *architecture = architecture_of(entry->architecture, &variant);
+    const char *older = architecture_in_32_bits(platform->architecture);
+    return !*architecture || strcmp(architecture, platform->architecture) == 0 ||
+           (platform->runs_32_bits && older && strcmp(architecture, older) == 0);
+}
+
 static void index_choice(const char *text, size_t len)
 {
     static const char *const wishes[] = {NULL, "linux/arm/v7", "linux/arm64", "linux/amd64/v3"};
@@ -44,8 +54,7 @@ static void index_choice(const char *text, size_t len)
         const struct image_index_entry *e = image_index_choose_for(&index, &platform);
         check(!e || (e >= index.entries && e < index.entries + index.n));
         check(!e || image_digest_valid(e->blob.digest));
-        check(!e || index.n == 1 || !*e->architecture || /* it may be for any */
-              strcmp(e->architecture, platform.architecture) == 0);
+        check(!e || runs_on(e, &platform));
     }
     image_index_release(&index);
 }
