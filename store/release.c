@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What came with which level. The next release that adds to the state begins here; a program that
- * is linked with another file like this is that release to the others (tests/e2e/next_release.c).
- */
+/* What came with which level. The next release that adds to the state begins here. */
 #include "store/level.h"
 
-const unsigned short LEVEL_KNOWN = LEVEL_FIRST;
+const unsigned short LEVEL_KNOWN = 9;
 
-const struct schema_addition schema_additions[] = {{0}};
+const struct schema_addition schema_additions[] = {
+    {0},
+};
 
 int change_kind_level(int kind)
 {
-    (void)kind;
-    return LEVEL_FIRST;
+    return kind <= CHANGE_DNS_REMOVE ? LEVEL_FIRST : 9;
 }

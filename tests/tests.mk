@@ -38,11 +38,6 @@ $(O)/tests/e2e/%: $(O)/tests/e2e/%.o $(TEST_LIB)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(TEST_LIB) $(LIBS)
 
-# The next release, as other members see it: tests/e2e/level.sh.
-$(O)/bin/wherry-next: $(call obj,cli/main.c tests/e2e/next_release.c) $(TEST_LIB)
-	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LIBS)
-
 # The programs of fault tests.
 $(O)/tests/fault/%: $(O)/tests/fault/%.o $(TEST_LIB)
 	$(call say,LD $@)
@@ -73,7 +68,7 @@ E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/systemd.sh tests/vm/check.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fault/linear fault/writer \
-  fault/rundriver fault/rulechurn unit/runtime/container_test) $(O)/bin/wherry-next
+  fault/rundriver fault/rulechurn unit/runtime/container_test)
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/ways e2e/upgrade e2e/package fault/single e2e/docker_rules fault/kills \
   e2e/rollout e2e/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)

@@ -1,10 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Members of this release and of the next one (next_release.c): what is new waits for all of them, and
-# an old one never diverges.
+# Members of the previous release and of this one: what is new waits for all of them, and an old one
+# never diverges.
 . "$(dirname "$0")/lib.sh"
+name=level
+. "$top/tests/release/previous.sh"
+next=$WHERRY WHERRY=$previous/wherry
 begin level 3
-next=$(dirname "$WHERRY")/wherry-next
 old=8 new=9
 
 level() { w "$1" status --json | jq '.[0].level'; }
@@ -14,9 +16,9 @@ upgrade() { daemon_stop "$1" && WHERRY=$next daemon_start "$1"; }
 dead() { ! daemon_alive "$1"; }
 use() { w 1 dns add new.lan A 192.0.2.7; }
 
-test_case "this release founds a cluster of its level" everywhere $old
+test_case "the previous release founds a cluster of its level" everywhere $old
 upgrade 2
-test_case "a member of the next one runs among others" wait_for 30 "three members" members_up 1 3
+test_case "a member of this one runs among others" wait_for 30 "three members" members_up 1 3
 upgrade 1
 wait_for 30 "three members" members_up 1 3 >/dev/null
 # One that leads proposes what it knows: a member that does not know what is new has nothing to refuse.
@@ -36,7 +38,7 @@ daemon_start 3
 test_case "a member that goes back stops" wait_for 30 "its end" dead 3
 test_case "and says why" grep -qE 'of level 9, and this .* knows 8|version 9 is not known' "$LAB_RUN/3.log"
 WHERRY=$next daemon_start 3
-test_case "as the next release it runs on" wait_for 30 "three members" members_up 1 3
+test_case "upgraded again, it runs on" wait_for 30 "three members" members_up 1 3
 
 host_up 4
 token=$(w 1 token -q)

@@ -3,38 +3,11 @@
 # A cluster of the real release before this one is upgraded member by member, as docs/install.md
 # tells; one member goes back first. Meanwhile clients, writers, jobs and commands go on: nobody
 # notices, and nothing is lost or done twice. What comes with a level is in level.sh.
-# The release before is taken from the repository's history; without that the test is skipped.
-# $WHERRY_PREVIOUS: a folder with programs to use instead, such as those of another distribution.
 . "$(dirname "$0")/lib.sh"
 name=upgrade
 linear=$top/build/release/tests/fault/linear
 
-# --- the release before ---------------------------------------------------------------------------
-
-skip() {
-    echo "skip upgrade: $*"
-    echo "0 passed, 0 failed, 1 skipped"
-    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
-    exit 0
-}
-history() { git -c safe.directory='*' -C "$top" "$@" 2>/dev/null; }
-
-# Build its programs into $previous, unless they are there.
-previous_build() {
-    local source=$top/build/previous/source
-    [ ! -d "$previous" ] || return 0
-    rm -rf "$top/build/previous" && mkdir -p "$source" &&
-        history archive "$commit" | tar -xC "$source" &&
-        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" CFLAGS="-O1 -g0" WARN= all &&
-        mkdir "$previous.new" && mv "$source"/wherry{,-shim,-image} "$previous.new" &&
-        rm -rf "$source" && mv "$previous.new" "$previous"
-}
-
-commit=22d5497 # 0.8.0
-previous=${WHERRY_PREVIOUS:-$top/build/previous/$commit}
-[ -d "$previous" ] || history cat-file -e $commit || skip "this copy has no history with the release before"
-test_case "the release before is built" previous_build
-[ $failed = 0 ] || exit 1
+. "$top/tests/release/previous.sh"
 
 # --- machines with programs of their own ----------------------------------------------------------
 

@@ -297,7 +297,7 @@ static void walk(struct walk *w, const struct record_type *type)
                           : "is not of the first release: it needs .since (store/level.h)");
             w->wrong++;
         }
-        if (f->type)
+        if (f->type && first) /* a new field's level covers all that is in it */
             walk(w, f->type);
     }
 }

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Sourced by tests that need the previous release: builds its programs from the repository's history
+# into $previous. Without the history the test is skipped.
+# $WHERRY_PREVIOUS: a folder with programs to use instead, such as those of another distribution.
+
+commit=22d5497 # 0.8.0
+previous=${WHERRY_PREVIOUS:-$top/build/previous/$commit}
+
+skip() {
+    echo "skip $name: $*"
+    echo "0 passed, 0 failed, 1 skipped"
+    [ -z "${WHERRY_COUNTS:-}" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    exit 0
+}
+history() { git -c safe.directory='*' -C "$top" "$@" 2>/dev/null; }
+
+previous_build() {
+    local source=$top/build/previous/source
+    flock 9
+    [ ! -d "$previous" ] || return 0
+    rm -rf "$top/build/previous" && mkdir -p "$source" &&
+        history archive "$commit" | tar -xC "$source" &&
+        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" CFLAGS="-O0 -g0" WARN= all &&
+        mkdir "$previous.new" && mv "$source"/wherry{,-shim,-image} "$previous.new" &&
+        rm -rf "$source" && mv "$previous.new" "$previous"
+} 9>"$top/build/previous.lock"
+
+[ -d "$previous" ] || history cat-file -e $commit || skip "this copy has no history with the release before"
+[ -d "$previous" ] || pkg-config --max-version=0.16 raft || skip "release 0.8.0 builds only with the libraft of Debian 12"
+test_case "the release before is built" previous_build
+[ $failed = 0 ] || exit 1
