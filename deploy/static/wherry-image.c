@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* For wherry-image, see absent.h: libcurl also speaks SSH, LDAP and RTMP, logs in by Kerberos and
- * keeps cookies. wherry-image allows http and https alone, and does none of the others. */
+ * keeps cookies. wherry-image allows HTTP and SMTP alone, and does none of the others. */
 #include "deploy/static/absent.h"
 
 /* libcurl calls these whatever the URL is. */

@@ -140,6 +140,18 @@ static int root_with_resolver(const char *folder, bool read_only, struct err *er
     return pivot_here(err);
 }
 
+/* The same without a folder. Any mount point will do that hides none of those files. */
+static int root_is_resolver(struct err *err)
+{
+    unsigned long flags = MS_NODEV | MS_NOSUID | MS_NOEXEC;
+    if (mount("wherry", "/proc", "tmpfs", flags, "size=8m,mode=0755") < 0 || chdir("/proc") < 0)
+        return err_errno(err, errno, "mount a root for wherry-image");
+    int rv = copy_resolver_files(err);
+    if (rv == 0 && mount(NULL, ".", NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | flags, NULL) < 0)
+        rv = err_errno(err, errno, "make the root read-only");
+    return rv < 0 ? rv : pivot_here(err);
+}
+
 static int set_limit(int resource, uint64_t value, struct err *err)
 {
     struct rlimit limit;
@@ -195,8 +207,9 @@ int confine_enter(const struct confine *c, struct err *err)
     int rv = enter_namespaces(c->network, err);
     if (rv < 0)
         return rv;
-    rv = c->network ? root_with_resolver(c->folder, c->read_only, err)
-                    : root_is_folder(c->folder, err);
+    rv = !c->folder   ? root_is_resolver(err)
+         : c->network ? root_with_resolver(c->folder, c->read_only, err)
+                      : root_is_folder(c->folder, err);
     if (rv < 0 || (rv = set_limits(c->max_file_bytes, err)) < 0 ||
         (rv = drop_capabilities(c->capabilities, err)) < 0)
         return rv;

@@ -16,7 +16,7 @@
 struct err;
 
 struct confine {
-    const char *folder;     /* the only place that stays writable */
+    const char *folder;     /* the only place that stays writable; NULL: none */
     bool read_only;         /* ...with @network: not even that */
     bool network;           /* keep the network; @folder is then /ingest, beside /etc's
                              * resolver files on a read-only root. Else @folder is / itself */

@@ -6,6 +6,7 @@
  *     wherry-image push FOLDER MAX-BYTES NAME        the blobs of FOLDER to a registry
  *     wherry-image resolve FOLDER MAX-BYTES NAME     what the name stands for
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
+ *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
  *     wherry-image unpack FOLDER MAX-BYTES DIGEST SIZE DIFF-ID MAX-ENTRIES TOO-BIG
  *                                the layer at descriptor 3 to FOLDER; TOO-BIG is said of more bytes
@@ -31,6 +32,7 @@
 #include "runtime/fetch/pull.h"
 #include "runtime/fetch/push.h"
 #include "runtime/fetch/report.h"
+#include "runtime/fetch/request.h"
 #include "runtime/fetch/settings.h"
 #include "runtime/fetch/tarball.h"
 #include "runtime/image/machine32.h"
@@ -121,6 +123,12 @@ static int run_resolve(char **argv, int64_t max_bytes, struct err *err)
 static int run_check(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, ask_entry, err);
+}
+
+static int run_request(char **argv, int64_t max_bytes, struct err *err)
+{
+    (void)argv;
+    return request_run(INPUT_FD, max_bytes, err);
 }
 
 static int run_load(char **argv, int64_t max_bytes, struct err *err)
@@ -246,7 +254,7 @@ static const struct mode {
     {"pull", 5, run_pull},        {"push", 5, run_push},         {"resolve", 5, run_resolve},
     {"check", 5, run_check},      {"load", 4, run_load},         {"unpack", 9, run_unpack},
     {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
-    {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball},
+    {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
 };
 
 enum {

@@ -23,7 +23,7 @@ static const char *const certificate_files[] = {
     "/etc/ssl/cert.pem",
 };
 
-static void read_certificates(struct buf *out)
+void settings_system_ca(struct buf *out)
 {
     for (size_t i = 0; i < ARRAY_SIZE(certificate_files) && out->len == 0; i++)
         file_read(certificate_files[i], CERTIFICATES_MAX, out, NULL);
@@ -77,7 +77,7 @@ static int take(json_t *root, struct settings *s, struct err *err)
     struct buf system = BUF_INIT;
     json_t *proxy = json_object_get(root, "proxy");
     json_t *endpoints = json_object_get(root, "endpoints");
-    read_certificates(&system);
+    settings_system_ca(&system);
     s->system_ca = buf_take(&system);
     s->platform = copy_text(root, "platform");
     s->proxy_http = copy_text(proxy, "http");

@@ -22,6 +22,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct buf;
 struct err;
 
 enum {
@@ -64,6 +65,9 @@ struct settings {
 
 /* Read the document at @fd and the system's certificates. It is empty afterwards. */
 int settings_read(int fd, struct settings *ret, struct err *err);
+
+/* Put the certificates that the system trusts into the empty @out. */
+void settings_system_ca(struct buf *out);
 
 /* Read the endpoint that the runtime has put into the document since. Any thread, one at a time. */
 int settings_read_endpoint(const struct settings *settings, struct endpoint *ret, struct err *err);
