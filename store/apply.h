@@ -112,6 +112,13 @@ char *service_title(const struct service *service);
 /* Claim the published ports of @service. ERR_EXISTS names who has one. */
 int service_claim_ports(struct apply *apply, const struct service *service, struct err *err);
 
+/* Refuse routes of @service, whose row is written, that conflict with those of any row. */
+int service_check_routes(struct apply *apply, const struct service *service, struct err *err);
+
+/* Refuse a change that takes port 80 or 443 from the ingress. @owner_before is what
+ * store_web_port_owner() said before it: a proxy that was there first may stay. */
+int web_ports_check(struct apply *apply, const char *owner_before, struct err *err);
+
 /* Let go of the ports of a service. */
 void service_drop_ports(struct apply *apply, int64_t service_id);
 

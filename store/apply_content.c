@@ -6,6 +6,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "store/route.h"
 
 /* --- what a spec has ----------------------------------------------------------------------- */
 
@@ -32,6 +33,12 @@ int contents_check(struct apply *apply, const struct spec *spec, const char *sta
                    const char *object, struct err *err)
 {
     int rv = check_refs(apply, spec->configs, spec->configs_n, CONTENT_CONFIG, stack, object, err);
+    for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
+        cleanup_free char ***sources = route_contents(spec, kind);
+        for (size_t i = 0; sources[i] && rv == 0; i++)
+            rv = check_refs(apply, &(struct content_ref){.source = *sources[i]}, 1, kind, stack,
+                            object, err);
+    }
     return rv < 0 ? rv
                   : check_refs(apply, spec->secrets, spec->secrets_n, CONTENT_SECRET, stack, object,
                                err);
@@ -81,6 +88,12 @@ static void roll(struct apply *apply, const char *from, const char *to, enum con
             if (str_equal(refs[k].source, from)) {
                 free(refs[k].source);
                 refs[k].source = str_copy(to);
+            }
+        cleanup_free char ***sources = route_contents(&spec, kind);
+        for (size_t k = 0; sources[k]; k++)
+            if (str_equal(*sources[k], from)) {
+                free(*sources[k]);
+                *sources[k] = str_copy(to);
             }
         cleanup_free char *cause = str_printf("%s changed", content_kind_names[kind]);
         service_revise(apply, &services[i], &spec, cause);

@@ -9,6 +9,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "store/route.h"
 
 static bool may_follow(enum rollout_state from, enum rollout_state to)
 {
@@ -44,9 +45,12 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
     spec.restarts = service->spec.restarts;
     snprintf(cause, sizeof(cause), "rolled back to %" PRId64, revision);
     int64_t before = service->revision;
+    cleanup_free char *web_ports = store_web_port_owner(apply->store);
     service_drop_ports(apply, service->id);
     bool changed = service_revise(apply, service, &spec, cause);
     rv = service_claim_ports(apply, service, err);
+    if (rv == 0)
+        rv = web_ports_check(apply, web_ports, err);
     if (rv < 0)
         return rv;
     if (!changed || service->revision == before)

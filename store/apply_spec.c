@@ -6,6 +6,7 @@
 #include "base/cron.h"
 #include "base/netip.h"
 #include "store/options.h"
+#include "store/route.h"
 
 enum {
     IMAGE_BYTES_MAX = 1024,
@@ -321,6 +322,8 @@ int spec_validate(const struct spec *spec, const char *object, struct err *err)
         if (rv < 0)
             return rv;
     }
+    if (routes_validate(spec, object, err) < 0)
+        return err->code;
     int rv = options_validate(spec, err);
     return rv < 0 ? err_wrap(err, "%s", object) : 0;
 }

@@ -8,6 +8,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "store/route.h"
 
 /* A deploy under way. */
 struct deploy {
@@ -273,6 +274,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
                        struct err *err)
 {
     struct deploy deploy = {.apply = apply, .change = change};
+    cleanup_free char *web_ports = store_web_port_owner(apply->store);
     int rv = check_names(change, err);
     if (rv == 0)
         rv = deploy_stack(&deploy, err);
@@ -280,6 +282,8 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = deploy_resources(&deploy, err);
     if (rv == 0)
         rv = deploy_services(&deploy, err);
+    if (rv == 0)
+        rv = web_ports_check(apply, web_ports, err);
     record_free_list(&service_type, deploy.services, deploy.services_n);
     free(deploy.touched);
     record_release(&stack_type, &deploy.stack);

@@ -53,6 +53,9 @@
     X(SERVICE_ROLLBACK, 43, service_rollback)                                                      \
     X(SERVICE_RESTART, 44, service_restart)                                                        \
     X(SERVICE_RETIRE, 45, service_retire)                                                          \
+    X(INGRESS_SET, 76, ingress_set)                                                                \
+    X(INGRESS_PAUSE, 77, ingress_pause)                                                            \
+    X(INGRESS_WEIGHT, 78, ingress_weight)                                                          \
     X(ROLLOUT_SET, 46, rollout_set)                                                                \
     X(TASK_MOVE, 47, task_move)                                                                    \
     X(TASK_RELEASE, 48, task_release)                                                              \
@@ -186,6 +189,34 @@ struct change_service_scale {
     char *service;
     int64_t replicas;
 } RECORD(change_service_scale);
+
+/* Settings of the ingress. Only the given parts change. */
+struct change_ingress_set {
+    bool set_trust;
+    bool set_proxy_protocol;
+    bool set_syslog;
+    struct ingress_settings settings;
+} RECORD(change_ingress_set);
+
+/* A host of @stack shows its maintenance page, or is served again. */
+struct change_ingress_pause {
+    char *stack;
+    char *host;
+    char *message;
+    bool resume;
+} RECORD(change_ingress_pause);
+
+struct service_weight {
+    char *service; /* short name */
+    int64_t percent;
+} RECORD(service_weight);
+
+/* Weights at every address that these services share. Others at such an address get the rest. */
+struct change_ingress_weight {
+    char *stack;
+    struct service_weight *weights;
+    size_t weights_n;
+} RECORD(change_ingress_weight);
 
 /* The leader: a service that is marked removed and has no task is gone. */
 struct change_service_remove {

@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/record/record_scan.h"
+#include "store/route.h"
 
 /* --- heads --------------------------------------------------------------------------------- */
 
@@ -101,6 +102,10 @@ static bool refers(const struct content_ref *refs, size_t n, const char *source)
 
 bool spec_has_content(const struct spec *spec, enum content_kind kind, const char *source)
 {
+    cleanup_free char ***sources = route_contents(spec, kind);
+    for (size_t i = 0; sources[i]; i++)
+        if (str_equal(*sources[i], source))
+            return true;
     return kind == CONTENT_CONFIG ? refers(spec->configs, spec->configs_n, source)
                                   : refers(spec->secrets, spec->secrets_n, source);
 }

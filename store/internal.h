@@ -102,7 +102,10 @@ enum mention {
     MENTION_HOME_ID,    /* volumes: the member that has it, by its id */
     MENTION_STACK,      /* configs and secrets */
     MENTION_NAME,       /* DNS records */
+    MENTION_HOST,       /* services: the host of a route, and MENTION_ANY_HOST */
 };
+
+#define MENTION_ANY_HOST "*"
 
 /* The rows of @table that name @name, and perhaps others, by id. */
 void rows_mentioning(struct store *store, enum table table, enum mention mention, const char *name,

@@ -12,6 +12,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "store/route.h"
 
 enum {
     SIX_BITS = 61, /* of an address of IPv6 that are in its word */
@@ -80,12 +81,21 @@ static void put_spec(struct store *store, enum table table, int64_t id, const ch
     }
     put_contents(store, table, id, CONTENT_CONFIG, spec->configs, spec->configs_n);
     put_contents(store, table, id, CONTENT_SECRET, spec->secrets, spec->secrets_n);
+    for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
+        cleanup_free char ***sources = route_contents(spec, kind);
+        for (size_t i = 0; sources[i]; i++)
+            put_contents(store, table, id, kind, &(struct content_ref){.source = *sources[i]}, 1);
+    }
 }
 
 static void put_service(struct store *store, const struct service *service)
 {
     char number[32];
     put_spec(store, TABLE_SERVICE, service->id, service->stack, &service->spec);
+    if (service->spec.routes_n > 0)
+        put(store, TABLE_SERVICE, service->id, MENTION_HOST, MENTION_ANY_HOST);
+    for (size_t i = 0; i < service->spec.routes_n; i++)
+        put(store, TABLE_SERVICE, service->id, MENTION_HOST, service->spec.routes[i].host);
     for (size_t i = 0; i < service->addresses_n; i++) {
         snprintf(number, sizeof(number), "%" PRId64, service->addresses[i].network_id);
         put(store, TABLE_SERVICE, service->id, MENTION_NETWORK_ID, number);

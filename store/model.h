@@ -16,6 +16,7 @@
 #include "base/container/container_options.h"
 #include "base/record/pair.h"
 #include "base/record/record.h"
+#include "store/route_spec.h"
 
 /* --- what a service runs: the Compose "services" element --------------------------------- */
 
@@ -237,6 +238,8 @@ struct spec {
     bool read_only;
     struct port_spec *ports;
     size_t ports_n;
+    struct route_spec *routes FIELD(.since = 9);
+    size_t routes_n;
     struct attachment *networks; /* empty: no network but loopback */
     size_t networks_n;
     struct mount_spec *mounts;
@@ -334,6 +337,7 @@ struct cluster {
     int64_t level;     /* of changes that may be used (level.h); 0 is the first */
     bool no_rebalance; /* tasks stay where they are when there is more room elsewhere */
     struct backup_policy backup;
+    struct ingress_settings ingress FIELD(.since = 9);
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -392,6 +396,8 @@ struct service {
     size_t addresses_n;
     struct task_address *reserved; /* what its attachments' @address keep for it */
     size_t reserved_n;
+    struct pair *paused FIELD(.since = 9); /* hosts under maintenance, each with its message */
+    size_t paused_n;
     int64_t created_ms;
     int64_t updated_ms;
     int64_t created_index;

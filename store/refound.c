@@ -151,6 +151,8 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.no_rebalance = old->no_rebalance;
     record_release(&backup_policy_type, &cluster.backup);
     record_copy(&backup_policy_type, &old->backup, &cluster.backup);
+    record_release(&ingress_settings_type, &cluster.ingress);
+    record_copy(&ingress_settings_type, &old->ingress, &cluster.ingress);
     cluster.id = 1;
     cluster.created_ms = apply->now_ms;
     cluster.created_index = 0;

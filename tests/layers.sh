@@ -11,7 +11,7 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli            | the program: runs a command, or the daemon                | cli cluster/wire cluster/client cluster/api cluster/backup store/model store/options base
+cli            | the program: runs a command, or the daemon                | cli cluster/wire cluster/client cluster/api cluster/backup store/model store/options store/route base
 cli/cluster    | commands about members, keys, backups                     | cli
 cli/resource   | commands about images, volumes, networks, secrets         | cli
 cli/container  | commands about containers                                 | cli

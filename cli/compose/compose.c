@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "cli/compose/compose_files.h"
+#include "cli/compose/compose_ingress.h"
 
 #include <limits.h>
 
@@ -210,6 +211,7 @@ static void read_root(struct reader *r, const struct yaml *root)
     compose_section(r, root, root_keys, ARRAY_SIZE(root_keys), NULL);
     if (!yaml_get(root, "services"))
         compose_error(r, root, "no services: in this file");
+    compose_read_ingress(r, root);
     compose_check(r);
 }
 

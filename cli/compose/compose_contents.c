@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "store/route.h"
 
 static const char *word_of(enum content_kind kind)
 {
@@ -290,5 +291,13 @@ void compose_settle_contents(struct reader *r)
         struct spec *spec = &r->project.services[i].spec;
         settle(r, CONTENT_CONFIG, spec->configs, spec->configs_n);
         settle(r, CONTENT_SECRET, spec->secrets, spec->secrets_n);
+        for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
+            cleanup_free char ***sources = route_contents(spec, kind);
+            for (size_t k = 0; sources[k]; k++) {
+                struct content_ref ref = {.source = *sources[k]};
+                settle(r, kind, &ref, 1);
+                *sources[k] = ref.source;
+            }
+        }
     }
 }

@@ -85,6 +85,7 @@ static void read_on_change(struct reader *r, const struct yaml *value, void *obj
 
 static const struct compose_key keys[] = {
     {"failover", .read = read_failover},
+    {"ingress", .state = KEY_NOTED}, /* compose_read_ingress */
     {"drain", IN_SPEC(drain_ms, VALUE_DURATION), .zero = -1},
     {"rollout-deadline", .read = read_deadline},
     {"rebalance", .read = read_rebalance},

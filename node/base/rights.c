@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "cluster/identity.h"
 #include "node/base/privilege.h"
+#include "store/route.h"
 #include "store/store.h"
 
 #include <openssl/crypto.h>
@@ -285,8 +286,11 @@ static int check_job_end(struct store *store, const struct caller *caller,
 static int check_secrets(struct store *store, const struct caller *caller,
                          const struct deploy_service *service, struct err *err)
 {
-    for (size_t i = 0; i < service->spec.secrets_n && caller->token.stacks_n > 0; i++) {
-        cleanup_free char *name = content_row_name(CONTENT_SECRET, service->spec.secrets[i].source);
+    cleanup_free char ***of_routes = route_contents(&service->spec, CONTENT_SECRET);
+    size_t n = service->spec.secrets_n;
+    for (size_t i = 0; (i < n || of_routes[i - n]) && caller->token.stacks_n > 0; i++) {
+        const char *source = i < n ? service->spec.secrets[i].source : *of_routes[i - n];
+        cleanup_free char *name = content_row_name(CONTENT_SECRET, source);
         struct content content;
         if (store_find(store, TABLE_CONTENT, name, &content) < 0)
             continue;
@@ -296,7 +300,7 @@ static int check_secrets(struct store *store, const struct caller *caller,
             return err_set(err, ERR_DENIED,
                            "service %.63s has the secret %.100s, which is of no stack that this "
                            "token is for",
-                           str_or_empty(service->name), service->spec.secrets[i].source);
+                           str_or_empty(service->name), source);
     }
     return 0;
 }
@@ -392,6 +396,10 @@ static int check_service_change(struct store *store, const struct caller *caller
         const struct change_service_retire *change = body;
         return check_service(caller, change->stack, change->service, err);
     }
+    if (kind == CHANGE_INGRESS_PAUSE)
+        return check_stack(caller, ((const struct change_ingress_pause *)body)->stack, err);
+    if (kind == CHANGE_INGRESS_WEIGHT)
+        return check_stack(caller, ((const struct change_ingress_weight *)body)->stack, err);
     if (kind == CHANGE_SERVICE_ROLLBACK)
         return check_rollback(store, caller, body, err);
     if (kind == CHANGE_ROLLOUT_SET)

@@ -5,6 +5,7 @@
 #include "node/base/daemon.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
+#include "store/route.h"
 
 #include <openssl/crypto.h>
 
@@ -248,6 +249,14 @@ int contents_resolve(struct daemon *d, struct deploy_request *request,
         if (rv == 0)
             rv = resolve_refs(d, request, &adds, CONTENT_SECRET, spec->secrets, spec->secrets_n,
                               err);
+        for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
+            cleanup_free char ***sources = route_contents(spec, kind);
+            for (size_t k = 0; sources[k] && rv == 0; k++) {
+                struct content_ref ref = {.source = *sources[k]};
+                rv = resolve_refs(d, request, &adds, kind, &ref, 1, err);
+                *sources[k] = ref.source;
+            }
+        }
         if (rv < 0)
             err_wrap(err, "service %.63s", str_or_empty(request->services[i].name));
     }

@@ -6,6 +6,7 @@
 #include "node/member/propose.h"
 #include "node/trust/contents.h"
 #include "node/verbs/api.h"
+#include "store/route.h"
 
 /* "app_site" of "app_site@3". */
 static bool is_version_of(const char *source, const char *base)
@@ -18,6 +19,10 @@ static bool has(const struct spec *spec, enum content_kind kind, const char *bas
 {
     const struct content_ref *refs = kind == CONTENT_CONFIG ? spec->configs : spec->secrets;
     size_t n = kind == CONTENT_CONFIG ? spec->configs_n : spec->secrets_n;
+    cleanup_free char ***sources = route_contents(spec, kind);
+    for (size_t i = 0; sources[i]; i++)
+        if (is_version_of(*sources[i], base))
+            return true;
     for (size_t i = 0; i < n; i++)
         if (is_version_of(str_or_empty(refs[i].source), base))
             return true;

@@ -220,7 +220,8 @@ static int expected_change(enum who who, int kind)
     bool deploy = kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE ||
                   kind == CHANGE_SERVICE_SCALE || kind == CHANGE_SERVICE_STOP ||
                   kind == CHANGE_SERVICE_RESTART || kind == CHANGE_SERVICE_RETIRE ||
-                  kind == CHANGE_SERVICE_ROLLBACK;
+                  kind == CHANGE_SERVICE_ROLLBACK || kind == CHANGE_INGRESS_PAUSE ||
+                  kind == CHANGE_INGRESS_WEIGHT;
     bool by_hand = kind == CHANGE_CONTENT_ADD || kind == CHANGE_CONTENT_REMOVE ||
                    kind == CHANGE_NETWORK_CREATE || kind == CHANGE_NETWORK_REMOVE ||
                    kind == CHANGE_VOLUME_CREATE;
