@@ -10,7 +10,7 @@
 
 PACKAGES = build-essential pkg-config \
   libraft-dev libuv1-dev libnng-dev libmsgpack-dev libsqlite3-dev libarchive-dev libssl-dev \
-  libfyaml-dev libmicrohttpd-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
+  libfyaml-dev libhttp-parser-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
   musl-tools crun runc iproute2 nftables curl jq busybox-static procps util-linux zstd \
   ca-certificates tzdata
 TEST_PACKAGES = dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils \
@@ -69,7 +69,7 @@ LIB_SRC = $(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(SHIM_SHARED) $(f
   $(filter-out cli/main.c,$(CLI)) $(RECORDS)
 # Debian 13 calls it libmsgpack-c.
 MSGPACK := $(shell pkg-config --libs-only-l msgpack-c 2>/dev/null || echo -lmsgpackc)
-LIBS = -lmicrohttpd -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfyaml -ljansson -lmnl -lnftnl \
+LIBS = -lhttp_parser -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfyaml -ljansson -lmnl -lnftnl \
   -lldns -lseccomp -lpthread
 FETCH_LIBS = -lcurl -larchive -ljansson -lcrypto -lpthread
 

@@ -194,6 +194,14 @@ X509 *cert_new_node(EVP_PKEY *key, int64_t node_id, int64_t valid_s, const X509 
     return cert;
 }
 
+void cert_rename(X509 *cert, const char *names, EVP_PKEY *ca_key)
+{
+    X509_EXTENSION_free(X509_delete_ext(cert, X509_get_ext_by_NID(cert, NID_subject_alt_name, -1)));
+    add_extension(cert, NULL, NID_subject_alt_name, names);
+    set_serial(cert);
+    sign(cert, ca_key);
+}
+
 X509 *cert_new_stranger(EVP_PKEY *key)
 {
     X509 *cert = new_certificate(key, "wherry stranger", (int64_t)DAYS_VALID * DAY_S);

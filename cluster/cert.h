@@ -46,6 +46,9 @@ X509 *cert_new_cross(const X509 *ca, const X509 *before, EVP_PKEY *before_key);
 X509 *cert_new_node(EVP_PKEY *key, int64_t node_id, int64_t valid_s, const X509 *ca,
                     EVP_PKEY *ca_key);
 
+/* Make @cert a new one for @names ("DNS:a,IP:192.0.2.1"), signed again by its CA. */
+void cert_rename(X509 *cert, const char *names, EVP_PKEY *ca_key);
+
 /* A certificate for @key that says nothing but the key. */
 X509 *cert_new_stranger(EVP_PKEY *key);
 

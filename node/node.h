@@ -39,6 +39,10 @@ struct node_options {
     bool witness;                  /* vote, and do nothing else */
     const char *const *plain_http; /* registries to speak plain HTTP with, "host:port" */
     size_t plain_http_n;
+    const char *const *http_names; /* more names that the HTTP API goes by */
+    size_t http_names_n;
+    const char *http_cert;     /* file with its chain; NULL: one of the cluster's CA */
+    const char *http_key;      /* … and with the key; NULL: the same file */
     unsigned snapshot_entries; /* of the log, between two snapshots; 0: 8192. For tests */
     int64_t drain_ms;      /* at SIGTERM the tasks may go elsewhere for so long; 0: not at all */
     int64_t certificate_s; /* how long certificates last that this member signs; 0: 90 days */

@@ -32,6 +32,9 @@ struct daemon_options {
     struct arg_texts oci_runtimes;
     const char *seccomp_profile;
     const char *http;
+    struct arg_texts http_names;
+    const char *http_cert;
+    const char *http_key;
     const char *cgroup_parent;
     const char *log_format;
     bool witness;

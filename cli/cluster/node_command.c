@@ -178,6 +178,14 @@ const struct command command_node = {
             ARG_OPTION(struct daemon_options, ARG_TEXT, http, 0, "http", "ADDRESS:PORT",
                        "where the HTTP API and metrics are; or unix:PATH, or off (default "
                        "127.0.0.1:7480)"),
+            ARG_OPTION(
+                struct daemon_options, ARG_TEXTS, http_names, 0, "http-name", "NAME",
+                "another name or address that it is called by there; may be given several times"),
+            ARG_OPTION(
+                struct daemon_options, ARG_TEXT, http_cert, 0, "http-cert", "FILE",
+                "your own certificate for it, with its chain (PEM); read again when it changes"),
+            ARG_OPTION(struct daemon_options, ARG_TEXT, http_key, 0, "http-key", "FILE",
+                       "the key of that certificate (default: in the same file)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, cgroup_parent, 0, "cgroup-parent", "GROUP",
                        "the control group that all others are made below (default /wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",

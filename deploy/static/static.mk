@@ -10,13 +10,11 @@
 # and /proc/self/exe, by which the daemon finds the other programs, would be the loader. musl would mean
 # building every library.
 
-STATIC_PACKAGES = libgnutls28-dev nettle-dev libgmp-dev libtasn1-6-dev libidn2-dev libunistring-dev \
-  libmbedtls-dev liblz4-dev libnghttp2-dev libzstd-dev zlib1g-dev libbrotli-dev liblzma-dev libbz2-dev
+STATIC_PACKAGES = libmbedtls-dev liblz4-dev libnghttp2-dev libzstd-dev zlib1g-dev libbrotli-dev liblzma-dev libbz2-dev
 CROSS_PACKAGES = gcc-$(subst _,-,$(TRIPLET)) qemu-user-static debian-archive-keyring
 
 # What Wherry's libraries need in turn; a shared one names it itself.
-STATIC_LIBS := $(patsubst -luv,-luv_a,$(LIBS)) -lmbedtls -lmbedx509 -lmbedcrypto -llz4 \
-  -lgnutls -lhogweed -lnettle -lgmp -ltasn1 -lidn2 -lunistring -lm
+STATIC_LIBS := $(patsubst -luv,-luv_a,$(LIBS)) -lmbedtls -lmbedx509 -lmbedcrypto -llz4 -lm
 STATIC_FETCH_LIBS := $(FETCH_LIBS) -lssl -lnghttp2 -lz -lzstd -lbrotlidec -lbrotlicommon -llz4 -llzma -lbz2 -lm
 
 STATIC = $(O)/static
@@ -44,7 +42,7 @@ $(SYSROOT): deploy/static/unpack.sh
 link_static = $(Q)$(CC) $(LDFLAGS) -static-pie -Wl,-z,relro,-z,now,--gc-sections -L$(SYSROOT)/usr/lib/$(TRIPLET) \
   -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group 2>$@.log || { cat $@.log >&2; exit 1; }; rm $@.log
 
-$(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c deploy/static/wherry.c) | $(SYSROOT)
+$(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) | $(SYSROOT)
 	@mkdir -p $(@D)
 	$(call say,LD $@)
 	$(call link_static,$(STATIC_LIBS))

@@ -5,16 +5,17 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "cluster/consensus.h"
-#include "cluster/identity.h"
 #include "node/base/daemon.h"
 #include "node/base/rights.h"
+#include "node/http/guard.h"
 #include "node/http/http.h"
+#include "node/http/site.h"
 #include "node/verbs/api.h"
 
 #include <uv.h>
 
 enum {
-    LOOK_MS = 5000, /* at our certificate, and for a port that was taken */
+    LOOK_MS = 5000, /* until we listen: for a certificate, or for a port that was taken */
     REQUEST_ID = 16,
 };
 
@@ -24,7 +25,7 @@ struct web {
     char *listen;
     bool asked_for; /* the address, by an option */
     struct http *http;
-    char *cert; /* that it speaks TLS with */
+    struct site *site;
     struct api_call *calls;
 };
 
@@ -59,20 +60,9 @@ static int status_of(int code)
     }
 }
 
-static void refuse_with(struct http_request *r, int status, const char *code, const char *message)
-{
-    struct buf body = BUF_INIT;
-    buf_puts(&body, "{\"error\": {\"code\": ");
-    buf_put_json(&body, code);
-    buf_puts(&body, ", \"message\": ");
-    buf_put_json(&body, message);
-    buf_puts(&body, "}}\n");
-    http_answer(r, status, "application/json", &body);
-}
-
 void web_refuse(struct http_request *r, const struct err *err)
 {
-    refuse_with(r, status_of(err->code), err_name(err->code), err->msg);
+    http_refuse(r, status_of(err->code), err->code, err->msg);
 }
 
 static void say(struct http_request *r, int status, const char *text)
@@ -113,7 +103,7 @@ static void answer(struct api_call *c, const struct reply *reply)
     if (reply->code != 0) {
         int code = err_from_wire((long)reply->code);
         bool nobody = code == ERR_DENIED && !c->local && !*http_token(r);
-        refuse_with(r, nobody ? 401 : status_of(code), err_name(code),
+        http_refuse(r, nobody ? 401 : status_of(code), code,
                     *str_or_empty(reply->message) ? reply->message : err_text(code));
         return;
     }
@@ -272,7 +262,7 @@ static bool may_measure(const struct web *web, struct http_request *r)
     if (rv == 0)
         caller_release(&caller);
     else
-        refuse_with(r, 401, err_name(ERR_DENIED), "a token is needed, as Authorization: Bearer");
+        http_refuse(r, 401, ERR_DENIED, "a token is needed, as Authorization: Bearer");
     return rv == 0;
 }
 
@@ -280,7 +270,7 @@ static bool is_get(struct http_request *r)
 {
     if (strcmp(http_method(r), "GET") == 0 || strcmp(http_method(r), "HEAD") == 0)
         return true;
-    refuse_with(r, 405, err_name(ERR_INVALID), "only GET is answered here");
+    http_refuse(r, 405, ERR_INVALID, "only GET is answered here");
     return false;
 }
 
@@ -294,22 +284,21 @@ static void call_by_get(struct web *web, struct http_request *r, const struct ve
     } else if (http_is_browser(r)) {
         snprintf(text, sizeof(text), "%s changes something: a browser has to send it by POST",
                  verb->name);
-        refuse_with(r, 403, err_name(ERR_DENIED), text);
+        http_refuse(r, 403, ERR_DENIED, text);
     } else {
         http_deprecate(r);
         call_verb(web, r, verb);
     }
 }
 
-static void on_request(void *arg, struct http_request *r)
+static void route(struct web *web, struct http_request *r)
 {
-    struct web *web = arg;
     struct daemon *d = web->daemon;
     const char *path = http_path(r);
     static const char prefix[] = "/v1/";
     const struct verb *verb = str_starts(path, prefix) ? api_verb(path + strlen(prefix)) : NULL;
     if (verb && strcmp(http_method(r), "GET") != 0 && strcmp(http_method(r), "POST") != 0)
-        refuse_with(r, 405, err_name(ERR_INVALID), "verbs take GET and POST");
+        http_refuse(r, 405, ERR_INVALID, "verbs take GET and POST");
     else if (verb && strcmp(http_method(r), "GET") == 0)
         call_by_get(web, r, verb);
     else if (verb)
@@ -323,51 +312,50 @@ static void on_request(void *arg, struct http_request *r)
     else if (strcmp(path, "/v1/openapi.json") == 0)
         web_openapi(r);
     else if (strcmp(path, "/metrics") != 0)
-        refuse_with(r, 404, err_name(ERR_NOTFOUND),
-                    "there is no such path: /v1/openapi.json lists them");
+        http_refuse(r, 404, ERR_NOTFOUND, "there is no such path: /v1/openapi.json lists them");
     else if (may_measure(web, r))
         web_metrics(d, r);
 }
 
+static void on_request(void *arg, struct http_request *r)
+{
+    struct web *web = arg;
+    struct err err;
+    if (guard_check(web->site, r, &err) < 0)
+        web_refuse(r, &err);
+    else
+        route(web, r);
+}
+
 /* --- begin and end ------------------------------------------------------------------------- */
 
-/* The certificate that we speak with, or NULL; false: there is none yet where one is needed. */
-static bool find_cert(const struct web *web, const char **ret_cert, const char **ret_key)
+static struct ssl_st *new_tls(void *arg)
 {
-    const struct identity *identity = web->daemon->identity;
-    *ret_cert = *ret_key = NULL;
-    if (http_is_local_address(web->listen))
-        return true;
-    *ret_cert = identity_cert(identity);
-    *ret_key = identity_key(identity);
-    return **ret_cert != '\0';
+    struct web *web = arg;
+    return site_new_tls(web->site);
 }
 
 static int listen_now(struct web *web, struct err *err)
 {
-    struct http_config config = {
-        .loop = &web->daemon->loop, .listen = web->listen, .on_request = on_request, .arg = web};
-    if (!find_cert(web, &config.cert, &config.key))
+    struct http_config config = {.loop = &web->daemon->loop,
+                                 .listen = web->listen,
+                                 .new_tls = site_has_tls(web->site) ? new_tls : NULL,
+                                 .on_request = on_request,
+                                 .arg = web};
+    if (!site_is_ready(web->site))
         return 0;
     int rv = http_start(&config, &web->http, err);
     if (rv < 0)
         return rv;
-    free(web->cert);
-    web->cert = str_copy(config.cert);
-    log_info("http", "the API is at %s%s", web->listen, config.cert ? ", by TLS" : "");
+    uv_timer_stop(&web->timer);
+    log_info("http", "the API is at %s%s", web->listen, config.new_tls ? ", by TLS" : "");
     return 0;
 }
 
-/* A new certificate is spoken with by a new listener. */
 static void on_timer(uv_timer_t *timer)
 {
-    struct web *web = timer->data;
-    const char *cert, *key;
     struct err err;
-    bool there = find_cert(web, &cert, &key);
-    if (web->http && there && cert && !str_equal(cert, web->cert) && http_is_idle(web->http))
-        http_stop(steal(&web->http));
-    if (!web->http && there && listen_now(web, &err) < 0)
+    if (listen_now(timer->data, &err) < 0)
         log_debug("http", "%s", err.msg);
 }
 
@@ -376,10 +364,12 @@ int web_start(struct daemon *d, struct err *err)
     const char *listen = d->options.http ? d->options.http : WEB_LISTEN;
     if (strcmp(listen, "off") == 0)
         return 0;
-    if (http_check_address(listen, err) < 0)
+    struct site *site;
+    if (http_check_address(listen, err) < 0 || site_new(d, listen, &site, err) < 0)
         return err->code;
     struct web *web = mem_alloc(1, sizeof(*web));
     web->daemon = d;
+    web->site = site;
     web->listen = str_copy(listen);
     web->asked_for = d->options.http != NULL;
     uv_timer_init(&d->loop, &web->timer);
@@ -401,7 +391,7 @@ static void on_closed(uv_handle_t *handle)
 {
     struct web *web = handle->data;
     free(web->listen);
-    free(web->cert);
+    site_free(web->site);
     free(web);
 }
 

@@ -10,8 +10,8 @@
  *     GET  /readyz           … and its member is in touch with its cluster
  *
  * Who shows a token is its caller; over a unix socket without one the machine itself is. By default
- * it listens on 127.0.0.1:7480, for this machine; other addresses speak TLS with the member's
- * certificate. Loop thread.
+ * it listens on 127.0.0.1:7480, for this machine; other addresses speak TLS (site.h).
+ * Loop thread.
  */
 #ifndef WHERRY_NODE_HTTP_WEB_H
 #define WHERRY_NODE_HTTP_WEB_H

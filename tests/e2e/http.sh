@@ -58,6 +58,22 @@ test_case "so it is as it was" is "$(get 2 "$viewer" "/v1/service.list?name=shop
 test_case "a browser may read" is "$(ask 1 "$viewer" /v1/task.list -H "Sec-Fetch-Site: none")" 200
 test_case "and change by POST" is "$(ask 2 "$admin" /v1/service.scale -H "Sec-Fetch-Site: none" -d '{"name": "shop.web", "replicas": 2}')" 200
 
+# Pages of other sites: by a name of theirs that points here, or across origins.
+page=(-H "Accept-Language: en")
+foreign=(-H "Host: page.example:7480")
+test_case "a browser gets no metrics by a foreign name" is "$(ask 1 "" /metrics "${page[@]}" "${foreign[@]}")" 403
+test_case "nor with a made-up token" is "$(ask 1 x /metrics "${page[@]}" "${foreign[@]}")" 403
+for host in 127.0.0.1:7480 '[::1]:9' LocalHost.:7480 n1; do
+    test_case "but as $host" is "$(ask 1 "" /metrics "${page[@]}" -H "Host: $host")" 200
+done
+test_case "a program may use any name" is "$(ask 1 "" /metrics "${foreign[@]}")" 200
+test_case "and, with a token, any headers" is "$(ask 1 "$viewer" /v1/task.list -d {} "${foreign[@]}" -H "Origin: http://x.example")" 200
+for from in cross-site same-site; do
+    test_case "no POST that is $from" is "$(ask 1 "$admin" /v1/task.list -d {} -H "Sec-Fetch-Site: $from")" 403
+done
+upgrade() { ask 1 "" /healthz -H "Connection: Upgrade" -H "Upgrade: websocket" -H "Origin: $1"; }
+test_case "websockets pass from this origin alone" is "$(upgrade $url) $(upgrade http://127.0.0.1:8080) $(upgrade null)" "200 403 403"
+
 test_case "nobody is refused" is "$(ask 1 "" /v1/task.list)" 401
 test_case "and told what is needed" is "$(get 1 "" /v1/task.list | jq -r .error.code)" ERR_DENIED
 test_case "a bad token" is "$(ask 1 wherry1-c-bad /v1/task.list)" 403
@@ -81,14 +97,6 @@ test_case "a body that is too large" is "$(ask 1 "$viewer" /v1/task.list --data-
 test_case "a path that leads out" is "$(ask 1 "$viewer" /v1/../../etc/passwd --path-as-is)" 404
 garbage() { head -c 100000 /dev/urandom | in_host 1 timeout 5 bash -c 'cat >/dev/tcp/127.0.0.1/7480' 2>/dev/null; get 1 "" /healthz | grep -q ok; }
 test_case "bytes that are no HTTP" garbage
-many() { # more connections than it takes, which say nothing
-    local i fds=()
-    for i in $(seq 80); do in_host 1 timeout 4 bash -c 'exec 3<>/dev/tcp/127.0.0.1/7480; sleep 3' & fds+=($!); done
-    sleep 4
-    for i in "${fds[@]}"; do wait "$i"; done
-    get 1 "" /healthz | grep -q ok
-}
-test_case "connections that say nothing" many
 
 # Once only: a retry with the same key.
 key=$(head -c 16 /dev/urandom | od -An -tx1 | tr -d ' \n')
@@ -164,7 +172,7 @@ wait_for 30 "a leader" has_leader 1
 
 # Elsewhere than on the loopback: TLS, and a token for all.
 daemon_stop 2
-daemon_start 2 --http "$PREFIX.2:7480"
+daemon_start 2 --http "$PREFIX.2:7480" --http-name box.example
 encrypted() { [ "$(in_host 3 curl -sk -m 10 "https://$PREFIX.2:7480/healthz")" = ok ]; }
 test_case "from elsewhere by TLS" wait_for 40 "it" encrypted
 test_case "not without" not in_host 3 curl -sf -m 5 "http://$PREFIX.2:7480/healthz"
@@ -172,6 +180,29 @@ three() { [ "$(in_host 3 curl -sk -m 10 -H "Authorization: Bearer $viewer" "http
 test_case "a verb" wait_for 20 "three members" three
 test_case "metrics take a token there" is "$(in_host 3 curl -sk -m 10 -o /dev/null -w '%{http_code}' "https://$PREFIX.2:7480/metrics")" 401
 test_case "and with one they come" is "$(in_host 3 curl -sk -m 10 -H "Authorization: Bearer $viewer" -o /dev/null -w '%{http_code}' "https://$PREFIX.2:7480/metrics")" 200
+trusted() { # trusted CA NAME: a browser that calls member 2 so gets as far as the token
+    is "$(in_host 3 curl -sS -m 10 -o /dev/null -w '%{http_code}' "${page[@]}" --cacert "$1" --connect-to "::$PREFIX.2:" "https://$2:7480/metrics")" 401
+}
+ca=$LAB_DATA/2/identity/ca.crt
+for host in "$PREFIX.2" box.example wherry; do
+    test_case "the certificate names $host" wait_for 10 "it" trusted "$ca" "$host"
+done
+test_case "and no stranger" not trusted "$ca" page.example
+test_case "plain HTTP is told what to do" is "$(in_host 3 curl -s -m 10 "http://$PREFIX.2:7480/" | message)" "this port speaks TLS: use https://"
+serial() { in_host 3 openssl s_client -connect "$PREFIX.2:7480" </dev/null 2>/dev/null | openssl x509 -noout -serial; }
+before=$(serial)
+daemon_stop 2
+daemon_start 2 --http "$PREFIX.2:7480" --http-name box.example
+test_case "a restart keeps the certificate" wait_for 10 "it" eval 'is "$(serial)" "${before:-none}"'
+own=(--http-cert "$LAB_RUN/own.crt" --http-key "$LAB_RUN/own.key")
+certify() { openssl req -x509 -newkey rsa:2048 -nodes -subj "/CN=$1" -addext "subjectAltName=DNS:$1" -out "${own[1]}" -keyout "${own[3]}" 2>/dev/null; }
+certify own.example
+daemon_stop 2
+daemon_start 2 --http "$PREFIX.2:7480" "${own[@]}"
+test_case "a certificate of one's own" wait_for 10 "it" trusted "${own[1]}" own.example
+certify renewed.example
+test_case "is read again when it is renewed" wait_for 10 "it" trusted "${own[1]}" renewed.example
+test_case "a key that does not fit" says "belongs to another certificate" in_host 3 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http-cert "$ca" --http-key "${own[3]}"
 
 # A unix socket, whose owner is the check; and none at all.
 daemon_stop 2

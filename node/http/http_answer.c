@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From answers to bytes (RFC 9112). They are only queued here, and sent in the connection's turn.
+ */
+#include "node/http/http_internal.h"
+
+#include "base/base.h"
+
+#include <ctype.h>
+#include <time.h>
+
+enum {
+    QUEUED_MAX_BYTES = 64 << 10
+};
+
+#define DEPRECATED_SINCE "@1796083200" /* December 2026 */
+
+void http_add_header(struct http_request *r, const char *name, const char *value)
+{
+    check(r->mode == HTTP_MODE_UNANSWERED);
+    r->own_caching |= strcasecmp(name, "Cache-Control") == 0;
+    buf_printf(&r->answer_headers, "%s: ", name);
+    for (; *value; value++)
+        buf_append(&r->answer_headers, iscntrl((unsigned char)*value) ? " " : value, 1);
+    buf_puts(&r->answer_headers, "\r\n");
+}
+
+void http_deprecate(struct http_request *r)
+{
+    http_add_header(r, "Deprecation", DEPRECATED_SINCE);
+}
+
+static void put_head(struct http_request *r, int status)
+{
+    buf_printf(&r->connection->out, "HTTP/1.1 %d %s\r\n%s\r\n", status,
+               http_status_str((enum http_status)status), r->answer_headers.data);
+    buf_release(&r->answer_headers);
+    http_wake(r->connection);
+}
+
+static void add_usual_headers(struct http_request *r, int status, const char *type)
+{
+    char date[40];
+    struct tm tm;
+    time_t now = time(NULL);
+    strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&now, &tm));
+    http_add_header(r, "Date", date);
+    http_add_header(r, "Content-Type", type);
+    http_add_header(r, "X-Content-Type-Options", "nosniff");
+    if (!r->own_caching)
+        http_add_header(r, "Cache-Control", "no-store");
+    if (status == HTTP_STATUS_UNAUTHORIZED)
+        http_add_header(r, "WWW-Authenticate", "Bearer");
+    if (status == HTTP_STATUS_METHOD_NOT_ALLOWED)
+        http_add_header(r, "Allow", "GET, POST");
+    r->keep_alive &= r->whole; /* the rest of a body must not be read as a request */
+    if (!r->keep_alive || r->parser.http_minor == 0)
+        http_add_header(r, "Connection", r->keep_alive ? "keep-alive" : "close");
+}
+
+static void finish(struct http_request *r)
+{
+    if (r->connection) {
+        r->connection->last = !r->keep_alive;
+        http_wake(r->connection);
+    }
+    http_request_free(r);
+}
+
+void http_answer(struct http_request *r, int status, const char *type, struct buf *body)
+{
+    bool has_body = status != HTTP_STATUS_NO_CONTENT && status != HTTP_STATUS_NOT_MODIFIED;
+    if (r->connection) {
+        add_usual_headers(r, status, type);
+        if (has_body)
+            buf_printf(&r->answer_headers, "Content-Length: %zu\r\n", body->len);
+        put_head(r, status);
+        if (has_body && body->len > 0 && r->parser.method != HTTP_HEAD)
+            buf_append(&r->connection->out, body->data, body->len);
+    }
+    buf_release(body);
+    finish(r);
+}
+
+void http_refuse(struct http_request *r, int status, int code, const char *message)
+{
+    struct buf body = BUF_INIT;
+    buf_printf(&body, "{\"error\": {\"code\": \"%s\", \"message\": ", err_name(code));
+    buf_put_json(&body, message);
+    buf_puts(&body, "}}\n");
+    http_answer(r, status, "application/json", &body);
+}
+
+bool http_watch(struct http_request *r, const struct http_events *events, void *arg)
+{
+    if (!r->connection) {
+        http_request_free(r);
+        return false;
+    }
+    r->events = events;
+    r->arg = arg;
+    http_wake(r->connection);
+    return true;
+}
+
+void http_pause(struct http_request *r, bool paused)
+{
+    check(r->events && r->connection);
+    r->paused = paused;
+    http_wake(r->connection);
+}
+
+void http_stream(struct http_request *r, int status, const char *type)
+{
+    check(r->events && r->connection);
+    enum http_mode mode = r->parser.method == HTTP_HEAD ? HTTP_MODE_SILENT
+                          : r->parser.http_minor == 0   ? HTTP_MODE_PLAIN
+                                                        : HTTP_MODE_CHUNKED;
+    if (mode == HTTP_MODE_CHUNKED)
+        http_add_header(r, "Transfer-Encoding", "chunked");
+    else
+        r->keep_alive = false;
+    http_add_header(r, "X-Accel-Buffering", "no"); /* or an nginx in front holds it back */
+    add_usual_headers(r, status, type);
+    put_head(r, status);
+    r->mode = mode;
+}
+
+void http_upgrade(struct http_request *r, const char *protocol)
+{
+    check(r->events && r->connection && http_wants_upgrade(r, protocol));
+    http_add_header(r, "Connection", "Upgrade");
+    http_add_header(r, "Upgrade", protocol);
+    put_head(r, HTTP_STATUS_SWITCHING_PROTOCOLS);
+    r->mode = HTTP_MODE_RAW;
+    r->keep_alive = r->told_end = false;
+}
+
+bool http_write(struct http_request *r, const void *data, size_t len)
+{
+    struct http_connection *c = r->connection;
+    check(c && r->mode != HTTP_MODE_UNANSWERED);
+    if (r->mode == HTTP_MODE_SILENT)
+        return false;
+    if (len == 0) /* an empty chunk would end the stream */
+        return !r->full;
+    if (r->mode == HTTP_MODE_CHUNKED)
+        buf_printf(&c->out, "%zx\r\n", len);
+    buf_append(&c->out, data, len);
+    if (r->mode == HTTP_MODE_CHUNKED)
+        buf_puts(&c->out, "\r\n");
+    r->full |= c->out.len - c->sent >= QUEUED_MAX_BYTES;
+    http_wake(c);
+    return !r->full;
+}
+
+void http_end(struct http_request *r)
+{
+    check(r->connection && r->mode != HTTP_MODE_UNANSWERED);
+    if (r->mode == HTTP_MODE_CHUNKED)
+        buf_puts(&r->connection->out, "0\r\n\r\n");
+    finish(r);
+}
+
+void http_abort(struct http_request *r)
+{
+    if (r->connection)
+        r->connection->broken = true;
+    finish(r);
+}
