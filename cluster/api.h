@@ -24,6 +24,7 @@
 #include "cluster/api_port.h"
 #include "cluster/api_registry.h"
 #include "cluster/api_service.h"
+#include "cluster/api_site.h"
 #include "cluster/api_standalone.h"
 #include "store/model.h"
 
@@ -91,6 +92,12 @@
     X("image.save", image_save_request, image_save_reply)                                          \
     X("image.prune", image_prune_request, job_reply)                                               \
     X("image.check", image_check_request, job_reply)                                               \
+    X("issuer.inspect", empty, issuer_reply)                                                       \
+    X("issuer.set", issuer_request, empty)                                                         \
+    X("issuer.key", empty, site_key_reply)                                                         \
+    X("issuer.rotate", empty, empty)                                                               \
+    X("site.inspect", name_request, site_reply)                                                    \
+    X("site.renew", name_request, empty)                                                           \
     X("registry.set", registry_set_request, empty)                                                 \
     X("registry.list", empty, registry_list_reply)                                                 \
     X("registry.remove", name_request, empty)                                                      \
@@ -629,9 +636,10 @@ struct backup_list_reply {
 } RECORD(backup_list_reply);
 
 struct restore_request {
-    char *upload;      /* id of a finished upload, which is a backup */
-    bool forget_homes; /* volumes start empty wherever they are needed first */
-    bool dry_run;      /* check everything, do nothing */
+    char *upload;                         /* id of a finished upload, which is a backup */
+    bool forget_homes;                    /* volumes start empty wherever they are needed first */
+    bool dry_run;                         /* check everything, do nothing */
+    char *site_key FIELD(.secret = true); /* keeps the certificates of sites */
 } RECORD(restore_request);
 
 struct restore_reply {
@@ -651,7 +659,8 @@ struct restore_reply {
     int64_t homes_forgot; /* volumes that start empty */
     char **logins;        /* registries that need a login again */
     size_t logins_n;
-    int64_t secrets; /* versions of secrets that are to be set again */
+    int64_t secrets;      /* versions of secrets that are to be set again */
+    int64_t certificates; /* of sites in the backup */
 } RECORD(restore_reply);
 
 /* The longest times the loop was away, since the last call. */

@@ -21,6 +21,7 @@
 #include "cluster/identity.h"
 #include "cluster/keyring.h"
 #include "cluster/server.h"
+#include "node/acme/sites.h"
 #include "node/again.h"
 #include "node/await.h"
 #include "node/backup/backup.h"
@@ -120,6 +121,7 @@ static void on_watch(void *arg, unsigned tables)
         keys_on_change(d->trust->keys);
         certs_on_change(d->trust->certs);
     }
+    sites_on_change(d->trust->sites, tables);
     if (tables & 1U << TABLE_REGISTRY)
         registries_on_change(d->trust->registries);
     if (!d->witness) {
@@ -144,6 +146,7 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     struct daemon *d = arg;
     if (d->waiters)
         core_on_leader(d, leader_id, ready);
+    sites_on_change(d->trust->sites, 0);
 }
 
 static int64_t on_raft_stamp(void *arg)
@@ -254,6 +257,7 @@ static void on_networks(struct daemon *d)
 /* What runs services. */
 static void start_machine(struct daemon *d)
 {
+    d->trust->sites = sites_new(d);
     d->task->netsync = netsync_new(d, on_networks);
     d->images->imagecare = imagecare_new(d);
     d->dns = dns_new(d);
@@ -406,6 +410,7 @@ static void stop_parts(struct daemon *d)
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     portcheck_stop(d);
+    sites_free(steal(&d->trust->sites));
     space_free(steal(&d->member->space));
     if (d->task->reconcile) {
         lease_stop(d->task->lease);

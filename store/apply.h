@@ -53,6 +53,14 @@ int keys_validate(const struct cluster_keys *keys, struct err *err);
 int registries_reseal(struct apply *apply, const struct resealed *registries, size_t n,
                       int64_t generation, struct err *err);
 
+/* --- apply_site.c -------------------------------------------------------------------------- */
+
+/* A new cluster key takes over: store the site key as it sealed it. ERR_CONFLICT. */
+int sites_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);
+
+/* A restore. With an empty @site_key, all that the site key sealed is dropped. */
+void sites_refound(struct apply *apply, const struct sealed *site_key);
+
 /* --- apply_node.c -------------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) what no cluster's row can be. */

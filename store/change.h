@@ -17,6 +17,7 @@
 #define WHERRY_STORE_CHANGE_H
 
 #include "store/model.h"
+#include "store/site.h"
 
 #include "base/err.h"
 
@@ -49,6 +50,9 @@
     X(TOKEN_DELETE, 37, token_delete)                                                              \
     X(REGISTRY_SET, 40, registry_set)                                                              \
     X(REGISTRY_REMOVE, 41, registry_remove)                                                        \
+    X(ISSUER_SET, 82, issuer_set)                                                                  \
+    X(CERTIFICATE_SET, 83, certificate_set)                                                        \
+    X(CERTIFICATE_RENEW, 84, certificate_renew)                                                    \
     X(SERVICE_STOP, 42, service_stop)                                                              \
     X(SERVICE_ROLLBACK, 43, service_rollback)                                                      \
     X(SERVICE_RESTART, 44, service_restart)                                                        \
@@ -322,6 +326,8 @@ struct change_key_set {
     size_t registries_n;
     struct content_key *contents; /* of all secrets */
     size_t contents_n;
+    struct sealed site_key FIELD(.since = 9);
+    int64_t issuer_index FIELD(.since = 9); /* of the row that it was taken from */
 } RECORD(change_key_set);
 
 /* A new CA takes over; the one before stays beside it. Refused (ERR_CONFLICT) as above, or while an

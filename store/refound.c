@@ -180,6 +180,8 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     drop_tokens(apply, result);
     drop_logins(apply, result);
     empty_secrets(apply, result);
+    result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
+    sites_refound(apply, &refound->site_key);
     unsettle_volumes(apply, nodes, n, refound, result);
     drop_nodes(apply, nodes, n);
     int rv = put_cluster(apply, &old, refound, err);

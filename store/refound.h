@@ -21,6 +21,7 @@ struct refound {
     struct cluster cluster; /* uuid, ca, keys, vxlan_id, level of the new one; the pool stays */
     struct node founder;    /* as in CHANGE_CLUSTER_INIT; it becomes node 1 */
     bool forget_homes; /* volumes have no home; else those of members that are not there wait */
+    struct sealed site_key; /* the backup's, by the new cluster key; empty: it is lost */
     int64_t now_ms;
 };
 
@@ -33,6 +34,7 @@ struct refound_result {
     int64_t homes_forgot; /* volumes that will start empty wherever their first task is placed */
     char **logins;        /* registries that need a login again; NULL-terminated */
     int64_t secrets;      /* versions of secrets whose content is lost with the old key */
+    int64_t certificates; /* of sites: they stay only with the site key */
 };
 
 /* Free what @result owns. */

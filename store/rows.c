@@ -26,6 +26,8 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_TOKEN] = {INFO(token), .named = true},
     [TABLE_EVENT] = {INFO(event)},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
+    [TABLE_ISSUER] = {INFO(issuer)},
+    [TABLE_CERTIFICATE] = {INFO(certificate), .named = true},
     [TABLE_CONTENT] = {INFO(content), .named = true},
     [TABLE_DNS_RECORD] = {INFO(dns_record)},
     [TABLE_JOB_RUN] = {INFO(job_run), .columns = {COLUMN(job_run, service_id)}},
@@ -66,6 +68,8 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct volume *)row)->name));
     case TABLE_REGISTRY:
         return str_copy(str_or_empty(((const struct registry *)row)->name));
+    case TABLE_CERTIFICATE:
+        return str_copy(str_or_empty(((const struct certificate *)row)->host));
     case TABLE_CONTENT: {
         cleanup_free char *source = content_source(row);
         return content_row_name(((const struct content *)row)->kind, source);
@@ -77,6 +81,7 @@ static char *row_name(enum table table, const void *row)
         return hex;
     }
     case TABLE_CLUSTER:
+    case TABLE_ISSUER:
     case TABLE_REVISION:
     case TABLE_TASK:
     case TABLE_EVENT:

@@ -35,6 +35,8 @@ enum table {
     TABLE_JOB_RUN,
     TABLE_CONTENT,
     TABLE_DNS_RECORD,
+    TABLE_ISSUER,
+    TABLE_CERTIFICATE,
     TABLE_MAX
 };
 

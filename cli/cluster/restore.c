@@ -2,6 +2,7 @@
 /* restore: a new cluster from a backup. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
 #include "cli/call/image_transfer.h"
@@ -14,6 +15,7 @@ enum {
 struct restore_options {
     bool dry_run;
     bool forget_homes;
+    const char *site_key;
 };
 
 static const char *plural(int64_t n)
@@ -36,7 +38,7 @@ static void print_homes(const struct restore_reply *r)
         printf("  %" PRId64 " volume%s starting empty\n", r->homes_forgot, plural(r->homes_forgot));
 }
 
-static void print_result(const struct restore_reply *r, bool dry_run)
+static void print_result(const struct restore_reply *r, bool dry_run, bool has_site_key)
 {
     char when[64];
     clock_format(r->from_ms, when, sizeof(when));
@@ -59,6 +61,12 @@ static void print_result(const struct restore_reply *r, bool dry_run)
                " secret%s to be set again, by a deploy or 'wherry secret update': what needs "
                "them waits\n",
                r->secrets, plural(r->secrets));
+    if (r->certificates)
+        printf("  %" PRId64 " certificate%s of sites %s\n", r->certificates,
+               plural(r->certificates),
+               has_site_key ? "kept"
+                            : "to be issued again, for lack of --site-key; an external account\n   "
+                              " or a DNS hook must be set again too");
     if (dry_run)
         return;
     printf("\nCluster %s has its first member, at %s.\n\n", r->cluster, r->address);
@@ -71,6 +79,7 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
 {
     const struct restore_options *o = options;
     cleanup_free char *upload = NULL;
+    cleanup_buf struct buf site_key = BUF_INIT;
     struct backup_header header;
     struct restore_reply reply;
     (void)words_n;
@@ -80,23 +89,29 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
             return err->code;
         record_release(&backup_header_type, &header);
     }
+    if (o->site_key && file_read(o->site_key, 4096, &site_key, err) < 0)
+        return err->code;
+    if (o->site_key && !*str_or_empty(site_key.data))
+        return err_set(err, ERR_INVALID, "%s is empty", o->site_key);
     if (image_upload(cli, words[0], &upload, err) < 0)
         return err->code;
-    struct restore_request request = {
-        .upload = upload, .forget_homes = o->forget_homes, .dry_run = o->dry_run};
+    struct restore_request request = {.upload = upload,
+                                      .forget_homes = o->forget_homes,
+                                      .dry_run = o->dry_run,
+                                      .site_key = site_key.data};
     if (cli_call_within(cli, "cluster.restore", &request, &reply, RESTORE_MS, err) < 0)
         return err->code;
     if (cli->json)
         cli_print_json_one(cli, &restore_reply_type, &reply);
     else
-        print_result(&reply, o->dry_run);
+        print_result(&reply, o->dry_run, o->site_key);
     record_release(&restore_reply_type, &reply);
     return 0;
 }
 
 const struct command command_restore = {
     .name = "restore",
-    .usage = "[--dry-run] [--forget-homes] FILE|-",
+    .usage = "[--dry-run] [--forget-homes] [--site-key FILE] FILE|-",
     .summary = "make this machine the first member of a new cluster made from a backup",
     .details =
         "Make the machine of the called daemon, which must be in no cluster, the first member of "
@@ -115,6 +130,8 @@ const struct command command_restore = {
                        "check the backup and say what would be, do nothing"),
             ARG_OPTION(struct restore_options, ARG_FLAG, forget_homes, 0, "forget-homes", NULL,
                        "volumes start empty wherever they are first needed"),
+            ARG_OPTION(struct restore_options, ARG_TEXT, site_key, 0, "site-key", "FILE",
+                       "keep the certificates of sites: what 'wherry ingress key' printed"),
             ARG_END,
         },
     .options_size = sizeof(struct restore_options),

@@ -7,12 +7,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "cluster/identity.h"
+#include "cluster/keyring.h"
 #include "cluster/log_found.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/join/join.h"
 #include "node/join/parts.h"
 #include "node/trust/keys.h"
+#include "node/trust/site_key.h"
 #include "store/level.h"
 
 #include <errno.h>
@@ -28,6 +30,8 @@ struct restoring {
     char *path;
     char *dir; /* raft.restored */
     bool dry_run;
+    struct buf site_key; /* as the user gave it */
+    struct seal_key cluster_key;
     struct refound refound;
     struct backup_header header;
     struct refound_result result;
@@ -56,6 +60,9 @@ static int restore_state(struct restoring *r, const void *state, size_t len)
 {
     struct store *store = store_new();
     int rv = store_restore(store, state, len, &r->err);
+    if (rv == 0 && r->site_key.len > 0)
+        rv = site_key_restore(store, r->site_key.data, &r->cluster_key, &r->refound.site_key,
+                              &r->err);
     if (rv == 0)
         rv = store_refound(store, &r->refound, &r->result, &r->err);
     if (rv == 0 && !r->dry_run)
@@ -82,6 +89,9 @@ static void work(void *arg)
 static void restoring_free(struct restoring *r)
 {
     unlink(r->path);
+    seal_wipe(&r->site_key);
+    seal_key_wipe(&r->cluster_key);
+    record_release(&sealed_type, &r->refound.site_key);
     record_release(&cluster_type, &r->refound.cluster);
     record_release(&node_type, &r->refound.founder);
     record_release(&backup_header_type, &r->header);
@@ -167,12 +177,14 @@ static int prepare(struct restoring *r, struct err *err)
     int rv = *identity_ca_cert(d->identity) ? 0 : identity_make_ca(d->identity, err);
     if (rv == 0)
         rv = keys_found(d, &c->keys, err);
+    if (rv == 0)
+        r->cluster_key = *keyring_find(d->keyring, c->keys.generation, &c->keys.check);
     c->ca = str_copy(identity_ca_cert(d->identity));
     return rv;
 }
 
-void restore_begin(struct daemon *d, const char *path, bool forget_homes, bool dry_run,
-                   restore_cb cb, void *arg)
+void restore_begin(struct daemon *d, const char *path, const char *site_key, bool forget_homes,
+                   bool dry_run, restore_cb cb, void *arg)
 {
     struct restoring *r = mem_alloc(1, sizeof(*r));
     struct err err = {0};
@@ -180,6 +192,7 @@ void restore_begin(struct daemon *d, const char *path, bool forget_homes, bool d
     r->path = str_copy(path);
     r->dir = restored_dir(d);
     r->dry_run = dry_run;
+    buf_puts(&r->site_key, str_or_empty(site_key));
     r->refound.forget_homes = forget_homes;
     r->refound.now_ms = clock_wall_ms();
     r->cb = cb;

@@ -91,7 +91,7 @@ static bool is_leaders_own(int kind)
 {
     return kind == CHANGE_NODE_STATUS || kind == CHANGE_TASK_CREATE || kind == CHANGE_TASK_END ||
            kind == CHANGE_TASK_REMOVE || kind == CHANGE_SERVICE_REMOVE ||
-           kind == CHANGE_LEVEL_RAISE || kind == CHANGE_RECOVERED;
+           kind == CHANGE_LEVEL_RAISE || kind == CHANGE_RECOVERED || kind == CHANGE_CERTIFICATE_SET;
 }
 
 static void unlink_free(struct proposal *q)
@@ -454,7 +454,7 @@ static int check_sender(struct store *store, const struct change *change, int64_
     bool holder = !node.witness;
     record_release(&node_type, &node);
     if (!holder && (change->kind == CHANGE_KEY_SET || change->kind == CHANGE_CA_ROTATE ||
-                    change->kind == CHANGE_CA_FINISH))
+                    change->kind == CHANGE_CA_FINISH || change->kind == CHANGE_ISSUER_SET))
         return err_set(err, ERR_DENIED, "n%lld is a witness and may not change the cluster's keys",
                        (long long)from);
     if (is_leaders_own((int)change->kind) || change->kind == CHANGE_CLUSTER_INIT)

@@ -13,6 +13,7 @@
 #include "node/reach/forward.h"
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
+#include "node/trust/site_key.h"
 
 #include <openssl/crypto.h>
 
@@ -113,9 +114,9 @@ static int seal_registries(struct keychange *c, struct change_key_set *change, s
 static int seal_secrets(struct keychange *c, struct change_key_set *change, struct err *err)
 {
     const struct seal_key *now;
-    if (store_count(c->daemon->store, TABLE_CONTENT) == 0)
-        return 0;
     int rv = keys_current(c->daemon->trust->keys, &now, err);
+    if (rv == 0)
+        rv = site_key_reseal(c->daemon->store, now, &c->fresh, change, err);
     return rv < 0 ? rv : contents_reseal_keys(c->daemon->store, now, &c->fresh, change, err);
 }
 

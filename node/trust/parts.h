@@ -9,6 +9,7 @@ struct trust_parts {
     struct keys *keys;
     struct keychange *keychange; /* NULL: none is under way */
     struct certs *certs;
+    struct sites *sites; /* NULL of a witness, and while we stop */
     struct registries *registries;
 };
 

@@ -84,6 +84,8 @@ void api_clean_uploads(struct daemon *d);
     X(image_progress)                                            \
     X(image_list) X(image_remove) X(image_tag) X(image_inspect)  \
     X(image_save) X(image_prune) X(image_check)                  \
+    X(issuer_inspect) X(issuer_set) X(issuer_key)                \
+    X(issuer_rotate) X(site_inspect) X(site_renew)               \
     X(registry_set) X(registry_list) X(registry_remove)          \
     X(content_set) X(content_list) X(content_remove)             \
     X(network_create) X(network_list) X(network_remove)          \

@@ -162,6 +162,7 @@ static void on_restored(void *arg, const struct err *failed, const struct backup
     r->tasks = result->tasks;
     r->tokens = result->tokens;
     r->secrets = result->secrets;
+    r->certificates = result->certificates;
     r->homes_here = result->homes_here;
     r->homes_away = result->homes_away;
     r->homes_forgot = result->homes_forgot;
@@ -192,5 +193,5 @@ void api_restore(struct api_call *c, const void *request)
     cleanup_free char *path = str_printf("%s/upload/%s", c->daemon->data_dir, r->upload);
     struct restore_work *work = mem_alloc(1, sizeof(*work));
     work->call = c;
-    restore_begin(c->daemon, path, r->forget_homes, r->dry_run, on_restored, work);
+    restore_begin(c->daemon, path, r->site_key, r->forget_homes, r->dry_run, on_restored, work);
 }

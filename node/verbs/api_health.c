@@ -9,6 +9,7 @@
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "cluster/identity.h"
+#include "node/acme/sites.h"
 #include "node/backup/backup_schedule.h"
 #include "node/base/daemon.h"
 #include "node/disk/copy.h"
@@ -115,6 +116,9 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.ways = net.ways;
         self.ways_n = net.ways_n;
     }
+    if (sites_zone_problem(d->trust->sites))
+        diagnose_add(reply, FINDING_WARNING, "member", d->name, "free that port", "%s",
+                     sites_zone_problem(d->trust->sites));
     diagnose_member(&self, reply);
     record_release(&network_status_reply_type, &net);
     reply->members = mem_alloc(1, sizeof(*reply->members));
@@ -297,6 +301,7 @@ static void conclude(struct asking *a)
     view_read(d->store, daemon_now_ms(d), &view);
     scheduler_plan(&view, &plan);
     judge_cluster(a, &view, &reply);
+    sites_diagnose(d, &a->call->caller, &reply);
     diagnose_services(&view, &plan, sees, &a->call->caller, &reply);
     for (size_t i = 0; i < a->n; i++)
         take_findings(&a->answers[i].reply, &reply);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that change stacks and services. */
 #include "base/base.h"
+#include "node/acme/sites.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/leader/arrange.h"
@@ -167,7 +168,8 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
     struct err err = *failed;
     if (err.code == 0 && c->over)
         err_set(&err, ERR_CANCELED, "the call was cut");
-    if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0) {
+    if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
+        sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0) {
         api_fail(c, &err);
         deploying_free(w);
         return;
@@ -256,6 +258,7 @@ static void on_plan_pinned(void *arg, const struct err *failed, char *const *war
     struct err err = *failed;
     struct store *state = NULL;
     if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
+        sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0 ||
         foresee_copy(c->daemon->store, &state, &err) < 0) {
         api_fail(c, &err);
         deploying_free(w);

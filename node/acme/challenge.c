@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/acme/challenge.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/netip.h"
+#include "node/acme/acme.h"
+#include "node/base/child.h"
+
+enum {
+    PROBE_MS = 5000,
+    STRICT_MISSES = 5, /* for so many tries every address must answer: members may be starting */
+    MEMBERS_MS = 30000,
+    MEMBERS_POLL_MS = 200,
+    HOOK_MS = 300000, /* for the hook, and again for its record to show */
+    HOOK_POLL_MS = 2000,
+    HOOK_WORDS_MAX = 160,
+};
+
+enum sight {
+    SIGHT_NONE, /* no answer at all */
+    SIGHT_WRONG,
+    SIGHT_RIGHT,
+};
+
+static const char *base_name(const struct order *o)
+{
+    return o->row.host + (o->row.host[0] == '*' ? 2 : 0);
+}
+
+static enum sight look_http(const struct order *o, const char *address, const char *path,
+                            const char *expected)
+{
+    /* A proxy in front may redirect to https, and the CA follows. */
+    for (int tls = 0; tls < 2; tls++) {
+        cleanup_free char *url =
+            str_printf("%s://%s/.well-known/%s", tls ? "https" : "http", o->row.host, path);
+        cleanup_outgoing struct outgoing_answer answer = {0};
+        struct outgoing_request request = {
+            .url = url, .address = address, .timeout_ms = PROBE_MS, .cancel = &o->cancel};
+        if (outgoing_send(&request, &answer, &(struct err){0}) < 0)
+            return tls ? SIGHT_WRONG : SIGHT_NONE;
+        if (answer.status == 200 && str_starts(str_or_empty(answer.body.data), expected))
+            return SIGHT_RIGHT;
+        if (answer.status / 100 != 3)
+            break;
+    }
+    return SIGHT_WRONG;
+}
+
+static enum sight look_dns(const char *server, const char *name, const char *type,
+                           const char *expected)
+{
+    struct lookup found = {0};
+    if (lookup_records(server, name, type, &found, NULL) < 0)
+        return SIGHT_NONE;
+    return lookup_has(&found, expected) ? SIGHT_RIGHT : SIGHT_WRONG;
+}
+
+/* --- before the order ------------------------------------------------------------------------- */
+
+static bool is_public(const char *text)
+{
+    static const char *const ranges[] = {
+        "0.0.0.0/8",     "10.0.0.0/8",     "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16",
+        "172.16.0.0/12", "192.168.0.0/16", "::1/128",       "fc00::/7",    "fe80::/10"};
+    struct in6_addr address;
+    struct network_prefix range;
+    if (!netip_parse(text, &address))
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(ranges); i++)
+        if (netprefix_parse(ranges[i], &range) && netprefix_contains(&range, &address))
+            return false;
+    return true;
+}
+
+static bool has_public(const struct lookup *addresses)
+{
+    for (size_t i = 0; i < addresses->n; i++)
+        if (is_public(addresses->values[i]))
+            return true;
+    return false;
+}
+
+static int check_addresses(const struct order *o, const struct lookup *addresses, struct err *err)
+{
+    const char *silent = NULL;
+    bool reached = false;
+    if (addresses->n == 0)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "DNS has no address for %.100s: add an A record for a member, such as %s",
+                       o->row.host, o->members.values[0]);
+    if (!has_public(addresses) && !o->keys.issuer.acme.url)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "DNS gives the private address %s, which the CA cannot reach: use "
+                       "'certificate: cluster', or --dns-hook or --dns-resolver of 'wherry ingress "
+                       "set'",
+                       addresses->values[0]);
+    for (size_t i = 0; i < addresses->n; i++) {
+        const char *address = addresses->values[i];
+        enum sight sight = look_http(o, address, "wherry", o->cluster);
+        if (sight == SIGHT_WRONG)
+            return err_set(err, ERR_UNAVAILABLE,
+                           "DNS gives %s, where another server answers on port 80: change that %s "
+                           "record",
+                           address, strchr(address, ':') ? "AAAA" : "A");
+        reached |= sight == SIGHT_RIGHT;
+        silent = sight == SIGHT_NONE ? address : silent;
+    }
+    if (silent && (!reached || o->misses < STRICT_MISSES))
+        return err_set(err, ERR_UNAVAILABLE,
+                       "DNS gives %s, where port 80 does not answer: open it. If it is open from "
+                       "outside only: 'wherry ingress set --dns-check off'",
+                       silent);
+    return 0;
+}
+
+/* ERR_NOTFOUND: this name does not use the zone. */
+static int check_zone(const struct order *o, struct err *err)
+{
+    const struct acme_settings *s = &o->keys.issuer.acme;
+    if (!s->zone)
+        return err_set(err, ERR_NOTFOUND,
+                       "a wildcard needs DNS-01: 'wherry ingress set' with --dns-zone or "
+                       "--dns-hook, or your own certificate");
+    cleanup_free char *name = str_printf("_acme-challenge.%s", base_name(o));
+    cleanup_free char *target = str_printf("%s.%s", base_name(o), s->zone);
+    if (look_dns(s->resolver, name, "CNAME", target) != SIGHT_RIGHT)
+        return err_set(err, ERR_NOTFOUND, "add this record to DNS: %s. CNAME %s.", name, target);
+    if (!s->no_check && look_dns(s->resolver, s->zone, "TXT", o->cluster) != SIGHT_RIGHT)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "questions about %.80s do not reach this cluster: give it NS records that "
+                       "name members, and open UDP port 53 there",
+                       s->zone);
+    return 0;
+}
+
+int challenge_choose(struct order *o, struct err *err)
+{
+    const struct acme_settings *s = &o->keys.issuer.acme;
+    struct lookup addresses = {0};
+    bool wildcard = o->row.host[0] == '*';
+    int rv = check_zone(o, err);
+    if (rv != ERR_NOTFOUND || (wildcard && !s->has_hook))
+        return rv;
+    rv = wildcard ? 0 : lookup_records(s->resolver, o->row.host, "A", &addresses, err);
+    if (rv == 0 && !wildcard)
+        rv = lookup_records(s->resolver, o->row.host, "AAAA", &addresses, err);
+    if (rv < 0 && !s->no_check)
+        return rv;
+    o->row.by_hook = s->has_hook && !has_public(&addresses);
+    if (o->row.by_hook)
+        return 0;
+    rv = s->no_check ? 0 : check_addresses(o, &addresses, err);
+    if (rv == 0)
+        o->row.thumbprint = acme_thumbprint(&o->keys);
+    return rv;
+}
+
+/* --- the proof -------------------------------------------------------------------------------- */
+
+/* Where the hook's record goes: the CA follows a CNAME. */
+static char *record_name(const struct order *o)
+{
+    cleanup_free char *name = str_printf("_acme-challenge.%s", base_name(o));
+    struct lookup alias = {0};
+    lookup_records(o->keys.issuer.acme.resolver, name, "CNAME", &alias, NULL);
+    const char *to = alias.values[0]; /* a stranger's text, on its way to a script */
+    bool plain = *to != '-' && to[strspn(to, "abcdefghijklmnopqrstuvwxyz0123456789-_.")] == '\0';
+    if (alias.n == 0 || !plain)
+        return str_printf("%s.", name);
+    /* A CNAME for "*" answers for every name, but only until the hook sets ours. */
+    cleanup_free char *other = str_printf("_wherry-none.%s", base_name(o));
+    bool for_all = look_dns(o->keys.issuer.acme.resolver, other, "CNAME", to) == SIGHT_RIGHT;
+    return str_printf("%s.", for_all ? name : to);
+}
+
+static int run_hook(const struct order *o, const char *action, const char *name, struct err *err)
+{
+    const char *const argv[] = {"/proc/self/fd/3", action, name, o->row.txt, NULL};
+    cleanup_buf struct buf said = BUF_INIT;
+    int rv = child_run(argv, str_or_empty(o->keys.secrets.hook), HOOK_MS, &o->cancel, &said, err);
+    if (rv == ERR_NOTFOUND)
+        return err_set(err, ERR_FAILED, "the leader lacks the program in the DNS hook's #! line");
+    if (rv <= 0)
+        return rv < 0 ? err_wrap(err, "the DNS hook") : 0;
+    /* Its words may hold a token, and viewers see the problem. */
+    buf_consume(&said, said.len > HOOK_WORDS_MAX ? said.len - HOOK_WORDS_MAX : 0);
+    log_warn("acme", "the DNS hook said at '%s %s': %s", action, name, said.data);
+    return err_set(err, ERR_FAILED,
+                   "the DNS hook ended with status %d; its output is in the leader's log", rv);
+}
+
+/* Returns the first of @servers that still lacks the proof in the end, or NULL. One that does not
+ * answer at all is not waited for. */
+static const char *await_proof(const struct order *o, const struct lookup *servers,
+                               const char *name, int64_t patience_ms, int64_t poll_ms)
+{
+    cleanup_free char *expected = str_printf("wherry-check.%s", str_or_empty(o->row.thumbprint));
+    int64_t end_ms = clock_boot_ms() + patience_ms;
+    for (size_t i = 0; i < servers->n && !o->cancel;) {
+        const char *server = servers->values[i];
+        enum sight sight = o->row.thumbprint
+                               ? look_http(o, server, "acme-challenge/wherry-check", expected)
+                               : look_dns(server, name, "TXT", o->row.txt);
+        if (sight != SIGHT_WRONG)
+            i++;
+        else if (clock_boot_ms() > end_ms || !order_sleep(o, poll_ms))
+            return server;
+    }
+    return NULL;
+}
+
+static int present_by_hook(const struct order *o, struct err *err)
+{
+    const struct acme_settings *s = &o->keys.issuer.acme;
+    cleanup_free char *name = record_name(o);
+    struct lookup servers = {0};
+    int rv = run_hook(o, "present", name, err);
+    if (rv < 0 || s->no_check)
+        return rv;
+    /* Not the resolver: asked too early, it would remember that there is no such record. */
+    lookup_authorities(s->resolver, name, &servers);
+    const char *late = await_proof(o, &servers, name, HOOK_MS, HOOK_POLL_MS);
+    if (late)
+        return err_set(err, ERR_FAILED,
+                       "%d minutes after the DNS hook ran, name server %s lacks the TXT record %s",
+                       HOOK_MS / 60000, late, name);
+    return 0;
+}
+
+int challenge_present(struct order *o, struct err *err)
+{
+    if (o->row.by_hook)
+        return present_by_hook(o, err);
+    cleanup_free char *name =
+        str_printf("%s.%s", base_name(o), str_or_empty(o->keys.issuer.acme.zone));
+    /* A member that never shows it runs another server on that port, and is not in DNS. */
+    await_proof(o, &o->members, name, MEMBERS_MS, MEMBERS_POLL_MS);
+    return 0;
+}
+
+void challenge_clean(struct order *o)
+{
+    if (!o->row.by_hook || !o->row.txt || o->cancel)
+        return;
+    cleanup_free char *name = record_name(o);
+    run_hook(o, "cleanup", name, &(struct err){0});
+}

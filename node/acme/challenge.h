@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * challenge - prove to a CA that a name is ours, and never ask it to look before the proof shows.
+ *
+ *     DNS-01 by the zone   when _acme-challenge.NAME is a CNAME into it (zone.h)
+ *     DNS-01 by the hook   for wildcards, and for names without a public address
+ *     HTTP-01              otherwise: HAProxy answers on every member
+ *
+ * Blocking: for jobs.
+ */
+#ifndef WHERRY_NODE_ACME_CHALLENGE_H
+#define WHERRY_NODE_ACME_CHALLENGE_H
+
+#include "node/acme/order.h"
+
+/* Choose one that can succeed, and note it in the row. An error names what is missing. */
+int challenge_choose(struct order *order, struct err *err);
+
+/* Publish the proof, and wait until every server that the CA may ask has it. */
+int challenge_present(struct order *order, struct err *err);
+
+/* Have the hook remove its record, if it set one. */
+void challenge_clean(struct order *order);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/acme/settings.h"
+
+#include "base/base.h"
+#include "base/netip.h"
+#include "cluster/cert.h"
+#include "node/acme/acme.h"
+#include "node/acme/jws.h"
+#include "node/dns/records.h"
+
+#include <openssl/x509.h>
+
+enum {
+    WORD_MAX = 500,
+    MAC_KEY_MIN = 16,
+};
+
+static int put(char **field, const char *value)
+{
+    free(*field);
+    *field = *value ? str_copy(value) : NULL;
+    return 0;
+}
+
+static int put_url(struct acme_settings *s, const char *value, struct err *err)
+{
+    if (str_equal(value, "letsencrypt") || str_equal(value, ACME_LETS_ENCRYPT))
+        value = "";
+    else if (str_equal(value, "letsencrypt-staging"))
+        value = "https://acme-staging-v02.api.letsencrypt.org/directory";
+    if (*value && (!str_starts(value, "https://") || strchr(value, '@')))
+        return err_set(err, ERR_INVALID,
+                       "give the https URL of a CA's directory, 'letsencrypt' or "
+                       "'letsencrypt-staging'");
+    /* These belong to one CA. A request sets them again after the URL. */
+    if (!str_equal(str_or_empty(s->url), value)) {
+        put(&s->ca, "");
+        put(&s->eab_id, "");
+        put(&s->profile, "");
+    }
+    return put(&s->url, value);
+}
+
+static int put_email(struct acme_settings *s, const char *value, struct err *err)
+{
+    const char *at = strchr(value, '@');
+    if (*value && (!at || at == value || !strchr(at, '.') || strpbrk(value, ",?<>:")))
+        return err_set(err, ERR_INVALID, "give one address, such as ops@example.org");
+    return put(&s->email, value);
+}
+
+static int put_binding(struct site_keys *keys, const char *value, struct err *err)
+{
+    cleanup_secret struct buf key = BUF_INIT;
+    const char *colon = strrchr(value, ':');
+    if (*value &&
+        (!colon || colon == value || !base64url_decode(colon + 1, &key) || key.len < MAC_KEY_MIN))
+        return err_set(err, ERR_INVALID, "give ID:KEY, with the key in base64 as the CA shows it");
+    cleanup_free char *id = str_printf("%.*s", colon ? (int)(colon - value) : 0, value);
+    bytes_set(&keys->secrets.eab_key, key.data, key.len);
+    return put(&keys->issuer.acme.eab_id, id);
+}
+
+static int put_zone(struct acme_settings *s, const char *value, struct err *err)
+{
+    cleanup_free char *name = NULL;
+    if (*value && (record_check_name(value, &name, err) < 0 || *name == '*' || !strchr(name, '.')))
+        return err_set(err, ERR_INVALID, "give a name of its own, such as acme.example.org");
+    return put(&s->zone, str_or_empty(name));
+}
+
+static int put_word(struct site_keys *keys, const char *name, const char *value, struct err *err)
+{
+    struct acme_settings *s = &keys->issuer.acme;
+    struct in6_addr address;
+    for (size_t i = 0; value[i]; i++)
+        if (value[i] <= ' ' || value[i] > '~' || i == WORD_MAX)
+            return err_set(err, ERR_INVALID, "give at most %d characters of ASCII, without blanks",
+                           WORD_MAX);
+    if (str_equal(name, "acme"))
+        return put_url(s, value, err);
+    if (str_equal(name, "email"))
+        return put_email(s, value, err);
+    if (str_equal(name, "acme-profile"))
+        return put(&s->profile, value);
+    if (str_equal(name, "eab"))
+        return put_binding(keys, value, err);
+    if (str_equal(name, "dns-zone"))
+        return put_zone(s, value, err);
+    if (str_equal(name, "dns-resolver"))
+        return *value && !netip_parse(value, &address)
+                   ? err_set(err, ERR_INVALID, "give an IP address, without a port")
+                   : put(&s->resolver, value);
+    if (!str_equal(name, "dns-check"))
+        return err_set(err, ERR_INVALID, "there is no such setting");
+    if (*value && !str_equal(value, "on") && !str_equal(value, "off"))
+        return err_set(err, ERR_INVALID, "give 'on' or 'off'");
+    s->no_check = str_equal(value, "off");
+    return 0;
+}
+
+static int put_ca(struct acme_settings *s, const char *pem, struct err *err)
+{
+    X509 *cert = NULL;
+    if (strstr(pem, "PRIVATE KEY") || (*pem && cert_from_pem(pem, &cert, err) < 0))
+        return err_set(err, ERR_INVALID, "give a file with certificates in PEM, and no key");
+    X509_free(cert);
+    return put(&s->ca, pem);
+}
+
+static int put_file(struct site_keys *keys, bool is_hook, const char *value, struct err *err)
+{
+    cleanup_secret struct buf plain = BUF_INIT;
+    if (strlen(value) > ISSUER_FILE_MAX)
+        return err_set(err, ERR_TOOBIG, "the file has more than %d bytes", ISSUER_FILE_MAX);
+    for (const char *at = value + (str_starts(value, "\xef\xbb\xbf") ? 3 : 0); *at; at++)
+        if (!str_starts(at, "\r\n"))
+            buf_putc(&plain, *at);
+    const char *text = str_or_empty(plain.data);
+    if (!is_hook)
+        return put_ca(&keys->issuer.acme, text, err);
+    if (*text && !str_starts(text, "#!"))
+        return err_set(err, ERR_INVALID, "give a script whose first line is like #!/bin/sh");
+    keys->issuer.acme.has_hook = *text;
+    return put(&keys->secrets.hook, text);
+}
+
+int acme_setting_put(struct site_keys *keys, const char *name, const char *value, struct err *err)
+{
+    bool is_hook = str_equal(name, "dns-hook");
+    int rv = is_hook || str_equal(name, "acme-ca") ? put_file(keys, is_hook, value, err)
+                                                   : put_word(keys, name, value, err);
+    return rv < 0 ? err_wrap(err, "--%.30s", name) : 0;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * settings - what an admin may say about the CA and its challenges. Pure.
+ */
+#ifndef WHERRY_NODE_ACME_SETTINGS_H
+#define WHERRY_NODE_ACME_SETTINGS_H
+
+#include "node/trust/site_key.h"
+
+/* Check @value and make it the setting @name of @keys (struct issuer_request). ERR_INVALID says
+ * how it should look. */
+int acme_setting_put(struct site_keys *keys, const char *name, const char *value, struct err *err);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/acme/sites.h"
+
+#include "base/base.h"
+#include "cluster/consensus.h"
+#include "node/acme/issuing.h"
+#include "node/acme/zone.h"
+#include "node/base/daemon.h"
+#include "node/trust/contents.h"
+#include "node/trust/keys.h"
+#include "node/trust/parts.h"
+
+struct sites {
+    struct daemon *daemon;
+    struct issuing *issuing;
+    struct acme_zone *zone;
+};
+
+struct sites *sites_new(struct daemon *d)
+{
+    struct sites *sites = mem_alloc(1, sizeof(*sites));
+    *sites = (struct sites){.daemon = d, .issuing = issuing_new(d), .zone = acme_zone_new(d)};
+    return sites;
+}
+
+void sites_on_change(struct sites *sites, unsigned tables)
+{
+    const unsigned ours =
+        1U << TABLE_SERVICE | 1U << TABLE_CONTENT | 1U << TABLE_ISSUER | 1U << TABLE_CERTIFICATE;
+    if (!sites)
+        return;
+    if (tables == 0 || (tables & ours && consensus_is_ready(sites->daemon->consensus)))
+        issuing_wake(sites->issuing);
+    if (tables & 1U << TABLE_ISSUER)
+        acme_zone_on_change(sites->zone);
+}
+
+void sites_free(struct sites *sites)
+{
+    if (!sites)
+        return;
+    issuing_free(sites->issuing);
+    acme_zone_free(sites->zone);
+    free(sites);
+}
+
+const char *sites_zone_problem(const struct sites *sites)
+{
+    return sites ? acme_zone_problem(sites->zone) : NULL;
+}
+
+int sites_open(struct daemon *d, struct site_keys *keys, struct err *err)
+{
+    const struct seal_key *cluster_key;
+    int rv = keys_current(d->trust->keys, &cluster_key, err);
+    return rv < 0 ? rv : site_keys_open(d->store, cluster_key, keys, err);
+}
+
+void sites_new_keys(struct daemon *d, struct site_keys *keys)
+{
+    struct site_secrets *secrets = &keys->secrets;
+    if (keys->key.generation > 0)
+        bytes_set(&secrets->key_before, keys->key.bytes, SEAL_KEY_BYTES);
+    seal_key_new(keys->key.generation + 1, &keys->key);
+    free(secrets->account_key);
+    free(secrets->ca_key);
+    free(keys->issuer.site_ca);
+    secrets->account_key = site_cert_new_key();
+    secrets->ca_key = site_cert_new_key();
+    keys->issuer.site_ca = site_cert_new_ca(secrets->ca_key, daemon_now_ms(d));
+}
+
+struct change_issuer_set sites_close(struct daemon *d, struct site_keys *keys)
+{
+    const struct seal_key *cluster_key;
+    check(keys_current(d->trust->keys, &cluster_key, &(struct err){0}) == 0);
+    site_keys_close(keys, cluster_key);
+    return (struct change_issuer_set){.issuer = keys->issuer};
+}
+
+int sites_pem(struct daemon *d, const struct certificate *row, struct buf *out, struct err *err)
+{
+    cleanup_site_keys struct site_keys keys = {0};
+    cleanup_secret struct buf key = BUF_INIT;
+    int rv = sites_open(d, &keys, err);
+    if (rv == 0)
+        rv = site_keys_unseal(&keys, row->host, &row->key, &key, err);
+    if (rv == 0)
+        buf_printf(out, "%s%s", row->chain, key.data);
+    return rv;
+}
+
+int sites_read_secret(struct daemon *d, const struct content *secret, const char *host,
+                      struct site_cert *ret, struct err *err)
+{
+    cleanup_secret struct buf pem = BUF_INIT;
+    const struct seal_key *cluster_key;
+    int rv = keys_current(d->trust->keys, &cluster_key, err);
+    if (rv == 0)
+        rv = content_open(cluster_key, secret, &pem, err);
+    if (rv == 0 && site_cert_read(str_or_empty(pem.data), host, daemon_now_ms(d), ret, err) < 0)
+        rv = err_wrap(err, "secret %.60s", secret->base);
+    return rv;
+}
