@@ -109,11 +109,10 @@ static const struct option_case cases[] = {
      {"NoNewPrivs:\t0\n4755:0\n"}},
     {"tty-less", {0}, "tty", {"not a tty"}},
     {"memory",
-     {.memory_bytes = 64 << 20,
-      .options = {.memswap_bytes = 96 << 20, .reserved_bytes = 32 << 20, .swappiness_set = 11}},
+     {.memory_bytes = 64 << 20, .options = {.memswap_bytes = 96 << 20, .swappiness_set = 11}},
      "cd /sys/fs/cgroup/memory; cat memory.limit_in_bytes memory.memsw.limit_in_bytes "
-     "memory.soft_limit_in_bytes memory.swappiness",
-     {"67108864\n100663296\n33554432\n10\n"}},
+     "memory.swappiness",
+     {"67108864\n100663296\n10\n"}},
     {"swap-none",
      {.memory_bytes = 64 << 20},
      "cat /sys/fs/cgroup/memory/memory.memsw.limit_in_bytes",
@@ -182,6 +181,23 @@ static unsigned run_case(const struct option_case *c)
     return failed;
 }
 
+/* Newer kernels accept a soft limit in version 1 of control groups, and ignore it. */
+static bool has_soft_limits(void)
+{
+    cleanup_free char *group = str_printf("/sys/fs/cgroup/memory/wherry-soft-%d", (int)getpid());
+    cleanup_free char *path = str_printf("%s/memory.soft_limit_in_bytes", group);
+    cleanup_buf struct buf text = BUF_INIT;
+    bool has = mkdir(group, 0755) == 0 && file_write_kernel(path, "33554432", NULL) == 0 &&
+               file_read(path, 64, &text, NULL) == 0 && str_equal(text.data, "33554432\n");
+    rmdir(group);
+    return has;
+}
+
+static const struct option_case reserved = {"memory-reserved",
+                                            {.options = {.reserved_bytes = 32 << 20}},
+                                            "cat /sys/fs/cgroup/memory/memory.soft_limit_in_bytes",
+                                            {"33554432\n"}};
+
 static void test_options(void **unused)
 {
     (void)unused;
@@ -189,6 +205,8 @@ static void test_options(void **unused)
     unsigned failed = 0;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         failed += run_case(&cases[i]);
+    if (has_soft_limits())
+        failed += run_case(&reserved);
     assert_int_equal(failed, 0);
 }
 
