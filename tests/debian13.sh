@@ -3,9 +3,9 @@
 # Debian 13 in a folder: build there with its own libraries, run the unit tests and the simulation, make and
 # install the package. Then upgrade a cluster from this machine's programs to those, one member back and on
 # again, with both in one cluster meanwhile: logs, snapshots, messages and images must be the same.
-# Debian 13 is not supported yet: this says what is missing.
 #
 #   tests/debian13.sh [FOLDER]       kept for the next time: build/debian13
+#   tests/debian13.sh FOLDER COMMAND...   run only that, in the sources there: make check-unit
 #
 # $DEBIAN_MIRROR: where the packages come from; else where this machine has its own from.
 set -e
@@ -19,8 +19,13 @@ if [ -z "$DEBIAN13_MOUNTS" ]; then
 fi
 cd "$top"
 
-inside() { chroot "$root" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 TERM=dumb "$@"; }
-build() { inside make -C /src -s -j"$(nproc)" "$@"; }
+# Not by chroot: the kernel allows no user namespaces there, and entering a container would leave it.
+inside() {
+    unshare --mount sh -ec 'cd "$0"; pivot_root . mnt; cd /src; umount -l /mnt; exec env -i "$@"' "$root" \
+        PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive \
+        LAB_SUFFIX="${LAB_SUFFIX:-}-13" ${CFLAGS:+"CFLAGS=$CFLAGS"} "$@"
+}
+build() { inside make -s say= -j"$(nproc)" "$@"; }
 
 if [ ! -e "$root/etc/made" ]; then
     mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' | head -1)}
@@ -30,9 +35,10 @@ if [ ! -e "$root/etc/made" ]; then
     cp /etc/apt/apt.conf.d/* "$root/etc/apt/apt.conf.d/"
     touch "$root/etc/made"
 fi
-cp -L /etc/resolv.conf "$root/etc/"
+cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
 mount --bind "$root" "$root" # runtimes want their root to be a mount
 mount -t proc proc "$root/proc"
+mount -t tmpfs run "$root/run"
 mount --rbind /dev "$root/dev"
 mount --rbind /sys "$root/sys"
 
@@ -47,9 +53,14 @@ inside apt-get update -q >"$root.log"
 inside apt-get install -qy --no-install-recommends make pkg-config >>"$root.log"
 build deps >>"$root.log"
 inside apt-get install -qy --no-install-recommends libcmocka-dev dpkg-dev attr libcap2-bin openssl xz-utils >>"$root.log"
-build all
-build WARN=-w unit sim # tests are linted by the other compiler
-inside bash -c 'cd /src && tests/run.sh "$@"' run $(cd tests && ls unit/*/*_test.c sim/*_test.c | sed 's,^,build/release/tests/,; s,\.c$,,') || status=1
+if [ $# -gt 1 ]; then
+    inside "${@:2}"
+    exit
+fi
+# Does this release have all that "make check" would install?
+build deps-test 'install=apt-get install -qs --no-install-recommends $(1)' >>"$root.log"
+build all unit sim
+build -k check-unit check-sim || status=1
 
 build deb
 inside apt-get install -qy --reinstall --no-install-recommends "$(inside bash -c 'ls -t /src/build/wherry_*.deb | head -1')" >>"$root.log"

@@ -66,7 +66,11 @@ static struct yaml *node_new(struct parser *p, enum yaml_kind kind, struct fy_ev
 {
     struct yaml *node = add_node(&p->document, kind);
     const struct fy_mark *mark = fy_event_start_mark(event);
-    if (mark) {
+    /* A value that is left out stands at its key; libfyaml 0.8 would mark the colon. */
+    bool left_out = event->type == FYET_SCALAR &&
+                    fy_token_scalar_style(event->scalar.value) == FYSS_PLAIN &&
+                    fy_token_get_text_length(event->scalar.value) == 0;
+    if (mark && !left_out) {
         p->line = mark->line + 1;
         p->column = mark->column + 1;
     }

@@ -4,6 +4,7 @@
 
 #include "cluster/server_internal.h"
 
+#include <errno.h>
 #include <grp.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -33,6 +34,12 @@ static int open_raw(void)
     struct timeval limit = {.tv_sec = 5};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
     return fd;
+}
+
+/* Newer libuv uses io_uring, and closing an earlier test's ring interrupts this thread later. */
+static ssize_t receive(int fd, struct buf *in)
+{
+    return TEMP_FAILURE_RETRY(recv(fd, buf_reserve(in, 4096), 4096, 0));
 }
 
 static void round_trips(void **state)
@@ -218,7 +225,7 @@ static int last_code(int fd)
     cleanup_buf struct buf in = BUF_INIT;
     int code = 0;
     for (;;) {
-        ssize_t n = recv(fd, buf_reserve(&in, 4096), 4096, 0);
+        ssize_t n = receive(fd, &in);
         if (n <= 0)
             break;
         in.len += (size_t)n;
@@ -292,7 +299,7 @@ static void pipelined_calls(void **state)
     assert_int_equal(send(fd, out.data, out.len, 0), out.len);
     cleanup_buf struct buf in = BUF_INIT;
     for (int got = 0; got < 40;) {
-        ssize_t n = recv(fd, buf_reserve(&in, 4096), 4096, 0);
+        ssize_t n = receive(fd, &in);
         assert_true(n > 0);
         in.len += (size_t)n;
         while (in.len >= WIRE_HEADER && in.len >= WIRE_HEADER + wire_frame_len(in.data)) {

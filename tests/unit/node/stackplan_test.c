@@ -4,6 +4,7 @@
 #include "node/leader/stackplan.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static const struct plan_item *find(const struct plan_reply *reply, const char *action,
                                     const char *object)
@@ -12,7 +13,8 @@ static const struct plan_item *find(const struct plan_reply *reply, const char *
         if (strcmp(reply->items[i].action, action) == 0 &&
             strcmp(reply->items[i].object, object) == 0)
             return &reply->items[i];
-    return NULL;
+    fail_msg("the plan does not %s %s", action, object);
+    abort();
 }
 
 static struct deploy_service service_of(char *name, char *image, int64_t replicas)
