@@ -210,31 +210,39 @@ static const struct content_key *key_of(const struct content_key *keys, size_t n
     return NULL;
 }
 
-static int reseal(struct apply *apply, int64_t id, const struct content_key *by, int64_t generation,
-                  struct err *err)
+/* Only the record is written: thousands of secrets keep their names, and what mentions them. */
+static int reseal(struct apply *apply, struct content *content, const struct content_key *by,
+                  int64_t generation, struct buf *record, struct err *err)
 {
-    cleanup_of(content) struct content content = {0};
-    check(store_get(apply->store, TABLE_CONTENT, id, &content) == 0);
-    if (content.key.data.len == 0)
-        return 0;
     if (!by || by->key.generation != generation || by->key.data.len == 0 || by->key.data.len > 256)
         return err_set(err, ERR_CONFLICT, "secret %s was changed meanwhile; try again",
-                       content.base);
-    content.key.generation = generation;
-    bytes_set(&content.key.data, by->key.data.data, by->key.data.len);
-    apply_put(apply, TABLE_CONTENT, &content);
+                       content->base);
+    struct content resealed = *content; /* borrows all of it */
+    resealed.key = by->key;
+    resealed.modified_index = apply->index;
+    buf_reset(record);
+    record_encode(&content_type, &resealed, record);
+    sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_CONTENT_REWRITE);
+    sql_int(stmt, 1, content->id);
+    sql_blob(stmt, 2, record->data, record->len);
+    sql_run(stmt);
+    apply->changed |= 1U << TABLE_CONTENT;
     return 0;
 }
 
 int contents_reseal(struct apply *apply, const struct content_key *keys, size_t n,
                     int64_t generation, struct err *err)
 {
-    struct content *secrets;
-    size_t secrets_n;
+    cleanup_buf struct buf record = BUF_INIT;
+    sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_CONTENT_SECRETS);
     int rv = 0;
-    contents_between(apply, "secret ", "secret ~", &secrets, &secrets_n);
-    for (size_t i = 0; i < secrets_n && rv == 0; i++)
-        rv = reseal(apply, secrets[i].id, key_of(keys, n, i, secrets[i].id), generation, err);
-    record_free_list(&content_type, secrets, secrets_n);
+    for (size_t i = 0; rv == 0 && sql_step(stmt);) {
+        cleanup_of(content) struct content content;
+        row_decode(TABLE_CONTENT, stmt, &content);
+        if (content.key.data.len > 0)
+            rv =
+                reseal(apply, &content, key_of(keys, n, i++, content.id), generation, &record, err);
+    }
+    sql_reset(stmt);
     return rv;
 }

@@ -173,7 +173,7 @@ void mentions_put(struct store *store, enum table table, int64_t id, const void 
 {
     const struct content *content = row;
     if (table == TABLE_CONTENT && content->created_index != content->modified_index)
-        return; /* its stack stays, and all secrets are written when the cluster key changes */
+        return; /* its stack stays */
     mentions_drop(store, table, id);
     add_row(store, table, row);
 }
