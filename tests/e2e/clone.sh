@@ -17,10 +17,16 @@ YAML
 )
 test_case "deploy" w 1 deploy -f "$file"
 
-# Host 4 is a machine with the data folder of host 3 as it is now.
-copy_disk() {
-    rm -rf "${LAB_DATA:?}/4" && cp -a "$LAB_DATA/3" "$LAB_DATA/4" && rm -rf "$LAB_DATA/4/containers"
+# Host 4 is a machine with the data folder of host 3 as it is now. Unlike a disk's snapshot, a copy
+# of files is torn if the daemon writes meanwhile: it is then made again.
+files_of_3() { find "$LAB_DATA/3" -name containers -prune -o -printf '%p %s %C@\n' | cksum; }
+copy_once() {
+    local files
+    files=$(files_of_3)
+    rm -rf "${LAB_DATA:?}/4" && cp -a "$LAB_DATA/3" "$LAB_DATA/4" && rm -rf "$LAB_DATA/4/containers" &&
+        [ "$(files_of_3)" = "$files" ]
 }
+copy_disk() { wait_for 30 "a copy of a quiet disk" copy_once; }
 
 start_copy() { # start_copy [OPTION...]: as n3
     mkdir -p "$LAB_RUN/4"
@@ -28,7 +34,7 @@ start_copy() { # start_copy [OPTION...]: as n3
         --run "$LAB_RUN/4" "$@" >>"$LAB_RUN/4.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/4.pid"
     disown
-    wait_for 20 "the copy's daemon" test -S "$LAB_RUN/4/wherry.sock"
+    wait_for 20 "the copy's daemon" test -S "$LAB_RUN/4/wherry.sock" || { tail -5 "$LAB_RUN/4.log"; return 1; }
 }
 
 told() { w 4 status | grep -q "identity of n3 is running.*this disk is a copy.*delete $LAB_DATA/4"; }
