@@ -145,6 +145,15 @@ bool filter_platform(const char *platform, const struct node *node)
     return *arch && (str_equal(node->arch, arch) || is_listed(str_or_empty(more), arch));
 }
 
+/* Does @node run one of @architectures, "amd64,arm64"? None are named where they are not known. */
+static bool filter_image(const char *architectures, const struct node *node)
+{
+    if (!*str_or_empty(architectures) || is_listed(architectures, str_or_empty(node->arch)))
+        return true;
+    const char *more = pair_get(node->labels, node->labels_n, NODE_LABEL_RUNS_TOO);
+    return more && is_listed(architectures, more);
+}
+
 /* One that does not say what it has may have it. */
 static bool filter_runtime(const char *runtime, const struct node *node)
 {
@@ -155,6 +164,8 @@ static bool filter_runtime(const char *runtime, const struct node *node)
 enum refusal filter_machine(const struct spec *spec, const struct node *node)
 {
     if (!filter_platform(spec->platform, node))
+        return REFUSED_PLATFORM;
+    if (!*str_or_empty(spec->platform) && !filter_image(spec->image_architectures, node))
         return REFUSED_PLATFORM;
     if (!filter_runtime(spec->options.runtime, node))
         return REFUSED_RUNTIME;

@@ -70,7 +70,7 @@ enum refusal {
     REFUSED_DOWN,         /* The leader has lost touch with it. */
     REFUSED_PAUSED,       /* An operator wants no new tasks on it. */
     REFUSED_DRAINING,     /* An operator asked for it to be emptied. */
-    REFUSED_PLATFORM,     /* Another system or processor than spec.platform. */
+    REFUSED_PLATFORM,     /* Not of spec.platform, or of one that the image is for. */
     REFUSED_RUNTIME,      /* Has no such OCI runtime as spec.options.runtime. */
     REFUSED_CONSTRAINT,   /* Lacks what spec.constraints asks for. */
     REFUSED_VOLUME,       /* The home of one of its volumes is another node. */

@@ -61,8 +61,12 @@ static void say(const struct view *view, const struct demand *demand,
         buf_puts(out, refusal_text(refusal));
         break;
     case REFUSED_PLATFORM:
-        buf_printf(out, "is %s/%s, not %s", str_or_empty(page->node->os),
-                   str_or_empty(page->node->arch), str_or_empty(demand->spec->platform));
+        if (!*str_or_empty(demand->spec->platform))
+            buf_printf(out, "is %s, but the image is only for %s", str_or_empty(page->node->arch),
+                       str_or_empty(demand->spec->image_architectures));
+        else
+            buf_printf(out, "is %s/%s, not %s", str_or_empty(page->node->os),
+                       str_or_empty(page->node->arch), str_or_empty(demand->spec->platform));
         break;
     case REFUSED_RUNTIME:
         buf_printf(

@@ -123,6 +123,8 @@ static int check_strings(const struct spec *spec, const char *object, struct err
     if (strlen(str_or_empty(spec->image_digest)) > IMAGE_BYTES_MAX)
         return err_set(err, ERR_INVALID, "%s: its image's digest is longer than %d bytes", object,
                        IMAGE_BYTES_MAX);
+    if (strlen(str_or_empty(spec->image_architectures)) > IMAGE_BYTES_MAX)
+        return err_set(err, ERR_INVALID, "%s: its image has too many architectures", object);
     for (size_t i = 0; i < spec->environment_n; i++) {
         const char *pair = str_or_empty(spec->environment[i]);
         const char *equals = strchr(pair, '=');

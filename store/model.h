@@ -259,6 +259,8 @@ struct spec {
     /* What the name stood for when the service was deployed, "docker.io/library/web@sha256:…"; "":
      * nobody knew. Every task runs these bits. */
     char *image_digest;
+    /* The processors that those bits are for, "amd64,arm64"; "": not known. */
+    char *image_architectures FIELD(.since = 9);
     enum pull_policy pull_policy;
     char *platform; /* "linux/arm64"; "": the node's own */
     struct container_options options;

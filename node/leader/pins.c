@@ -6,16 +6,19 @@
 #include "cluster/api.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
 #include "runtime/base/peers.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_name.h"
+#include "store/level.h"
 
 #include <pthread.h>
 
 enum {
     SILENT_MS = 5000, /* a registry that did not answer is left alone so long */
     SILENT_KEPT = 16,
+    LEVEL_ARCHITECTURES = 9,
 };
 
 /* A question about one image: a job owns it, and the request while it waits. */
@@ -28,11 +31,13 @@ struct lookup {
     enum pin_way way;
     bool members; /* what they have may be used */
     bool ask;
+    bool wants_architectures;
     bool done;            /* loop only */
     pthread_mutex_t lock; /* for the rest */
     char of_members[72];
     char of_registry[72];
-    struct err err; /* the registry's */
+    char architectures[IMAGE_ARCHITECTURES_SIZE]; /* of the registry's image */
+    struct err err;                               /* the registry's */
 };
 
 struct pins {
@@ -137,6 +142,13 @@ static void work(void *arg)
     if (err.code == 0)
         str_fill(l->of_registry, sizeof(l->of_registry), digest);
     pthread_mutex_unlock(&l->lock);
+    if (err.code != 0 || !l->wants_architectures || atomic_load(l->giving_up))
+        return;
+    char architectures[IMAGE_ARCHITECTURES_SIZE];
+    pin_architectures(l->runtime, l->image, digest, architectures);
+    pthread_mutex_lock(&l->lock);
+    str_fill(l->architectures, sizeof(l->architectures), architectures);
+    pthread_mutex_unlock(&l->lock);
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */
@@ -159,8 +171,46 @@ static void on_closed(uv_handle_t *handle)
     free(p);
 }
 
+static bool find_deployed(struct daemon *d, const char *stack, const char *service,
+                          struct service *ret)
+{
+    cleanup_free char *name = str_printf("%s.%s", str_or_empty(stack), str_or_empty(service));
+    if (store_find(d->store, TABLE_SERVICE, name, ret) < 0)
+        return false;
+    if (!ret->removed)
+        return true;
+    record_release(&service_type, ret);
+    return false;
+}
+
+/* The same bits keep what was known of them, so that this alone never changes a service. */
+static void set_architectures(struct pins *p, size_t i)
+{
+    struct spec *spec = &p->deploy->services[i].spec;
+    struct lookup *l = p->of_service[i];
+    struct service deployed = {0};
+    free(steal(&spec->image_architectures)); /* is not the caller's to say */
+    if (find_deployed(p->daemon, p->deploy->name, p->deploy->services[i].name, &deployed)) {
+        bool same =
+            str_equal(deployed.spec.image, spec->image) &&
+            str_equal(str_or_empty(deployed.spec.image_digest), str_or_empty(spec->image_digest));
+        if (same)
+            spec->image_architectures = steal(&deployed.spec.image_architectures);
+        record_release(&service_type, &deployed);
+        if (same)
+            return;
+    }
+    if (!l)
+        return;
+    pthread_mutex_lock(&l->lock);
+    spec->image_architectures = str_copy(l->architectures);
+    pthread_mutex_unlock(&l->lock);
+}
+
 static void end(struct pins *p, const struct err *err)
 {
+    for (size_t i = 0; i < p->deploy->services_n && err->code == 0; i++)
+        set_architectures(p, i);
     for (size_t i = 0; i < p->lookups_n; i++) {
         p->lookups[i]->pins = NULL;
         if (p->lookups[i]->done)
@@ -192,7 +242,7 @@ static void take_found(struct lookup *l, struct pin_found *found, struct err *er
     str_fill(found->registry, sizeof(found->registry), l->of_registry);
     *err = l->err;
     pthread_mutex_unlock(&l->lock);
-    if (!l->done)
+    if (!l->done && !*found->registry)
         err_set(err, ERR_TIMEOUT, "%.150s: its registry did not answer within %d s", l->image,
                 PINS_MS / 1000);
     if (l->ask && !is_answer(err->code))
@@ -238,7 +288,7 @@ static void conclude(struct pins *p)
     if (p->daemon->stopping)
         err_set(&err, ERR_CANCELED, "this member is stopping");
     for (size_t i = 0; i < p->deploy->services_n && err.code == 0; i++)
-        if (p->of_service[i])
+        if (p->of_service[i] && p->of_service[i]->way != PIN_STAYS)
             conclude_one(p, i, &err);
     end(p, &err);
 }
@@ -301,6 +351,7 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
                          .image = str_copy(spec->image),
                          .way = way,
                          .members = members,
+                         .wants_architectures = store_level(d->store) >= LEVEL_ARCHITECTURES,
                          .ask = may_ask && way != PIN_MEMBERS};
     check(pthread_mutex_init(&l->lock, NULL) == 0);
     if (l->ask && is_silent(l->image, &l->err))
@@ -311,18 +362,6 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
     p->lookups = mem_resize(p->lookups, p->lookups_n + 1, sizeof(struct lookup *));
     p->lookups[p->lookups_n++] = l;
     return l;
-}
-
-static bool find_deployed(struct daemon *d, const char *stack, const char *service,
-                          struct service *ret)
-{
-    cleanup_free char *name = str_printf("%s.%s", str_or_empty(stack), str_or_empty(service));
-    if (store_find(d->store, TABLE_SERVICE, name, ret) < 0)
-        return false;
-    if (!ret->removed)
-        return true;
-    record_release(&service_type, ret);
-    return false;
 }
 
 /* What service @i needs, which may be nothing. */
@@ -337,6 +376,11 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     enum pin_way way = pin_decide(spec, known ? &deployed.spec : NULL, p->deploy->pull, &digest);
     free(spec->image_digest); /* is not the caller's to say */
     spec->image_digest = digest;
+    /* A name with a digest needs no registry, unless it matters which members can run it. */
+    if (way == PIN_STAYS && !digest && d->runtime && strchr(str_or_empty(spec->image), '@') &&
+        spec->pull_policy != PULL_NEVER &&
+        !(known && str_equal(deployed.spec.image, spec->image)) && !members_will_do(d, spec))
+        p->of_service[i] = ask(p, spec, way, may_ask);
     if (known)
         record_release(&service_type, &deployed);
     if (digest && !*digest)

@@ -47,7 +47,7 @@ static void differences(const struct record_type *type, const void *a, const voi
 {
     for (size_t i = 0; i < type->fields_n; i++) {
         const struct field *f = &type->fields[i];
-        if (record_field_equal(f, a, b))
+        if (record_field_equal(f, a, b) || strcmp(f->name, "image_architectures") == 0)
             continue;
         if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
             describe_digest(a, b, out);

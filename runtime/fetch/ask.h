@@ -18,4 +18,8 @@ int ask_digest(const struct settings *settings, const char *name, int folder_fd,
 int ask_entry(const struct settings *settings, const char *name, int folder_fd, int64_t max_bytes,
               struct err *err);
 
+/* Report each architecture that the image "NAME@DIGEST" has for Linux; none if it does not say. */
+int ask_architectures(const struct settings *settings, const char *name, int folder_fd,
+                      int64_t max_bytes, struct err *err);
+
 #endif

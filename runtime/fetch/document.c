@@ -147,3 +147,37 @@ int document_resolve(struct registry *registry, const char *version,
     struct getting g = {version, "", &content, ret_digest};
     return anywhere(registry, head_at, &g, err);
 }
+
+static int on_config(void *arg, const void *data, size_t len, struct err *err)
+{
+    struct buf *content = arg;
+    if (content->len + len > IMAGE_DOCUMENT_MAX)
+        return err_set(err, ERR_TOOBIG, "the image's config has more than %d bytes",
+                       IMAGE_DOCUMENT_MAX);
+    buf_append(content, data, len);
+    return 0;
+}
+
+static int config_at(struct registry *registry, size_t at, void *arg, struct err *err)
+{
+    struct getting *g = arg;
+    buf_release(g->content);
+    int rv = registry_get_blob(registry, at, g->version, 0, on_config, g->content, NULL, err);
+    if (rv < 0)
+        return rv;
+    struct digest *hash = digest_new();
+    digest_update(hash, str_or_empty(g->content->data), g->content->len);
+    digest_text(hash, g->digest);
+    if (strcmp(g->promised, g->digest) != 0)
+        return err_set(err, ERR_CORRUPT, "registry %.60s: the image's config has another digest",
+                       registry_host(registry, at));
+    return 0;
+}
+
+int document_get_config(struct registry *registry, const char *digest, struct buf *ret_content,
+                        struct err *err)
+{
+    char found[IMAGE_DIGEST_SIZE];
+    struct getting g = {digest, digest, ret_content, found};
+    return anywhere(registry, config_at, &g, err);
+}

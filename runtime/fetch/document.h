@@ -42,4 +42,8 @@ int document_resolve(struct registry *registry, const char *version,
 /* Put the failure of a mirror, @why, behind that of the registry in @err. */
 void document_add_mirror(struct err *err, const struct err *why);
 
+/* Get the image config @digest, as document_get() gets a manifest. */
+int document_get_config(struct registry *registry, const char *digest, struct buf *ret_content,
+                        struct err *err);
+
 #endif

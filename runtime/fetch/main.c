@@ -5,6 +5,7 @@
  *     wherry-image pull FOLDER MAX-BYTES NAME        from a registry to the ingest folder
  *     wherry-image push FOLDER MAX-BYTES NAME        the blobs of FOLDER to a registry
  *     wherry-image resolve FOLDER MAX-BYTES NAME     what the name stands for
+ *     wherry-image archs   FOLDER MAX-BYTES NAME     the architectures that it is for
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
  *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
@@ -118,6 +119,11 @@ static int run_push(char **argv, int64_t max_bytes, struct err *err)
 static int run_resolve(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, ask_digest, err);
+}
+
+static int run_archs(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, ask_architectures, err);
 }
 
 static int run_check(char **argv, int64_t max_bytes, struct err *err)
@@ -255,6 +261,7 @@ static const struct mode {
     {"check", 5, run_check},      {"load", 4, run_load},         {"unpack", 9, run_unpack},
     {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
     {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
+    {"archs", 5, run_archs},
 };
 
 enum {

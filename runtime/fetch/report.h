@@ -9,6 +9,7 @@
  *                                it was filed
  *     image DIGEST NAME          a manifest whose blobs were all reported; NAME may be "-"
  *     digest DIGEST              what a name stands for
+ *     architecture NAME          one that an image is for
  *     opaque PATH                this folder of the layer hides what lower layers have in it
  *     implied PATH               this folder was not in the archive but something in it was
  *     login ORIGIN               how is that reached, to which a registry redirects? y: it is in
@@ -49,7 +50,7 @@ void report_image(const char *digest, const char *name);
 /* Ask a question of @kind about @path: "opaque". */
 bool report_ask(const char *kind, const char *path);
 
-/* Say what a layer cannot hold itself; @kind is "opaque" or "implied". */
+/* Say @path, or a name, in a line of @kind: "opaque", "implied" or "architecture". */
 void report_path(const char *kind, const char *path);
 
 /* The last line: "done" when @err is NULL. */

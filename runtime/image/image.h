@@ -111,6 +111,15 @@ int image_push(struct runtime *rt, const char *ref, const struct image_push_opti
  * of whatever architecture. Errors as of image_pull. */
 int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], struct err *err);
 
+enum {
+    IMAGE_ARCHITECTURES_SIZE = 160,
+};
+
+/* Ask the registry of @ref which architectures its image @digest has for Linux: "amd64,arm64", or
+ * "" when the image does not say. Errors as of image_pull. */
+int image_architectures(struct runtime *rt, const char *ref, const char *digest,
+                        char ret[IMAGE_ARCHITECTURES_SIZE], struct err *err);
+
 /* Load every image of the OCI layout or docker archive (a tar, plain or packed with gzip, zstd, xz
  * or bzip2) at @path. @ret_names gets a NULL-terminated array of the normalized names, which the
  * caller frees. One image without a name is ERR_INVALID unless @name gives one; among several it is

@@ -2,6 +2,7 @@
 #include "runtime/base/registry.h"
 
 #include "base/base.h"
+#include "base/container/architecture.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/image/image.h"
@@ -38,9 +39,28 @@ static int on_digest(void *arg, char **words, size_t n, enum image_answer *ret_a
     return 0;
 }
 
+/* The helper's "architecture NAME", added once to the list @arg. */
+static int on_architecture(void *arg, char **words, size_t n, enum image_answer *ret_answer,
+                           struct err *err)
+{
+    char *list = arg;
+    const char *variant;
+    (void)ret_answer;
+    if (n != 2 || strcmp(words[0], "architecture") != 0)
+        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+    const char *name = architecture_of(words[1], &variant);
+    cleanup_free char *all = str_printf(",%s,", list);
+    cleanup_free char *one = str_printf(",%s,", name);
+    cleanup_free char *longer = str_printf("%s%s%s", list, *list ? "," : "", name);
+    if (name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] ||
+        (!strstr(all, one) && !str_fill(list, IMAGE_ARCHITECTURES_SIZE, longer)))
+        return err_set(err, ERR_CORRUPT, "its architectures are too many, or have invalid names");
+    return 0;
+}
+
 /* Run the helper's @mode, which writes no file, on @what. */
 static int run_helper(struct runtime *rt, const char *mode, const char *what, int settings_fd,
-                      char *digest, struct err *err)
+                      char *answer, struct err *err)
 {
     cleanup_free char *folder = str_printf("%s/images/ingest/pull", rt->data_dir);
     const char *const argv[] = {mode, folder, "0", what, NULL};
@@ -48,8 +68,9 @@ static int run_helper(struct runtime *rt, const char *mode, const char *what, in
                                    .input_fd = settings_fd,
                                    .online = true,
                                    .label = what,
-                                   .on_line = on_digest,
-                                   .arg = digest};
+                                   .on_line =
+                                       str_equal(mode, "archs") ? on_architecture : on_digest,
+                                   .arg = answer};
     int rv = file_mkdirs(folder, 0700, err);
     return rv < 0 ? rv : image_helper_run(rt, &job, err);
 }
@@ -82,5 +103,24 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
     if (rv < 0)
         return err_wrap(err, "%.100s", ref);
     str_fill(ret_digest, IMAGE_DIGEST_SIZE, digest);
+    return 0;
+}
+
+int image_architectures(struct runtime *rt, const char *ref, const char *digest,
+                        char ret[IMAGE_ARCHITECTURES_SIZE], struct err *err)
+{
+    cleanup_close int fd = -1;
+    struct image_ref parsed;
+    char list[IMAGE_ARCHITECTURES_SIZE] = "";
+    int rv = image_ref_parse(ref, &parsed, err);
+    if (rv < 0)
+        return rv;
+    str_fill(parsed.digest, sizeof(parsed.digest), digest);
+    cleanup_free char *name = image_ref_format(&parsed);
+    struct registry_wish wish = {.registry = parsed.registry, .mirrors = true};
+    if ((rv = registry_settings(rt, &wish, &fd, err)) < 0 ||
+        run_helper(rt, "archs", name, fd, list, err) < 0)
+        return rv < 0 ? rv : err_wrap(err, "%.100s", ref);
+    str_fill(ret, IMAGE_ARCHITECTURES_SIZE, list);
     return 0;
 }
