@@ -63,6 +63,7 @@
     X("service.inspect", name_request, service_info)                                               \
     X("service.scale", scale_request, empty)                                                       \
     X("service.act", service_act_request, empty)                                                   \
+    X("service.halt", halt_request, halt_reply)                                                    \
     X("service.history", name_request, history_reply)                                              \
     X("service.why", filter_request, why_reply)                                                    \
     X("service.foresee", dry_run_request, plan_reply)                                              \
@@ -71,6 +72,7 @@
     X("event.list", event_request, event_reply)                                                    \
     X("task.list", filter_request, task_list_reply)                                                \
     X("logs.read", logs_request, logs_reply)                                                       \
+    X("logs.kept", kept_logs_request, task_list_reply)                                             \
     X("exec.start", exec_request, session_started)                                                 \
     X("attach.start", attach_request, session_started)                                             \
     X("session.read", session_read_request, session_read_reply)                                    \
@@ -509,7 +511,14 @@ struct logs_request {
     bool has_tail;
     int64_t tail;    /* last lines only, with has_tail on the first request */
     int64_t wait_ms; /* wait for more, at most 30000 */
+    char *kept_on;   /* the member whose logs.kept named the task; "" for those of task.list */
 } RECORD(logs_request);
+
+/* List the tasks of stopped services whose logs member @node still has. */
+struct kept_logs_request {
+    char *node;
+    char *name; /* "stack", "stack.service" or "stack.service.slot" */
+} RECORD(kept_logs_request);
 
 struct logs_reply {
     struct bytes lines; /* CRI text format, whole lines */

@@ -25,6 +25,20 @@ struct dry_run_request {
     int64_t replicas;
 } RECORD(dry_run_request);
 
+/* End the tasks of @services on member @node if its disk is full, since it then takes no changes.
+ * Call until it is done, then stop or remove the services: otherwise their tasks are replaced. */
+struct halt_request {
+    char *node;
+    char **services; /* "app.web" */
+    size_t services_n;
+} RECORD(halt_request);
+
+struct halt_reply {
+    int64_t tasks; /* that were ended this way, or are ending */
+    bool done;
+    bool disk_full; /* still */
+} RECORD(halt_reply);
+
 /* A task goes to another member, "" for any. */
 struct task_move_request {
     char *name; /* "app.web.2" */

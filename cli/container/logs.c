@@ -67,6 +67,43 @@ int log_tasks_list(struct cli *cli, char *const *names, size_t names_n, bool all
     return 0;
 }
 
+static bool has_stopped(struct cli *cli, char *name)
+{
+    struct service_list_reply list;
+    struct err err;
+    bool any = false;
+    if (cli_brief(cli, "service.list", &(struct filter_request){.name = name}, &list, &err) < 0)
+        return false;
+    for (size_t i = 0; i < list.services_n; i++)
+        any = any || list.services[i].stopped;
+    record_release(&service_list_reply_type, &list);
+    return any;
+}
+
+/* Stopped services have no tasks, so every member is asked for the logs that it has kept. */
+static void add_kept(struct cli *cli, char *name, struct task_list_reply *tasks)
+{
+    struct node_list_reply nodes;
+    struct err err;
+    if (!has_stopped(cli, name) || cli_call(cli, "node.list", &(struct empty){0}, &nodes, &err) < 0)
+        return;
+    for (size_t i = 0; i < nodes.nodes_n; i++) {
+        struct kept_logs_request request = {.node = nodes.nodes[i].name, .name = name};
+        struct task_list_reply some;
+        if (str_equal(nodes.nodes[i].role, "witness"))
+            continue;
+        if (!str_equal(nodes.nodes[i].status, "up")) {
+            cli_warn("%s is down, and may have logs of stopped tasks", request.node);
+        } else if (cli_call(cli, "logs.kept", &request, &some, &err) == 0) {
+            merge_tasks(tasks, &some);
+            record_release(&task_list_reply_type, &some);
+        } else if (err.code != ERR_UNSUPPORTED) { /* release 0.8.0 keeps none */
+            cli_warn("logs of stopped tasks on %s: %s", request.node, err.msg);
+        }
+    }
+    record_release(&node_list_reply_type, &nodes);
+}
+
 /* --- what is there -----------------------------------------------------------------------------
  */
 
@@ -149,10 +186,15 @@ static int say_none(const char *name, struct err *err)
 static int print_all(struct cli *cli, const struct logs_options *o, char *const *names,
                      size_t names_n, struct log_printer *printer, struct err *err)
 {
-    struct task_list_reply tasks;
+    struct task_list_reply tasks = {0}, present;
     struct client *client;
-    if (log_tasks_list(cli, names, names_n, true, &tasks, err) < 0)
+    if (log_tasks_list(cli, names, names_n, true, &present, err) < 0)
         return err->code;
+    /* A task that is in both lists is about to leave the state: it is read as a kept one. */
+    for (size_t i = 0; i < names_n; i++)
+        add_kept(cli, names[i], &tasks);
+    merge_tasks(&tasks, &present);
+    record_release(&task_list_reply_type, &present);
     size_t n = tasks.tasks_n;
     if (n == 0 && !o->follow)
         return say_none(names[0], err);

@@ -18,6 +18,8 @@ void log_source_init(struct log_source *source, const struct task_info *task, bo
         .cursor = {.task_id = task->id, .has_tail = has_tail, .tail = tail},
         .more = true,
     };
+    if (str_equal(task->state, "stopped")) /* logs.kept named it */
+        source->cursor.kept_on = source->node;
 }
 
 void log_source_release(struct log_source *source)

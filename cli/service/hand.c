@@ -6,6 +6,7 @@
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
 #include "cli/compose/compose_reader.h"
+#include "cli/service/halt.h"
 #include "cli/service/rollout.h"
 
 enum {
@@ -92,6 +93,9 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
     struct names names = {0};
     struct empty reply;
     int rv = 0;
+    if (strcmp(action, "stop") == 0)
+        halt_on_full_disks(cli, words_n, words, false,
+                           o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS);
     for (int i = 0; i < words_n && rv == 0; i++)
         rv = add_word(cli, words[i], &names, err);
     for (size_t i = 0; i < names.n && rv == 0; i++) {

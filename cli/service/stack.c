@@ -4,6 +4,7 @@
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
 #include "cli/compose/compose_reader.h"
+#include "cli/service/halt.h"
 #include "cli/service/plan.h"
 #include "cli/service/rollout.h"
 
@@ -67,6 +68,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 {
     const struct wait_options *o = options;
     int rv = 0, asked = 0;
+    halt_on_full_disks(cli, words_n, words, true, timeout_of(o));
     for (int i = 0; i < words_n && rv == 0; i++) {
         if (ask_to_remove(cli, words[i], err) == 0)
             words[asked++] = words[i];

@@ -170,6 +170,8 @@ int leave_forget(const char *data_dir, struct err *err)
     cleanup_free char *raft = str_printf("%s/raft", data_dir);
     cleanup_free char *identity = str_printf("%s/identity", data_dir);
     cleanup_free char *going = str_printf("%s/identity.left", data_dir);
+    cleanup_free char *stopped = str_printf("%s/stopped", data_dir);
+    file_remove_tree(stopped, NULL); /* their numbers mean other services in the next cluster */
     int rv = file_remove_tree(raft, err);
     if (rv == 0)
         rv = log_state_forget(data_dir, err);

@@ -216,7 +216,8 @@ static void on_forwarded(void *arg, const struct err *err, const struct reply *r
                 str_or_empty(answer.message));
     record_release(&proposed_type, &answer);
     q->state = PROPOSAL_CATCHING_UP;
-    if (q->abandoned || store_index(q->owner->daemon->store) >= q->result.index)
+    if (q->abandoned || store_index(q->owner->daemon->store) >= q->result.index ||
+        space_is_short(q->owner->daemon)) /* it would not catch up */
         complete(q, &q->result);
 }
 

@@ -22,6 +22,7 @@ enum {
     TRANSFERS = 6,     /* then changes are refused */
     HEARD_MS = 1500,   /* in which all that are up have sent a heartbeat */
     MIB = 1 << 20,
+    SPARE_LEAVES_BYTES = 288 * MIB, /* enough for the reserve, and to load images */
 };
 
 struct space {
@@ -30,7 +31,8 @@ struct space {
     int64_t free_bytes;      /* for us, who are root … */
     int64_t available_bytes; /* … and as df says it */
     bool is_short;
-    int transfers; /* attempts since we are short and lead */
+    int64_t spare_bytes; /* that the spare file was last asked to have */
+    int transfers;       /* attempts since we are short and lead */
     int64_t transfer_ms;
     int64_t leading_ms; /* since when both holds, 0: it does not */
     int64_t heir;       /* who was asked last */
@@ -78,6 +80,24 @@ static void make_reserve(const struct daemon *d)
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0 && fallocate(fd, 0, 0, SPACE_RESERVE_BYTES) < 0 && errno == ENOSPC)
         unlink(path);
+}
+
+static char *spare_path(const struct daemon *d)
+{
+    return str_printf("%s/spare", d->data_dir);
+}
+
+/* It grows with the state, and only while that leaves plenty. A witness has no tasks to end. */
+static void make_spare(struct space *s, int64_t free_bytes)
+{
+    int64_t size = (needed(s->daemon) / SPACE_MORE_BYTES + 3) * SPACE_MORE_BYTES;
+    if (s->daemon->witness || size <= s->spare_bytes || free_bytes < size + SPARE_LEAVES_BYTES)
+        return;
+    s->spare_bytes = size;
+    cleanup_free char *path = spare_path(s->daemon);
+    cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || fallocate(fd, 0, 0, size) < 0)
+        log_info("space", "no spare room is kept in %s: %s", path, strerror(errno));
 }
 
 void space_make_room(const struct daemon *d)
@@ -162,7 +182,24 @@ static void on_timer(uv_timer_t *timer)
         give_up_reserve(d, free_bytes);
     else if (free_bytes >= need + SPACE_MORE_BYTES + SPACE_RESERVE_BYTES)
         make_reserve(d);
+    make_spare(s, free_bytes);
     hand_on(s);
+}
+
+void space_release_spare(struct daemon *d)
+{
+    struct space *s = d->member->space;
+    cleanup_free char *path = spare_path(d);
+    if (!s)
+        return;
+    on_timer(&s->timer);
+    /* Truncated, because XFS frees the blocks of a deleted file only later. */
+    if (!s->is_short || truncate(path, 0) < 0)
+        return;
+    unlink(path);
+    log_warn("space", "%s is given up, so that this member can take changes", path);
+    s->spare_bytes = 0;
+    on_timer(&s->timer);
 }
 
 struct space *space_new(struct daemon *d)

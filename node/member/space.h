@@ -9,6 +9,9 @@
  * nothing is left, so that the daemon can start and others' containers do not take the last block,
  * and made again later. Nothing of this is in the log: members say it in their heartbeats.
  *
+ * A second file (DATA/spare) holds enough room to take changes again. It is only released after
+ * the tasks that filled the disk were ended (api_halt.c), since they would use it up.
+ *
  * Loop thread.
  */
 #ifndef WHERRY_NODE_MEMBER_SPACE_H
@@ -37,6 +40,9 @@ struct space *space_new(struct daemon *d);
 
 /* End; its memory is gone some turns of the loop later. NULL is fine. */
 void space_free(struct space *space);
+
+/* Look at the disk now, and release the spare room if it is still full. */
+void space_release_spare(struct daemon *d);
 
 /* May we, who lead, take changes? 0; ERR_BUSY: leadership is being handed on, try again;
  * ERR_NOSPACE: no, and *err names machine, folder, what is free and what is needed. */

@@ -82,7 +82,7 @@ static void wake_companions(const struct agent *a)
 
 static bool should_end(const struct agent *a)
 {
-    return a->row_gone || a->task.desired == DESIRED_END;
+    return a->row_gone || a->halted || a->task.desired == DESIRED_END;
 }
 
 /* Greater than any before, also than what an earlier process of ours said that our copy of the
@@ -153,7 +153,7 @@ void agent_set_task(struct agent *a, const struct task *task)
 
 void agent_report(struct agent *a)
 {
-    if (a->row_gone)
+    if (a->row_gone || (a->quiet_ms != 0 && a->task.desired != DESIRED_END))
         return;
     report_task(a->daemon->task->report,
                 &(struct task_observation){.task_id = a->task_id,
@@ -736,6 +736,10 @@ void agent_step(struct agent *a)
     if (a->busy || !a->known || a->daemon->stopping)
         return;
     int64_t now = clock_boot_ms();
+    if (a->quiet_ms != 0 && now >= a->quiet_ms) {
+        a->quiet_ms = 0;
+        agent_report(a);
+    }
     if (should_end(a) && a->phase < AGENT_DRAIN)
         begin_end(a);
     if (a->busy)

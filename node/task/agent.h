@@ -51,6 +51,8 @@ struct agent {
     struct task task; /* the row as last seen */
     struct spec spec; /* what the task runs */
     bool row_gone;    /* the store has no such task any more */
+    bool halted;      /* it is to end, whatever its row says: reconcile_halt() */
+    int64_t quiet_ms; /* … and that is not reported before this boot time, unless the row agrees */
     bool known;       /* the runtime was asked what there is of it */
 
     enum agent_phase phase;

@@ -8,10 +8,14 @@
 #include "node/base/job.h"
 #include "node/task/agent.h"
 #include "node/task/container_of.h"
+#include "node/task/kept_logs.h"
+#include "node/task/parts.h"
+#include "node/task/reconcile.h"
 #include "node/trust/contents.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/run/inspect.h"
+#include "runtime/run/log.h"
 #include "runtime/run/memfile.h"
 #include "runtime/run/update.h"
 #include "runtime/volume/volume.h"
@@ -41,6 +45,8 @@ struct agent_job {
     struct content_files files; /* configs and secrets */
     size_t volumes_n;
     struct volume *volumes; /* of each mount what the state says; zeroed: nothing */
+    bool keeps_log;         /* when the container is removed */
+    struct kept_log log;
     atomic_bool cancelled;
     const atomic_bool *giving_up; /* the daemon's */
     struct err err;
@@ -506,6 +512,12 @@ void agent_run_kill(struct agent *a)
 static void work_remove(void *arg)
 {
     struct agent_job *job = arg;
+    struct err err;
+    if (job->keeps_log && log_keep(job->runtime, job->id, job->log.name, &err) < 0) {
+        job->keeps_log = false;
+        if (err.code != ERR_NOTFOUND)
+            log_warn("node", "the log of %s is not kept: %s", job->id, err.msg);
+    }
     if (container_remove(job->runtime, job->id, &job->err) < 0 ||
         (!job->shares && network_netns_remove(job->netns, &job->err) < 0) ||
         memfiles_remove(job->runtime, job->id, &job->err) < 0)
@@ -522,10 +534,14 @@ static void work_remove(void *arg)
 
 static void done_remove(struct agent_job *job)
 {
+    if (job->keeps_log)
+        kept_logs_add(reconcile_kept_logs(job->agent->daemon->task->reconcile), &job->log);
     agent_on_removed(job->agent, &job->err);
 }
 
 void agent_run_remove(struct agent *a)
 {
-    run(a, work_remove, done_remove, true);
+    struct agent_job *job = new_job(a, done_remove, true);
+    job->keeps_log = kept_log_of(a->daemon, &a->task, &job->log);
+    jobs_run(a->daemon->jobs, work_remove, on_done, job);
 }

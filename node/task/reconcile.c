@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/task/kept_logs.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
@@ -15,6 +16,7 @@
 enum {
     ALONE_MS = 4000, /* without a leader for so long after the start, act alone */
     IDLE_MS = 3000,
+    HALT_QUIET_MS = 15000, /* as long as the change that follows a halt may take */
 };
 
 /* A container that was found at the start. */
@@ -37,6 +39,7 @@ struct reconcile {
     struct found *found;
     size_t found_n;
     size_t removing; /* jobs that remove strays */
+    struct kept_logs kept;
     int handles;
 };
 
@@ -48,6 +51,7 @@ struct discovery {
     struct reconcile *reconcile;
     struct found *found;
     size_t found_n;
+    struct kept_logs kept;
     struct err err;
 };
 
@@ -56,6 +60,7 @@ static void work_discover(void *arg)
     struct discovery *job = arg;
     struct runtime *rt = job->reconcile->daemon->runtime;
     char **ids = NULL;
+    kept_logs_load(&job->kept, rt);
     if (container_list(rt, &ids, &job->err) < 0)
         return;
     size_t n = 0;
@@ -85,6 +90,7 @@ static void done_discover(void *arg)
     }
     r->found = job->found;
     r->found_n = job->found_n;
+    r->kept = job->kept;
     r->discovered = true;
     free(job);
     reconcile_wake(r);
@@ -259,6 +265,7 @@ static void on_timer(uv_timer_t *timer)
     drop_gone(r);
     if (r->found_n > 0 && (daemon_is_synced(r->daemon) || r->daemon->removed))
         remove_strays(r);
+    kept_logs_sweep(&r->kept, r->daemon);
     reconcile_arm(r);
 }
 
@@ -266,6 +273,19 @@ void reconcile_read(struct reconcile *r)
 {
     if (!r->stopping && r->discovered && r->acting)
         read_tasks(r);
+}
+
+void reconcile_halt(struct reconcile *r, int64_t task_id)
+{
+    struct agent *a = find_agent(r, task_id);
+    if (!a)
+        return;
+    if (!a->halted)
+        log_info("node", "%s is ended by request, as the disk is full", a->id);
+    a->halted = true;
+    a->quiet_ms = clock_boot_ms() + HALT_QUIET_MS;
+    agent_cancel_fetch(a);
+    reconcile_wake(r);
 }
 
 bool reconcile_has_single(const struct reconcile *r)
@@ -354,11 +374,14 @@ void reconcile_free(struct reconcile *r)
     for (size_t i = 0; i < r->found_n; i++)
         free(r->found[i].id);
     free(r->found);
+    free(r->kept.all);
     free(r);
 }
 
 void reconcile_on_change(struct reconcile *r, unsigned tables)
 {
+    if (tables & 1U << TABLE_SERVICE)
+        r->kept.check_due = true;
     if (!(tables & 1U << TABLE_TASK))
         return;
     r->dirty = true;
@@ -386,4 +409,9 @@ bool reconcile_has_read(const struct reconcile *r)
 const struct agent *reconcile_agents(const struct reconcile *r)
 {
     return r->agents;
+}
+
+struct kept_logs *reconcile_kept_logs(struct reconcile *r)
+{
+    return &r->kept;
 }

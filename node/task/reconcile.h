@@ -34,6 +34,10 @@ void reconcile_wake(struct reconcile *r);
 /* Let the agents know now what the store has. */
 void reconcile_read(struct reconcile *r);
 
+/* End task @task_id although the state does not say so yet. The leader is told once the state does,
+ * or some seconds after the last call: told at once, it would start a successor. */
+void reconcile_halt(struct reconcile *r, int64_t task_id);
+
 /* True when a task of a single service is here, or is to be. */
 bool reconcile_has_single(const struct reconcile *r);
 
@@ -51,5 +55,8 @@ bool reconcile_has_read(const struct reconcile *r);
 
 /* All agents, in no order. Borrowed. */
 const struct agent *reconcile_agents(const struct reconcile *r);
+
+/* The logs of stopped services here. Borrowed. */
+struct kept_logs *reconcile_kept_logs(struct reconcile *r);
 
 #endif

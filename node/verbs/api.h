@@ -77,6 +77,7 @@ void api_clean_uploads(struct daemon *d);
     X(service_list) X(service_inspect) X(scale) X(task_list)     \
     X(service_act) X(service_history) X(service_why) X(task_move) \
     X(job_list) X(service_foresee) X(event_list)                 \
+    X(service_halt) X(logs_kept)                                 \
     X(logs) X(exec) X(attach)                                    \
     X(session_read) X(session_write) X(session_end)              \
     X(port_connect) X(port_read) X(port_write) X(port_end)       \

@@ -5,8 +5,12 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/base/waiters.h"
+#include "node/call/elsewhere.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
+#include "node/task/kept_logs.h"
+#include "node/task/parts.h"
+#include "node/task/reconcile.h"
 #include "node/verbs/api.h"
 #include "runtime/run/log.h"
 
@@ -23,7 +27,7 @@ struct log_wait {
     struct daemon *daemon;
     struct runtime *runtime;
     struct logs_request request;
-    char id[24];
+    char id[40];
     bool reading;    /* a job is under way */
     bool fresh;      /* a job has read since we last looked */
     bool over;       /* the caller was answered */
@@ -72,8 +76,16 @@ static void done_read(void *arg)
         waiters_wake(w->daemon->waiters);
 }
 
+static const struct kept_log *find_kept(struct daemon *d, int64_t task_id)
+{
+    return d->witness ? NULL : kept_logs_find(reconcile_kept_logs(d->task->reconcile), task_id);
+}
+
 static void start_read(struct log_wait *w)
 {
+    const struct kept_log *kept = find_kept(w->daemon, w->request.task_id);
+    if (kept)
+        str_fill(w->id, sizeof(w->id), kept->name);
     w->reading = true;
     w->next_ms = clock_boot_ms() + LOG_READ_MS;
     w->err = (struct err){0};
@@ -129,12 +141,79 @@ static void read_here(struct api_call *c, const struct logs_request *r)
     w->daemon = c->daemon;
     w->runtime = c->daemon->runtime;
     w->request = *r;
+    w->request.kept_on = NULL; /* borrowed */
     w->request.tail = r->tail > 0 ? r->tail : 0;
     w->cursor = (struct log_cursor){
         .run = r->run > 0 ? r->run : 0, .file = r->file, .offset = r->offset > 0 ? r->offset : 0};
     snprintf(w->id, sizeof(w->id), "t%lld", (long long)r->task_id);
     /* At least one read, also without a wait. */
     waiters_add(c->daemon->waiters, r->wait_ms > 1 ? r->wait_ms : 1, poll_logs, w);
+}
+
+/* --- of stopped services ---------------------------------------------------------------------- */
+
+/* The service of @log, if it is stopped and the caller may see it. The caller releases it. */
+static bool service_of(struct api_call *c, const struct kept_log *log, struct service *ret)
+{
+    if (store_get(c->daemon->store, TABLE_SERVICE, log->service_id, ret) < 0)
+        return false;
+    if (ret->stopped && caller_sees(&c->caller, ret->stack))
+        return true;
+    record_release(&service_type, ret);
+    return false;
+}
+
+static void read_kept(struct api_call *c, const struct logs_request *r)
+{
+    const struct kept_log *log = find_kept(c->daemon, r->task_id);
+    struct service service;
+    if (!log || !service_of(c, log, &service)) {
+        api_fail_with(c, ERR_NOTFOUND, "task %lld is gone", (long long)r->task_id);
+        return;
+    }
+    record_release(&service_type, &service);
+    read_here(c, r);
+}
+
+static void list_kept(struct api_call *c, const struct object_name *name,
+                      struct task_list_reply *reply)
+{
+    const struct kept_logs *logs = reconcile_kept_logs(c->daemon->task->reconcile);
+    reply->tasks = mem_alloc(logs->n, sizeof(*reply->tasks));
+    for (size_t i = 0; i < logs->n; i++) {
+        const struct kept_log *log = &logs->all[i];
+        struct service s;
+        if ((name->slot && name->slot != log->slot) || !service_of(c, log, &s))
+            continue;
+        if (str_equal(s.stack, name->stack) && (!name->service || str_equal(s.name, name->service)))
+            reply->tasks[reply->tasks_n++] =
+                (struct task_info){.id = log->task_id,
+                                   .name = str_printf("%s.%s.%" PRId64, s.stack, s.name, log->slot),
+                                   .service = str_printf("%s.%s", s.stack, s.name),
+                                   .slot = log->slot,
+                                   .node = str_copy(c->daemon->name),
+                                   .state = str_copy("stopped")};
+        record_release(&service_type, &s);
+    }
+}
+
+void api_logs_kept(struct api_call *c, const void *request)
+{
+    const struct kept_logs_request *r = request;
+    struct task_list_reply reply = {0};
+    struct object_name name;
+    struct err err;
+    if (call_elsewhere(c, r->node, request, 0))
+        return;
+    if (object_name_parse(str_or_empty(r->name), &name, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    if (!c->daemon->witness)
+        list_kept(c, &name, &reply);
+    api_reply(c, &reply);
+    record_release(&task_list_reply_type, &reply);
+    object_name_release(&name);
 }
 
 /* --- there ------------------------------------------------------------------------------------ */
@@ -161,6 +240,11 @@ void api_logs(struct api_call *c, const void *request)
     const struct logs_request *r = request;
     struct daemon *d = c->daemon;
     struct task task;
+    if (*str_or_empty(r->kept_on)) {
+        if (!call_elsewhere(c, r->kept_on, r, 0))
+            read_kept(c, r);
+        return;
+    }
     bool there = store_get(d->store, TABLE_TASK, r->task_id, &task) == 0;
     if (there && !caller_sees(&c->caller, task.stack)) {
         record_release(&task_type, &task);

@@ -11,6 +11,7 @@
 #include "runtime/run/log.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/shim/protocol.h"
 #include "runtime/spec/container_record.h"
@@ -120,13 +121,21 @@ static int64_t *list_runs(int dir_fd, size_t *ret_n)
     return runs;
 }
 
+static char *kept_path(const struct runtime *rt, const char *name)
+{
+    return str_printf("%s/stopped/%s", rt->data_dir, name);
+}
+
 static int open_logs(struct runtime *rt, const char *id, struct err *err)
 {
     if (!container_record_id_ok(id))
         return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *path = str_printf("%s/" SHIM_DIR_LOG, data);
+    cleanup_free char *kept = kept_path(rt, id);
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        fd = open(kept, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return err_set(err, ERR_NOTFOUND, "there is no container %s", id);
     return fd < 0 ? err_errno(err, errno, "open %s", path) : fd;
@@ -297,4 +306,38 @@ int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_
     }
     *cursor = place;
     return 0;
+}
+
+int log_keep(struct runtime *rt, const char *id, const char *name, struct err *err)
+{
+    cleanup_free char *data = container_data_dir(rt, id);
+    cleanup_free char *from = str_printf("%s/" SHIM_DIR_LOG, data);
+    cleanup_free char *to = kept_path(rt, name);
+    cleanup_free char *folder = str_printf("%s/stopped", rt->data_dir);
+    int rv = file_mkdirs(folder, 0700, err);
+    if (rv < 0)
+        return rv;
+    if (rename(from, to) == 0)
+        return 0;
+    return errno == ENOENT ? err_set(err, ERR_NOTFOUND, "container %s has no log", id)
+                           : err_errno(err, errno, "move %s to %s", from, to);
+}
+
+void log_list_kept(struct runtime *rt, void (*cb)(void *arg, const char *name), void *arg)
+{
+    cleanup_free char *path = kept_path(rt, "");
+    DIR *dir = opendir(path);
+    if (!dir)
+        return;
+    for (struct dirent *e; (e = readdir(dir));)
+        if (container_record_id_ok(e->d_name))
+            cb(arg, e->d_name);
+    closedir(dir);
+}
+
+int log_discard(struct runtime *rt, const char *name, struct err *err)
+{
+    check(container_record_id_ok(name));
+    cleanup_free char *path = kept_path(rt, name);
+    return file_remove_tree(path, err);
 }

@@ -33,4 +33,14 @@ int log_read_cri(struct runtime *rt, const char *id, struct log_cursor *cursor, 
 int log_seek_tail(struct runtime *rt, const char *id, int64_t lines, struct log_cursor *cursor,
                   struct err *err);
 
+/* Move the log of container @id, which has ended, to stopped/@name, where it outlives the
+ * container. The functions above then read it with @name as the id. ERR_NOTFOUND: it has no log. */
+int log_keep(struct runtime *rt, const char *id, const char *name, struct err *err);
+
+/* Call @cb with the name of each log that was kept. */
+void log_list_kept(struct runtime *rt, void (*cb)(void *arg, const char *name), void *arg);
+
+/* Delete the kept log @name. A missing one is fine. */
+int log_discard(struct runtime *rt, const char *name, struct err *err);
+
 #endif

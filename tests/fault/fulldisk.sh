@@ -10,7 +10,7 @@ write() { # write N NAME: an entry through member N
         compose "$2" <<YAML
 name: $2
 services:
-  none: {image: "demo/none:1", deploy: {replicas: 0}}
+  none: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}
 YAML
     )"
 }

@@ -168,7 +168,7 @@ for n in 1 2 3 5; do host_reap $n; host_unmount $n; done
 find "$LAB_DATA" -name spec.json -exec \
     sed -Ei "s|\"$LAB_DATA/[0-9]/|\"/var/lib/wherry/|; s|\"$LAB_RUN/[0-9]/|\"/run/wherry/|" {} +
 pack() {
-    tar -C "$LAB_DATA" --sort=name --sparse --xattrs --xattrs-include='*' --numeric-owner --exclude=reserve --exclude=lock \
+    tar -C "$LAB_DATA" --sort=name --sparse --xattrs --xattrs-include='*' --numeric-owner --exclude=reserve --exclude=spare --exclude=lock \
         -cf - 1 2 3 5 files | xz -9e >"$out/stored.tar.xz"
 }
 step pack
