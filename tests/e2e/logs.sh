@@ -91,7 +91,7 @@ kept() { w 1 logs logs.count.1 | cmp - <(all_lines); }
 none_kept() { [ -z "$(ls "$LAB_DATA/2/stopped")" ]; }
 test_case "two services are stopped" w 1 stop logs.count logs.small
 test_case "their logs can still be read" kept
-test_case "also among those of their stack" grep -q 'small 5000$' <(w 1 logs --tail 1 logs)
+test_case "also among those of their stack" grep -q 'small 5000$' <<<"$(w 1 logs --tail 1 logs)"
 daemon_kill 2
 daemon_start 2
 test_case "and after a restart of the daemon" wait_for 30 "the log" kept

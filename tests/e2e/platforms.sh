@@ -48,10 +48,10 @@ test_case "an index says which that is" is_for many "s390x,$own"
 test_case "and so does an image named by its digest" is_for pinned "$own"
 test_case "an entry without a platform rules out no member" is_for open ""
 test_case "nor does an invalid name" is_for odd ""
-test_case "asking the registry again changes nothing" grep -q 'Nothing to do' <(w 2 deploy --pull -f "$file")
+test_case "asking the registry again changes nothing" grep -q 'Nothing to do' <<<"$(w 2 deploy --pull -f "$file")"
 registry_stop
-test_case "nor does a deploy without it" grep -q 'Nothing to do' <(w 2 deploy -f "$file")
+test_case "nor does a deploy without it" grep -q 'Nothing to do' <<<"$(w 2 deploy -f "$file")"
 w 1 scale -d app.foreign=1 >/dev/null
-test_case "an image for no member waits" grep -q '2 are not s390x, as its image is' <(tasks 1 app.foreign)
-test_case "and why says so" grep -q "is $own, but the image is only for s390x" <(w 1 why app.foreign)
+test_case "an image for no member waits" grep -q '2 are not s390x, as its image is' <<<"$(tasks 1 app.foreign)"
+test_case "and why says so" grep -q "is $own, but the image is only for s390x" <<<"$(w 1 why app.foreign)"
 finish
