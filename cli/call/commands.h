@@ -11,6 +11,7 @@ struct command;
     X(deploy)                                                                                      \
     X(plan)                                                                                        \
     X(rm)                                                                                          \
+    X(import)                                                                                      \
     X(ls)                                                                                          \
     X(ps)                                                                                          \
     X(why)                                                                                         \

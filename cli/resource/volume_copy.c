@@ -225,8 +225,7 @@ const struct command command_volume_restore = {
 /* --- move --------------------------------------------------------------------------------------
  */
 
-/* The member that is the home of a volume. */
-static int find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err)
+int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err)
 {
     struct node_list_reply nodes;
     cleanup_free char *silent = NULL;
@@ -323,7 +322,7 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     struct names stopped = {0};
     struct err later;
     (void)words_n;
-    int rv = find_home(cli, words[0], &volume, err);
+    int rv = volume_find_home(cli, words[0], &volume, err);
     if (rv < 0)
         return rv;
     if (str_equal(volume.node, words[1]))

@@ -5,7 +5,14 @@
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 #define WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 
+struct cli;
 struct command;
+struct err;
+struct volume_info;
+
+/* Ask the members that are up which is the home of @volume. The caller releases *@ret.
+ * ERR_NOTFOUND. */
+int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
 
 extern const struct command command_volume_backup, command_volume_restore, command_volume_move,
     command_volume_snapshot;

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/import/docker.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/import/steps.h"
+#include "store/model.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <openssl/evp.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static int inspect_all(const char *kind, json_t **ret, struct err *err)
+{
+    cleanup_buf struct buf ids = BUF_INIT;
+    cleanup_buf struct buf text = BUF_INIT;
+    struct step inspect = {0};
+    int rv = step_run(STEP("docker", kind, "ls", str_equal(kind, "container") ? "-qa" : "-q"), &ids,
+                      err);
+    if (rv < 0 || ids.len == 0)
+        return rv;
+    step_add(&inspect, STEP("docker", kind, "inspect", "--"));
+    for (char *rest = ids.data, *id; (id = strsep(&rest, "\n")) && *id;)
+        step_add(&inspect, STEP(id));
+    rv = step_run(inspect.words, &text, err);
+    free(inspect.words);
+    /* It fails if one has gone since the list was made, but still prints the others. */
+    *ret = json_loadb(str_or_empty(text.data), text.len, 0, NULL);
+    if (json_array_size(*ret) > 0)
+        return 0;
+    return rv < 0 ? rv
+                  : err_set(err, ERR_CORRUPT, "'docker %s inspect' printed no JSON list", kind);
+}
+
+int docker_read(struct docker *docker, struct err *err)
+{
+    cleanup_buf struct buf manager = BUF_INIT;
+    if (inspect_all("container", &docker->containers, err) < 0 ||
+        inspect_all("image", &docker->images, err) < 0 ||
+        inspect_all("volume", &docker->volumes, err) < 0 ||
+        inspect_all("network", &docker->networks, err) < 0 ||
+        step_run(STEP("docker", "info", "-f", "{{.Swarm.ControlAvailable}}"), &manager, err) < 0)
+        return err_wrap(err, "ask Docker what it runs");
+    if (!str_equal(manager.data, "true\n"))
+        return 0;
+    if (inspect_all("service", &docker->services, err) < 0 ||
+        inspect_all("config", &docker->configs, err) < 0)
+        return err_wrap(err, "ask the Swarm what it runs");
+    return 0;
+}
+
+void docker_release(struct docker *docker)
+{
+    json_decref(docker->containers);
+    json_decref(docker->images);
+    json_decref(docker->volumes);
+    json_decref(docker->networks);
+    json_decref(docker->services);
+    json_decref(docker->configs);
+    *docker = (struct docker){0};
+}
+
+json_t *docker_get(const json_t *object, const char *path)
+{
+    size_t len = strcspn(path, "/");
+    json_t *value = json_object_getn(object, path, len);
+    if (path[len])
+        return docker_get(value, path + len + 1);
+    return json_is_null(value) ? NULL : value;
+}
+
+const char *docker_text(const json_t *object, const char *path)
+{
+    return str_or_empty(json_string_value(docker_get(object, path)));
+}
+
+json_t *docker_find(const json_t *array, const char *path, const char *text)
+{
+    json_t *object;
+    JSON_EACH (object, array)
+        if (str_equal(docker_text(object, path), text))
+            return object;
+    return NULL;
+}
+
+bool docker_runs(const json_t *container)
+{
+    return docker_get(container, "State/Running") == json_true();
+}
+
+const char *docker_project_of(const json_t *container)
+{
+    /* A container inherits labels from an image that Compose built, but never "oneoff". */
+    if (str_equal(docker_text(container, "Config/Labels/com.docker.compose.oneoff"), "False"))
+        return docker_text(container, "Config/Labels/" LABEL_PROJECT);
+    return docker_text(container, "Config/Labels/" LABEL_STACK);
+}
+
+const char *docker_service_of(const json_t *container)
+{
+    const char *name = docker_text(container, "Config/Labels/com.docker.swarm.service.name");
+    return *name ? docker_short_name(docker_project_of(container), name)
+                 : docker_text(container, "Config/Labels/com.docker.compose.service");
+}
+
+const char *docker_short_name(const char *stack, const char *name)
+{
+    size_t len = strlen(stack);
+    return str_starts(name, stack) && name[len] == '_' ? name + len + 1 : name;
+}
+
+bool docker_config(const struct docker *docker, const char *name, struct buf *out)
+{
+    const char *text = docker_text(docker_find(docker->configs, "Spec/Name", name), "Spec/Data");
+    cleanup_free unsigned char *data = mem_alloc(strlen(text) + 1, 1);
+    int len = EVP_DecodeBlock(data, (const unsigned char *)text, (int)strlen(text));
+    if (len <= 0)
+        return false;
+    buf_append(out, data, (size_t)len - str_ends(text, "=") - str_ends(text, "=="));
+    return true;
+}
+
+/* The container's files are a stranger's: links stay inside, and only a plain file is opened. */
+static bool read_inside(const json_t *container, const char *path, struct buf *out)
+{
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
+    struct stat st;
+    struct err err;
+    /* With a Docker on another machine the number would be some other process's. */
+    if (!docker_runs(container) || !file_exists(docker_text(container, "HostnamePath")))
+        return false;
+    cleanup_free char *root =
+        str_printf("/proc/%lld/root", json_integer_value(docker_get(container, "State/Pid")));
+    cleanup_close int root_fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
+    if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+        return false;
+    cleanup_free char *opened = str_printf("/proc/self/fd/%d", fd);
+    return file_read(opened, CONTENT_BYTES_MAX, out, &err) == 0;
+}
+
+bool docker_secret(const struct docker *docker, const char *name, struct buf *out)
+{
+    json_t *container;
+    JSON_EACH (container, docker->containers) {
+        const char *id = docker_text(container, "Config/Labels/com.docker.swarm.service.id");
+        json_t *service = docker_find(docker->services, "ID", id);
+        json_t *secrets = docker_get(service, "Spec/TaskTemplate/ContainerSpec/Secrets");
+        const char *file = docker_text(docker_find(secrets, "SecretName", name), "File/Name");
+        cleanup_free char *path = str_printf("%s%s", *file == '/' ? "" : "/run/secrets/", file);
+        if (*file && read_inside(container, path, out))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * steps - the programs that an import runs: docker, tar, and wherry itself.
+ *
+ * A command is a NULL-terminated list of words; no shell reads it. "wherry" is this very program.
+ * What a program writes to stderr goes to ours. Blocking; one thread.
+ */
+#ifndef WHERRY_CLI_IMPORT_STEPS_H
+#define WHERRY_CLI_IMPORT_STEPS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct buf;
+struct err;
+
+#define STEP(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* A command that is put together. It borrows its words; free() @words. */
+struct step {
+    const char **words;
+    size_t n;
+};
+
+/* Append @words to @step. */
+void step_add(struct step *step, const char *const *words);
+
+/* Run @command to its end. Its output is appended to @out, 64 MiB at most; NULL shows it.
+ * ERR_FAILED unless it ends with 0, ERR_CANCELED after an interruption. */
+int step_run(const char *const *command, struct buf *out, struct err *err);
+
+/* As step_run(), but its output is dropped. */
+int step_run_quietly(const char *const *command, struct err *err);
+
+/* Run @from | @to, dropping the output of @to. Both must succeed. */
+int step_pipe(const char *const *from, const char *const *to, struct err *err);
+
+/* From now on Ctrl-C, SIGTERM and a lost terminal do not end this process. With @cancel they fail
+ * the running step and all later ones; without, steps go on. */
+void steps_on_interruption(bool cancel);
+
+#endif
