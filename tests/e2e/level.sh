@@ -14,7 +14,9 @@ level_is() { [ "$(level "$1")" = "$2" ]; }
 everywhere() { level_is 1 "$1" && level_is 2 "$1" && level_is 3 "$1"; }
 upgrade() { daemon_stop "$1" && WHERRY=$next daemon_start "$1"; }
 dead() { ! daemon_alive "$1"; }
-use() { w 1 dns add new.lan A 192.0.2.7; }
+file=$(compose new <<<'services: {web: {image: demo/web:1, scale: 0, x-wherry: {ingress: "http://new.test:80"}}}')
+load web 1
+use() { WHERRY=$next w 1 deploy -d -f "$file"; }
 
 test_case "the previous release founds a cluster of its level" everywhere $old
 upgrade 2

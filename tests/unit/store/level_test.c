@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Members of different releases: what may be proposed, who may join, what an older one reads.
- *
- * This program is the next release: it has a level more, of which are DNS records, a table and a
- * field. What stands here takes the place of store/release.c.
  */
 #include "world.h"
 
@@ -17,18 +14,6 @@
 enum {
     LEVEL_NEXT = LEVEL_FIRST + 1,
 };
-
-const unsigned short LEVEL_KNOWN = LEVEL_NEXT;
-
-const struct schema_addition schema_additions[] = {
-    {LEVEL_NEXT, "CREATE TABLE next(id INTEGER PRIMARY KEY, record BLOB NOT NULL)"},
-    {LEVEL_NEXT, "CREATE INDEX next_record ON next(record)"},
-    {0}};
-
-int change_kind_level(int kind)
-{
-    return kind == CHANGE_DNS_SET ? LEVEL_NEXT : LEVEL_FIRST;
-}
 
 static void raise_to(struct world *w, int64_t level)
 {
@@ -123,8 +108,8 @@ static void fields_have_a_level(void **state)
 static void kinds_have_a_level(void **state)
 {
     (void)state;
-    struct change_dns_set set = {.name = "a.lan"};
-    struct change change = {.kind = CHANGE_DNS_SET, .body = &set};
+    struct change_ingress_set set = {0};
+    struct change change = {.kind = CHANGE_INGRESS_SET, .body = &set};
     assert_int_equal(change_level(&change), LEVEL_NEXT);
     struct change_dns_remove removal = {.name = "a.lan"};
     change = (struct change){.kind = CHANGE_DNS_REMOVE, .body = &removal};
@@ -216,7 +201,7 @@ static void a_snapshot_of_an_unknown_level_stops_a_member(void **state)
 /* A table that the others do not have must not be in what they read. */
 static void older_members_read_the_snapshot(void **state)
 {
-    static const char table[] = "CREATE TABLE next";
+    static const char table[] = "CREATE TABLE certificate";
     struct world *w = *state;
     struct err err;
     init_cluster(w);
