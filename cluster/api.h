@@ -20,6 +20,7 @@
 #include "cluster/api_health.h"
 #include "cluster/api_host.h"
 #include "cluster/api_image.h"
+#include "cluster/api_ingress.h"
 #include "cluster/api_network.h"
 #include "cluster/api_port.h"
 #include "cluster/api_registry.h"
@@ -111,6 +112,7 @@
     X("network.remove", name_request, empty)                                                       \
     X("network.ports", network_ports_request, network_ports_reply)                                 \
     X("network.status", network_status_request, network_status_reply)                              \
+    INGRESS_VERBS(X)                                                                               \
     X("dns.set", dns_request, empty)                                                               \
     X("dns.list", empty, dns_list_reply)                                                           \
     X("dns.remove", dns_request, empty)                                                            \
@@ -414,7 +416,8 @@ struct deploy_reply {
 } RECORD(deploy_reply);
 
 /* One line of a plan: action "create", "update", "scale", "keep", "remove", "leave" for a service;
- * "place", "replace", "move", "stop" and "wait" for what becomes of a slot. */
+ * "place", "replace", "move", "stop" and "wait" for what becomes of a slot; "serve" and "withdraw"
+ * for a web address. */
 struct plan_item {
     char *action;
     char *object; /* "app.web" or "app.web.2" */

@@ -37,6 +37,8 @@
 #include "node/http/web.h"
 #include "node/images/blobs.h"
 #include "node/images/imagecare.h"
+#include "node/ingress/haproxy.h"
+#include "node/ingress/ingress.h"
 #include "node/join/join.h"
 #include "node/join/leave.h"
 #include "node/join/repair.h"
@@ -107,6 +109,7 @@ void daemon_on_removed(struct daemon *d)
 {
     if (!d->witness)
         reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
+    ingress_on_change(d->ingress, 0);
 }
 
 /* --- what happens in the cluster -------------------------------------------------------------- */
@@ -127,6 +130,7 @@ static void on_watch(void *arg, unsigned tables)
     if (!d->witness) {
         reconcile_on_change(d->task->reconcile, tables);
         netsync_on_change(d->task->netsync, tables);
+        ingress_on_change(d->ingress, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
         imagecare_on_change(d->images->imagecare, tables);
@@ -252,6 +256,7 @@ static void on_networks(struct daemon *d)
         return; /* we stop */
     dns_listen(d->dns);
     dns_on_change(d->dns, 1U << TABLE_NODE);
+    ingress_on_change(d->ingress, 0);
 }
 
 /* What runs services. */
@@ -261,6 +266,7 @@ static void start_machine(struct daemon *d)
     d->task->netsync = netsync_new(d, on_networks);
     d->images->imagecare = imagecare_new(d);
     d->dns = dns_new(d);
+    d->ingress = ingress_new(d);
     d->task->reconcile = reconcile_new(d);
     d->task->lease = lease_new(d);
 }
@@ -392,8 +398,9 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->jobs,       &d->call_jobs,    &d->image_jobs, &d->copy_jobs,
-                             &d->check_jobs, &d->resolve_jobs, &d->blob_jobs,  &d->network_jobs};
+    struct jobs **kinds[] = {&d->jobs,      &d->call_jobs,    &d->image_jobs,
+                             &d->copy_jobs, &d->check_jobs,   &d->resolve_jobs,
+                             &d->blob_jobs, &d->network_jobs, &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);
@@ -418,6 +425,7 @@ static void stop_parts(struct daemon *d)
         netsync_stop(d->task->netsync);
         imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));
+        ingress_free(steal(&d->ingress));
     }
     if (d->task->standalone) {
         sessions_stop(d->session->sessions);
@@ -643,6 +651,9 @@ int node_run(const struct node_options *options, struct err *err)
         log_warn("node", "something was left on the loop");
     if (code < 0)
         *err = d->fatal;
+    struct err failed;
+    if (d->join->left && d->runtime && haproxy_remove(d->runtime, &failed) < 0)
+        log_warn("ingress", "%s", failed.msg);
     release(d);
     bool again = code == 0 && (d->join->again || d->join->left);
     if (code == 0 && d->join->left)

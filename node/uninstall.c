@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "node/base/daemon.h"
+#include "node/ingress/haproxy.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/run/container.h"
@@ -181,6 +182,8 @@ int uninstall(const struct uninstall_options *options, struct err *err)
     int rc = check_folder(data_dir, err);
     if (rc < 0 || (rc = open_runtime(&u, &rt, err)) < 0)
         return rc;
+    if (haproxy_remove(rt, &failed) < 0)
+        note(&u, &failed);
     remove_containers(&u, rt);
     remove_namespaces(&u);
     if (network_clear(&failed) < 0)

@@ -208,3 +208,13 @@ const char *runtime_cgroup_mode(const struct runtime *rt)
     }
     return "v2";
 }
+
+const char *runtime_run_dir(const struct runtime *rt)
+{
+    return rt->run_dir;
+}
+
+const char *runtime_cgroup_parent(const struct runtime *rt)
+{
+    return rt->cgroup_parent;
+}

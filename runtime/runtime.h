@@ -61,6 +61,10 @@ int runtime_open(const struct runtime_config *config, struct runtime **ret_rt, s
 /* Close the index and free @rt. Containers, networks and mounts stay. NULL is fine. */
 void runtime_close(struct runtime *rt);
 
+/* Its run folder, and the cgroup that all of its groups are below. Borrowed. */
+const char *runtime_run_dir(const struct runtime *rt);
+const char *runtime_cgroup_parent(const struct runtime *rt);
+
 /* "v1", "v2" or "hybrid". */
 const char *runtime_cgroup_mode(const struct runtime *rt);
 

@@ -23,6 +23,7 @@ cli/text       | what a terminal shows and takes                           |
 node           | the daemon itself: it wires the others                    | node cluster scheduler runtime store base
 node/http      | the HTTP API and the metrics                              | node
 node/verbs     | one file for each noun that can be called                 | node
+node/ingress   | web sites: routes, and the HAProxy that serves them       | node/acme node/status node/task node/trust node/base
 node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/base
 node/status    | what is wrong on this machine and in the cluster          | node/member
 node/backup    | backups, and clusters that start from one                 | node/join node/trust node/member node/base

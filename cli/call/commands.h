@@ -27,6 +27,7 @@ struct command;
     X(kill)                                                                                        \
     X(rollout)                                                                                     \
     X(rollback)                                                                                    \
+    X(promote)                                                                                     \
     X(history)                                                                                     \
     X(job)                                                                                         \
     X(run)                                                                                         \
@@ -37,6 +38,7 @@ struct command;
     X(config)                                                                                      \
     X(secret)                                                                                      \
     X(network)                                                                                     \
+    X(ingress)                                                                                     \
     X(dns)                                                                                         \
     X(container)                                                                                   \
     X(image)                                                                                       \

@@ -160,6 +160,29 @@ static void print_left(const char *stack, const struct deploy_reply *reply)
     fflush(stdout);
 }
 
+/* Say where the stack's sites are, or what keeps them from being served. */
+static void print_sites(struct cli *cli, const struct deploy_request *request)
+{
+    cleanup_of(ingress_list_reply) struct ingress_list_reply list = {0};
+    struct err err;
+    size_t routes = 0;
+    for (size_t i = 0; i < request->services_n; i++)
+        routes += request->services[i].spec.routes_n;
+    if (routes == 0 ||
+        cli_call(cli, "ingress.list", &(struct name_request){request->name}, &list, &err) < 0)
+        return;
+    for (size_t i = 0; i < list.routes_n; i++) {
+        const struct route_info *route = &list.routes[i];
+        if (*str_or_empty(route->problem))
+            cli_warn("%s: %s", route->url, route->problem);
+        else if (route->certificate == ROUTE_TLS_NONE || route->paused)
+            printf("%s is at %s%s\n", route->service, route->url, route->paused ? ", paused" : "");
+        else
+            printf("%s is at %s (certificate: %s)\n", route->service, route->url,
+                   str_or_empty(route->certificate_state));
+    }
+}
+
 static int wait_deployed(struct cli *cli, const struct deploy_options *o,
                          const struct deploy_request *request, int64_t index, struct err *err)
 {
@@ -209,6 +232,8 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         print_warnings(reply.warnings, reply.warnings_n);
         if (!o->detach)
             rv = wait_deployed(cli, o, &request, reply.index, err);
+        if (rv == 0)
+            print_sites(cli, &request);
         record_release(&deploy_reply_type, &reply);
     }
     project_request_release(&request);

@@ -56,6 +56,7 @@ struct daemon {
     struct jobs *resolve_jobs; /* questions to registries: seconds each */
     struct jobs *blob_jobs;    /* what other members read of our images; NULL of a witness */
     struct jobs *network_jobs; /* one thread: network_apply() may not run twice at once */
+    struct jobs *ingress_jobs; /* one thread, once there is a route */
     atomic_bool giving_up;     /* set at the stop: long jobs end early */
     const struct runtime_peers *image_peers; /* other members' images; NULL: they are not asked */
     struct runtime *runtime;                 /* NULL of a witness */
@@ -76,7 +77,8 @@ struct daemon {
     struct join_parts *join;
     struct backup_parts *backup;
     struct verbs_parts *verbs;
-    struct dns *dns; /* NULL of a witness */
+    struct ingress *ingress; /* NULL of a witness */
+    struct dns *dns;         /* NULL of a witness */
     struct leader *leader;
     struct web *web; /* the HTTP API; NULL: there is none */
 

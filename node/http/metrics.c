@@ -13,6 +13,7 @@
 #include "node/base/job.h"
 #include "node/http/http.h"
 #include "node/http/web.h"
+#include "node/ingress/traffic.h"
 #include "node/task/agent.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
@@ -378,6 +379,8 @@ static void work(void *arg)
     }
     put_process(m);
     put_containers(m);
+    if (m->runtime)
+        traffic_metrics(m->runtime, &m->out);
 }
 
 static void done(void *arg)

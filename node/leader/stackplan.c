@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pin_rules.h"
+#include "store/route.h"
 #include "store/spec_change.h"
 
 static void add(struct plan_reply *reply, const char *action, char *object, const char *node,
@@ -102,6 +103,33 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
     reply->changes = true;
 }
 
+static bool has_address(const struct service *service, const struct route_spec *route)
+{
+    for (size_t i = 0; service && !service->removed && i < service->spec.routes_n; i++)
+        if (route_compare(&service->spec.routes[i], route) == 0)
+            return true;
+    return false;
+}
+
+/* The web addresses of @service that @but, which may be NULL, does not have. */
+static void add_addresses(struct plan_reply *reply, const char *action,
+                          const struct service *service, const struct service *but)
+{
+    for (size_t i = 0; service && !service->removed && i < service->spec.routes_n; i++) {
+        const struct route_spec *route = &service->spec.routes[i];
+        cleanup_free char *url = route_url(route);
+        cleanup_buf struct buf detail = BUF_INIT;
+        if (*str_or_empty(route->redirect))
+            buf_printf(&detail, "%s -> %s", url, route->redirect);
+        else
+            buf_printf(&detail, "%s -> port %" PRId64, url, route->port);
+        if (route->weight != 0)
+            buf_printf(&detail, ", weight %" PRId64, route->weight > 0 ? route->weight : 0);
+        if (!has_address(but, route))
+            add(reply, action, str_printf("%s.%s", service->stack, service->name), "", detail.data);
+    }
+}
+
 static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
                              const struct change_stack_deploy *deploy)
 {
@@ -114,6 +142,8 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
             continue;
         bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
         compare_service(reply, deploy, known ? &before : NULL, &services[i]);
+        add_addresses(reply, "serve", &services[i], NULL);
+        add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
         if (known)
             record_release(&service_type, &before);
     }

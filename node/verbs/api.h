@@ -91,6 +91,8 @@ void api_clean_uploads(struct daemon *d);
     X(content_set) X(content_list) X(content_remove)             \
     X(network_create) X(network_list) X(network_remove)          \
     X(network_status) X(network_ports)                           \
+    X(ingress_list) X(ingress_inspect) X(ingress_set)            \
+    X(ingress_pause) X(ingress_weight) X(ingress_log)            \
     X(dns_set) X(dns_list) X(dns_remove)                         \
     X(backup_read) X(backup_list) X(restore)                     \
     X(container_list) X(container_inspect) X(container_signal)   \

@@ -15,6 +15,7 @@
 #include "node/disk/copy.h"
 #include "node/images/imagecare.h"
 #include "node/images/parts.h"
+#include "node/ingress/route_report.h"
 #include "node/join/repair.h"
 #include "node/leader/leader.h"
 #include "node/member/clock_judge.h"
@@ -115,6 +116,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.network = net.problem;
         self.ways = net.ways;
         self.ways_n = net.ways_n;
+        route_report_health(d, caller, reply);
     }
     if (sites_zone_problem(d->trust->sites))
         diagnose_add(reply, FINDING_WARNING, "member", d->name, "free that port", "%s",

@@ -4,6 +4,7 @@
 #include "node/acme/sites.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/ingress/route_report.h"
 #include "node/leader/arrange.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pins.h"
@@ -183,7 +184,7 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
 static bool may_run(struct api_call *c, const struct deploy_request *r)
 {
     struct err err = {0};
-    if (speccheck(r, &err) == 0)
+    if (speccheck(r, &err) == 0 && route_report_check(r, &err) == 0)
         return true;
     api_fail(c, &err);
     return false;

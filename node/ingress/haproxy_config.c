@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What all routes share: the process, the frontend, the maps. */
+#include "node/ingress/haproxy_config.h"
+
+#include "base/base.h"
+#include "base/digest.h"
+
+#include <openssl/evp.h>
+
+static const char global[] =
+    "    stats socket unix@control mode 600 level admin expose-fd listeners\n"
+    "    noreuseport\n" /* never share the ports with another server */
+    "    hard-stop-after 24h\n"
+    "    tune.ssl.cachesize 1000\n"             /* the default takes 4 MB when idle */
+    "    tune.h2.initial-window-size 1048576\n" /* with the default, uploads from afar crawl */
+    "    ssl-default-bind-curves X25519:P-256:P-384\n"
+    "    ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20\n"
+    "    ssl-default-bind-options ssl-min-ver TLSv1.2\n"
+    "\n"
+    "ring access\n"
+    "    format raw\n"
+    "    maxlen 1024\n"
+    "    size 262144\n"
+    "\n"
+    "defaults\n"
+    "    mode http\n"
+    "    balance roundrobin\n"
+    "    timeout connect 1s\n"
+    "    timeout client 10m\n"
+    "    timeout server 10m\n"
+    "    timeout tunnel 24h\n"
+    "    timeout client-fin 30s\n"
+    "    timeout http-request 20s\n"
+    "    timeout http-keep-alive 60s\n"
+    "    retries 4\n"
+    "    option redispatch 1\n"
+    "    retry-on conn-failure empty-response\n"
+    "    http-error status 503 content-type text/plain hdr Retry-After 5"
+    " string \"This site has no running task right now.\\n\"\n"
+    "\n"
+    "backend redirect\n"
+    "    http-request redirect prefix %[var(txn.to),field(3,|)] code 308\n"
+    "backend paused\n"
+    "    http-request return status 503 content-type 'text/plain; charset=utf-8'"
+    " hdr Retry-After 60 lf-string \"%[var(txn.to),field(3,|),b64dec]\\n\"\n"
+    "backend logins\n"
+    "    stick-table type binary len 32 size 10k expire 10m\n"
+    "backend failures\n"
+    "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n"
+    "\n"
+    "frontend web\n"
+    "    option http-ignore-probes\n"
+    "    option idle-close-on-response\n" /* a reload must not race with the next request */
+    "    log ring@access local0\n"
+    /* traffic_log() reads this. No query: it may hold secrets. */
+    "    log-format '%lc %Ts.%ms %ci %ST %B %Ta %s %[var(txn.site)] %HM %HPO %[var(txn.host)]'\n";
+
+/* The client is the rightmost address that is not a trusted proxy's, up to three proxies deep. */
+static const char behind_proxies[] =
+    "    http-request set-var(txn.scheme) str(https) if trusted"
+    " { req.hdr(x-forwarded-proto) -i https }\n"
+    "    http-request del-header x-forwarded- -m beg unless trusted\n"
+    "    http-request set-src req.hdr_ip(x-forwarded-for,-1) if trusted\n"
+    "    http-request set-src req.hdr_ip(x-forwarded-for,-2) if trusted\n"
+    "    http-request set-src req.hdr_ip(x-forwarded-for,-3) if trusted\n";
+
+static const char find_site[] =
+    "    http-request set-var(txn.site)"
+    " req.fhdr(host),field(1,:),rtrim(.),lower,set-var(txn.host),map(hosts.map)\n"
+    "    acl declared var(txn.site) -m found\n"
+    "    http-request set-var(txn.site) 'var(txn.host),regsub(\"^[a-z0-9_-]+\",*),map(hosts.map)'"
+    " unless declared\n"
+    "    http-request set-var(txn.path) path\n"
+    "    http-request return status 200 content-type text/plain"
+    " lf-string %[path,field(4,/)].%[var(txn.host),map(acme.map)]"
+    " if { var(txn.host),map(acme.map) -m found }"
+    " { path -m reg '^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$' }\n";
+
+static const char find_route[] =
+    "    http-request set-var(txn.to) var(txn.site),concat(,txn.path,/?),map_beg(routes.map)\n"
+    "    http-request return status 404 content-type text/plain"
+    " string \"There is no site at this address.\\n\" unless { var(txn.to) -m found }\n"
+    "    http-request redirect scheme https code 308"
+    " if { var(txn.scheme) -m len 4 } { var(txn.to),field(2,|) -m str https }\n"
+    "    http-request del-header Forwarded\n"
+    "    http-request set-header X-Forwarded-For %ci\n"
+    "    http-request set-header X-Real-IP %ci\n"
+    "    http-request set-header X-Forwarded-Proto %[var(txn.scheme)]\n"
+    "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
+    "    use_backend %[var(txn.to),field(1,|)]\n";
+
+void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK])
+{
+    unsigned char digest[DIGEST_BYTES];
+    digest_of(data, len, digest);
+    hex_encode(digest, HAPROXY_MARK / 2, out);
+}
+
+static bool needs_apr1(const struct routes *routes)
+{
+    for (size_t i = 0; i < routes->n; i++)
+        if (strstr(str_or_empty(routes->items[i].users.data), ":$apr1$"))
+            return true;
+    return false;
+}
+
+static void put_clients(const struct ingress_settings *settings, struct buf *out)
+{
+    for (size_t i = 0; i < settings->proxy_protocol_n; i++)
+        buf_printf(out, "    acl balancer src %s\n", settings->proxy_protocol[i]);
+    if (settings->proxy_protocol_n > 0)
+        buf_puts(out, "    tcp-request connection expect-proxy layer4 if balancer\n");
+    for (size_t i = 0; i < settings->trust_n; i++)
+        buf_printf(out, "    acl trusted src %s\n", settings->trust[i]);
+    buf_puts(out, "    http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n");
+    buf_puts(out, settings->trust_n ? behind_proxies
+                                    : "    http-request del-header x-forwarded- -m beg\n");
+}
+
+void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
+                       struct buf *out)
+{
+    static const char tls[] = "ssl crt-list certs.list strict-sni alpn h2,http/1.1";
+    const struct ingress_settings *settings = &routes->cluster.ingress;
+    buf_printf(out,
+               "# Written by wherry, which sends later changes to the socket 'control'.\n"
+               "global\n    uid %u\n    gid %u\n    nbthread %d\n    maxconn %d\n",
+               machine->uid, machine->gid, machine->threads, machine->connections);
+    if (!settings->syslog) /* /dev/log is outside */
+        buf_puts(out, "    chroot empty\n");
+    if (needs_apr1(routes))
+        buf_puts(out, "    lua-load-per-thread apr1.lua\n");
+    buf_puts(out, global);
+    if (settings->syslog)
+        buf_puts(out, "    log /dev/log daemon\n    log-tag wherry-ingress\n");
+    buf_printf(out, "    bind :80\n    bind :443 %s\n", tls);
+    if (machine->ipv6) /* apart, or clients of IPv4 appear as ::ffff:… */
+        buf_printf(out, "    bind [::]:80 v6only\n    bind [::]:443 v6only %s\n", tls);
+    put_clients(settings, out);
+    buf_puts(out, find_site);
+    buf_printf(out,
+               "    http-request return status 200 content-type text/plain string %.16s"
+               " if { var(txn.path) -m str /.well-known/wherry } declared\n",
+               routes->cluster.uuid);
+    buf_puts(out, find_route);
+}
+
+static char *target_of(const struct route *route, size_t number)
+{
+    const struct route_spec *spec = route->spec;
+    bool plain = spec->tls == ROUTE_TLS_NONE;
+    const char *scheme = plain || spec->rules.allow_http ? "any" : "https";
+    bool redirects = *str_or_empty(spec->redirect);
+    if (route->paused && (route->page.len == 0 || redirects)) {
+        const char *text = *route->paused ? route->paused : "This site is down for maintenance.";
+        cleanup_free char *coded = mem_alloc(strlen(text) + 3, 2);
+        EVP_EncodeBlock((unsigned char *)coded, (const unsigned char *)text, (int)strlen(text));
+        return str_printf("paused|%s|%s", scheme, coded);
+    }
+    if (redirects)
+        return str_printf("redirect|any|%s://%s", plain ? "http" : "https", spec->redirect);
+    return str_printf("r%zu|%s|%s", number, scheme, route->paused ? "paused" : "");
+}
+
+/* A request is looked up as HOST PATH "/?", and the longest prefix wins. So "/api/" is not found
+ * for /apis, and a key that ends with "/?" is found for one path only. */
+void haproxy_put_route(const struct route *route, size_t number, struct buf *out)
+{
+    const char *host = route->spec->host, *path = str_or_empty(route->spec->path);
+    cleanup_free char *target = target_of(route, number);
+    if (route->spec->exact)
+        buf_printf(out, "%s%s/? %s\n%s%s//? %s\n", host, path, target, host, path, target);
+    else
+        buf_printf(out, "%s%s/ %s\n", host, path, target);
+}

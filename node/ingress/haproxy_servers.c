@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The servers of the running HAProxy follow the tasks. HAProxy is asked which ones it has. */
+#include "node/ingress/haproxy_sync.h"
+
+#include "base/base.h"
+
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* A line of "show servers state". */
+struct present {
+    size_t backend;
+    const char *name, *address;
+    bool enabled;
+    int weight;
+    bool wanted;
+};
+
+static size_t read_present(char *text, struct present **ret)
+{
+    enum {
+        BACKEND = 1,
+        NAME = 3,
+        ADDRESS = 4,
+        ADMIN_STATE = 6,
+        WEIGHT = 7,
+        FIELDS = 9
+    };
+    size_t n = 0;
+    while (text) {
+        char *f[FIELDS];
+        if (haproxy_split(strsep(&text, "\n"), " ", f, FIELDS) < FIELDS || f[BACKEND][0] != 'r')
+            continue;
+        *ret = mem_resize(*ret, n + 1, sizeof(**ret));
+        (*ret)[n++] = (struct present){.backend = strtoul(f[BACKEND] + 1, NULL, 10),
+                                       .name = f[NAME],
+                                       .address = f[ADDRESS],
+                                       .enabled = atoi(f[ADMIN_STATE]) == 0,
+                                       .weight = atoi(f[WEIGHT])};
+    }
+    return n;
+}
+
+/* --- tasks that serve ------------------------------------------------------------------------ */
+
+static int enable(const struct runtime *rt, size_t backend, const struct haproxy_server *server,
+                  bool sticky, const struct present *is, struct err *err)
+{
+    int rv = 0;
+    if (!is)
+        rv = haproxy_tell(rt, "New server registered", err, "add server r%zu/%s %s weight %d",
+                          backend, server->name, server->line, server->weight);
+    else if (is->weight != server->weight)
+        rv = haproxy_tell(rt, "", err, "set server r%zu/%s weight %d", backend, server->name,
+                          server->weight);
+    if (rv < 0 || (is && is->enabled))
+        return rv;
+    /* An added server has no cookie until they are all computed again. */
+    if (sticky && haproxy_tell(rt, "", err, "enable dynamic-cookie backend r%zu", backend) < 0)
+        return err->code;
+    return haproxy_tell(rt, "", err, "enable server r%zu/%s", backend, server->name);
+}
+
+static int enable_route(const struct runtime *rt, size_t backend, const struct route *route,
+                        struct present *present, size_t present_n, struct err *err)
+{
+    size_t n;
+    int rv = 0;
+    cleanup_free struct haproxy_server *servers = haproxy_servers(route, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct present *is = NULL;
+        for (size_t k = 0; k < present_n && !is; k++)
+            if (present[k].backend == backend && strcmp(present[k].name, servers[i].name) == 0)
+                is = &present[k];
+        if (is)
+            is->wanted = true;
+        if (rv == 0)
+            rv =
+                enable(rt, backend, &servers[i], *str_or_empty(route->spec->rules.sticky), is, err);
+    }
+    return rv;
+}
+
+/* --- tasks that left ------------------------------------------------------------------------- */
+
+static bool is_lost(const struct routes *routes, const struct present *server)
+{
+    const char *node = strchr(server->name, ':');
+    for (size_t i = 0; i < routes->lost_n && node; i++)
+        if (routes->lost[i] == atoll(node + 1))
+            return true;
+    return false;
+}
+
+/* A dead machine closes no connection, so requests would wait for their time-out. HAProxy's own
+ * "shutdown sessions" fails them. When we shut its sockets instead, it sees a server that hung up,
+ * and repeats the safe requests on another task. False: the kernel does not let us. */
+static bool hang_up(pid_t pid, const char *address)
+{
+    cleanup_free char *path = str_printf("/proc/%d/fd", pid);
+    cleanup_close int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+    DIR *dir = opendir(path);
+    bool allowed = false;
+    for (struct dirent *e; dir && (e = readdir(dir));) {
+        cleanup_close int fd = (int)syscall(SYS_pidfd_getfd, pid_fd, atoi(e->d_name), 0);
+        struct sockaddr_in peer = {0};
+        socklen_t len = sizeof(peer);
+        allowed |= fd >= 0;
+        if (fd >= 0 && getpeername(fd, (struct sockaddr *)&peer, &len) == 0 &&
+            peer.sin_family == AF_INET && peer.sin_addr.s_addr == inet_addr(address))
+            shutdown(fd, SHUT_RDWR);
+    }
+    if (dir)
+        closedir(dir);
+    return allowed;
+}
+
+static void drop(const struct runtime *rt, pid_t pid, const struct present *server, bool lost)
+{
+    struct err busy; /* it still has connections: a later sync deletes it */
+    if (haproxy_tell(rt, "Server deleted", &busy, "del server r%zu/%s", server->backend,
+                     server->name) < 0 &&
+        lost && !hang_up(pid, server->address))
+        haproxy_tell(rt, "", &busy, "shutdown sessions server r%zu/%s", server->backend,
+                     server->name);
+}
+
+int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
+                         const struct routes *routes, struct err *err)
+{
+    cleanup_buf struct buf state = BUF_INIT;
+    cleanup_free struct present *present = NULL;
+    int rv = haproxy_ask(rt, "show servers state", &state, err);
+    if (rv < 0)
+        return rv;
+    size_t n = read_present(state.data, &present);
+    for (size_t i = 0; i < backends->n; i++)
+        if (backends->items[i].route &&
+            enable_route(rt, i, backends->items[i].route, present, n, err) < 0)
+            rv = err->code;
+    for (size_t i = 0; i < n; i++)
+        if (!present[i].wanted && present[i].enabled &&
+            haproxy_tell(rt, "", err, "disable server r%zu/%s", present[i].backend,
+                         present[i].name) < 0)
+            rv = err->code;
+    for (size_t i = 0; i < n; i++)
+        if (!present[i].wanted)
+            drop(rt, backends->pid, &present[i], is_lost(routes, &present[i]));
+    return rv;
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/ingress/ingress.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "cluster/seal.h"
+#include "node/acme/sites.h"
+#include "node/base/daemon.h"
+#include "node/base/job.h"
+#include "node/ingress/haproxy_sync.h"
+#include "store/route.h"
+
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+enum {
+    OF_SITES = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_CERTIFICATE,
+    GATHER_MS = 5,
+    RESTART_MS = 100,
+    RETRY_MS = 2000,
+};
+
+/* Tells when HAProxy ends. */
+struct watch {
+    uv_poll_t poll;
+    struct ingress *ingress;
+    pid_t pid;
+    int fd;
+};
+
+struct ingress {
+    struct daemon *daemon;
+    uv_timer_t timer;
+    struct haproxy_memory memory;
+    struct watch *watch;   /* NULL: no HAProxy runs */
+    struct buf challenges; /* lines "HOST THUMBPRINT" */
+    bool in_use;           /* there are routes, or a HAProxy to end */
+    bool sites_due;        /* certificates are to be read again */
+    bool due, running, stopping;
+    struct err problem;
+};
+
+struct ingress_job {
+    struct ingress *ingress;
+    struct routes routes;
+    struct haproxy_memory memory;
+    struct haproxy_certificate *certificates; /* NULL: they stay as they are */
+    size_t certificates_n;
+    struct err err;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+static void sync_within(struct ingress *ingress, uint64_t ms)
+{
+    ingress->due = true;
+    if (!uv_is_active((uv_handle_t *)&ingress->timer) || uv_timer_get_due_in(&ingress->timer) > ms)
+        uv_timer_start(&ingress->timer, on_timer, ms, 0);
+}
+
+/* --- watching the process -------------------------------------------------------------------- */
+
+static void unwatch(struct ingress *ingress)
+{
+    struct watch *watch = steal(&ingress->watch);
+    if (!watch)
+        return;
+    uv_close((uv_handle_t *)&watch->poll, free_closed);
+    close(watch->fd);
+}
+
+static void on_ended(uv_poll_t *poll, int status, int events)
+{
+    struct ingress *ingress = ((struct watch *)poll->data)->ingress;
+    (void)status;
+    (void)events;
+    if (!ingress->running) { /* else it may be a reload */
+        log_warn("ingress", "HAProxy ended; starting it again");
+        ingress->memory.pid = 0;
+    }
+    unwatch(ingress);
+    sync_within(ingress, RESTART_MS);
+}
+
+static void watch_process(struct ingress *ingress, pid_t pid)
+{
+    if (ingress->watch && ingress->watch->pid == pid)
+        return;
+    unwatch(ingress);
+    int fd = pid ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+    if (fd < 0)
+        return;
+    struct watch *watch = ingress->watch = mem_alloc(1, sizeof(*watch));
+    *watch = (struct watch){.ingress = ingress, .pid = pid, .fd = fd};
+    check(uv_poll_init(&ingress->daemon->loop, &watch->poll, fd) == 0);
+    watch->poll.data = watch;
+    uv_poll_start(&watch->poll, UV_READABLE, on_ended);
+}
+
+/* --- one sync -------------------------------------------------------------------------------- */
+
+static void read_sites(struct ingress *ingress, struct ingress_job *job)
+{
+    buf_reset(&ingress->challenges);
+    job->certificates = mem_alloc(job->routes.n, sizeof(*job->certificates));
+    for (size_t i = 0; i < job->routes.n; i++) {
+        const struct route_spec *spec = job->routes.items[i].spec;
+        cleanup_of(certificate) struct certificate row = {0};
+        if (spec->tls == ROUTE_TLS_NONE ||
+            (i > 0 && str_equal(job->routes.items[i - 1].spec->host, spec->host)))
+            continue;
+        struct haproxy_certificate *to = &job->certificates[job->certificates_n++];
+        to->host = spec->host;
+        if (store_find(ingress->daemon->store, TABLE_CERTIFICATE, spec->host, &row) < 0)
+            continue;
+        if (*str_or_empty(row.thumbprint))
+            buf_printf(&ingress->challenges, "%s %s\n", spec->host, row.thumbprint);
+        if (*str_or_empty(row.chain) && sites_pem(ingress->daemon, &row, &to->pem, &job->err) < 0)
+            seal_wipe(&to->pem);
+    }
+}
+
+static void work(void *arg)
+{
+    struct ingress_job *job = arg;
+    const struct runtime *rt = job->ingress->daemon->runtime;
+    setpriority(PRIO_PROCESS, 0, 0); /* this thread began with the loop's, and HAProxy would too */
+    if (job->routes.n == 0) {
+        job->memory.pid = 0;
+        haproxy_remove(rt, &job->err);
+        return;
+    }
+    haproxy_sync(rt, &job->memory, &job->routes, &job->ingress->challenges, &job->err);
+    if (job->memory.pid && job->certificates)
+        haproxy_sync_certificates(rt, job->certificates, job->certificates_n, &job->err);
+}
+
+static void note_result(struct ingress *ingress, const struct ingress_job *job)
+{
+    if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
+        log_warn("ingress", "%s", job->err.msg);
+    else if (job->err.code == 0 && ingress->problem.code != 0)
+        log_info("ingress", "in order again");
+    ingress->problem = job->err;
+    ingress->memory = job->memory;
+    ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
+    ingress->sites_due |= job->err.code != 0;
+    watch_process(ingress, job->memory.pid);
+    if (ingress->due || job->err.code != 0 || (job->memory.pid && !ingress->watch))
+        sync_within(ingress, ingress->due ? GATHER_MS : RETRY_MS);
+}
+
+static void done(void *arg)
+{
+    struct ingress_job *job = arg;
+    job->ingress->running = false;
+    if (job->ingress->stopping)
+        ingress_free(job->ingress);
+    else
+        note_result(job->ingress, job);
+    for (size_t i = 0; i < job->certificates_n; i++)
+        seal_wipe(&job->certificates[i].pem);
+    free(job->certificates);
+    routes_release(&job->routes);
+    free(job);
+}
+
+static bool is_wanted(struct daemon *d)
+{
+    cleanup_free char *owner = store_web_port_owner(d->store);
+    return !owner && !d->removed && !d->is_copy;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct ingress *ingress = timer->data;
+    struct daemon *d = ingress->daemon;
+    if (ingress->running || store_count(d->store, TABLE_CLUSTER) == 0)
+        return; /* the job's end, or the state's arrival, wakes us */
+    struct ingress_job *job = mem_alloc(1, sizeof(*job));
+    *job = (struct ingress_job){.ingress = ingress, .memory = ingress->memory};
+    if (is_wanted(d))
+        routes_init(&job->routes, d);
+    if (ingress->sites_due)
+        read_sites(ingress, job);
+    ingress->due = ingress->sites_due = false;
+    ingress->running = true;
+    if (!d->ingress_jobs)
+        d->ingress_jobs = jobs_new(&d->loop, 1);
+    jobs_run(d->ingress_jobs, work, done, job);
+}
+
+/* --- for others ------------------------------------------------------------------------------ */
+
+void ingress_on_change(struct ingress *ingress, unsigned tables)
+{
+    if (!ingress)
+        return;
+    if (!ingress->in_use && (tables & 1U << TABLE_SERVICE) && is_wanted(ingress->daemon)) {
+        struct service *services;
+        size_t n;
+        store_routed(ingress->daemon->store, &services, &n);
+        record_free_list(&service_type, services, n);
+        ingress->in_use = n > 0;
+    }
+    ingress->sites_due |= (tables & OF_SITES) != 0;
+    if (ingress->in_use)
+        sync_within(ingress, GATHER_MS);
+}
+
+struct ingress *ingress_new(struct daemon *d)
+{
+    struct ingress *ingress = mem_alloc(1, sizeof(*ingress));
+    cleanup_free char *folder = haproxy_path(d->runtime, "");
+    *ingress = (struct ingress){.daemon = d, .in_use = file_exists(folder)};
+    uv_timer_init(&d->loop, &ingress->timer);
+    ingress->timer.data = ingress;
+    ingress_on_change(ingress, OF_SITES);
+    return ingress;
+}
+
+void ingress_free(struct ingress *ingress)
+{
+    ingress->stopping = true;
+    unwatch(ingress);
+    if (ingress->running)
+        return; /* done() calls again */
+    buf_release(&ingress->challenges);
+    uv_close((uv_handle_t *)&ingress->timer, free_closed);
+}
+
+bool ingress_serves(const struct ingress *ingress)
+{
+    return ingress && ingress->memory.pid > 0;
+}
+
+const char *ingress_problem(const struct ingress *ingress)
+{
+    return ingress ? ingress->problem.msg : "";
+}

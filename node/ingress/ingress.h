@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ingress - this member answers for the cluster's web sites, through HAProxy.
+ *
+ *     store ─► routes (loop) ─► haproxy_sync (a thread of its own) ─► HAProxy ─► tasks anywhere
+ *
+ * HAProxy runs while a service has a route and none publishes port 80 or 443 itself. Until then
+ * there is no thread, no timer and no file. Loop thread.
+ */
+#ifndef WHERRY_NODE_INGRESS_INGRESS_H
+#define WHERRY_NODE_INGRESS_INGRESS_H
+
+#include <stdbool.h>
+
+struct daemon;
+struct ingress;
+
+/* Begin, on a member that is not a witness. */
+struct ingress *ingress_new(struct daemon *d);
+
+/* End; HAProxy serves on. The memory is gone once its job is over. */
+void ingress_free(struct ingress *ingress);
+
+/* These tables changed (mask of 1 << enum table); 0: which members are reached may have. @ingress
+ * may be NULL, here and below. */
+void ingress_on_change(struct ingress *ingress, unsigned tables);
+
+/* True while HAProxy runs here. */
+bool ingress_serves(const struct ingress *ingress);
+
+/* What keeps this member from serving all routes as the state has them; "": nothing. Borrowed. */
+const char *ingress_problem(const struct ingress *ingress);
+
+#endif

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/ingress/routes.h"
+
+#include "base/base.h"
+#include "node/base/daemon.h"
+#include "node/task/netsync.h"
+#include "node/task/parts.h"
+#include "node/trust/contents.h"
+#include "store/route.h"
+
+#include <arpa/inet.h>
+
+/* --- weights --------------------------------------------------------------------------------- */
+
+static void set_percents(struct route *route)
+{
+    int64_t given = 0, sum = 0;
+    for (size_t i = 0; i < route->shares_n; i++)
+        given += route->shares[i].spec->weight > 0 ? route->shares[i].spec->weight : 0;
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        int64_t weight = share->spec->weight ? share->spec->weight : 100 - given;
+        share->percent = weight > 0 ? weight : 0;
+        sum += share->percent;
+    }
+    /* Weights need not add up, as when a canary was removed. If all are 0, all serve alike. */
+    for (size_t i = 0; i < route->shares_n; i++) {
+        struct route_share *share = &route->shares[i];
+        share->percent =
+            sum ? (share->percent * 100 + sum / 2) / sum : 100 / (int64_t)route->shares_n;
+    }
+}
+
+void route_weigh(struct route *route)
+{
+    double scale = 0; /* weight for each percent, as much as the busiest task allows */
+    set_percents(route);
+    for (size_t i = 0; i < route->shares_n; i++) {
+        const struct route_share *share = &route->shares[i];
+        if (share->percent == 0 || share->tasks_n == 0)
+            continue;
+        double most = ROUTES_WEIGHT_MAX * (double)share->tasks_n / (double)share->percent;
+        scale = scale == 0 || most < scale ? most : scale;
+    }
+    for (size_t i = 0; i < route->shares_n; i++) {
+        const struct route_share *share = &route->shares[i];
+        size_t total = ((size_t)(2 * scale * (double)share->percent) + 1) / 2;
+        for (size_t k = 0; k < share->tasks_n; k++)
+            share->tasks[k].weight = (int)(total / share->tasks_n + (k < total % share->tasks_n));
+    }
+}
+
+/* --- users and pages ------------------------------------------------------------------------- */
+
+int route_read_users(const char *text, size_t len, struct buf *out, struct err *err)
+{
+    cleanup_free char *copy = str_printf("%.*s", (int)len, str_or_empty(text));
+    char *rest = copy + (str_starts(copy, "\xef\xbb\xbf") ? 3 : 0);
+    int rv = 0, users = 0;
+    for (int number = 1; rest; number++) {
+        char *line = strsep(&rest, "\n");
+        struct err why;
+        line += strspn(line, " \t");
+        line[strcspn(line, " \t\r")] = '\0';
+        if (*line == '\0' || *line == '#')
+            continue;
+        if (++users > ROUTE_LIST_MAX)
+            return err_set(err, ERR_INVALID, "more than %d users", ROUTE_LIST_MAX);
+        if (route_user_validate(line, &why) == 0)
+            buf_printf(out, "%s\n", line);
+        else if (rv == 0)
+            rv = err_set(err, ERR_INVALID, "line %d: %s", number, why.msg);
+    }
+    return users ? rv : err_set(err, ERR_INVALID, "it has no line USER:HASH");
+}
+
+static void open_users(struct daemon *d, struct route *route)
+{
+    const struct route_rules *rules = &route->spec->rules;
+    struct content_ref ref = {.source = rules->auth};
+    struct content_files files;
+    for (size_t i = 0; i < rules->users_n; i++)
+        buf_printf(&route->users, "%s\n", rules->users[i]);
+    if (!*str_or_empty(ref.source))
+        return;
+    if (contents_of(d, &(struct spec){.secrets = &ref, .secrets_n = 1}, &files, &route->problem) ==
+            0 &&
+        route_read_users(files.files->data.data, files.files->data.len, &route->users,
+                         &route->problem) < 0)
+        err_wrap(&route->problem, "secret %s", ref.source);
+    content_files_release(&files);
+}
+
+static void open_page(struct daemon *d, struct route *route)
+{
+    struct content_ref ref = {.source = route->spec->rules.page};
+    struct content_files files;
+    if (!*str_or_empty(ref.source))
+        return;
+    int rv =
+        contents_of(d, &(struct spec){.configs = &ref, .configs_n = 1}, &files, &route->problem);
+    if (rv == 0 && files.files->data.len > ROUTE_PAGE_MAX)
+        err_set(&route->problem, ERR_TOOBIG, "maintenance page %s is larger than %d bytes",
+                ref.source, ROUTE_PAGE_MAX);
+    else if (rv == 0)
+        buf_append(&route->page, files.files->data.data, files.files->data.len);
+    content_files_release(&files);
+}
+
+/* --- tasks ----------------------------------------------------------------------------------- */
+
+static bool reaches(struct daemon *d, const struct node *node)
+{
+    return d->witness ? node->status == NODE_UP : netsync_reaches(d->task->netsync, node);
+}
+
+/* Its first address that machines have a route to: a macvlan network is closed to its own host. */
+static const char *routed_address(struct store *store, const struct task *task)
+{
+    for (size_t i = 0; i < task->addresses_n; i++) {
+        cleanup_of(network) struct network network = {0};
+        if (store_get(store, TABLE_NETWORK, task->addresses[i].network_id, &network) == 0 &&
+            !network.lan.on)
+            return str_or_empty(task->addresses[i].address);
+    }
+    return "";
+}
+
+static void add_task(struct daemon *d, const struct task *task, struct route_share *share)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(task) struct task holder = {0};
+    struct route_task *to = &share->tasks[share->tasks_n];
+    struct in_addr parsed;
+    if (task->desired != DESIRED_RUN || !task_is_healthy(task) ||
+        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 || !reaches(d, &node) ||
+        (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
+        return;
+    const char *address = routed_address(d->store, task->network_task ? &holder : task);
+    if (!*address && share->service->spec.options.network_host)
+        address = str_or_empty(node.id == d->id ? d->listen : node.address);
+    *to = (struct route_task){.id = task->id, .slot = task->slot, .node_id = node.id};
+    str_fill(to->address, sizeof(to->address), address);
+    to->address[strcspn(to->address, ":")] = '\0';
+    share->tasks_n += inet_pton(AF_INET, to->address, &parsed) == 1;
+}
+
+static void add_shares(struct routes *routes, struct daemon *d, const struct service *service)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
+    for (size_t i = 0; i < n; i++)
+        add_task(d, &tasks[i], &all);
+    routes->shares =
+        mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(all));
+    for (size_t i = 0; i < service->spec.routes_n; i++) {
+        struct route_share *share = &routes->shares[routes->shares_n++];
+        *share = all;
+        share->spec = &service->spec.routes[i];
+        share->tasks = mem_copy(all.tasks, all.tasks_n * sizeof(*all.tasks));
+    }
+    free(all.tasks);
+    record_free_list(&task_type, tasks, n);
+}
+
+static void find_lost(struct routes *routes, struct daemon *d)
+{
+    struct node *nodes;
+    size_t n;
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    routes->lost = mem_alloc(n, sizeof(*routes->lost));
+    for (size_t i = 0; i < n; i++)
+        if (nodes[i].status == NODE_DOWN && !reaches(d, &nodes[i]))
+            routes->lost[routes->lost_n++] = nodes[i].id;
+    record_free_list(&node_type, nodes, n);
+}
+
+/* --- routes ---------------------------------------------------------------------------------- */
+
+static int by_address(const void *left, const void *right)
+{
+    const struct route_share *a = left, *b = right;
+    int order = route_compare(a->spec, b->spec);
+    return order ? order : strcmp(a->service->name, b->service->name);
+}
+
+static const char *pause_of(const struct route *route)
+{
+    for (size_t i = 0; i < route->shares_n; i++) {
+        const struct service *service = route->shares[i].service;
+        for (size_t k = 0; k < service->paused_n; k++)
+            if (str_equal(service->paused[k].key, route->spec->host))
+                return str_or_empty(service->paused[k].value);
+    }
+    return NULL;
+}
+
+/* Settle what holds for the whole host of @first. Returns how many of the @left routes it has. */
+static size_t settle_host(struct route *first, size_t left)
+{
+    const char *paused = NULL;
+    bool closed = false;
+    size_t n = 0;
+    for (; n < left && str_equal(first[n].spec->host, first->spec->host); n++) {
+        const struct route_rules *rules = &first[n].spec->rules;
+        paused = paused ? paused : pause_of(&first[n]);
+        closed |= rules->allow_n > 0 || rules->users_n > 0 || *str_or_empty(rules->auth);
+    }
+    for (size_t i = 0; i < n; i++) {
+        first[i].paused = paused;
+        first[i].guarded = closed && n > 1;
+    }
+    return n;
+}
+
+void routes_init(struct routes *routes, struct daemon *d)
+{
+    *routes = (struct routes){0};
+    store_routed(d->store, &routes->services, &routes->services_n);
+    if (routes->services_n == 0 || store_get(d->store, TABLE_CLUSTER, 1, &routes->cluster) < 0)
+        return;
+    find_lost(routes, d);
+    for (size_t i = 0; i < routes->services_n; i++)
+        add_shares(routes, d, &routes->services[i]);
+    qsort(routes->shares, routes->shares_n, sizeof(*routes->shares), by_address);
+    routes->items = mem_alloc(routes->shares_n, sizeof(*routes->items));
+    for (size_t i = 0; i < routes->shares_n; i++) {
+        struct route_share *share = &routes->shares[i];
+        if (i == 0 || route_compare(share[-1].spec, share->spec) != 0)
+            routes->items[routes->n++] = (struct route){.spec = share->spec, .shares = share};
+        routes->items[routes->n - 1].shares_n++;
+    }
+    for (size_t i = 0; i < routes->n; i++) {
+        route_weigh(&routes->items[i]);
+        open_page(d, &routes->items[i]);
+        open_users(d, &routes->items[i]);
+    }
+    for (size_t i = 0; i < routes->n;)
+        i += settle_host(&routes->items[i], routes->n - i);
+}
+
+void routes_release(struct routes *routes)
+{
+    for (size_t i = 0; i < routes->n; i++) {
+        seal_wipe(&routes->items[i].users);
+        buf_release(&routes->items[i].page);
+    }
+    for (size_t i = 0; i < routes->shares_n; i++)
+        free(routes->shares[i].tasks);
+    free(routes->items);
+    free(routes->shares);
+    free(routes->lost);
+    record_free_list(&service_type, routes->services, routes->services_n);
+    record_release(&cluster_type, &routes->cluster);
+    *routes = (struct routes){0};
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * routes - every web address of the cluster, with the tasks that answer it as this member sees
+ * them.
+ *
+ * Read from the store on the loop. The result owns all it points to, so a job may use it.
+ */
+#ifndef WHERRY_NODE_INGRESS_ROUTES_H
+#define WHERRY_NODE_INGRESS_ROUTES_H
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "store/model.h"
+
+#include <netinet/in.h>
+
+struct daemon;
+
+enum {
+    ROUTES_WEIGHT_MAX = 256, /* HAProxy's */
+};
+
+/* A healthy task that this member reaches. */
+struct route_task {
+    int64_t id, slot, node_id;
+    char address[INET_ADDRSTRLEN];
+    int weight; /* among all tasks of the route; 0: it gets no requests */
+};
+
+/* One service's part in a route. */
+struct route_share {
+    const struct service *service;
+    const struct route_spec *spec;
+    int64_t percent;
+    struct route_task *tasks;
+    size_t tasks_n;
+};
+
+struct route {
+    const struct route_spec *spec; /* of its first share */
+    struct route_share *shares;
+    size_t shares_n;
+    const char *paused; /* the message, which may be empty; NULL: it is served */
+    bool guarded;       /* another path of its host is closed to some clients */
+    struct buf users;   /* valid lines "USER:HASH\n" */
+    struct buf page;
+    struct err problem; /* with its users or its page; code 0: none */
+};
+
+struct routes {
+    struct route *items; /* by host and path */
+    size_t n;
+    struct cluster cluster;
+    int64_t *lost; /* members that are down and out of reach */
+    size_t lost_n;
+    struct service *services;
+    size_t services_n;
+    struct route_share *shares;
+    size_t shares_n;
+};
+
+/* Fill @routes from the state of @d. */
+void routes_init(struct routes *routes, struct daemon *d);
+
+/* Free what @routes owns. */
+void routes_release(struct routes *routes);
+#define cleanup_routes __attribute__((cleanup(routes_release)))
+
+/* Set the percent of each share and the weight of each task. A service's percentage holds however
+ * many tasks it has; that of a service without any goes to the others. Pure. */
+void route_weigh(struct route *route);
+
+/* Append the users in @len bytes of an htpasswd file to @out, one a line. ERR_INVALID names the
+ * first wrong line; the right ones are appended all the same. Pure. */
+int route_read_users(const char *text, size_t len, struct buf *out, struct err *err);
+
+#endif
