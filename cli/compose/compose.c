@@ -191,7 +191,8 @@ static const struct compose_key root_keys[] = {
     {"version", .read = read_version},   {"name", .state = KEY_NOTED}, /* read_stack_name */
     {"services", .read = read_services}, {"networks", .read = read_networks},
     {"volumes", .read = read_volumes},   {"configs", .read = read_configs},
-    {"include", .state = KEY_NOTED}, /* compose_gather */
+    {"include", .state = KEY_NOTED},  /* compose_gather */
+    {"x-wherry", .state = KEY_NOTED}, /* compose_read_ingress */
     {"models", .state = KEY_LATER},      {"secrets", .read = read_secrets},
 };
 

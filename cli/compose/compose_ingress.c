@@ -2,6 +2,7 @@
 #include "cli/compose/compose_ingress.h"
 
 #include "base/base.h"
+#include "cli/compose/traefik.h"
 #include "store/route.h"
 
 #include <ctype.h>
@@ -280,7 +281,15 @@ static void read_service(struct reader *r, const struct compose_draft *draft)
 
 void compose_read_ingress(struct reader *r, const struct yaml *root)
 {
-    (void)root;
+    static const struct compose_key keys[] = {{"traefik-labels", .value = VALUE_BOOL}};
+    const struct yaml *ours = yaml_get(root, "x-wherry");
+    bool labels = false;
+    size_t top = compose_enter(r, "x-wherry");
+    if (ours)
+        compose_section(r, ours, keys, ARRAY_SIZE(keys), &labels);
+    compose_leave(r, top);
+    if (labels)
+        traefik_read(r);
     for (size_t i = 0; i < r->drafts_n; i++) {
         size_t before = compose_enter(r, "services");
         compose_enter(r, r->drafts[i].key->text);
