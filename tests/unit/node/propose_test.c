@@ -154,6 +154,12 @@ int space_check(const struct daemon *daemon, struct err *err)
     return room ? err_set(err, room, "no room at all") : 0;
 }
 
+bool space_is_short(const struct daemon *daemon)
+{
+    (void)daemon;
+    return false;
+}
+
 static int going; /* what the members say of one more that goes */
 
 int members_check_going(struct members *members, const struct change *change, struct err *err)
