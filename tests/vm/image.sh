@@ -28,6 +28,8 @@ fetch_kernel() {
     rm -rf "$out/kernel.new"
     mkdir "$out/kernel.new"
     dpkg-deb -x "$work"/linux-image-*.deb "$out/kernel.new"
+    # Debian 13 has the modules below /usr, and packed.
+    [ -e "$out/kernel.new/lib" ] || ln -s usr/lib "$out/kernel.new/lib"
     rm -rf "$out/kernel"
     mv "$out/kernel.new" "$out/kernel"
     cp "$out"/kernel/boot/vmlinuz-* "$out/vmlinuz"
@@ -48,9 +50,9 @@ make_initrd() {
     for module in $modules; do
         modprobe -d "$out/kernel" -S "$version" --show-depends "$module" 2>/dev/null |
             awk '$1 == "insmod" {print $2}' | while read -r file; do
-            [ -e "$root/modules/$(basename "$file")" ] || {
-                cp "$file" "$root/modules/"
-                basename "$file" >>"$root/modules/order"
+            [ -e "$root/modules/$(basename "$file" .xz)" ] || {
+                xz -dcf "$file" >"$root/modules/$(basename "$file" .xz)"
+                basename "$file" .xz >>"$root/modules/order"
             }
         done
     done

@@ -5,10 +5,10 @@
 # rebooted and removed, while a container runs on.
 #
 #   tests/vm/systemd.sh                     (root)
-#   DEBIAN=trixie tests/vm/systemd.sh       with another release than this machine's Debian 12
+#   DEBIAN=trixie tests/vm/systemd.sh       with another release than this machine's
 cd "$(dirname "$0")/../.." || exit 2
 . tests/vm/lib.sh
-release=${DEBIAN:-bookworm}
+release=${DEBIAN:-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)}
 package=$vm/$release.deb disk=$vm/$release.img
 make_package() { if [ "${DEBIAN:-}" ]; then tests/vm/package.sh "$DEBIAN" "$package"; else tests/deb.sh "$package" >/dev/null; fi; }
 deploy/demo/images.sh build/images busybox >/dev/null && make_package && tests/vm/image.sh "$vm" || exit 1
