@@ -13,15 +13,13 @@ top=$(cd "$(dirname "$0")/.." && pwd)
 root=$(realpath -m "${1:-$top/build/debian13}")
 suite=trixie
 [ "$(id -u)" = 0 ] || { echo "debian13.sh: this must run as root" >&2; exit 1; }
-# Mounts of our own, which end with us.
-if [ -z "$DEBIAN13_MOUNTS" ]; then
-    DEBIAN13_MOUNTS=1 exec unshare --mount --propagation private "$0" "$@"
-fi
 cd "$top"
 
 # Not by chroot: the kernel allows no user namespaces there, and entering a container would leave it.
 inside() {
-    unshare --mount sh -ec 'cd "$0"; pivot_root . mnt; cd /src; umount -l /mnt; exec env -i "$@"' "$root" \
+    unshare --mount sh -ec 'mount --bind "$0" "$0"; cd "$0"
+        mount -t proc proc proc; mount -t tmpfs run run; mount --rbind /dev dev; mount --rbind /sys sys
+        pivot_root . mnt; cd /src; umount -l /mnt; exec env -i "$@"' "$root" \
         PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive \
         LAB_SUFFIX="${LAB_SUFFIX:-}-13" ${CFLAGS:+"CFLAGS=$CFLAGS"} "$@"
 }
@@ -36,11 +34,6 @@ if [ ! -e "$root/etc/made" ]; then
     touch "$root/etc/made"
 fi
 cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
-mount --bind "$root" "$root" # runtimes want their root to be a mount
-mount -t proc proc "$root/proc"
-mount -t tmpfs run "$root/run"
-mount --rbind /dev "$root/dev"
-mount --rbind /sys "$root/sys"
 
 # What is gone here must go there too; times are kept, so that only what changed is built.
 mkdir -p "$root/src"
