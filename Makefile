@@ -13,7 +13,7 @@ PACKAGES = build-essential pkg-config \
   libfyaml-dev libhttp-parser-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
   musl-tools crun runc iproute2 nftables curl jq busybox-static procps util-linux zstd \
   ca-certificates tzdata haproxy
-TEST_PACKAGES = dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils \
+TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils \
   docker-registry e2fsprogs xfsprogs iptables ufw socat faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $(shell apt-cache pkgnames docker-cli | grep -x docker-cli))
@@ -70,7 +70,7 @@ RECORDS := $(patsubst %.h,build/records/%.c,$(shell grep -rlE '^} (RECORD|WORDS)
   base store cluster scheduler runtime node cli))
 
 LIB_SRC = $(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(SHIM_SHARED) $(filter-out node/main.c,$(NODE)) \
-  $(filter-out cli/main.c,$(CLI)) $(RECORDS)
+  $(filter-out cli/main.c,$(CLI)) $(RECORDS) build/page/assets.c
 # Debian 13 calls it libmsgpack-c.
 MSGPACK := $(shell pkg-config --libs-only-l msgpack-c 2>/dev/null || echo -lmsgpackc)
 LIBS = -lhttp_parser -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfyaml -ljansson -lmnl -lnftnl \
@@ -125,7 +125,7 @@ as-root:
 	@[ "$$(id -u)" = 0 ] || { echo "this must run as root: sudo make $(MAKECMDGOALS)" >&2; exit 1; }
 
 deps: as-root
-	$(call install,$(PACKAGES))
+	$(call install,$(PACKAGES) $(PAGE_PACKAGES))
 
 deps-test: deps
 	$(call install,$(TEST_PACKAGES) $(STATIC_PACKAGES))
@@ -148,6 +148,7 @@ clean:
 	rm -rf build wherry wherry-shim wherry-image
 
 include deploy/static/static.mk
+include node/page/page.mk
 include deploy/package.mk
 include tests/tests.mk
 

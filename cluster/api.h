@@ -22,6 +22,7 @@
 #include "cluster/api_image.h"
 #include "cluster/api_ingress.h"
 #include "cluster/api_network.h"
+#include "cluster/api_page.h"
 #include "cluster/api_port.h"
 #include "cluster/api_registry.h"
 #include "cluster/api_service.h"
@@ -72,6 +73,7 @@
     X("task.move", task_move_request, empty)                                                       \
     X("event.list", event_request, event_reply)                                                    \
     X("task.list", filter_request, task_list_reply)                                                \
+    PAGE_VERBS(X)                                                                                  \
     X("logs.read", logs_request, logs_reply)                                                       \
     X("logs.kept", kept_logs_request, task_list_reply)                                             \
     X("exec.start", exec_request, session_started)                                                 \

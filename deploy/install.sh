@@ -61,6 +61,9 @@ install() {
         $RUN "$PROGRAMS/wherry" manual | gzip -9n | write "$share/man/man1/wherry.1.gz"
     }
     put 644 "$share/doc/wherry" README.md ADOPTERS.md LICENSE
+    for file in build/page/licenses.txt licenses/web-page; do
+        [ ! -e $file ] || write "$share/doc/wherry/licenses-web-page" <$file
+    done
     put 644 "$share/doc/wherry/docs" docs/*.md
     write "$share/wherry/grafana.json" <deploy/grafana/wherry.json
     live || return 0

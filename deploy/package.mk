@@ -45,6 +45,7 @@ tarball: static
 	cp -r deploy/install.sh README.md ADOPTERS.md LICENSE docs build/$(ARCHIVE)/
 	cp -r deploy/systemd deploy/grafana build/$(ARCHIVE)/deploy/
 	@for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright build/$(ARCHIVE)/licenses/$$p; done
+	[ ! -e build/page/licenses.txt ] || cp build/page/licenses.txt build/$(ARCHIVE)/licenses/web-page
 	XZ_OPT="$${XZ_OPT:--8}" tar -C build --owner=0 --group=0 --mode=go=rX,u+w --sort=name -cJf build/$(ARCHIVE).tar.xz $(ARCHIVE)
 	rm -rf build/$(ARCHIVE)
 	@echo build/$(ARCHIVE).tar.xz

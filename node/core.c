@@ -15,6 +15,7 @@
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
+#include "node/page/parts.h"
 #include "node/reach/addresses.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
@@ -37,6 +38,7 @@ struct daemon *core_new(void)
         struct session_parts session;
         struct join_parts join;
         struct backup_parts backup;
+        struct page_parts page;
         struct verbs_parts verbs;
     } *all = mem_alloc(1, sizeof(*all));
     struct daemon *d = &all->daemon;
@@ -48,6 +50,7 @@ struct daemon *core_new(void)
     d->session = &all->session;
     d->join = &all->join;
     d->backup = &all->backup;
+    d->page = &all->page;
     d->verbs = &all->verbs;
     return d;
 }

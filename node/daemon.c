@@ -50,6 +50,10 @@
 #include "node/member/members.h"
 #include "node/member/space.h"
 #include "node/member/witness.h"
+#include "node/page/links.h"
+#include "node/page/parts.h"
+#include "node/page/pasted.h"
+#include "node/page/sampler.h"
 #include "node/pulse.h"
 #include "node/reach/addresses.h"
 #include "node/reach/forward.h"
@@ -361,6 +365,9 @@ static void stop_carriers(struct daemon *d)
     d->server = NULL;
     if (d->web)
         web_free(steal(&d->web));
+    links_free(steal(&d->page->links));
+    sampler_free(steal(&d->page->sampler));
+    pasted_stop(d);
     stalls_free(d->stalls);
     d->stalls = NULL;
     tidy_free(d->tidy);

@@ -7,6 +7,7 @@
 #   sudo make bench-members  what a member costs where there are twenty
 #   sudo make bench-peers    an image from a registry, and from other members
 #   sudo make bench-runtime  one machine's runtime beside containerd, dockerd and podman (installs them)
+#   sudo make bench-page     the web page: its first view, and what an open one costs a member
 #   sudo make bench-wear     what a change writes to the disks
 #   make bench-scheduler bench-cluster bench-commit     single rooms
 #   sudo make bench-network                containers' network beside the bare link (installs iperf3)
@@ -62,6 +63,11 @@ bench-swarm: deps
 	$(MAKE) all $(O)/tests/bench/probe
 	tests/bench/swarm.sh
 	tests/bench/bench.sh --peer build/bench/swarm.samples
+
+.PHONY: bench-page
+bench-page: deps-test
+	$(MAKE) all
+	tests/bench/page.sh
 
 bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load

@@ -122,6 +122,7 @@ enum {
     RECORD_DEPTH_MAX = 16,
     RECORD_LIST_MAX = 65536,      /* elements of one list */
     RECORD_MEMORY_MAX = 64 << 20, /* bytes one decode may allocate */
+    RECORD_JSON_SHORT = -2, /* as an indent: one line, without embedded records that are empty */
 };
 
 /* Append @record in msgpack to @out. */

@@ -79,8 +79,11 @@ static void json_field(const struct field *f, const void *record, int indent, st
 void record_json(const struct record_type *type, const void *record, int indent, struct buf *out)
 {
     buf_putc(out, '{');
-    for (size_t i = 0; i < type->fields_n; i++) {
-        if (i > 0)
+    for (size_t i = 0, written = 0; i < type->fields_n; i++) {
+        if (indent == RECORD_JSON_SHORT && type->fields[i].kind == FIELD_KIND_RECORD &&
+            record_field_is_empty(&type->fields[i], record))
+            continue;
+        if (written++ > 0)
             buf_puts(out, indent < 0 ? ", " : ",");
         new_line(deeper(indent), out);
         buf_put_json(out, type->fields[i].name);

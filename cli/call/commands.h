@@ -43,6 +43,7 @@ struct command;
     X(container)                                                                                   \
     X(image)                                                                                       \
     X(status)                                                                                      \
+    X(ui)                                                                                          \
     X(init)                                                                                        \
     X(join)                                                                                        \
     X(connect)                                                                                     \
@@ -67,6 +68,7 @@ struct command;
     X(completion)                                                                                  \
     X(manual)                                                                                      \
     X(help)                                                                                        \
+    X(pasted)                                                                                      \
     X(debug)
 
 #define X(name) extern const struct command command_##name;

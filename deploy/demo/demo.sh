@@ -44,7 +44,7 @@ up() {
     say "Three hosts, each a network namespace with a daemon of its own"
     lab_up "$LAB" "$PREFIX"
     local n
-    for n in 1 2 3; do host_up "$n" || die "host $n did not start"; done
+    for n in 1 2 3; do host_up "$n" --http "$PREFIX.$n:7480" || die "host $n did not start"; done
     ls -l "$LAB_RUN"/*/wherry.sock | awk '{print $NF}'
 
     say "Two commands to a cluster: init on the first, join on the others"
@@ -81,6 +81,9 @@ up() {
         printf '$ curl http://%s.%s:8080/\n' "$PREFIX" "$n"
         fetch "$n" || die "no page through host $n"
     done
+
+    say "The same in a browser, which will ask once about the host's certificate"
+    run 1 ui
     next_steps
 }
 
@@ -90,6 +93,7 @@ next_steps() {
     cat <<TXT
   export WHERRY_HOST=$sock
   ./wherry status                     health of the cluster
+  ./wherry ui                         another link to the web page
   ./wherry ps demo                    where everything runs
   ./wherry logs -f demo.store         follow a service
   ./wherry scale demo.web=5           more replicas

@@ -76,6 +76,7 @@ struct daemon {
     struct session_parts *session;
     struct join_parts *join;
     struct backup_parts *backup;
+    struct page_parts *page;
     struct verbs_parts *verbs;
     struct ingress *ingress; /* NULL of a witness */
     struct dns *dns;         /* NULL of a witness */

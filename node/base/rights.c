@@ -117,7 +117,7 @@ bool verb_only_reads(const struct verb *verb)
     bool reads = verb->flags & (VERB_READ | VERB_VIEWER); /* viewers change nothing */
     for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
         reads |= str_equal(noun, nouns[i]);
-    return reads;
+    return reads && !str_equal(verb->name, "page.link"); /* it draws a ticket */
 }
 
 int rights_check_verb(const struct caller *caller, const struct verb *verb, struct err *err)

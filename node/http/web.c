@@ -10,6 +10,7 @@
 #include "node/http/guard.h"
 #include "node/http/http.h"
 #include "node/http/site.h"
+#include "node/page/parts.h"
 #include "node/verbs/api.h"
 
 #include <uv.h>
@@ -111,7 +112,7 @@ static void answer(struct api_call *c, const struct reply *reply)
     struct buf body = BUF_INIT;
     if (record_decode(c->verb->reply, reply->body.data, reply->body.len, false, record, &err) ==
         0) {
-        record_json(c->verb->reply, record, 0, &body);
+        record_json(c->verb->reply, record, c->brief ? RECORD_JSON_SHORT : 0, &body);
         buf_putc(&body, '\n');
         http_answer(r, 200, "application/json", &body);
         record_release(c->verb->reply, record);
@@ -175,7 +176,7 @@ static int read_request(struct http_request *r, const struct verb *verb, void *r
     if (len > 0)
         rv = record_from_json(verb->request, body, len, record, err);
     for (size_t i = 0; rv == 0 && (name = http_query_at(r, i, &value)); i++)
-        if (strcmp(name, "stale") != 0)
+        if (strcmp(name, "stale") != 0 && strcmp(name, "short") != 0)
             rv = put_parameter(verb->request, record, name, value, err);
     if (rv < 0)
         record_release(verb->request, record);
@@ -218,6 +219,7 @@ static void call_verb(struct web *web, struct http_request *r, const struct verb
     const char *stale = http_query(r, "stale");
     struct call call = {.verb = (char *)(uintptr_t)verb->name,
                         .token = (char *)(uintptr_t)http_token(r),
+                        .brief = str_equal(http_query(r, "short"), "1"),
                         .stale = stale && strcmp(stale, "false") != 0 && strcmp(stale, "0") != 0};
     struct err err = {0};
     if (read_request(r, verb, record, &err) < 0) {
@@ -323,7 +325,7 @@ static void on_request(void *arg, struct http_request *r)
     struct err err;
     if (guard_check(web->site, r, &err) < 0)
         web_refuse(r, &err);
-    else
+    else if (!web_page(web->daemon, r))
         route(web, r);
 }
 
@@ -348,6 +350,9 @@ static int listen_now(struct web *web, struct err *err)
     if (rv < 0)
         return rv;
     uv_timer_stop(&web->timer);
+    web->daemon->page->listen = web->listen;
+    web->daemon->page->tls = config.new_tls;
+    web->daemon->page->loopback = http_is_local_address(web->listen);
     log_info("http", "the API is at %s%s", web->listen, config.new_tls ? ", by TLS" : "");
     return 0;
 }
@@ -399,6 +404,7 @@ void web_free(struct web *web)
 {
     struct err err;
     err_set(&err, ERR_UNAVAILABLE, "this member is stopping");
+    web->daemon->page->listen = NULL;
     while (web->calls) {
         struct api_call *c = web->calls;
         api_cut(c, &err);

@@ -18,6 +18,8 @@
 
 #include "base/err.h"
 
+#include <stdbool.h>
+
 struct daemon;
 struct http_request;
 struct web;
@@ -32,6 +34,9 @@ void web_free(struct web *web);
 
 /* Answer with an error as JSON: its name, and what it says. */
 void web_refuse(struct http_request *r, const struct err *err);
+
+/* Answer @r if it asks for the web page or logs in to it (page.c). False: it does not. */
+bool web_page(struct daemon *d, struct http_request *r);
 
 /* What is at /metrics (metrics.c), and at /v1/openapi.json (openapi.c). */
 void web_metrics(struct daemon *d, struct http_request *r);

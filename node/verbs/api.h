@@ -78,6 +78,8 @@ void api_clean_uploads(struct daemon *d);
     X(service_act) X(service_history) X(service_why) X(task_move) \
     X(job_list) X(service_foresee) X(event_list)                 \
     X(service_halt) X(logs_kept)                                 \
+    X(page_link) X(page_rights) X(usage_list)                    \
+    X(compose_start) X(compose_progress)                         \
     X(logs) X(exec) X(attach)                                    \
     X(session_read) X(session_write) X(session_end)              \
     X(port_connect) X(port_read) X(port_write) X(port_end)       \

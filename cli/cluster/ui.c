@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ui: a link that logs in to the web page, and a browser on it. */
+#include "base/base.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "cli/call/cli.h"
+#include "cli/call/commands.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <unistd.h>
+
+enum {
+    TTL_DEFAULT_MS = 12 * 3600 * 1000,
+};
+
+struct ui_options {
+    const char *role;
+    int64_t ttl_ms;
+    bool no_browser;
+};
+
+static int read_role(const char *name, enum token_role *ret, struct err *err)
+{
+    for (unsigned i = 0; token_role_names[i]; i++)
+        if (str_equal(token_role_names[i], name)) {
+            *ret = (enum token_role)i;
+            return 0;
+        }
+    return err_set(err, ERR_INVALID, "--role: '%.40s' must be admin, deployer or viewer", name);
+}
+
+static int get_link(struct cli *cli, const struct ui_options *o, struct link_reply *ret,
+                    struct err *err)
+{
+    cleanup_of(token_reply) struct token_reply made = {0};
+    char name[16];
+    uint32_t drawn;
+    struct token_request request = {
+        .kind = TOKEN_CALL, .name = name, .ttl_ms = o->ttl_ms ? o->ttl_ms : TTL_DEFAULT_MS};
+    if ((o->role && read_role(o->role, &request.role, err) < 0) ||
+        cli_call(cli, "page.link", &(struct link_request){0}, ret, err) < 0)
+        return err->code;
+    if (*str_or_empty(ret->link) && !o->role && !o->ttl_ms)
+        return 0;
+    record_release(&link_reply_type, ret);
+    random_bytes(&drawn, sizeof(drawn));
+    snprintf(name, sizeof(name), "ui-%08" PRIx32, drawn);
+    if (cli_call(cli, "token.create", &request, &made, err) < 0)
+        return err->code;
+    return cli_call(cli, "page.link", &(struct link_request){.token = made.token}, ret, err);
+}
+
+/* Every user of a machine can read a program's arguments and could use the link first. So the
+ * browser gets a private file that leads to it. */
+static void open_browser(const char *link)
+{
+    const char *folder = getenv("XDG_RUNTIME_DIR"), *chosen = str_or_empty(getenv("BROWSER"));
+    struct err err;
+    if (!folder || !(*chosen || getenv("DISPLAY") || getenv("WAYLAND_DISPLAY")) ||
+        !str_starts(link, "http") || strpbrk(link, "\"<>&"))
+        return;
+    cleanup_free char *path = str_printf("%s/wherry-ui.html", folder);
+    cleanup_free char *page =
+        str_printf("<!doctype html><meta http-equiv=refresh content=\"0;url=%s\">\n", link);
+    cleanup_free char *program = str_copy(*chosen ? chosen : "xdg-open");
+    if (file_write_fast(path, page, strlen(page), 0600, &err) < 0)
+        return;
+    posix_spawn_file_actions_t files;
+    pid_t pid;
+    posix_spawn_file_actions_init(&files);
+    for (int fd = 0; fd <= STDERR_FILENO; fd++)
+        posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
+    if (posix_spawnp(&pid, program, &files, NULL, (char *[]){program, path, NULL}, environ) == 0)
+        puts("Opening it in your browser.");
+    posix_spawn_file_actions_destroy(&files);
+}
+
+static void explain(const struct link_reply *reply)
+{
+    const char *node = str_or_empty(reply->node), *colon = strrchr(str_or_empty(reply->url), ':');
+    long port = colon ? strtol(colon + 1, NULL, 10) : 0;
+    printf("The page of %s is at %s\nThis link logs you in, once, within five minutes:\n\n  %s\n\n",
+           node, str_or_empty(reply->url), str_or_empty(reply->link));
+    if (reply->loopback)
+        printf(
+            "Only %s itself reaches it. From elsewhere, first run 'ssh -L %ld:localhost:%ld %s',\n"
+            "or start the daemon with --http 0.0.0.0:%ld.\n",
+            node, port, port, node, port);
+}
+
+static int run_ui(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct ui_options *o = options;
+    cleanup_of(link_reply) struct link_reply reply = {0};
+    (void)words_n, (void)words;
+    if (get_link(cli, o, &reply, err) < 0)
+        return err->code;
+    if (cli->json) {
+        cli_print_json_one(cli, &link_reply_type, &reply);
+    } else if (cli->quiet) {
+        puts(str_or_empty(reply.link));
+    } else {
+        explain(&reply);
+        if (!o->no_browser && (reply.local || !reply.loopback))
+            open_browser(str_or_empty(reply.link));
+    }
+    return 0;
+}
+
+const struct command command_ui = {
+    .name = "ui",
+    .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [-q] [--json]",
+    .summary = "open the web page, and log in",
+    .details =
+        "Print a link that logs in to the member's web page once, and open it where there is a\n"
+        "browser. The page gets the token that you call with. On a member's own socket, or with\n"
+        "--role or --ttl, it gets a new one, which 'wherry token ls' shows as ui-….",
+    .examples = "  wherry ui\n"
+                "  wherry ui --role viewer --ttl 168h -q\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct ui_options, ARG_TEXT, role, 0, "role", "ROLE",
+                       "admin (default), deployer or viewer"),
+            ARG_OPTION(struct ui_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
+                       "how long the login lasts (default 12h)"),
+            ARG_OPTION(struct ui_options, ARG_FLAG, no_browser, 0, "no-browser", NULL,
+                       "only print the link"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct ui_options),
+    .json = true,
+    .quiet = true,
+    .run = run_ui,
+};

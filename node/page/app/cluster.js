@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// What every screen knows of the cluster. One long poll waits for its state to change; then everything shown is read again.
+import { useEffect, useRef, useState } from "preact/hooks";
+import { call, sleep, visible } from "./api.js";
+
+const WAIT_MS = 5000;
+const PATIENCE_MS = 12000;
+const REFRESH_MS = 20000; // health also changes without the state: disks fill, certificates age
+
+export const cluster = {
+  session: null, // null: not logged in
+  refusal: "", // why not
+  verbs: [],
+  status: null,
+  nodes: [],
+  services: [],
+  outdated: [],
+  version: 0, // counts readings
+  heardAt: 0,
+  lost: null, // the error, while the member does not serve us
+  dialog: null,
+  toast: "",
+  onChange() {},
+};
+
+export function update(fields) {
+  Object.assign(cluster, fields);
+  cluster.onChange();
+}
+
+/** Only decides what is offered; the member checks every call. */
+export const may = (verb) => cluster.verbs.includes(verb);
+
+/** True when `name` is `scope` or part of it, as "shop.web.2" is of "shop". */
+export const within = (name, scope) => !scope || name === scope || name.startsWith(`${scope}.`);
+
+async function read() {
+  const options = { timeout: PATIENCE_MS };
+  // First, so that the lists are at least as new as its index.
+  const status = await call("cluster.status", {}, options);
+  const [{ nodes }, { services }] = await Promise.all([
+    call("node.list", {}, options),
+    call("service.list", {}, options),
+  ]);
+  update({ status, nodes, services, version: cluster.version + 1, heardAt: Date.now(), lost: null });
+}
+
+async function waitForChange() {
+  const after = cluster.status.index;
+  for (const end = Date.now() + REFRESH_MS; Date.now() < end && !document.hidden;) {
+    const { index } = await call("cluster.wait", { after, wait_ms: WAIT_MS }, { timeout: PATIENCE_MS });
+    cluster.heardAt = Date.now();
+    if (index !== after) return;
+  }
+}
+
+async function follow() {
+  for (let failures = 0; ;) {
+    try {
+      if (!failures) await waitForChange();
+      await visible();
+      const began = Date.now();
+      await read();
+      failures = 0;
+      await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy member is asked less often
+    } catch (error) {
+      if (error.code === "ERR_DENIED") {
+        sessionStorage.removeItem("token");
+        return update({ session: null, dialog: null, refusal: error.message });
+      }
+      if (failures) update({ lost: error });
+      await sleep(Math.min(5000, 250 * 2 ** failures++));
+    }
+  }
+}
+
+export async function logIn(token) {
+  const session = await call("cluster.session", {}, { token });
+  sessionStorage.token = token;
+  const [{ verbs }] = await Promise.all([call("page.rights"), read()]);
+  update({ session, verbs, refusal: "", outdated: [] });
+  follow();
+  // The marks are an extra, and registries may be slow or out of reach.
+  if (may("image.outdated"))
+    call("image.outdated", { cached: true }).then(
+      ({ images }) => update({ outdated: images }),
+      () => {},
+    );
+}
+
+/**
+ * `{data, error, reload}` of `load(dataBefore)`. It runs again when the cluster changes, or else `every` so many ms,
+ * never twice at once. Data outlasts a failure, but not a change of `key`.
+ */
+export function useLoad(load, key, every) {
+  const [, redraw] = useState();
+  const ref = useRef(null);
+  if (ref.current?.key !== key) ref.current = { key };
+  const state = ref.current;
+  state.load = load;
+  state.reload = async () => {
+    state.due = true;
+    if (state.busy) return;
+    state.busy = true;
+    while (state.due && !state.gone && !cluster.lost) {
+      await visible();
+      state.due = false;
+      try {
+        state.data = await state.load(state.data);
+        state.error = null;
+      } catch (error) {
+        state.error = error;
+      }
+      redraw({});
+    }
+    state.busy = false;
+  };
+  useEffect(() => () => (state.gone = true), [key]);
+  useEffect(() => void state.reload(), [key, every ? !cluster.lost : cluster.version]);
+  useEffect(() => {
+    const timer = every && setInterval(state.reload, every);
+    return () => clearInterval(timer);
+  }, [key, every]);
+  return state;
+}
+
+export const useCall = (verb, request, options) =>
+  useLoad(() => call(verb, request, options), verb + JSON.stringify(request));
+
+/** `ask(name)` for each member, three at a time: `[{node, ...reply}]`, or `{node, error}` for one that did not answer. */
+export async function askMembers(nodes, ask) {
+  const answers = [];
+  const queue = nodes.entries();
+  async function work() {
+    for (const [i, { name, status }] of queue) {
+      const reply =
+        status === "up" ? await ask(name).catch((error) => ({ error })) : { error: new Error("it is down") };
+      answers[i] = { ...reply, node: name };
+    }
+  }
+  await Promise.all([work(), work(), work()]);
+  // If our own member is gone, what was shown is better than a list of errors.
+  if (answers.some((a) => a.error?.code === "LOST") && answers.every((a) => a.error)) throw answers[0].error;
+  return answers;
+}

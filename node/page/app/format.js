@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Numbers, times and states in words.
+
+export const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
+export const sum = (items, of) => items.reduce((total, item) => total + of(item), 0);
+export const byName = new Intl.Collator("en", { numeric: true }).compare;
+export const cores = (micro) => `${+(micro / 10000).toFixed(micro < 10000 ? 2 : micro < 100000 ? 1 : 0)}%`;
+export const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" }).format;
+export const moment = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" })
+  .format;
+
+export function bytes(n) {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(n, 1)) / 10));
+  const value = n / 1024 ** power;
+  return `${+value.toFixed(value < 100 ? 1 : 0)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+export function span(ms) {
+  const s = Math.max(0, Math.floor(ms / 1000));
+  if (s < 60) return `${s} s`;
+  if (s < 3600) return `${Math.floor(s / 60)} min`;
+  return s < 172800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86400)} days`;
+}
+
+/** True when each word of `filter` is in one of `texts`. */
+export function matches(filter, ...texts) {
+  const all = texts.join(" ").toLowerCase();
+  return filter
+    .toLowerCase()
+    .split(" ")
+    .every((word) => all.includes(word));
+}
+
+// The worst first. Any other state is on its way somewhere.
+const TONES = {
+  bad: ["failed", "unhealthy", "down", "broken", "damaged", "unreachable", "remove"],
+  warn: [
+    "waiting",
+    "waits",
+    "wait",
+    "pending",
+    "paused",
+    "pause",
+    "drain",
+    "warning",
+    "no",
+    "rollback paused",
+    "rolled back",
+  ],
+  busy: [],
+  good: ["running", "healthy", "up", "well", "succeeded", "done", "create", "serving"],
+  idle: ["complete", "scheduled", "stopped", "ended", "canceled", "skipped", "note", "keep", "leave"],
+};
+export const tone = (state) => Object.keys(TONES).find((t) => TONES[t].includes(state)) ?? "busy";
+export const rank = (state) => Object.keys(TONES).indexOf(tone(state));
+
+export function taskState(task) {
+  if (["complete", "failed", "ended"].includes(task.state)) return task.state;
+  if (task.away) return "unreachable";
+  if (task.desired === "end") return "stopping";
+  return task.state === "running" && task.health !== "none" ? task.health : task.state;
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Follows the logs of many tasks and keeps their newest lines in time order.
+//
+// A browser cannot hold a connection for each task, so tasks are asked in turn: quiet ones less often, one at a time
+// on each member, and at a limited rate overall. Each goes on from its cursor, so an outage loses no line.
+import { call, fromHex, sleep, visible } from "./api.js";
+import { LogReader } from "./logtext.js";
+
+const WORKERS = 3;
+const REST_MS = 400; // of a worker, once every task has been read
+const QUIET_MAX_MS = 4000;
+const BEHIND_MAX = 4; // full answers in a row before we skip ahead
+
+export class LogFollower {
+  lines = [];
+  sources = new Map();
+  asking = new Set();
+  numbered = 0;
+
+  constructor(most, onChange) {
+    Object.assign(this, { most, onChange });
+    for (let i = 0; i < WORKERS; i++) this.work();
+  }
+
+  stop() {
+    this.stopped = true;
+  }
+
+  /** Follow these from now on. Lines of tasks that are gone stay. */
+  setTasks(tasks) {
+    const source = (task) => this.sources.get(task.id) ?? { reader: new LogReader(), due: 0, pause: 0, behind: 0 };
+    this.sources = new Map(tasks.filter((t) => t.id).map((task) => [task.id, Object.assign(source(task), { task })]));
+    this.onChange();
+  }
+
+  get unread() {
+    return [...this.sources.values()].filter((s) => !s.due && !s.task.away).length;
+  }
+
+  /** `[{node, error}]` of members whose lines are missing. */
+  get missing() {
+    const failed = [...this.sources.values()].filter((s) => s.error || s.task.away);
+    return [
+      ...new Map(
+        failed.map(({ task, error }) => [
+          task.node,
+          { node: task.node, error: task.away ? new Error("it is down") : error },
+        ]),
+      ).values(),
+    ];
+  }
+
+  async work() {
+    while (!this.stopped) {
+      await visible();
+      const [next] = [...this.sources.values()]
+        .filter((s) => s.due <= Date.now() && !s.task.away && !this.asking.has(s.task.node))
+        .sort((a, b) => a.due - b.due);
+      if (next) await this.read(next);
+      if (!next || !this.unread) await sleep(next ? REST_MS : 100);
+    }
+  }
+
+  async read(source) {
+    const { task, reader } = source;
+    const tail = Math.min(this.most, Math.ceil((3 * this.most) / this.sources.size));
+    this.asking.add(task.node);
+    try {
+      const { lines, more, ended, run, file, offset } = await call("logs.read", {
+        task_id: task.id,
+        ...(source.cursor ?? { has_tail: true, tail }),
+      });
+      const taken = [...reader.take(fromHex(lines)), ...(ended || !lines ? reader.flush() : [])];
+      source.error = null;
+      source.cursor = { run, file, offset };
+      source.behind = more ? source.behind + 1 : 0;
+      if (source.behind > BEHIND_MAX && taken.length) {
+        const text = "… lines left out here: too many to follow. 'wherry logs' has them all.";
+        taken.push({ time: taken.at(-1).time, text, parts: [{ text, colour: 3 }] });
+        Object.assign(source, { cursor: { has_tail: true, tail: 0 }, behind: 0 });
+      }
+      source.pause = more ? 0 : lines ? 1000 : Math.min(QUIET_MAX_MS, source.pause + 1000);
+      source.due = ended ? Infinity : Date.now() + source.pause;
+      this.add(task, taken);
+    } catch (error) {
+      source.error = error.code !== "ERR_NOTFOUND" && error;
+      source.due = Date.now() + QUIET_MAX_MS;
+    }
+    this.asking.delete(task.node);
+    this.onChange();
+  }
+
+  add(task, lines) {
+    if (!lines.length) return;
+    const added = lines.map((line) => ({ ...line, task, id: this.numbered++ }));
+    this.lines = [...this.lines, ...added].sort((a, b) => (a.time > b.time) - (a.time < b.time)).slice(-this.most);
+  }
+}

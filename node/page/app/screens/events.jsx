@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// What has happened, the newest first.
+import { useState } from "preact/hooks";
+import { call } from "../api.js";
+import { useLoad } from "../cluster.js";
+import { matches, moment } from "../format.js";
+import { Card, Choice, Filter, Loaded, Member, Name, Table } from "../widgets.jsx";
+
+const KEPT = 4096; // as the cluster does
+
+async function readOn(request, { events, last } = { events: [], last: 0 }) {
+  for (let more = true; more;) {
+    const page = await call("event.list", { ...request, after: last });
+    events = [...page.events.reverse(), ...events].slice(0, KEPT);
+    ({ more, last } = page);
+  }
+  return { events, last };
+}
+
+function About({ kind, object }) {
+  if (kind === "node") return <Member name={object} />;
+  return object && ["stack", "service", "task", "job"].includes(kind) ? (
+    <Name of={object} />
+  ) : (
+    <b>
+      {kind} {object}
+    </b>
+  );
+}
+
+export function Events({ name }) {
+  const [filter, setFilter] = useState("");
+  const [hours, setHours] = useState("24");
+  const list = useLoad((before) => readOn({ name, since_ms: +hours && Date.now() - hours * 3600000 }, before), hours);
+  return (
+    <>
+      <div class="tools">
+        <Filter label="Filter events" value={filter} set={setFilter} />
+        <Choice
+          label="Period"
+          value={hours}
+          set={setHours}
+          options={[
+            ["1", "Last hour"],
+            ["24", "Last day"],
+            ["0", "All"],
+          ]}
+        />
+      </div>
+      <Card>
+        <Loaded from={list}>
+          {({ events }) => (
+            <Table
+              kind="findings"
+              id={(e) => e.id}
+              rows={events.filter((e) => matches(filter, e.kind, e.object, e.text))}
+              empty={filter ? `No event matches “${filter}”.` : "Nothing happened in this period."}
+              columns={[
+                ["When", (e) => <small>{moment(e.at_ms)}</small>, "tight"],
+                [
+                  "Event",
+                  (e) => (
+                    <>
+                      <About {...e} /> {e.text}
+                    </>
+                  ),
+                ],
+              ]}
+            />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+// Volumes and images of all members, and the routes of the ingress.
+import { useState } from "preact/hooks";
+import { Action } from "../actions.jsx";
+import { call } from "../api.js";
+import { askMembers, cluster, useCall, useLoad } from "../cluster.js";
+import { byName, bytes, count, matches, span, sum } from "../format.js";
+import { Ago, Card, Filter, Loaded, Member, Missing, Name, Outside, State, Table, Words } from "../widgets.jsx";
+
+const EVERY_MS = 300000; // counting the size of a volume reads all its folders
+
+/** `removal(row)` is the request that removes it, or false while it is needed. The member checks that again. */
+function OnMembers({ noun, title, use, removal, warning, typed }) {
+  const [filter, setFilter] = useState("");
+  const nodes = cluster.nodes.filter((n) => n.role !== "witness");
+  const list = useLoad(
+    () => askMembers(nodes, (node) => call(`${noun}.list`, { node })),
+    nodes.map((n) => n.status).join(),
+    EVERY_MS,
+  );
+  const rows = (list.data ?? [])
+    .flatMap((answer) =>
+      (answer[`${noun}s`] ?? []).map((row) => ({ ...row, name: row.name || row.digest, node: answer.node })),
+    )
+    .filter((row) => matches(filter, row.name, row.node))
+    .sort((a, b) => byName(a.name, b.name));
+  return (
+    <Loaded from={list}>
+      {(answers) => (
+        <>
+          <div class="tools">
+            <Filter label={`Filter ${noun}s`} value={filter} set={setFilter} />
+            <button onClick={list.reload}>Refresh</button>
+            <small>
+              {count(rows.length, noun)}, {bytes(sum(rows, (row) => row.size_bytes))}
+            </small>
+          </div>
+          <Missing answers={answers} what={`${noun}s`} />
+          <Card>
+            <Table
+              rows={rows}
+              id={(row) => `${row.node} ${row.name} ${row.digest}`}
+              empty={filter ? `No ${noun} matches “${filter}”.` : `There are no ${noun}s.`}
+              columns={[
+                [
+                  title,
+                  (row) => (
+                    <>
+                      <b>{row.name.replace(/^docker\.io\/(library\/)?/, "")}</b>
+                      <small>{use(row)}</small>
+                    </>
+                  ),
+                ],
+                ["Member", (row) => <Member name={row.node} />],
+                ["Size", (row) => `${row.size_cut ? "over " : ""}${bytes(row.size_bytes)}`, "tight"],
+                ["Created", (row) => <Ago ms={row.created_ms} />, "wide"],
+                [
+                  "",
+                  (row) =>
+                    removal(row) && (
+                      <Action
+                        danger
+                        typed={typed}
+                        verb={`${noun}.remove`}
+                        label="Remove"
+                        subject={row.name}
+                        title={`Remove ${row.name} from ${row.node}`}
+                        request={{ ...removal(row), node: row.node }}
+                        disabled={!!list.error}
+                        after={list.reload}
+                      >
+                        {warning}
+                      </Action>
+                    ),
+                  "end",
+                ],
+              ]}
+            />
+          </Card>
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+const usersOf = (volume) => (volume.services.length ? volume.services : volume.users).join(", ");
+
+export const Volumes = () => (
+  <OnMembers
+    noun="volume"
+    title="Volume"
+    typed
+    warning="Its data is deleted for good."
+    use={(v) => (usersOf(v) ? `used by ${usersOf(v)}${v.home ? ", at home here" : ""}` : "not in use")}
+    removal={(v) => !usersOf(v) && { volume: v.name }}
+  />
+);
+
+function imageUse({ damaged, containers, kept }) {
+  if (damaged) return <State is="damaged" />;
+  return containers ? `used by ${count(containers, "container")}` : kept ? "kept for a service" : "not in use";
+}
+
+export const Images = () => (
+  <OnMembers
+    noun="image"
+    title="Image"
+    warning="Other members keep their copies."
+    use={imageUse}
+    removal={(i) => !i.containers && !i.kept && { name: i.name }}
+  />
+);
+
+function validity({ certificate_until_ms: until }) {
+  return until > 0 && (until > Date.now() ? `valid for ${span(until - Date.now())}` : "expired");
+}
+
+export const Ingress = () => (
+  <Card>
+    <Loaded from={useCall("ingress.list")}>
+      {({ routes }) => (
+        <Table
+          rows={routes}
+          id={(_, i) => i}
+          empty={
+            <>
+              No service has a host name yet. <code>wherry help ingress</code> shows how to give it one.
+            </>
+          }
+          columns={[
+            [
+              "Address",
+              (r) => (
+                <>
+                  <Outside url={r.url}>{r.url}</Outside>
+                  <small>
+                    <Words text={r.problem} />
+                  </small>
+                </>
+              ),
+            ],
+            [
+              "Service",
+              (r) => (
+                <>
+                  <Name of={r.service} />
+                  <small>
+                    {r.redirect
+                      ? `redirects to ${r.redirect}`
+                      : `port ${r.port}, ${count(r.tasks, "task")}${r.weight < 100 ? `, ${r.weight}%` : ""}`}
+                  </small>
+                </>
+              ),
+            ],
+            [
+              "State",
+              (r) => (
+                <State
+                  is={r.paused ? "paused" : !r.tasks && !r.redirect ? "down" : r.problem ? "warning" : "serving"}
+                />
+              ),
+            ],
+            [
+              "Certificate",
+              (r) => (
+                <>
+                  {r.certificate}
+                  <small>{validity(r)}</small>
+                </>
+              ),
+              "wide",
+            ],
+          ]}
+        />
+      )}
+    </Loaded>
+  </Card>
+);

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a service's screen shows besides tasks, logs and graphs.
+import { useState } from "preact/hooks";
+import { Action } from "../actions.jsx";
+import { call, fromHex } from "../api.js";
+import { useCall, useLoad } from "../cluster.js";
+import { moment, span } from "../format.js";
+import { LogReader } from "../logtext.js";
+import { specDiff, specLines } from "../spec.js";
+import { Ago, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../widgets.jsx";
+
+/** The end of the log of a task that has failed. */
+async function lastWords(name) {
+  const { tasks } = await call("task.list", { name });
+  const task = tasks.find((t) => !t.away && ((t.exit_code && t.state !== "running") || t.health === "unhealthy"));
+  if (!task) return null;
+  const { lines } = await call("logs.read", { task_id: task.id, has_tail: true, tail: 5 });
+  return {
+    name: task.name,
+    text: new LogReader()
+      .take(fromHex(lines))
+      .map((line) => line.text)
+      .join("\n"),
+  };
+}
+
+export function Why({ name }) {
+  const items = useCall("service.why", { name }).data?.items ?? [];
+  const last = useLoad(() => lastWords(name), name).data;
+  return (
+    items.length > 0 && (
+      <Card title="Why it does not run as it should" beside={items.length > 5 && <small>5 of {items.length}</small>}>
+        <Table
+          kind="findings"
+          rows={items.slice(0, 5)}
+          id={(_, i) => i}
+          columns={[
+            ["State", (item) => <State is={item.state} />, "tight"],
+            [
+              "Cause",
+              (item) => (
+                <>
+                  <Name of={item.object} />
+                  {item.node && ` on ${item.node}`}: <Words text={item.cause} />
+                  <small>
+                    <Words text={item.advice} />
+                  </small>
+                </>
+              ),
+            ],
+          ]}
+        />
+        {last?.text && (
+          <div class="pad">
+            <small>Last lines of {last.name}</small>
+            <pre>{last.text}</pre>
+          </div>
+        )}
+      </Card>
+    )
+  );
+}
+
+export function History({ name }) {
+  const show = (r, i, all) => (
+    <Card
+      key={r.revision}
+      title={`Revision ${r.revision}`}
+      beside={
+        r.current ? (
+          <span class="mark">current</span>
+        ) : (
+          <Action
+            verb="service.act"
+            label="Roll back"
+            subject={`${name} to revision ${r.revision}`}
+            request={{ name, action: "back", revision: r.revision }}
+          >
+            Its settings are rolled out as a new revision.
+            <Diff lines={specDiff(all.at(-1).spec, r.spec).filter((line) => line.field !== "replicas")} />
+          </Action>
+        )
+      }
+    >
+      <div class="pad">
+        <small>
+          {r.cause} <Ago ms={r.made_ms} /> · {r.image}
+        </small>
+        {i > 0 && <Diff lines={specDiff(all[i - 1].spec, r.spec)} />}
+      </div>
+    </Card>
+  );
+  return (
+    <Loaded from={useCall("service.history", { name }, { whole: true })}>
+      {({ revisions }) => revisions.map(show).reverse()}
+    </Loaded>
+  );
+}
+
+export function Settings({ name }) {
+  const [shown, setShown] = useState(false);
+  const value = (line) => (
+    <samp>{line.key === "environment" && !shown ? line.value.replace(/=.*/s, "=••••") : line.value}</samp>
+  );
+  return (
+    <Card
+      title="Settings"
+      beside={
+        <Check value={shown} set={setShown}>
+          Show values of variables
+        </Check>
+      }
+    >
+      <Loaded from={useCall("service.inspect", { name }, { whole: true })}>
+        {({ spec }) => (
+          <Table
+            rows={specLines(spec)}
+            id={(_, i) => i}
+            columns={[
+              ["Setting", (line) => line.key, "tight"],
+              ["Value", value],
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function Runs({ name }) {
+  return (
+    <Loaded from={useCall("job.list", { name })}>
+      {({ jobs: [job] }) => (
+        <Card
+          title="Runs"
+          beside={
+            job.next_ms > 0 && (
+              <small>
+                {job.schedule} · next {moment(job.next_ms)}
+              </small>
+            )
+          }
+        >
+          <Table
+            rows={[...job.runs].reverse()}
+            id={(run) => run.number}
+            empty="It has not run yet."
+            columns={[
+              [
+                "Run",
+                (run) => (
+                  <>
+                    {run.number}, {run.cause}
+                    <small>{run.message}</small>
+                  </>
+                ),
+              ],
+              ["State", (run) => <State is={run.state} />],
+              ["Began", (run) => <Ago ms={run.started_ms} />],
+              ["Took", (run) => run.ended_ms > 0 && run.started_ms > 0 && span(run.ended_ms - run.started_ms), "wide"],
+            ]}
+          />
+        </Card>
+      )}
+    </Loaded>
+  );
+}

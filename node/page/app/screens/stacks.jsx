@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+// All stacks, one stack, and one service.
+import { useState } from "preact/hooks";
+import { isJob, ServiceActions } from "../actions.jsx";
+import { cluster, may, useLoad, within } from "../cluster.js";
+import { call } from "../api.js";
+import { byName, count, matches, rank, sum, tone } from "../format.js";
+import { Ago, Bar, Card, Empty, Facts, Filter, Head, Name, Outside, State, Table, Tabs } from "../widgets.jsx";
+import { Events } from "./events.jsx";
+import { Graphs } from "./graphs.jsx";
+import { Logs } from "./logs.jsx";
+import { History, Runs, Settings, Why } from "./service.jsx";
+import { OneTask, Tasks } from "./tasks.jsx";
+
+/** Stacks have the state of their worst service, and the worst come first. */
+export function stacksOf(services) {
+  const stacks = new Map();
+  const worst = (a, b) => rank(a.state) - rank(b.state) || byName(a.name, b.name);
+  for (const s of [...services].sort(worst)) {
+    if (!stacks.has(s.stack)) stacks.set(s.stack, { name: s.stack, state: s.state, services: [] });
+    stacks.get(s.stack).services.push(s);
+  }
+  return [...stacks.values()];
+}
+
+export const DeployLink = ({ stack }) =>
+  may("compose.start") && (
+    <a class="button primary" href={stack ? `#/deploy/${stack}` : "#/deploy"}>
+      {stack ? "Update" : "Deploy a stack"}
+    </a>
+  );
+export const FirstStack = () => (
+  <Card>
+    <Empty>
+      Nothing is deployed yet.{" "}
+      {may("compose.start") && <a href="#/deploy">Paste a Compose file to run your first stack.</a>}
+    </Empty>
+  </Card>
+);
+
+export function Ready({ services }) {
+  const lasting = services.filter((s) => !isJob(s) && !s.stopped);
+  const ready = sum(lasting, (s) => s.healthy),
+    wanted = sum(lasting, (s) => s.replicas);
+  if (!lasting.length) return <small>{services.every(isJob) ? "job" : "–"}</small>;
+  return (
+    <div class="gauge">
+      {ready}/{wanted} <span class="wide">ready</span>
+      <Bar part={ready} whole={wanted} kind={ready < wanted ? "warn" : "good"} />
+    </div>
+  );
+}
+
+export function Newer({ services }) {
+  const found = cluster.outdated.filter(
+    (o) => o.state === "outdated" && services.some((s) => s.name === `${o.stack}.${o.service}` && s.image === o.image),
+  );
+  if (!found.length) return null;
+  const tags = [found[0].patch, found[0].minor, found[0].major].filter(Boolean).join(", ");
+  return (
+    <span class="mark">
+      {services.length > 1 ? count(found.length, "newer image") : `newer image: ${tags || "same tag"}`}
+    </span>
+  );
+}
+
+const useRoutes = () =>
+  useLoad(async () => (may("ingress.list") ? (await call("ingress.list")).routes : []), "routes").data ?? [];
+
+function addresses(service, routes) {
+  const host = cluster.nodes.find((n) => n.name === cluster.session.node)?.address.replace(/:\d+$/, "");
+  const links = [
+    ...routes
+      .filter((r) => r.service === service.name && !r.redirect)
+      .map((r) => <Outside url={r.url}>{r.url.replace(/^\w+:\/\/|\/$/g, "")}</Outside>),
+    ...service.ports.slice(0, 6).map((port) => {
+      const [, published, target] = port.match(/^(\d+)->(\d+)\/tcp$/) ?? [];
+      return (
+        <Outside url={published && `${target.endsWith("443") ? "https" : "http"}://${host}:${published}/`}>
+          {port.replace("->", " → ").replace("/tcp", "")}
+        </Outside>
+      );
+    }),
+  ];
+  return (
+    links.length > 0 && (
+      <div class="links">
+        {links}
+        {service.ports.length > 6 && "…"}
+      </div>
+    )
+  );
+}
+
+const ServiceTable = ({ services, routes }) => (
+  <Table
+    kind="services"
+    rows={services}
+    columns={[
+      [
+        "Service",
+        (s) => (
+          <>
+            <Name of={s.name}>{s.name.slice(s.stack.length + 1)}</Name> <Newer services={[s]} />
+            <small>{s.message}</small>
+          </>
+        ),
+      ],
+      ["State", (s) => <State is={s.state} />],
+      ["Tasks", (s) => <Ready services={[s]} />],
+      ["Image", (s) => s.image, "wide"],
+      ["Reached at", (s) => addresses(s, routes), "wide"],
+    ]}
+  />
+);
+
+function AllStacks({ routes }) {
+  const [filter, setFilter] = useState("");
+  const stacks = stacksOf(cluster.services.filter((s) => matches(filter, s.name, s.image, s.state)));
+  return (
+    <>
+      <Head title="Stacks">
+        <DeployLink />
+      </Head>
+      {cluster.services.length ? (
+        <div class="tools">
+          <Filter label="Filter by name, image or state" value={filter} set={setFilter} />
+        </div>
+      ) : (
+        <FirstStack />
+      )}
+      {filter && !stacks.length && <Empty>No service matches “{filter}”.</Empty>}
+      {stacks.map(({ name, services }) => (
+        <Card
+          key={name}
+          title={<Name of={name} />}
+          beside={
+            <a href={`#/stacks/${name}/logs`} aria-label={`Logs of ${name}`}>
+              Logs
+            </a>
+          }
+        >
+          <ServiceTable services={services} routes={routes} />
+        </Card>
+      ))}
+    </>
+  );
+}
+
+/** A stack or a service. */
+function Detail({ name, tab, routes, stack: { services, state } }) {
+  const one = services.find((s) => s.name === name);
+  return (
+    <>
+      <Head
+        title={name}
+        state={state}
+        above={
+          <>
+            <a href="#/stacks">Stacks</a>
+            {one && <a href={`#/stacks/${one.stack}`}>{one.stack}</a>}
+          </>
+        }
+      >
+        {!one && <DeployLink stack={name} />}
+        <ServiceActions name={name} services={services} />
+      </Head>
+      {services
+        .filter((s) => ["updating", "rolling back"].includes(s.state))
+        .map((s) => (
+          <p class="notice busy" key={s.name}>
+            {s.name} is {s.state}: {s.updated} of {count(s.replicas, "task")} done. This goes on if you close the page.
+          </p>
+        ))}
+      {one?.rollout_message && (
+        <p class="notice warn">
+          Rollout {one.rollout}: {one.rollout_message}
+        </p>
+      )}
+      {!tab && (["bad", "warn"].includes(tone(state)) || (state === "starting" && services.some((s) => s.message))) && (
+        <Why name={name} />
+      )}
+      {one && (
+        <Facts
+          kind={tab && "wide"}
+          of={{
+            Tasks: <Ready services={services} />,
+            Image: (
+              <>
+                {one.image} <Newer services={services} />
+              </>
+            ),
+            "Reached at": addresses(one, routes),
+            Revision: `${one.revision}, ${one.cause}`,
+            Changed: <Ago ms={one.updated_ms} />,
+          }}
+        />
+      )}
+      <Tabs
+        base={`#/stacks/${name}`}
+        chosen={tab}
+        tabs={{
+          Services: !one && (
+            <Card>
+              <ServiceTable services={services} routes={routes} />
+            </Card>
+          ),
+          Tasks: <Tasks name={name} />,
+          Runs: one && isJob(one) && <Runs name={name} />,
+          Logs: <Logs name={name} />,
+          Graphs: <Graphs name={name} />,
+          History: one && <History name={name} />,
+          Settings: one && <Settings name={name} />,
+          Events: <Events name={name} />,
+        }}
+      />
+    </>
+  );
+}
+
+export function Stacks({ name, tab }) {
+  const routes = useRoutes();
+  if (!name) return <AllStacks routes={routes} />;
+  const [stack] = stacksOf(cluster.services.filter((s) => within(s.name, name)));
+  if (stack) return <Detail {...{ name, tab, routes, stack }} />;
+  const service = cluster.services.find((s) => within(name, s.name));
+  if (service) return <OneTask {...{ name, tab, service }} />;
+  return (
+    <>
+      <Head title={name} above={<a href="#/stacks">Stacks</a>} />
+      <Empty>There is no stack or service of this name.</Empty>
+    </>
+  );
+}

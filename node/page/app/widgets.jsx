@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pieces that screens are made of.
+import { useEffect, useState } from "preact/hooks";
+import { cluster } from "./cluster.js";
+import { moment, span, tone } from "./format.js";
+
+const ICONS = {
+  good: "M5 13l4 4L19 7",
+  bad: "M6 6l12 12M18 6L6 18",
+  warn: "M12 4v10M12 19v.5",
+  busy: "M20 12a8 8 0 1 1-3-6.2M18 2v5h-5",
+  idle: "M6 12h12",
+  overview: "M3 12h4l3-7 4 14 3-7h4",
+  stacks: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
+  tasks: "M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z",
+  members: "M3 4h18v6H3zM3 14h18v6H3zM7 7h1M7 17h1",
+  logs: "M4 5h16M4 10h10M4 15h16M4 20h7",
+  events: "M12 3a9 9 0 1 0 .01 0M12 7v5l3 3",
+  graphs: "M4 4v16h16M8 15l4-6 3 3 5-6",
+  ingress: "M3 12h12M11 8l4 4-4 4M14 4h6v16h-6",
+  volumes: "M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0",
+  images: "M12 3l8 4v10l-8 4-8-4V7zM4 7l8 4 8-4M12 11v10",
+  deploy: "M12 16V4M7 9l5-5 5 5M4 16v4h16v-4",
+  menu: "M4 6h16M4 12h16M4 18h16",
+};
+
+export const Icon = ({ name }) => (
+  <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
+    <path d={ICONS[name]} />
+  </svg>
+);
+
+/** A state is a word and a shape, never a colour alone. */
+export const State = ({ is }) => (
+  <span class={`state ${tone(is)}`}>
+    <Icon name={tone(is)} />
+    {is}
+  </span>
+);
+
+/** A link to a stack, service or task. */
+export const Name = ({ of, children }) => (
+  <a class="name" href={`#/stacks/${of}`}>
+    {children ?? of}
+  </a>
+);
+export const Member = ({ name }) =>
+  name && (
+    <a class="name" href={`#/members/${name}`}>
+      {name}
+    </a>
+  );
+export const Outside = ({ url, children }) =>
+  /^https?:\/\/[^*]+$/.test(url) ? (
+    <a href={url} target="_blank" rel="noreferrer">
+      {children}
+    </a>
+  ) : (
+    <span>{children}</span>
+  );
+export const Empty = ({ children }) => <p class="empty">{children}</p>;
+export const Problem = ({ error }) =>
+  error && (
+    <p class="notice bad" role="alert">
+      <Words text={error.message} />
+    </p>
+  );
+
+function Command({ text }) {
+  const [, verb, name] = text.match(/^wherry (logs|why|history) (\w[\w.-]*)$/) ?? [];
+  return <code>{name ? <a href={`#/stacks/${name}/${verb === "why" ? "" : verb}`}>{text}</a> : text}</code>;
+}
+
+/** A message of the member, with the commands in it set off. */
+export const Words = ({ text }) =>
+  text
+    .split(/'((?:wherry|sudo|systemctl|journalctl) [^']*)'/)
+    .map((part, i) => (i % 2 ? <Command text={part} /> : part));
+
+export function Ago({ ms }) {
+  const [, redraw] = useState();
+  const age = Date.now() - ms;
+  useEffect(() => {
+    const timer = setTimeout(() => redraw({}), age < 60000 ? 1000 : 30000);
+    return () => clearTimeout(timer);
+  });
+  return ms > 0 && <time title={moment(ms)}>{span(age)} ago</time>;
+}
+
+export const Head = ({ title, state, above, children }) => (
+  <div class="head">
+    {above && <nav aria-label="Breadcrumb">{above}</nav>}
+    <h1>{title}</h1>
+    {state && <State is={state} />}
+    <div class="buttons">{children}</div>
+  </div>
+);
+
+export const Card = ({ title, beside, children }) => (
+  <section class="card">
+    {title && (
+      <div class="card-head">
+        <h2>{title}</h2>
+        {beside}
+      </div>
+    )}
+    {children}
+  </section>
+);
+
+/** Those of `{label: value}` that have a value. */
+export const Facts = ({ of, kind = "" }) => (
+  <dl class={`card facts ${kind}`}>
+    {Object.entries(of).map(
+      ([label, value]) =>
+        !!value && (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ),
+    )}
+  </dl>
+);
+
+export const Filter = ({ label, value, set }) => (
+  <input type="search" aria-label={label} placeholder={label} value={value} onInput={(e) => set(e.target.value)} />
+);
+export const Check = ({ value, set, children }) => (
+  <label class="check">
+    <input type="checkbox" checked={value} onChange={(e) => set(e.target.checked)} />
+    {children}
+  </label>
+);
+
+/** `options` are `[value, text]`. */
+export const Choice = ({ label, value, set, options }) => (
+  <select aria-label={label} value={value} onChange={(e) => set(e.target.value)}>
+    {options.map(([option, text]) => (
+      <option key={option} value={option}>
+        {text}
+      </option>
+    ))}
+  </select>
+);
+
+export const Bar = ({ part, whole, kind = "" }) => (
+  <span class={`bar ${kind}`}>
+    <span style={{ width: `${whole ? Math.min(100, (100 * part) / whole) : 0}%` }} />
+  </span>
+);
+
+/** Calls its child with the data of a useLoad(), once there is some. */
+export function Loaded({ from: { data, error }, children }) {
+  return (
+    <>
+      {!cluster.lost && <Problem error={error} />}
+      {data ? (
+        children(data)
+      ) : cluster.lost ? (
+        <Empty>This was not loaded before the connection was lost.</Empty>
+      ) : (
+        !error && (
+          <p class="empty" aria-busy="true">
+            Loading…
+          </p>
+        )
+      )}
+    </>
+  );
+}
+
+/** Names the members that did not answer askMembers(). */
+export const Missing = ({ answers, what }) =>
+  answers.map(
+    ({ node, error }) =>
+      error && (
+        <p class="notice warn" key={node}>
+          No {what} from {node}: {error.message}
+        </p>
+      ),
+  );
+
+/** A column is `[heading, row => content, class]`, or false. Phones leave out those of class "wide". */
+export const Headings = ({ columns }) => (
+  <thead>
+    <tr>{columns.map((c) => c && <th class={c[2]}>{c[0] || <span class="unseen">Actions</span>}</th>)}</tr>
+  </thead>
+);
+export const Cells = ({ columns, row }) => columns.map((c) => c && <td class={c[2]}>{c[1](row)}</td>);
+
+export function Table({ columns, rows, id = (row) => row.name, empty, kind }) {
+  const [most, setMost] = useState(100);
+  if (!rows.length) return <Empty>{empty}</Empty>;
+  return (
+    <>
+      <table class={kind}>
+        <Headings columns={columns} />
+        <tbody>
+          {rows.slice(0, most).map((row, i) => (
+            <tr key={id(row, i)}>
+              <Cells columns={columns} row={row} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {rows.length > most && (
+        <Empty>
+          <button onClick={() => setMost(most + 200)}>Show more ({rows.length - most} left)</button>
+        </Empty>
+      )}
+    </>
+  );
+}
+
+/** `tabs` is `{Title: content}`; the first is at `base`, the others below it. */
+export function Tabs({ base, chosen, tabs }) {
+  const titles = Object.keys(tabs).filter((title) => tabs[title]);
+  const shown = titles.find((title) => title.toLowerCase() === chosen) ?? titles[0];
+  return (
+    <>
+      <nav class="tabs" aria-label="Views">
+        {titles.map((title, i) => (
+          <a key={title} href={i ? `${base}/${title.toLowerCase()}` : base} aria-current={title === shown && "page"}>
+            {title}
+          </a>
+        ))}
+      </nav>
+      {tabs[shown]}
+    </>
+  );
+}
+
+export const Diff = ({ lines }) =>
+  lines.length > 0 && (
+    <div class="diff">
+      {lines.map(({ sign, key, value }) => (
+        <div class={sign === "+" ? "good" : "bad"}>
+          {sign} {key}: {value}
+        </div>
+      ))}
+    </div>
+  );
+
+/** What a plan does to tasks. */
+export const Steps = ({ items }) => (
+  <Table
+    rows={items}
+    id={(_, i) => i}
+    empty="No task changes."
+    columns={[
+      ["Step", (item) => item.action, "tight"],
+      [
+        "Task",
+        (item) => (
+          <>
+            {item.object}
+            <small>{item.detail}</small>
+          </>
+        ),
+      ],
+      ["Member", (item) => item.node],
+    ]}
+  />
+);
