@@ -17,6 +17,7 @@
 #include "cluster/api_content.h"
 #include "cluster/api_event.h"
 #include "cluster/api_exec.h"
+#include "cluster/api_files.h"
 #include "cluster/api_health.h"
 #include "cluster/api_host.h"
 #include "cluster/api_image.h"
@@ -103,6 +104,7 @@
     X("issuer.rotate", empty, empty)                                                               \
     X("site.inspect", name_request, site_reply)                                                    \
     X("site.renew", name_request, empty)                                                           \
+    FILES_VERBS(X)                                                                                 \
     X("registry.set", registry_set_request, empty)                                                 \
     X("registry.list", empty, registry_list_reply)                                                 \
     X("registry.remove", name_request, empty)                                                      \

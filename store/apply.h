@@ -164,6 +164,9 @@ void service_drop_addresses(struct apply *apply, const struct service *service);
 /* Refuse (ERR_INVALID) what is no name for a volume. */
 int volume_name_check(const char *name, struct err *err);
 
+/* May a deploy give a volume this folder and these files? */
+int volume_given_check(struct apply *apply, const struct deploy_volume *given, struct err *err);
+
 /* Make a volume of @stack; one that is there outlived its stack, or is another's. */
 void volume_deploy(struct apply *apply, const struct stack *stack,
                    const struct deploy_volume *given);

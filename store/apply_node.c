@@ -54,6 +54,7 @@ static void release_volumes(struct apply *apply, const struct node *node, int64_
         if (volumes[i].home_node_id != node->id)
             continue;
         volumes[i].home_node_id = heir;
+        volumes[i].files_ms = 0;
         apply_put(apply, TABLE_VOLUME, &volumes[i]);
         if (heir == 0)
             apply_event(apply, "volume", volumes[i].name,

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/cron.h"
+#include "base/fileset.h"
 #include "base/netip.h"
 #include "store/options.h"
 #include "store/route.h"
@@ -50,6 +51,9 @@ static int check_mounts(const struct spec *spec, const char *object, struct err 
         if (mount->kind == MOUNT_BIND && !is_absolute(mount->source))
             return err_set(err, ERR_INVALID,
                            "%s: bind mount source \"%.100s\" is not an absolute path", object,
+                           str_or_empty(mount->source));
+        if (mount->kind == MOUNT_FILES && !fileset_is_digest(mount->digest))
+            return err_set(err, ERR_INVALID, "%s: the files of \"%.100s\" were not sent", object,
                            str_or_empty(mount->source));
         for (size_t k = 0; k < i; k++)
             if (str_equal(spec->mounts[k].target, target))

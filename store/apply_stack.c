@@ -126,8 +126,9 @@ static int deploy_resources(struct deploy *deploy, struct err *err)
         const struct deploy_volume plain = {.name = change->volumes[i]};
         volume_deploy(apply, &deploy->stack, &plain);
     }
-    for (size_t i = 0; i < change->own_volumes_n; i++)
-        volume_deploy(apply, &deploy->stack, &change->own_volumes[i]);
+    for (size_t i = 0; i < change->own_volumes_n && rv == 0; i++)
+        if ((rv = volume_given_check(apply, &change->own_volumes[i], err)) == 0)
+            volume_deploy(apply, &deploy->stack, &change->own_volumes[i]);
     return rv;
 }
 

@@ -126,6 +126,7 @@ static int settle_volumes(struct apply *apply, const struct service *service,
                          volume.home_name);
         } else if (volume.home_node_id == 0) {
             volume.home_node_id = node->id;
+            free(steal(&volume.folder)); /* it was a folder of a member that is gone */
             apply_put(apply, TABLE_VOLUME, &volume);
         } else if (volume.home_node_id != node->id) {
             rv = err_set(err, ERR_CONFLICT, "volume %s is on another member than %s", volume.name,

@@ -3,6 +3,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "base/fileset.h"
 #include "store/options.h"
 
 int volume_name_check(const char *name, struct err *err)
@@ -29,6 +30,48 @@ static void set_pairs(struct pair **list, size_t *n, const struct pair *from, si
         record_copy(&pair_type, &from[i], &(*list)[i]);
 }
 
+int volume_given_check(struct apply *apply, const struct deploy_volume *given, struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(node) struct node home = {0};
+    const char *folder = str_or_empty(given->folder);
+    if (*str_or_empty(given->files) && !fileset_is_digest(given->files))
+        return err_set(err, ERR_INVALID, "volume %s: its files have no digest", given->name);
+    if (!*folder)
+        return 0;
+    if (*folder != '/' ||
+        store_find(apply->store, TABLE_NODE, str_or_empty(given->home), &home) < 0 || home.witness)
+        return err_set(err, ERR_INVALID, "volume %s: %.60s is not a folder of a member",
+                       given->name, folder);
+    if (store_find(apply->store, TABLE_VOLUME, given->name, &volume) == 0 && volume.home_node_id &&
+        (volume.home_node_id != home.id || !*str_or_empty(volume.folder)))
+        return err_set(err, ERR_EXISTS, "volume %s has its content elsewhere by now; deploy again",
+                       given->name);
+    return 0;
+}
+
+/* Of a volume that stands for a folder beside the Compose file. */
+static void set_source(struct apply *apply, struct volume *volume,
+                       const struct deploy_volume *given)
+{
+    cleanup_of(node) struct node home = {0};
+    if (*str_or_empty(given->folder) &&
+        store_find(apply->store, TABLE_NODE, given->home, &home) == 0 &&
+        (volume->home_node_id != home.id || !str_equal(volume->folder, given->folder))) {
+        free(volume->folder);
+        free(steal(&volume->files));
+        free(steal(&volume->home_name));
+        volume->folder = str_copy(given->folder);
+        volume->home_node_id = home.id;
+        volume->files_ms = 0;
+    }
+    if (*str_or_empty(given->files) && !str_equal(volume->files, given->files)) {
+        free(volume->files);
+        volume->files = str_copy(given->files);
+        volume->files_ms = apply->now_ms;
+    }
+}
+
 /* Its stack's file says anew what it is; how it is mounted changes with the next container. */
 static void redescribe(struct apply *apply, struct volume *volume,
                        const struct deploy_volume *given)
@@ -37,6 +80,7 @@ static void redescribe(struct apply *apply, struct volume *volume,
     record_copy(&volume_type, volume, &before);
     set_pairs(&volume->options, &volume->options_n, given->options, given->options_n);
     set_pairs(&volume->labels, &volume->labels_n, given->labels, given->labels_n);
+    set_source(apply, volume, given);
     if (!record_equal(&volume_type, &before, volume))
         apply_put(apply, TABLE_VOLUME, volume);
 }
@@ -165,6 +209,8 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
     if (node.witness)
         return err_set(err, ERR_INVALID, "member %s is a witness and keeps no volumes", node.name);
     volume->home_node_id = node_id;
+    volume->files_ms = 0;
+    free(steal(&volume->folder));
     free(steal(&volume->home_name));
     apply_put(apply, TABLE_VOLUME, volume);
     if (node_id == 0)

@@ -51,10 +51,11 @@ struct attachment {
 enum mount_kind {
     MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
     MOUNT_BIND,   /* an absolute path on the task's own node */
+    MOUNT_FILES,  /* files that came with the deploy; source is their path there, "./html" */
 } WORDS(mount_kind);
 
 struct mount_spec {
-    enum mount_kind kind;
+    enum mount_kind kind FIELD(.newer = MOUNT_FILES, .newer_since = 9);
     char *source;
     char *target; /* absolute path in the container */
     bool read_only;
@@ -62,6 +63,10 @@ struct mount_spec {
     bool create_source; /* of a bind mount: make the folder on the node when nothing is there */
     char *subpath;      /* of a volume: this folder of it is mounted; "": all */
     bool no_copy;       /* an empty volume is not filled with what the image has at @target */
+    /* Of files: their set (base/fileset.h). Of a volume: changes when a deploy changes files in it.
+     */
+    char *digest FIELD(.since = 9);
+    bool in_place FIELD(.since = 9); /* the volume is a user's folder (volume.folder) */
 } RECORD_AS(mount_spec, "mount");
 
 /* A config or secret as a file of the container. */
@@ -598,6 +603,11 @@ struct volume {
     size_t options_n;
     struct pair *labels; /* sorted by key */
     size_t labels_n;
+    char *folder FIELD(.since = 9); /* its content is this folder of the home, which is a user's */
+    char *files FIELD(.since = 9);  /* the set (base/fileset.h) that the last deploy sent for it */
+    /* When that was. 0 once the content was moved or restored: the set then only fills an empty
+     * one. */
+    int64_t files_ms FIELD(.since = 9);
     int64_t created_index;
     int64_t modified_index;
 } RECORD(volume);
@@ -686,6 +696,9 @@ struct deploy_volume {
     size_t options_n;
     struct pair *labels;
     size_t labels_n;
+    char *folder FIELD(.since = 9); /* these two as in struct volume; "": unchanged */
+    char *files FIELD(.since = 9);
+    char *home FIELD(.since = 9); /* name of the member that has @folder */
 } RECORD(deploy_volume);
 
 enum content_kind {

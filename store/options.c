@@ -12,7 +12,7 @@ static int check_mounts(const struct spec *spec, struct err *err)
     for (size_t i = 0; i < spec->mounts_n; i++) {
         const struct mount_spec *m = &spec->mounts[i];
         const char *propagation = str_or_empty(m->propagation);
-        if (m->kind != MOUNT_BIND && (*propagation || m->create_source))
+        if (m->kind == MOUNT_VOLUME && !m->in_place && (*propagation || m->create_source))
             return err_set(err, ERR_INVALID, "volumes: %.100s is no bind mount, but has bind:",
                            str_or_empty(m->target));
         if (*propagation && !option_ok(OPTION_PROPAGATION, propagation))

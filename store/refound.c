@@ -120,6 +120,7 @@ static void unsettle_volumes(struct apply *apply, const struct node *nodes, size
             free(v->home_name);
             v->home_name = str_copy(name_of(nodes, nodes_n, v->home_node_id));
             v->home_node_id = 0;
+            v->files_ms = 0;
         }
         if (*str_or_empty(v->home_name) == '\0')
             continue;

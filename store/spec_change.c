@@ -48,10 +48,24 @@ static bool same_files(const struct content_ref *a, size_t a_n, const struct con
     return true;
 }
 
+static bool same_mounts(const struct spec *from, const struct spec *to)
+{
+    bool same = from->mounts_n == to->mounts_n;
+    for (size_t i = 0; i < from->mounts_n && same; i++) {
+        struct mount_spec mount = from->mounts[i];
+        /* A user's folder may have moved, or an editor replaced the very file that is mounted. */
+        if (!mount.in_place)
+            mount.digest = to->mounts[i].digest;
+        same = record_equal(&mount_spec_type, &mount, &to->mounts[i]);
+    }
+    return same;
+}
+
 /* What is in the files of a running container can be changed, if its spec says how to tell it. */
 static enum spec_change change_of_files(const struct spec *from, const struct spec *to)
 {
     return *str_or_empty(from->on_change) && str_equal(from->on_change, to->on_change) &&
+                   same_mounts(from, to) &&
                    same_files(from->configs, from->configs_n, to->configs, to->configs_n) &&
                    same_files(from->secrets, from->secrets_n, to->secrets, to->secrets_n)
                ? SPEC_LIVE
@@ -60,7 +74,8 @@ static enum spec_change change_of_files(const struct spec *from, const struct sp
 
 static bool is_files(const struct field *f)
 {
-    return strcmp(f->name, "configs") == 0 || strcmp(f->name, "secrets") == 0;
+    return strcmp(f->name, "configs") == 0 || strcmp(f->name, "secrets") == 0 ||
+           strcmp(f->name, "mounts") == 0;
 }
 
 enum spec_change spec_change(const struct spec *from, const struct spec *to)

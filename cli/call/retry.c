@@ -26,6 +26,8 @@ static const struct {
     {"service.scale", RETRY_CHANGE}, {"task.list", RETRY_READ},
     {"service.act", RETRY_CHANGE},   {"service.history", RETRY_READ},
     {"task.move", RETRY_CHANGE},     {"service.why", RETRY_READ},
+    {"files.look", RETRY_READ},      {"files.offer", RETRY_READ},
+    {"files.fetch", RETRY_READ},     {"files.compare", RETRY_READ},
     {"image.list", RETRY_READ},      {"token.list", RETRY_READ},
     {"token.remove", RETRY_CHANGE},  {"cluster.session", RETRY_READ},
     {"cluster.set", RETRY_CHANGE},   {"cluster.inspect", RETRY_READ},

@@ -152,6 +152,7 @@ struct compose_network {
 struct compose_volume {
     char *key;
     bool external;
+    char *source;                /* the relative path that it binds (compose_sources.h), or NULL */
     struct deploy_volume volume; /* its name is that of the row */
 };
 

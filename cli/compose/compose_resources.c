@@ -4,6 +4,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "cli/compose/compose_sources.h"
 
 static int compare_strings(const void *a, const void *b)
 {
@@ -118,7 +119,7 @@ static void settle_volumes(struct reader *r)
         bool plain = !def || (def->volume.options_n == 0 && def->volume.labels_n == 0);
         if (plain && !(def && def->external)) {
             compose_strings_add(&p->volumes, &p->volumes_n, steal(&name));
-        } else if (!plain && !def->external) {
+        } else if (!plain && !def->external && !def->source) {
             p->own_volumes =
                 mem_resize(p->own_volumes, p->own_volumes_n + 1, sizeof(*p->own_volumes));
             struct deploy_volume *own = &p->own_volumes[p->own_volumes_n++];
@@ -156,6 +157,7 @@ void compose_settle_resources(struct reader *r)
 {
     settle_networks(r);
     name_networks(r);
+    compose_settle_sources(r);
     settle_volumes(r);
     name_volumes(r);
     compose_settle_contents(r);
@@ -170,6 +172,7 @@ void compose_resources_release(struct reader *r)
     free(r->network_defs);
     for (size_t i = 0; i < r->volume_defs_n; i++) {
         free(r->volume_defs[i].key);
+        free(r->volume_defs[i].source);
         record_release(&deploy_volume_type, &r->volume_defs[i].volume);
     }
     free(r->volume_defs);

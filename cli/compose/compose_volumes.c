@@ -2,7 +2,10 @@
 #include "cli/compose/compose_container.h"
 
 #include "base/base.h"
+#include "cli/compose/compose_sources.h"
 #include "store/options.h"
+
+#include <strings.h>
 
 /* What one element of a service's list says. */
 struct mount_entry {
@@ -46,8 +49,12 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
     }
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (strcmp(spec->mounts[i].target, e->target) == 0) {
-            compose_error(r, e->at, "'%.100s' is mounted twice", e->target);
-            return false;
+            (r->project.file ? compose_warn
+                             : compose_error)(r, e->at, "'%.100s' is mounted twice%s", e->target,
+                                              r->project.file ? "; this one counts" : "");
+            record_release(&mount_spec_type, &spec->mounts[i]);
+            memmove(&spec->mounts[i], &spec->mounts[i + 1],
+                    (--spec->mounts_n - i) * sizeof(*spec->mounts));
         }
     if (spec->mounts_n == COMPOSE_MOUNTS_MAX) {
         compose_error(r, e->at, "more than %d mounts", COMPOSE_MOUNTS_MAX);
@@ -80,45 +87,53 @@ static void add_volume(struct reader *r, struct compose_draft *draft, struct mou
 
 static void add_bind(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
 {
-    if (e->source && e->source[0] == '/')
+    if (!*str_or_empty(e->source)) {
+        compose_error(r, e->at, "a bind mount needs a source:");
+    } else if (e->source[0] == '/') {
         add_mount(r, draft, e, MOUNT_BIND);
-    else if (e->source && *e->source)
-        compose_error(r, e->at,
-                      "'%.100s' is a path of this machine that the other members have not; put the "
-                      "files into the image, a volume or configs:, or onto every node under an "
-                      "absolute path",
-                      e->source);
-    else
-        compose_error(r, e->at, "a bind mount needs a source: with an absolute path");
+    } else if (!r->project.file) { /* an option of 'wherry run' */
+        compose_error(r, e->at, "'%.100s': a path on the machine must be absolute", e->source);
+    } else {
+        cleanup_free char *written = e->source;
+        e->source = compose_source_name(r, e->at, written);
+        e->create_source |= e->at->kind != YAML_MAP; /* the short syntax always does */
+        e->no_copy = true;
+        add_mount(r, draft, e, MOUNT_FILES);
+    }
 }
 
 /* --- short syntax: [SOURCE:]TARGET[:OPTIONS] ------------------------------------------------ */
 
-/* Options are separated by commas. */
-static bool take_options(struct reader *r, struct mount_entry *e, char *options)
+/* SELinux labels, which containers here do not have, and caching hints for Docker Desktop. */
+static bool changes_nothing(const char *option)
 {
-    for (char *option = options; option;) {
-        char *comma = strchr(option, ',');
-        if (comma)
-            *comma++ = '\0';
-        if (strcmp(option, "ro") == 0) {
+    static const char *const options[] = {"",          "rw",         "z",      "cached",
+                                          "delegated", "consistent", "default"};
+    for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+        if (strcasecmp(option, options[i]) == 0)
+            return true;
+    return false;
+}
+
+static void take_options(struct reader *r, struct mount_entry *e, char *options)
+{
+    for (char *option; (option = strsep(&options, ",: "));) {
+        if (strcasecmp(option, "ro") == 0 || strcasecmp(option, "readonly") == 0) {
             e->read_only = true;
         } else if (option_ok(OPTION_PROPAGATION, option)) {
             free(e->propagation);
             e->propagation = str_copy(option);
-        } else if (strcmp(option, "nocopy") == 0) {
+        } else if (strcasecmp(option, "nocopy") == 0) {
             e->no_copy = true;
-        } else if (strcmp(option, "rw") != 0) {
-            compose_error(
-                r, e->at,
-                "mount option '%.64s' is not supported yet; ro, rw, nocopy and, of a bind "
-                "mount, a propagation such as rslave are",
-                option);
-            return false;
+        } else if (!changes_nothing(option)) {
+            /* Docker Compose passes over it; 'docker run' does not. */
+            (r->project.file ? compose_warn
+                             : compose_error)(r, e->at,
+                                              "unknown mount option '%.64s'; there are ro, rw, "
+                                              "nocopy and propagations such as rslave",
+                                              option);
         }
-        option = comma;
     }
-    return true;
 }
 
 static void read_short(struct reader *r, const struct yaml *value, struct compose_draft *draft)
@@ -144,14 +159,18 @@ static void read_short(struct reader *r, const struct yaml *value, struct compos
         *options++ = '\0';
     e.source = str_copy(text);
     e.target = str_copy(target);
-    if (take_options(r, &e, options)) {
-        if (!*text)
-            compose_error(r, value, "the part before ':' is empty");
-        else if (strchr("./~", text[0]) || strchr(text, '/'))
-            add_bind(r, draft, &e);
-        else
-            add_volume(r, draft, &e);
-    }
+    bool drive = strlen(text) == 1 && (*target == '\\' || (options && *options == '/'));
+    take_options(r, &e, drive ? NULL : options);
+    if (drive)
+        compose_error(r, value,
+                      "'%s:%.100s' is a Windows path; write it relative to the Compose file", text,
+                      target);
+    else if (!*text)
+        compose_error(r, value, "the part before ':' is empty");
+    else if (strchr("./~", text[0]) || strchr(text, '/'))
+        add_bind(r, draft, &e);
+    else
+        add_volume(r, draft, &e);
     entry_release(&e);
 }
 
@@ -180,7 +199,7 @@ static void read_subpath(struct reader *r, const struct yaml *value, void *objec
     char **subpath = &((struct mount_entry *)object)->subpath;
     compose_read_text(r, value, subpath);
     cleanup_free char *rooted = str_printf("/%s", str_or_empty(*subpath));
-    if (*subpath && (!**subpath || !option_ok(OPTION_PATH, rooted)))
+    if (*str_or_empty(*subpath) && !option_ok(OPTION_PATH, rooted))
         compose_error(r, value, "'%.100s' must be a path inside the volume, without '..'",
                       *subpath);
 }
@@ -188,7 +207,7 @@ static void read_subpath(struct reader *r, const struct yaml *value, void *objec
 static const struct compose_key volume_option_keys[] = {
     {"nocopy", IN(struct mount_entry, no_copy, VALUE_BOOL)},
     {"subpath", .read = read_subpath},
-    {"labels", .state = KEY_LATER},
+    {"labels", .state = KEY_NOTED},
 };
 
 static void read_volume_options(struct reader *r, const struct yaml *value, void *object)
@@ -197,11 +216,20 @@ static void read_volume_options(struct reader *r, const struct yaml *value, void
     compose_section(r, value, volume_option_keys, ARRAY_SIZE(volume_option_keys), object);
 }
 
+static void read_recursive(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char *const ways[] = {"enabled", "readonly", "writable", "disabled", NULL};
+    (void)object;
+    if (compose_read_choice(r, value, ways) >= 2)
+        compose_warn(r, value,
+                     "ignored: mounts below the source always come along, read-only if it is");
+}
+
 static const struct compose_key bind_option_keys[] = {
     {"create_host_path", IN(struct mount_entry, create_source, VALUE_BOOL)},
     {"propagation", IN(struct mount_entry, propagation, VALUE_FORM), .form = OPTION_PROPAGATION},
-    {"recursive", .state = KEY_LATER},
-    {"selinux", .state = KEY_LATER},
+    {"recursive", .read = read_recursive},
+    {"selinux", .state = KEY_NOTED},
 };
 
 static void read_bind_options(struct reader *r, const struct yaml *value, void *object)
@@ -288,7 +316,7 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
 {
     (void)object;
     cleanup_free char *text = compose_text(r, value);
-    if (text && strcmp(text, "local") != 0)
+    if (text && *text && strcmp(text, "local") != 0)
         compose_error(r, value, "driver '%.64s' is not supported yet; local is", text);
 }
 
@@ -316,6 +344,30 @@ static void read_volume_labels(struct reader *r, const struct yaml *value, void 
     compose_read_label_pairs(r, value, &volume_of(object)->labels, &volume_of(object)->labels_n);
 }
 
+/* With "o: bind" the type says nothing, and people write "none", "local", "" or none at all. */
+static void settle_bind(struct reader *r, const struct yaml *at, struct compose_volume *def)
+{
+    struct deploy_volume *v = &def->volume;
+    cleanup_free char *o =
+        str_printf(",%s,", str_or_empty(pair_get(v->options, v->options_n, "o")));
+    const char *device = str_or_empty(pair_get(v->options, v->options_n, "device"));
+    size_t type = 0;
+    if (!strstr(o, ",bind,") && !strstr(o, ",rbind,"))
+        return;
+    if (*device && *device != '/' && !def->source)
+        def->source = compose_source_name(r, at, device);
+    while (type < v->options_n && !str_equal(v->options[type].key, "type"))
+        type++;
+    if (type == v->options_n) {
+        v->options = mem_resize(v->options, ++v->options_n, sizeof(struct pair));
+        v->options[type] = (struct pair){.key = str_copy("type")};
+    }
+    if (!*str_or_empty(v->options[type].value)) {
+        free(v->options[type].value);
+        v->options[type].value = str_copy("none");
+    }
+}
+
 /* Those of Docker's driver "local". */
 static void read_driver_opts(struct reader *r, const struct yaml *value, void *object)
 {
@@ -334,6 +386,7 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
         volume->options = mem_resize(volume->options, volume->options_n + 1, sizeof(struct pair));
         volume->options[volume->options_n++] = (struct pair){.key = str_copy(key), .value = text};
     }
+    settle_bind(r, value, object);
     if (volume_options_check(volume->options, volume->options_n, &err) < 0)
         compose_error(r, value, "%s", err.msg);
 }

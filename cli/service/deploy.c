@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
+#include "cli/service/beside.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
@@ -26,6 +27,7 @@ struct plan_options {
     bool adopt;
     bool pull;
     bool exit_code;
+    struct beside_options beside;
 };
 
 static void print_warnings(char *const *warnings, size_t n)
@@ -43,6 +45,11 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     struct plan_reply plan;
     if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
         return err->code;
+    cleanup_of(plan_reply) struct plan_reply mounts = {0};
+    if (beside_foresee(cli, &project, &o->beside, &mounts, err) < 0) {
+        compose_project_release(&project);
+        return err->code;
+    }
     project_request(&project, &request);
     request.prune = o->prune;
     request.adopt = o->adopt;
@@ -52,6 +59,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     compose_project_release(&project);
     if (rv < 0)
         return rv;
+    beside_add_notes(&plan, &mounts);
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);
     else
@@ -84,6 +92,8 @@ const struct command command_plan = {
                        "as a deploy with --adopt"),
             ARG_OPTION(struct plan_options, ARG_FLAG, pull, 0, "pull", NULL,
                        "as a deploy with --pull"),
+            ARG_OPTION(struct plan_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
+                       "as a deploy with --keep-data"),
             ARG_OPTION(struct plan_options, ARG_FLAG, exit_code, 0, "exit-code", NULL,
                        "end with 2 when there are changes"),
             ARG_END,
@@ -106,6 +116,7 @@ struct deploy_options {
     bool pull;
     bool detach;
     bool dry_run;
+    struct beside_options beside;
     int64_t timeout_ms;
 };
 
@@ -215,12 +226,17 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         return run_plan(cli,
                         &(struct plan_options){.files = o->files,
                                                .profiles = o->profiles,
+                                               .beside = o->beside,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
                                                .pull = o->pull},
                         words_n, words, err);
     if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
         return err->code;
+    if (beside_prepare(cli, &project, &o->beside, err) < 0) {
+        compose_project_release(&project);
+        return err->code;
+    }
     project_request(&project, &request);
     request.prune = o->prune;
     request.adopt = o->adopt;
@@ -270,6 +286,11 @@ const struct command command_deploy = {
                        "take over a stack that was deployed from another folder"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, pull, 0, "pull", NULL,
                        "ask the registries anew what the images' tags stand for"),
+            ARG_OPTION(struct deploy_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
+                       "send no changes of writable folders (./data) into their volumes"),
+            ARG_OPTION(
+                struct deploy_options, ARG_FLAG, beside.yes, 'y', "yes", NULL,
+                "replace files that a program changed too, and delete files, without asking"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
                        "only show what would be done, as 'wherry plan' does"),

@@ -155,6 +155,25 @@ static int check_service(const struct caller *caller, const char *stack, const c
                    str_or_empty(service));
 }
 
+int rights_check_folder(const struct caller *caller, const char *volume, const char *folder,
+                        struct err *err)
+{
+    if (!*str_or_empty(folder) || caller->trusted || caller->token.role == TOKEN_ADMIN)
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "volume %.80s is the folder %.80s of a member: only an admin may deploy this",
+                   str_or_empty(volume), folder);
+}
+
+static int check_folder(struct store *store, const struct caller *caller, const char *name,
+                        struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (store_find(store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
+        return 0;
+    return rights_check_folder(caller, name, volume.folder, err);
+}
+
 /* A volume with a scoped token: one of its stacks', a new one, or one that outlived its stack and
  * is called as those of @stack are. */
 static int check_volume(struct store *store, const struct caller *caller, const char *stack,
@@ -162,6 +181,8 @@ static int check_volume(struct store *store, const struct caller *caller, const 
 {
     struct volume volume;
     struct stack owner;
+    if (check_folder(store, caller, name, err) < 0)
+        return ERR_DENIED;
     if (!*str_or_empty(name) || caller->token.stacks_n == 0 ||
         store_find(store, TABLE_VOLUME, name, &volume) < 0)
         return 0;
@@ -185,12 +206,12 @@ static int check_mounts(struct store *store, const struct caller *caller, const 
     int rv = 0;
     for (size_t i = 0; i < service->spec.mounts_n && rv == 0; i++) {
         const struct mount_spec *mount = &service->spec.mounts[i];
-        if (mount->kind == MOUNT_BIND)
+        if (mount->kind == MOUNT_BIND || mount->in_place)
             rv = err_set(err, ERR_DENIED,
                          "service %.63s mounts %.80s of its machine, and with that anything on it: "
                          "only an admin may deploy this; use a volume",
                          str_or_empty(service->name), str_or_empty(mount->source));
-        else
+        else if (mount->kind == MOUNT_VOLUME)
             rv = check_volume(store, caller, stack, mount->source, err);
     }
     return rv;
@@ -314,6 +335,8 @@ static int check_own_volume(struct store *store, const struct caller *caller, co
                        "volume %.100s has driver_opts with a type, and with that what its machine "
                        "can mount: only an admin may deploy this",
                        str_or_empty(volume->name));
+    if (rights_check_folder(caller, volume->name, volume->folder, err) < 0)
+        return ERR_DENIED;
     return check_volume(store, caller, stack, volume->name, err);
 }
 
@@ -449,7 +472,7 @@ int rights_check_enter(const struct caller *caller, const struct spec *spec, boo
     if (privileged)
         return err_set(err, ERR_DENIED, "only an admin may run a command with all capabilities");
     for (size_t i = 0; i < spec->mounts_n; i++)
-        if (spec->mounts[i].kind == MOUNT_BIND)
+        if (spec->mounts[i].kind == MOUNT_BIND || spec->mounts[i].in_place)
             return err_set(err, ERR_DENIED,
                            "this container mounts %.80s of its machine, and with that anything on "
                            "it: only an admin may go into it",

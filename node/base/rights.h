@@ -99,4 +99,8 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
 int rights_check_enter(const struct caller *caller, const struct spec *spec, bool privileged,
                        struct err *err);
 
+/* May @caller reach @volume, which is the @folder of a machine (NULL or "": it is none)? */
+int rights_check_folder(const struct caller *caller, const char *volume, const char *folder,
+                        struct err *err);
+
 #endif

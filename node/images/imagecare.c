@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/images/filecare.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_name.h"
 
@@ -20,10 +21,14 @@ struct imagecare {
     struct daemon *daemon;
     uv_timer_t soon;
     uv_timer_t look;
-    bool keeping;  /* a job tells the runtime what to keep */
-    bool again;    /* and it changed meanwhile */
-    bool clearing; /* a job makes room */
-    bool is_short; /* the last one could not make enough */
+    bool keeping;      /* a job tells the runtime what to keep */
+    bool again;        /* and it changed meanwhile */
+    bool clearing;     /* a job makes room */
+    bool is_short;     /* the last one could not make enough */
+    bool has_files;    /* the state names file sets */
+    bool fetching;     /* a job gets those that belong here */
+    bool files_again;  /* and they changed meanwhile */
+    bool files_failed; /* the last one did not get all */
     bool stopping;
     int64_t told_ms; /* boot time when the log had it that the disk stays short */
     int handles;
@@ -36,6 +41,8 @@ struct keep_job {
     char **refs; /* NULL-terminated */
     size_t n;
     size_t cap;
+    struct filecare files;
+    bool fetched;
     struct err err;
 };
 
@@ -53,6 +60,7 @@ static void add_ref(struct keep_job *job, char *ref)
 static void add_spec(struct keep_job *job, const struct spec *spec)
 {
     struct image_ref ref;
+    filecare_add_spec(&job->files, spec);
     if (image_ref_parse(str_or_empty(spec->image), &ref, NULL) < 0)
         return;
     add_ref(job, image_ref_format(&ref));
@@ -75,6 +83,32 @@ static void work_keep(void *arg)
 
 static void keep(struct imagecare *care);
 
+static void on_soon(uv_timer_t *timer);
+
+static void free_job(struct keep_job *job)
+{
+    filecare_release(&job->files);
+    image_strings_free(job->refs);
+    free(job);
+}
+
+static void work_files(void *arg)
+{
+    struct keep_job *job = arg;
+    job->fetched = filecare_work(&job->files, job->care->daemon);
+}
+
+static void done_files(void *arg)
+{
+    struct keep_job *job = arg;
+    struct imagecare *care = job->care;
+    care->fetching = false;
+    care->files_failed = !job->fetched;
+    free_job(job);
+    if (care->files_again)
+        on_soon(&care->soon);
+}
+
 static void done_keep(void *arg)
 {
     struct keep_job *job = arg;
@@ -82,8 +116,13 @@ static void done_keep(void *arg)
     if (job->err.code != 0)
         log_warn("image", "which images services need was not noted: %s", job->err.msg);
     care->keeping = false;
-    image_strings_free(job->refs);
-    free(job);
+    care->files_again = care->fetching;
+    if (care->has_files && !care->fetching && !care->stopping) {
+        care->fetching = true;
+        jobs_run(care->daemon->image_jobs, work_files, done_files, job);
+    } else {
+        free_job(job);
+    }
     if (care->again && !care->stopping)
         keep(care);
 }
@@ -104,6 +143,10 @@ static void keep(struct imagecare *care)
     for (size_t i = 0; i < n; i++)
         add_spec(job, &revisions[i].spec);
     record_free_list(&revision_type, revisions, n);
+    filecare_plan(&job->files, d);
+    for (size_t i = 0; i < job->files.digests_n; i++)
+        add_ref(job, str_copy(job->files.digests[i]));
+    care->has_files = job->files.digests_n > 0;
     care->keeping = true;
     care->again = false;
     jobs_run(d->jobs, work_keep, done_keep, job);
@@ -122,8 +165,10 @@ static void on_soon(uv_timer_t *timer)
 
 void imagecare_on_change(struct imagecare *care, unsigned tables)
 {
-    if (care && !care->stopping && tables & (1U << TABLE_SERVICE | 1U << TABLE_REVISION) &&
-        !uv_is_active((uv_handle_t *)&care->soon))
+    unsigned watched = 1U << TABLE_SERVICE | 1U << TABLE_REVISION | 1U << TABLE_VOLUME;
+    if (care && care->has_files)
+        watched |= 1U << TABLE_NODE; /* who is up says who keeps them */
+    if (care && !care->stopping && tables & watched && !uv_is_active((uv_handle_t *)&care->soon))
         uv_timer_start(&care->soon, on_soon, SOON_MS, 0);
 }
 
@@ -169,6 +214,8 @@ static void done_room(void *arg)
 static void on_look(uv_timer_t *timer)
 {
     struct imagecare *care = timer->data;
+    if (care->has_files && care->files_failed)
+        on_soon(&care->soon);
     if (care->stopping || care->clearing)
         return;
     struct room_job *job = mem_alloc(1, sizeof(*job));

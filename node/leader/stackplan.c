@@ -41,6 +41,21 @@ static void add_name(struct buf *out, const char *name)
         buf_printf(out, "%s%.*s", out->len ? ", " : "", (int)len, name);
 }
 
+/* Mounts that differ only in their content are named: "files at /srv". */
+static void describe_mounts(const struct spec *a, const struct spec *b, struct buf *out)
+{
+    bool other = a->mounts_n != b->mounts_n;
+    for (size_t i = 0; i < a->mounts_n && !other; i++) {
+        struct mount_spec mount = a->mounts[i];
+        mount.digest = b->mounts[i].digest;
+        other = !record_equal(&mount_spec_type, &mount, &b->mounts[i]);
+        if (!other && !record_equal(&mount_spec_type, &mount, &a->mounts[i]))
+            buf_printf(out, "%sfiles at %s", out->len ? ", " : "", mount.target);
+    }
+    if (other)
+        add_name(out, "mounts");
+}
+
 /* Names of the fields in which two records differ, "image, environment"; of the options of a
  * container each by its own. */
 static void differences(const struct record_type *type, const void *a, const void *b,
@@ -52,6 +67,8 @@ static void differences(const struct record_type *type, const void *a, const voi
             continue;
         if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
             describe_digest(a, b, out);
+        else if (f->type == &mount_spec_type)
+            describe_mounts(a, b, out);
         else if (f->type == &container_options_type)
             differences(f->type, (const char *)a + f->offset, (const char *)b + f->offset, out);
         else

@@ -11,6 +11,7 @@
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
+#include "node/task/task_files.h"
 #include "runtime/run/update.h"
 
 enum {
@@ -123,7 +124,7 @@ static void take_spec(struct agent *a, const struct task *task)
         a->limits_due |= CONTAINER_UPDATE_PIDS;
     if (a->spec.reservations.memory_bytes != spec.reservations.memory_bytes)
         a->limits_due |= CONTAINER_UPDATE_RESERVED;
-    a->files_due = a->files_due || has_other_files(&a->spec, &spec);
+    a->files_due = a->files_due || has_other_files(&a->spec, &spec) || task_files_are_live(&spec);
     record_release(&spec_type, &a->spec);
     a->spec = spec;
 }
@@ -560,7 +561,8 @@ void agent_on_removed(struct agent *a, const struct err *err)
 
 void agent_adopt(struct agent *a, const struct container_state *state)
 {
-    a->files_due = a->spec.configs_n + a->spec.secrets_n > 0; /* they may have changed meanwhile */
+    /* They may have changed meanwhile. */
+    a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec);
     a->known = true;
     if (state->run > a->run)
         a->run = state->run;

@@ -11,6 +11,7 @@
 #include "node/task/kept_logs.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/task_files.h"
 #include "node/trust/contents.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
@@ -18,6 +19,7 @@
 #include "runtime/run/log.h"
 #include "runtime/run/memfile.h"
 #include "runtime/run/update.h"
+#include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
 #include "store/options.h"
 
@@ -47,6 +49,8 @@ struct agent_job {
     struct volume *volumes; /* of each mount what the state says; zeroed: nothing */
     bool keeps_log;         /* when the container is removed */
     struct kept_log log;
+    char *stack;
+    struct task_files beside; /* borrows from the above */
     atomic_bool cancelled;
     const atomic_bool *giving_up; /* the daemon's */
     struct err err;
@@ -61,6 +65,7 @@ static void free_job(struct agent_job *job)
     for (size_t i = 0; job->volumes && i < job->volumes_n; i++)
         record_release(&volume_type, &job->volumes[i]);
     free(job->volumes);
+    free(job->stack);
     free(job->netns);
     free(job->run_dir);
     free(job->hostname);
@@ -95,6 +100,8 @@ static void read_volumes(struct agent_job *job, struct store *store)
     }
 }
 
+static bool on_progress(void *arg, const char *text);
+
 static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job *), bool spec)
 {
     check(!a->busy);
@@ -107,12 +114,22 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
     job->run_dir = str_copy(a->daemon->run_dir);
     job->run = a->run;
     job->done = done;
+    job->giving_up = &a->daemon->giving_up;
     job->deadline_ms = a->deadline_ms;
     job->due_ms = a->due_ms;
     if (spec) {
         record_copy(&spec_type, &a->spec, &job->spec);
         job->hostname = container_hostname(&a->spec, &a->task);
         read_volumes(job, a->daemon->store);
+        job->stack = str_copy(str_or_empty(a->task.stack));
+        job->beside = (struct task_files){.runtime = job->runtime,
+                                          .node_id = a->daemon->id,
+                                          .stack = job->stack,
+                                          .id = job->id,
+                                          .spec = &job->spec,
+                                          .volumes = job->volumes,
+                                          .progress = on_progress,
+                                          .arg = job};
         const struct agent *host = agent_host(a);
         const struct task *task = host ? &host->task : &a->task;
         if (task->addresses_n > 0)
@@ -181,6 +198,8 @@ static void work_fetch(void *arg)
         err_set(&job->err, ERR_CANCELED, "the image is not wanted any more");
         return;
     }
+    if (task_files_prepare(&job->beside, &job->err) < 0)
+        return;
     int rv = find_image(job);
     if (rv != ERR_NOTFOUND)
         return;
@@ -202,7 +221,6 @@ static void done_fetch(struct agent_job *job)
 void agent_run_fetch(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_fetch, true);
-    job->giving_up = &a->daemon->giving_up;
     a->fetching = job;
     jobs_run(a->daemon->image_jobs, work_fetch, on_done, job);
 }
@@ -265,7 +283,9 @@ static int prepare_mounts(struct agent_job *job, char **paths)
     int rv = 0;
     for (size_t i = 0; i < job->spec.mounts_n && rv == 0; i++) {
         const struct mount_spec *m = &job->spec.mounts[i];
-        if (m->kind == MOUNT_VOLUME) {
+        if (task_files_has(&job->beside, i)) {
+            rv = task_files_mount(&job->beside, i, &paths[i], &job->err);
+        } else if (m->kind == MOUNT_VOLUME) {
             cleanup_free char *name = volume_name(job, m, i);
             rv = prepare_volume(job, i, name, &paths[i]);
         } else if (m->create_source) {
@@ -385,7 +405,8 @@ static void work_files(void *arg)
     const char *signal = str_or_empty(job->spec.on_change);
     int number = *signal ? container_signal_number(signal) : 0;
     bool changed;
-    if (place_files(job, &changed) == 0 && changed && number > 0)
+    if (task_files_prepare(&job->beside, &job->err) == 0 && place_files(job, &changed) == 0 &&
+        (task_files_note(&job->beside) || changed) && number > 0)
         container_signal(job->runtime, job->id, number, &job->err);
 }
 
@@ -421,6 +442,7 @@ static void work_start(void *arg)
     }
     if (container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
+    task_files_note(&job->beside);
     container_start(job->runtime, job->id, job->run, &job->err);
 }
 
@@ -522,6 +544,7 @@ static void work_remove(void *arg)
         (!job->shares && network_netns_remove(job->netns, &job->err) < 0) ||
         memfiles_remove(job->runtime, job->id, &job->err) < 0)
         return;
+    files_copy_release(job->runtime, job->id);
     for (size_t i = 0; i < job->spec.mounts_n; i++) {
         const struct mount_spec *m = &job->spec.mounts[i];
         if (m->kind != MOUNT_VOLUME || *str_or_empty(m->source))

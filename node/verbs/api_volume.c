@@ -29,6 +29,7 @@ struct known {
     char *name;
     char *stack; /* "" when it was removed */
     bool home;
+    char *folder;    /* a user's, which has its content */
     char *elsewhere; /* the member that is its home, when another is */
     char **services;
     size_t services_n;
@@ -85,6 +86,7 @@ static void read_state(struct work *w, struct daemon *d)
         struct stack stack;
         k->name = str_copy(str_or_empty(volumes[i].name));
         k->home = volumes[i].home_node_id == d->id;
+        k->folder = k->home ? steal(&volumes[i].folder) : NULL;
         if (store_get(d->store, TABLE_STACK, volumes[i].stack_id, &stack) == 0) {
             k->stack = str_copy(stack.name);
             record_release(&stack_type, &stack);
@@ -144,6 +146,7 @@ static void work_end(struct work *w)
             free(w->known[i].services[s]);
         free(w->known[i].services);
         free(w->known[i].stack);
+        free(w->known[i].folder);
         free(w->known[i].elsewhere);
         free(w->known[i].name);
     }
@@ -260,6 +263,11 @@ static void work_list(struct work *w)
         set_missing(w);
     w->reply.volumes = mem_alloc(n, sizeof(*w->reply.volumes));
     for (size_t i = 0; i < n; i++) {
+        const struct known *k = find_known(w, volumes[i].name);
+        if (k && *str_or_empty(k->folder)) {
+            free(volumes[i].path);
+            volumes[i].path = str_copy(k->folder);
+        }
         volume_measure(&volumes[i], &entries);
         describe(w, &volumes[i], &w->reply.volumes[w->reply.volumes_n++]);
     }

@@ -59,6 +59,20 @@ static bool is_named(struct api_call *c, const char *volume)
     return false;
 }
 
+/* False after @c was refused, because the volume is a user's own folder. */
+static bool is_ours(struct api_call *c, const char *name)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (!c->daemon->store ||
+        store_find(c->daemon->store, TABLE_VOLUME, str_or_empty(name), &volume) < 0 ||
+        !*str_or_empty(volume.folder) || volume.home_node_id == 0)
+        return true;
+    api_fail_with(c, ERR_UNSUPPORTED,
+                  "volume %.70s is your folder %.100s: copy or restore that with your own tools",
+                  name, volume.folder);
+    return false;
+}
+
 bool api_volume_is_folder(struct api_call *c, const char *name)
 {
     struct volume *volumes = NULL;
@@ -74,13 +88,14 @@ bool api_volume_is_folder(struct api_call *c, const char *name)
         api_fail_with(c, ERR_UNSUPPORTED,
                       "volume %.130s has a type: its content is in what they mount, not with it",
                       name);
-    return !mounted;
+    return !mounted && is_ours(c, name);
 }
 
 void api_volume_pack(struct api_call *c, const void *request)
 {
     const struct volume_copy_request *r = request;
-    if (is_named(c, r->volume) && container_route_node(c, request, FORWARD_MS))
+    if (is_named(c, r->volume) && is_ours(c, r->volume) &&
+        container_route_node(c, request, FORWARD_MS))
         container_job_start(c, request, NULL, NULL, true, run_pack);
 }
 

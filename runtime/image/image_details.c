@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_files.h"
 #include "runtime/image/image_json.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/index.h"
@@ -158,8 +159,13 @@ static int read_details(struct runtime *rt, struct image_details *d, struct err 
     int rv = index_names_of(rt->index, d->image.digest, &d->names, err);
     if (rv < 0 || (rv = index_holders(rt->index, d->image.digest, &d->holders, err)) < 0 ||
         (rv = image_store_read(rt, d->image.digest, &text, err)) < 0 ||
-        (rv = image_manifest_parse(text.data, text.len, &doc->manifest, err)) < 0 ||
-        (rv = read_layers(rt, d, doc, err)) < 0 || (rv = read_config(rt, d, doc, err)) < 0)
+        (rv = image_manifest_parse(text.data, text.len, &doc->manifest, err)) < 0)
+        return rv;
+    if (image_is_files(&doc->manifest)) { /* it has no layers and nothing to run */
+        d->config_digest = str_copy(doc->manifest.config.digest);
+        return 0;
+    }
+    if ((rv = read_layers(rt, d, doc, err)) < 0 || (rv = read_config(rt, d, doc, err)) < 0)
         return rv;
     for (size_t i = 0; i < d->layers_n && i < doc->diff_ids_n; i++)
         d->layers[i].diff_id = str_copy(doc->diff_ids[i]);

@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_files.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/image_whiteout.h"
 #include "runtime/image/index.h"
@@ -56,7 +57,7 @@ static int read_documents(struct runtime *rt, const char *digest, struct install
         rv = image_manifest_parse(manifest.data, manifest.len, &in->manifest, err);
     if (rv == 0)
         rv = image_store_read(rt, in->manifest.config.digest, &config, err);
-    if (rv < 0)
+    if (rv < 0 || image_is_files(&in->manifest))
         return rv;
     rv = image_config_parse(config.data, config.len, &ignored, in->diff_ids, &diff_ids_n, err);
     image_release(&ignored);
@@ -125,14 +126,18 @@ static int record(struct runtime *rt, const char *digest, const char *name, bool
     struct index_manifest row = {.size_bytes = in->manifest.config.size,
                                  .layers = in->layers,
                                  .layers_n = in->manifest.layers_n,
-                                 .loaded = loaded};
+                                 .loaded = loaded,
+                                 .packed = image_is_files(&in->manifest)};
     str_fill(row.digest, sizeof(row.digest), digest);
     str_fill(row.config, sizeof(row.config), in->manifest.config.digest);
     note_index(rt, name, &row);
     for (size_t i = 0; i < in->manifest.layers_n; i++)
         row.size_bytes += in->manifest.layers[i].size;
-    cleanup_close int fd = open(rt->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || syncfs(fd) < 0)
+    /* Blobs are synced as they arrive: with nothing unpacked, only their names are left to sync. */
+    cleanup_free char *folder =
+        str_printf("%s%s", rt->data_dir, row.packed ? "/images/blobs/sha256" : "");
+    cleanup_close int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 || (row.packed ? fsync(fd) : syncfs(fd)) < 0)
         return err_errno(err, errno, "sync %s", rt->data_dir);
     atomic_store(&index_content(rt->index)->garbage, true); /* the name may have moved */
     return index_record(rt->index, &row, name, clock_wall_ms(), err);
@@ -154,7 +159,8 @@ int image_store_install(struct runtime *rt, const char *digest, const char *name
         image_store_next_chain(chain_id, in->diff_ids[i]);
         str_fill(in->layers[i].chain_id, sizeof(in->layers[i].chain_id), chain_id);
         str_fill(in->layers[i].blob, sizeof(in->layers[i].blob), in->manifest.layers[i].digest);
-        rv = install_layer(rt, in, i, listener, err);
+        if (!image_is_files(&in->manifest))
+            rv = install_layer(rt, in, i, listener, err);
     }
     if (rv == 0)
         rv = record(rt, digest, name, loaded, in, err);

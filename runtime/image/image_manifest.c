@@ -2,6 +2,7 @@
 #include "runtime/image/image_json.h"
 
 #include "base/base.h"
+#include "base/fileset.h"
 #include "runtime/image/platform.h"
 
 enum {
@@ -96,7 +97,7 @@ static int check_layer_type(json_t *layer, struct err *err)
     if (strstr(type, "foreign") || strstr(type, "nondistributable"))
         return err_set(err, ERR_UNSUPPORTED,
                        "the image has a layer that its registry may not give away (%.80s)", type);
-    if (type[0] && !strstr(type, "tar"))
+    if (type[0] && !strstr(type, "tar") && strcmp(type, FILESET_BLOB_TYPE) != 0)
         return err_set(err, ERR_UNSUPPORTED, "the image has a layer of type %.100s, not a tar",
                        type);
     return 0;

@@ -10,6 +10,7 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
+#include "base/fileset.h"
 #include "base/log.h"
 #include "runtime/base/internal.h"
 #include "runtime/image/image_fetch.h"
@@ -109,8 +110,9 @@ static int gather_from_peers(struct pull *p, struct err *err)
     int rv = take_from_peers(p, &why);
     p->supply.listener = &p->listener;
     if (rv == 0) {
-        log_info("image", "%.100s came from other members, its registry did not give it: %s",
-                 p->name, err->msg);
+        if (!str_starts(p->name, FILESET_NAME "@"))
+            log_info("image", "%.100s came from other members, its registry did not give it: %s",
+                     p->name, err->msg);
         return 0;
     }
     if (rv == ERR_CANCELED || rv == ERR_NOSPACE)
@@ -137,7 +139,7 @@ static bool registry_failed(const struct pull *p, int code)
 
 static int pull(struct pull *p, struct err *err)
 {
-    bool peers_only = p->options->peers_only;
+    bool peers_only = p->options->peers_only || str_starts(p->name, FILESET_NAME "@");
     struct err why = {0};
     int rv = 0;
     if (p->ref.digest[0])

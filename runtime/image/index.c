@@ -62,11 +62,12 @@ static int record_layers(struct index *index, const struct index_manifest *m, st
     int rv = 0;
     for (size_t i = 0; rv == 0 && i < m->layers_n; i++) {
         const struct index_layer *l = &m->layers[i];
-        rv = INDEX_RUN(index, err,
-                       "INSERT OR IGNORE INTO layer(chain_id, number, tree, bytes, entries)"
-                       " VALUES(?,?,?,?,?)",
-                       "sisii", l->chain_id, l->number, l->tree, l->bytes, l->entries);
-        if (rv == 0)
+        if (!m->packed)
+            rv = INDEX_RUN(index, err,
+                           "INSERT OR IGNORE INTO layer(chain_id, number, tree, bytes, entries)"
+                           " VALUES(?,?,?,?,?)",
+                           "sisii", l->chain_id, l->number, l->tree, l->bytes, l->entries);
+        if (rv == 0 && !m->packed)
             rv = INDEX_RUN(index, err, "INSERT INTO manifest_layer VALUES(?,?,?)", "sis", m->digest,
                            (int64_t)i, l->chain_id);
         if (rv == 0)

@@ -70,6 +70,7 @@ struct index_manifest {
     const struct index_layer *layers; /* lowest first */
     size_t layers_n;
     bool loaded; /* from an archive */
+    bool packed; /* its layers are blobs that are never unpacked: a file set */
 };
 
 /* What index_collect took off the index: files that nothing refers to any more. */

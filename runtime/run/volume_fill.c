@@ -41,8 +41,11 @@ static bool is_empty(int fd)
 /* Another file system is mounted there: it is filled in place, as it cannot be replaced. */
 static bool is_mount(int fd, const char *parent)
 {
-    struct stat here, above;
-    return fstat(fd, &here) == 0 && stat(parent, &above) == 0 && here.st_dev != above.st_dev;
+    struct statx here, above; /* by the mount: a bound folder may be of the same file system */
+    return statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &here) == 0 &&
+           statx(AT_FDCWD, parent, 0, STATX_MNT_ID, &above) == 0 &&
+           (here.stx_mnt_id != above.stx_mnt_id || here.stx_dev_major != above.stx_dev_major ||
+            here.stx_dev_minor != above.stx_dev_minor);
 }
 
 static int fill_beside(int from, const char *folder, const char *parent, struct err *err)
@@ -72,7 +75,7 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
 {
     cleanup_free char *parent = str_copy(folder);
     char *slash = strrchr(parent, '/');
-    check(slash && slash != parent);
+    check(slash);
     *slash = '\0';
     cleanup_close int to = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (to < 0)
@@ -80,8 +83,8 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
     cleanup_close int from = open_below(root_fd, target);
     if (from < 0 || !is_empty(to))
         return 0;
-    int rv =
-        is_mount(to, parent) ? tree_copy(from, to, err) : fill_beside(from, folder, parent, err);
+    int rv = !*parent || is_mount(to, parent) ? tree_copy(from, to, err)
+                                              : fill_beside(from, folder, parent, err);
     return rv < 0 ? err_wrap(err, "fill volume %s with what the image has at %.100s", slash + 1,
                              target)
                   : 0;

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/quota.h"
+#include "runtime/volume/files_sync.h"
 
 #include <errno.h>
 #include <sys/mount.h>
@@ -45,6 +46,11 @@ int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct 
     return 0;
 }
 
+char *volume_folder(const struct runtime *rt, const char *name)
+{
+    return str_printf("%s/volumes/%s", rt->data_dir, name);
+}
+
 int volume_can_limit(struct runtime *rt, struct err *err)
 {
     return disk_quota_check(rt->data_dir, "size", err);
@@ -73,7 +79,7 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err)
         ;
     if (errno == EBUSY)
         return err_set(err, ERR_BUSY, "volume %s is mounted and in use", name);
-    if ((rv = file_remove_tree(path, err)) < 0)
+    if ((rv = files_volume_forget(rt, name, err)) < 0 || (rv = file_remove_tree(path, err)) < 0)
         return rv;
     return file_sync_dir(parent, err);
 }

@@ -19,6 +19,9 @@ struct runtime;
  * absolute folder to *@ret_path, which the caller frees. */
 int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct err *err);
 
+/* The folder of volume @name, whether it exists or not. The caller frees it. */
+char *volume_folder(const struct runtime *rt, const char *name);
+
 /* Can volumes be limited here? ERR_UNSUPPORTED says why not. */
 int volume_can_limit(struct runtime *rt, struct err *err);
 

@@ -74,7 +74,7 @@ duration.yaml    |services:\n  web: {image: a, stop_grace_period: 5 min}
 secret.yaml      |services:\n  web: {image: a, secrets: [db]}
 external.yaml    |services:\n  web: {image: a, secrets: [db]}\nsecrets:\n  db: {external: true}
 volume.yaml      |services:\n  web: {image: a, volumes: ["data:/data"]}
-folder.yaml      |services:\n  web: {image: a, volumes: ["./data:/data"]}
+folder.yaml      |services:\n  web: {image: a, volumes: [{type: bind, source: ./nowhere, target: /data}]}
 variable.yaml    |services:\n  web: {image: "a:${TAG}"}
 manifest.yaml    |apiVersion: v1\nkind: Pod
 constraint.yaml  |services:\n  web: {image: a, deploy: {placement: {constraints: ["node.labels.zone = a"]}}}
@@ -141,7 +141,7 @@ a size without a unit            | a# wherry deploy -f limit.yaml            | 2
 a duration in words              | a# wherry deploy -f duration.yaml         | 2 | '5 min' must be a duration with its unit, such as 10s
 an undeclared secret             | a# wherry deploy -f secret.yaml           | 2 | no secret 'db'; declare it under the file's own secrets:
 an undeclared volume             | a# wherry deploy -f volume.yaml           | 2 | no volume 'data'; declare it under the file's own volumes:
-a folder of one machine          | a# wherry deploy -f folder.yaml           | 2 | './data' is a path of this machine that the other members have not
+a folder that is missing         | a# wherry deploy -f folder.yaml           | 3 | mounts ./nowhere, which does not exist; create it
 a variable that is not set       | a# wherry deploy -f variable.yaml         | 2 | variable 'TAG' is not set*'a:' is no image name
 a constraint that is none        | a# wherry deploy -f constraint.yaml       | 2 | must be such as "node.labels.zone == a"
 a manifest of Kubernetes         | a# wherry deploy -f manifest.yaml         | 2 | a manifest of Kubernetes; a Compose file has services:

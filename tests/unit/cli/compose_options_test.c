@@ -221,8 +221,6 @@ static void devices_and_memory_file_systems_are_read(void **state)
         {"volumes: ['/a:rshared']", "c.yaml:4:15: services.web.volumes: the place in the cont"},
         {"volumes: ['v:/a:rshared']",
          "c.yaml:4:15: services.web.volumes: propagation 'rshared' is for bind mounts"},
-        {"volumes: [{type: bind, source: /a, target: /b, bind: {selinux: z}}]",
-         "c.yaml:4:59: services.web.volumes.bind: 'selinux' is not supported yet"},
         {"volumes_from: [a]", "c.yaml:4:5: services.web: 'volumes_from' is not supported yet; na"},
     };
     check_faults(faults, ARRAY_SIZE(faults));

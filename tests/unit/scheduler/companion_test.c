@@ -117,6 +117,28 @@ static void where_its_volume_is_the_other_goes(void **state)
     world_free(w);
 }
 
+static void volumes_that_are_mounted_together_get_one_home(void **state)
+{
+    (void)state;
+    static struct mount_spec mounts[] = {{.source = S("app_a"), .target = S("/a")},
+                                         {.source = S("app_b"), .target = S("/b")}};
+    struct world *w = world_new();
+    world_node(w, 4000, 1000);
+    world_node(w, 4000, 1000);
+    w->volumes[0] = (struct volume){.id = 1, .name = S("app_a")};
+    w->volumes[1] = (struct volume){.id = 2, .name = S("app_b"), .home_node_id = 2};
+    w->volumes_n = 2;
+    for (size_t i = 0; i < 2; i++) {
+        struct service *service = world_service(w, i ? "web" : "cron", MODE_REPLICATED, 1);
+        service->spec.mounts = mounts;
+        service->spec.mounts_n = i + 1;
+    }
+    world_settle(w);
+    assert_int_equal(running(w, &w->services[0], 1)->node_id, 2);
+    assert_int_equal(running(w, &w->services[1], 1)->node_id, 2);
+    world_free(w);
+}
+
 static void one_that_shares_no_more_is_replaced_in_its_turn(void **state)
 {
     (void)state;
@@ -158,6 +180,7 @@ int main(void)
         cmocka_unit_test(its_own_update_stays_beside),
         cmocka_unit_test(an_update_waits_while_the_other_does_not_run),
         cmocka_unit_test(where_its_volume_is_the_other_goes),
+        cmocka_unit_test(volumes_that_are_mounted_together_get_one_home),
         cmocka_unit_test(one_that_shares_no_more_is_replaced_in_its_turn),
         cmocka_unit_test(a_global_one_is_beside_its_node_s),
     };

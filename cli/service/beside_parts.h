@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * beside_parts - what the files of beside.h share.
+ */
+#ifndef WHERRY_CLI_SERVICE_BESIDE_PARTS_H
+#define WHERRY_CLI_SERVICE_BESIDE_PARTS_H
+
+#include "cli/call/files_scan.h"
+#include "cli/compose/compose_sources.h"
+#include "cli/service/beside.h"
+
+enum source_kind {
+    SOURCE_MISSING,
+    SOURCE_FILE,
+    SOURCE_FOLDER,
+    SOURCE_SPECIAL, /* a socket, a device, a pipe */
+};
+
+enum source_fate {
+    FATE_TRAVELS, /* every member that runs a task gets a copy */
+    FATE_VOLUME,
+    FATE_PART,    /* of the volume of a folder around it */
+    FATE_MACHINE, /* the same path on the task's member */
+};
+
+/* A path that one or more services mount. */
+struct source {
+    char *name; /* as the reader has it: "./html", "../shared", "~/music" */
+    char *path; /* absolute */
+    char *real; /* with links resolved, as far as it exists */
+    enum source_kind kind;
+    bool writable;   /* for some service */
+    bool replicated; /* some service of it has several tasks */
+    bool elsewhere;  /* some service of it cannot be tied to the called member */
+    bool is_data;    /* a file that is evidently a program's own */
+    enum source_fate fate;
+    struct source *root;              /* whose volume it is in, perhaps itself; or NULL */
+    const char *part;                 /* its path in that volume, or in its own set */
+    char *volume;                     /* the name that a volume of it has */
+    const struct files_volume *known; /* that volume, if the cluster has it */
+    bool in_place;                    /* it is the volume, on this very machine */
+    struct files_scan scan;           /* without a digest if there is nothing to send */
+    int64_t sent_bytes;
+    int64_t updated; /* files that change in its volume */
+    bool changed;    /* the services that mount it must be updated */
+};
+
+struct beside {
+    struct cli *cli;
+    struct compose_project *project;
+    struct beside_options options;
+    bool dry_run;
+    char *folder; /* of the Compose file */
+    struct files_look_reply look;
+    struct source *sources; /* sorted by path */
+    size_t n;
+    struct buf questions; /* lines: what the user has to agree to */
+    struct buf warnings;  /* lines */
+};
+
+/* beside_sources.c: fill b->sources with their fates, from the project, the disk and b->look. */
+int beside_find(struct beside *b, struct err *err);
+
+/* The source of that name, or NULL. */
+struct source *beside_source(const struct beside *b, const char *name);
+
+/* The path of @inner in the folder @outer; NULL if it is not in there, or a link leads out. */
+const char *beside_inside(const struct source *inner, const struct source *outer);
+
+/* Free what @b holds. */
+void beside_release(struct beside *b);
+
+/* beside_scan.c: read the sources that have something to send. One that is too large to travel may
+ * become a volume. */
+int beside_scan(struct beside *b, struct err *err);
+
+/* beside_compare.c: ask members what @s would change and cost; fills b->questions. */
+int beside_compare(struct beside *b, struct source *s, struct err *err);
+
+/* beside_mounts.c: turn the project's MOUNT_FILES into what their sources became, and add the
+ * volumes. */
+int beside_rewrite(struct beside *b, struct err *err);
+
+/* The folder of this machine that is the volume of @s, which is in place. The caller frees it. */
+char *beside_place(const struct source *s);
+
+/* True when the volume of @root is a user's folder, on whichever member. */
+bool beside_is_folder(const struct source *root);
+
+#endif

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/task_files.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "node/base/volume_files.h"
+#include "runtime/volume/files_copy.h"
+#include "runtime/volume/volume.h"
+
+bool task_files_has(const struct task_files *task, size_t i)
+{
+    const struct volume *v = &task->volumes[i];
+    return task->spec->mounts[i].kind == MOUNT_FILES || *str_or_empty(v->folder) ||
+           *str_or_empty(v->files);
+}
+
+static int take_copy(const struct task_files *task, const struct mount_spec *m, char **ret_folder,
+                     struct err *err)
+{
+    const struct files_copy copy = {.stack = task->stack,
+                                    .source = str_or_empty(m->source),
+                                    .digest = m->digest,
+                                    .user = task->id,
+                                    .own = task_files_are_live(task->spec),
+                                    .writable = !m->read_only,
+                                    .progress = task->progress,
+                                    .arg = task->arg};
+    int rv = files_copy_take(task->runtime, &copy, ret_folder, err);
+    return rv < 0 ? err_wrap(err, "%.80s", copy.source) : 0;
+}
+
+/* Rights are checked by mount.in_place, so naming the volume alone must not reach the folder. */
+static int make_folder(const struct task_files *task, const struct mount_spec *m,
+                       const struct volume *v, struct err *err)
+{
+    if (!m->in_place)
+        return err_set(err, ERR_DENIED, "volume %.100s is the folder %.100s: mount it by its path",
+                       v->name, v->folder);
+    if (v->home_node_id != task->node_id)
+        return err_set(err, ERR_UNAVAILABLE, "volume %.100s is a folder of another member",
+                       v->name);
+    if (file_exists(v->folder))
+        return 0;
+    int rv = file_mkdirs(v->folder, 0755, err);
+    return rv < 0 ? rv : file_sync_parent(v->folder, err);
+}
+
+static int take_volume(const struct task_files *task, const struct mount_spec *m,
+                       const struct volume *v, char **ret_folder, struct err *err)
+{
+    cleanup_free char *listed = NULL;
+    int rv = *str_or_empty(v->folder) ? make_folder(task, m, v, err) : 0;
+    if (rv == 0)
+        rv = volume_ensure(task->runtime, v->name, &listed, err);
+    if (rv == 0)
+        rv = volume_files_update(task->runtime, v, task->progress, task->arg, err);
+    if (rv == 0)
+        *ret_folder = volume_files_folder(task->runtime, v);
+    return rv;
+}
+
+int task_files_mount(const struct task_files *task, size_t i, char **ret_path, struct err *err)
+{
+    const struct mount_spec *m = &task->spec->mounts[i];
+    cleanup_free char *folder = NULL;
+    int rv = m->kind == MOUNT_FILES ? take_copy(task, m, &folder, err)
+                                    : take_volume(task, m, &task->volumes[i], &folder, err);
+    if (rv < 0)
+        return rv;
+    if (*str_or_empty(m->subpath))
+        return volume_subpath(folder, m->subpath, ret_path, err);
+    *ret_path = steal(&folder);
+    return 0;
+}
+
+int task_files_prepare(const struct task_files *task, struct err *err)
+{
+    int rv = 0;
+    for (size_t i = 0; i < task->spec->mounts_n && rv == 0; i++) {
+        cleanup_free char *path = NULL;
+        if (task_files_has(task, i))
+            rv = task_files_mount(task, i, &path, err);
+    }
+    return rv;
+}
+
+bool task_files_are_live(const struct spec *spec)
+{
+    return *str_or_empty(spec->on_change) && spec->mounts_n > 0;
+}
+
+bool task_files_note(const struct task_files *task)
+{
+    cleanup_buf struct buf digests = BUF_INIT;
+    if (!task_files_are_live(task->spec))
+        return false;
+    for (size_t i = 0; i < task->spec->mounts_n; i++)
+        buf_puts(&digests, str_or_empty(task->spec->mounts[i].digest));
+    return files_copy_note(task->runtime, task->id, str_or_empty(digests.data));
+}

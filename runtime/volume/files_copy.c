@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/volume/files_copy.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "runtime/base/internal.h"
+#include "runtime/volume/files_sync.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define GONE "gone-" /* before the name of a copy that is being deleted */
+
+enum {
+    NAME_DIGITS = 24,
+    NOTE_MAX = 1 << 20,
+    LOST_S = 24 * 3600, /* a user that has no container after so long was lost in a crash */
+};
+
+/* Held while a copy gains a user or is taken away for having none. */
+static pthread_mutex_t users_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static char *key_of(const char *stack, const char *source)
+{
+    cleanup_free char *both = str_printf("%s/%s", stack, source);
+    char digest[DIGEST_TEXT];
+    fileset_digest(both, strlen(both), digest);
+    return str_printf("%.*s.", NAME_DIGITS, digest + strlen("sha256:"));
+}
+
+static int mark(const char *dir, const char *name, struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/%s", dir, name);
+    if (file_exists(path))
+        return 0;
+    int rv = file_mkdirs(path, 0700, err);
+    return rv < 0 ? rv : file_sync_parent(path, err);
+}
+
+int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
+                    struct err *err)
+{
+    if (!fileset_is_digest(copy->digest))
+        return err_set(err, ERR_INVALID, "its files were not sent");
+    cleanup_free char *key = key_of(copy->stack, copy->source);
+    cleanup_free char *dir = str_printf("%s/files/%s%.*s", rt->data_dir, key, NAME_DIGITS,
+                                        copy->own ? copy->user : copy->digest + strlen("sha256:"));
+    cleanup_free char *users = str_printf("%s/users", dir);
+    cleanup_free char *stamp = str_printf("%s/stamp", dir);
+    cleanup_free char *data = str_printf("%s/data", dir);
+    pthread_mutex_lock(&users_lock);
+    int rv = mark(rt->data_dir, "files", err);
+    if (rv == 0)
+        rv = mark(users, copy->user, err);
+    pthread_mutex_unlock(&users_lock);
+    if (rv == 0 && copy->writable)
+        rv = mark(dir, "writable", err);
+    if (rv < 0 || (rv = mark(dir, "data", err)) < 0)
+        return rv;
+    const struct files_sync sync = {.digest = copy->digest,
+                                    .folder = data,
+                                    .stamp = stamp,
+                                    .progress = copy->progress,
+                                    .arg = copy->arg};
+    if ((rv = files_sync(rt, &sync, err)) == 0)
+        *ret_folder = steal(&data);
+    return rv;
+}
+
+bool files_copy_note(struct runtime *rt, const char *user, const char *digests)
+{
+    cleanup_free char *dir = container_data_dir(rt, user);
+    cleanup_free char *path = str_printf("%s/files", dir);
+    cleanup_buf struct buf before = BUF_INIT;
+    file_read(path, NOTE_MAX, &before, NULL);
+    if (strcmp(str_or_empty(before.data), digests) == 0)
+        return false;
+    file_write_fast(path, digests, strlen(digests), 0600, NULL); /* at worst, one more signal */
+    return true;
+}
+
+/* Did a program change a file in the copy @dir? With @ever, also one that was set aside since. */
+static bool is_written(const char *dir, bool ever)
+{
+    cleanup_free char *writable = str_printf("%s/writable", dir);
+    cleanup_free char *stamp = str_printf("%s/stamp", dir);
+    cleanup_free char *data = str_printf("%s/data", dir);
+    cleanup_fileset struct fileset set = {0};
+    if (!file_exists(writable) || !file_exists(stamp))
+        return false;
+    cleanup_close int fd = open(data, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    files_stamp_read(stamp, &set);
+    for (size_t i = 1; i < set.n; i++)
+        if (!files_has(fd, &set.entries[i]))
+            return true;
+    return ever && files_count(data, set.n) == set.n; /* the set counts its top folder too */
+}
+
+char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
+                         const char *digest)
+{
+    cleanup_free char *top = str_printf("%s/files", rt->data_dir);
+    cleanup_free char *key = key_of(stack, source);
+    char *found = NULL;
+    DIR *all = opendir(top);
+    if (!all)
+        return NULL;
+    for (struct dirent *e; !found && (e = readdir(all));) {
+        cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
+        cleanup_free char *stamp = str_printf("%s/stamp", dir);
+        if (str_starts(e->d_name, key) && files_stamp_is(stamp, digest) && is_written(dir, false))
+            found = str_printf("%s/data", dir);
+    }
+    closedir(all);
+    return found;
+}
+
+/* Take @user and lost users off the copy @dir. True when that was its last one. */
+static bool leave(struct runtime *rt, const char *dir, const char *user)
+{
+    cleanup_free char *path = str_printf("%s/users", dir);
+    DIR *users = opendir(path);
+    if (!users)
+        return false;
+    for (struct dirent *e; (e = readdir(users));) {
+        struct stat st;
+        if (e->d_name[0] == '.' || fstatat(dirfd(users), e->d_name, &st, 0) < 0)
+            continue;
+        cleanup_free char *container = container_data_dir(rt, e->d_name);
+        if (strcmp(e->d_name, user) == 0 ||
+            (time(NULL) - st.st_mtime > LOST_S && !file_exists(container)))
+            unlinkat(dirfd(users), e->d_name, AT_REMOVEDIR);
+    }
+    closedir(users);
+    return rmdir(path) == 0;
+}
+
+void files_copy_release(struct runtime *rt, const char *user)
+{
+    cleanup_free char *top = str_printf("%s/files", rt->data_dir);
+    DIR *all = opendir(top);
+    if (!all)
+        return;
+    for (struct dirent *e; (e = readdir(all));) {
+        cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
+        cleanup_free char *gone = str_printf("%s/" GONE "%s-%s", top, user, e->d_name);
+        if (str_starts(e->d_name, GONE))
+            file_remove_tree(dir, NULL);
+        if (e->d_name[0] == '.' || str_starts(e->d_name, GONE))
+            continue;
+        pthread_mutex_lock(&users_lock);
+        bool unused = leave(rt, dir, user), written = unused && is_written(dir, true);
+        /* Renamed first: half a copy with its stamp would pass for a whole one. */
+        bool taken = unused && !written && rename(dir, gone) == 0;
+        pthread_mutex_unlock(&users_lock);
+        if (written)
+            log_info("volume", "%s/data is kept, because a program wrote to it", dir);
+        if (taken && file_sync_dir(top, NULL) == 0)
+            file_remove_tree(gone, NULL);
+    }
+    closedir(all);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * files_copy - this machine's copies of the files that travel with deploys, for containers to
+ * mount.
+ *
+ *     DATA_DIR/files/KEY.VERSION/data/       the files
+ *                                stamp       files_sync.h
+ *                                users/ID    one for each container that mounts the copy
+ *                                writable    some container may have written to it
+ *
+ * KEY stands for the stack and the path in its Compose file. Containers share the copy of a set, so
+ * VERSION is its digest; a container whose files change while it runs has its own, named by its id.
+ * A copy is deleted with its last user, unless a program wrote to it. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_FILES_COPY_H
+#define WHERRY_RUNTIME_VOLUME_FILES_COPY_H
+
+#include "runtime/image/image.h"
+
+struct files_copy {
+    const char *stack;
+    const char *source; /* "./html" */
+    const char *digest;
+    const char *user; /* the container's id */
+    bool own;         /* not shared with other containers */
+    bool writable;
+    image_progress_cb progress; /* may be NULL */
+    void *arg;
+};
+
+/* Make the copy or bring it up to date, and note its user. The caller frees *@ret_folder. */
+int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
+                    struct err *err);
+
+/* Note @digests as those of the files that container @user has. True when they were others. */
+bool files_copy_note(struct runtime *rt, const char *user, const char *digests);
+
+/* Container @user is gone: delete the copies that nobody needs any more. */
+void files_copy_release(struct runtime *rt, const char *user);
+
+/* The folder of a copy of the set @digest in which a program changed a file, or NULL. The caller
+ * frees it. */
+char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
+                         const char *digest);
+
+#endif

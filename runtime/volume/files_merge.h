@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * files_merge - bring a folder from one file set to the next, around what programs wrote in it.
+ *
+ * Only entries that differ between the two sets are touched:
+ *
+ *     the folder has     the new set has the entry          the new set lacks it
+ *     nothing            written
+ *     the old version    replaced                           deleted; a folder only if it is empty
+ *     something else     kept as NAME.kept-N, then written  left alone
+ *
+ * Containers may be writing in the folder, so no link in it is followed. A merge that was cut off
+ * can be repeated. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_FILES_MERGE_H
+#define WHERRY_RUNTIME_VOLUME_FILES_MERGE_H
+
+#include "runtime/image/image_files.h"
+
+enum files_change {
+    FILES_WRITTEN,
+    FILES_DELETED,
+    FILES_CONFLICT, /* both sides changed it */
+};
+
+typedef void (*files_change_cb)(void *arg, const char *path, enum files_change change);
+
+/* Tell @cb what a merge from @old to @new would do in the folder @root_fd. */
+void files_foresee(int root_fd, const struct fileset *old, const struct fileset *new,
+                   files_change_cb cb, void *arg);
+
+/* Do the merge, durably. @progress may be NULL; it is asked whether to go on. */
+int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,
+                image_progress_cb progress, void *arg, struct err *err);
+
+/* True when the folder @root_fd has @entry with the same content. */
+bool files_has(int root_fd, const struct fileset_entry *entry);
+
+#endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/volume/files_sync.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "runtime/base/internal.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    TIME_DIGITS = 19,
+    HEAD_BYTES = DIGEST_TEXT + TIME_DIGITS + 1,
+};
+
+char *files_volume_stamp(const struct runtime *rt, const char *name)
+{
+    return str_printf("%s/volumes/.files/%s/stamp", rt->data_dir, name);
+}
+
+int files_volume_forget(const struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = str_printf("%s/volumes/.files/%s", rt->data_dir, name);
+    return file_exists(dir) ? file_remove_tree(dir, err) : 0;
+}
+
+static bool is_outdated(const struct files_sync *sync)
+{
+    cleanup_close int fd = open(sync->stamp, O_RDONLY | O_CLOEXEC);
+    char digits[TIME_DIGITS + 1] = "";
+    return sync->sent_ms > 0 && fd >= 0 && pread(fd, digits, TIME_DIGITS, DIGEST_TEXT) > 0 &&
+           strtoll(digits, NULL, 10) > sync->sent_ms;
+}
+
+bool files_stamp_is(const char *path, const char *digest)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char found[DIGEST_TEXT] = "";
+    return fd >= 0 && read(fd, found, sizeof(found) - 1) >= 0 && strcmp(found, digest) == 0;
+}
+
+void files_stamp_read(const char *path, struct fileset *ret)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    *ret = (struct fileset){0};
+    if (file_read(path, FILESET_LIST_MAX + HEAD_BYTES, &text, NULL) == 0 && text.len > HEAD_BYTES)
+        fileset_parse(text.data + HEAD_BYTES, text.len - HEAD_BYTES, ret, NULL);
+}
+
+static int write_stamp(const struct files_sync *sync, const struct fileset *set, struct err *err)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    buf_printf(&text, "%s\n%0*lld\n", sync->digest, TIME_DIGITS, (long long)sync->sent_ms);
+    fileset_format(set, &text);
+    return file_write(sync->stamp, text.data, text.len, 0600, err);
+}
+
+size_t files_count(const char *path, size_t max)
+{
+    DIR *dir = opendir(path);
+    size_t n = 0;
+    if (!dir)
+        return errno == ENOENT ? 0 : max;
+    for (struct dirent *e; n < max && (e = readdir(dir));)
+        n += strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0;
+    closedir(dir);
+    return n;
+}
+
+static int merge(const struct files_sync *sync, const struct image_files *files, struct err *err)
+{
+    cleanup_fileset struct fileset old = {0};
+    cleanup_close int fd = open(sync->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const struct fileset_entry *top = &files->set.entries[0];
+    if (fd < 0)
+        return err_errno(err, errno, "open %s", sync->folder);
+    if (sync->stamp)
+        files_stamp_read(sync->stamp, &old);
+    if (old.n == 0 && files_count(sync->folder, 1) == 0) {
+        if (!sync->users_folder &&
+            (fchown(fd, top->uid, top->gid) < 0 || fchmod(fd, top->mode) < 0))
+            return err_errno(err, errno, "set owner and mode of %s", sync->folder);
+        /* An empty stamp says that the first filling has begun and must be finished. */
+        int rv = sync->only_empty ? file_write(sync->stamp, "", 0, 0600, err) : 0;
+        if (rv < 0)
+            return rv;
+    }
+    return files_merge(fd, &old, files, sync->progress, sync->arg, err);
+}
+
+static int bring(struct runtime *rt, const struct files_sync *sync, struct err *err)
+{
+    cleanup_free struct image_files *files = mem_alloc(1, sizeof(*files));
+    bool newer =
+        sync->only_empty && files_count(sync->folder, 1) > 0 && !files_stamp_is(sync->stamp, "");
+    struct err why = {0};
+    if (image_files_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
+        image_files_open(rt, sync->digest, files, &why) < 0)
+        return newer ? 0 : err_set(err, why.code, "%s", why.msg);
+    int rv = newer ? 0 : merge(sync, files, err);
+    if (rv == 0 && sync->stamp)
+        rv = write_stamp(sync, &files->set, err);
+    fileset_release(&files->set);
+    return rv;
+}
+
+int files_sync(struct runtime *rt, const struct files_sync *sync, struct err *err)
+{
+    const char *slash = strrchr(sync->stamp, '/');
+    check(slash);
+    cleanup_free char *dir = str_printf("%.*s", (int)(slash - sync->stamp), sync->stamp);
+    if (files_stamp_is(sync->stamp, sync->digest))
+        return 0;
+    int rv = file_mkdirs(dir, 0700, err);
+    if (rv < 0 || (rv = file_sync_parent(dir, err)) < 0)
+        return rv;
+    cleanup_close int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock < 0 || flock(lock, LOCK_EX) < 0)
+        return err_errno(err, errno, "lock %s", dir);
+    return files_stamp_is(sync->stamp, sync->digest) || is_outdated(sync) ? 0
+                                                                          : bring(rt, sync, err);
+}
+
+int files_unpack(struct runtime *rt, const char *digest, const char *folder,
+                 image_progress_cb progress, void *arg, struct err *err)
+{
+    const struct files_sync sync = {
+        .digest = digest, .folder = folder, .users_folder = true, .progress = progress, .arg = arg};
+    return bring(rt, &sync, err);
+}
