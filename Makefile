@@ -17,6 +17,7 @@ TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-
   docker-registry e2fsprogs xfsprogs iptables ufw socat faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $(shell apt-cache pkgnames docker-cli | grep -x docker-cli))
+TEST_PACKAGES += python3-aiosmtpd
 # Tests build release 0.8.0.
 TEST_PACKAGES += libmicrohttpd-dev
 

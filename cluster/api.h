@@ -24,6 +24,7 @@
 #include "cluster/api_ingress.h"
 #include "cluster/api_network.h"
 #include "cluster/api_page.h"
+#include "cluster/api_notify.h"
 #include "cluster/api_port.h"
 #include "cluster/api_registry.h"
 #include "cluster/api_service.h"
@@ -72,6 +73,10 @@
     X("service.foresee", dry_run_request, plan_reply)                                              \
     X("job.list", filter_request, job_list_reply)                                                  \
     X("task.move", task_move_request, empty)                                                       \
+    X("notify.add", notify_add_request, empty)                                                     \
+    X("notify.list", empty, notify_list_reply)                                                     \
+    X("notify.test", name_request, empty)                                                          \
+    X("notify.remove", name_request, empty)                                                        \
     X("event.list", event_request, event_reply)                                                    \
     X("task.list", filter_request, task_list_reply)                                                \
     PAGE_VERBS(X)                                                                                  \

@@ -54,6 +54,7 @@
 #include "node/page/parts.h"
 #include "node/page/pasted.h"
 #include "node/page/sampler.h"
+#include "node/notify/notify.h"
 #include "node/pulse.h"
 #include "node/reach/addresses.h"
 #include "node/reach/forward.h"
@@ -129,6 +130,8 @@ static void on_watch(void *arg, unsigned tables)
         certs_on_change(d->trust->certs);
     }
     sites_on_change(d->trust->sites, tables);
+    if (tables & 1U << TABLE_NOTIFIER)
+        notify_on_change(d->notify);
     if (tables & 1U << TABLE_REGISTRY)
         registries_on_change(d->trust->registries);
     if (!d->witness) {
@@ -269,6 +272,7 @@ static void start_machine(struct daemon *d)
     d->trust->sites = sites_new(d);
     d->task->netsync = netsync_new(d, on_networks);
     d->images->imagecare = imagecare_new(d);
+    d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
     d->task->reconcile = reconcile_new(d);
@@ -405,9 +409,9 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->jobs,      &d->call_jobs,    &d->image_jobs,
-                             &d->copy_jobs, &d->check_jobs,   &d->resolve_jobs,
-                             &d->blob_jobs, &d->network_jobs, &d->ingress_jobs};
+    struct jobs **kinds[] = {&d->notify_jobs,  &d->jobs,        &d->call_jobs,    &d->image_jobs,
+                             &d->copy_jobs,    &d->check_jobs,  &d->resolve_jobs, &d->blob_jobs,
+                             &d->network_jobs, &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);
@@ -423,6 +427,7 @@ static void stop_parts(struct daemon *d)
 {
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
+    notify_stop(d->notify);
     portcheck_stop(d);
     sites_free(steal(&d->trust->sites));
     space_free(steal(&d->member->space));
@@ -591,6 +596,7 @@ static void release(struct daemon *d)
     identity_free(d->identity);
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
+    notify_free(d->notify);
     if (d->witness)
         close(d->lock_fd);
     lease_free(d->task->lease);

@@ -61,6 +61,11 @@ int sites_reseal(struct apply *apply, const struct change_key_set *change, struc
 /* A restore. With an empty @site_key, all that the site key sealed is dropped. */
 void sites_refound(struct apply *apply, const struct sealed *site_key);
 
+/* --- apply_notifier.c ---------------------------------------------------------------------- */
+
+/* As registries_reseal() for the notifiers' addresses. Without @change they are dropped. */
+int notifiers_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);
+
 /* --- apply_node.c -------------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) what no cluster's row can be. */

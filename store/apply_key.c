@@ -68,6 +68,8 @@ static int set_keys(struct apply *apply, struct cluster *cluster,
         return err->code;
     if (!same && sites_reseal(apply, change, err) < 0)
         return err->code;
+    if (!same && notifiers_reseal(apply, change, err) < 0)
+        return err->code;
     bool was_locked = old->locked;
     replace_keys(cluster, keys);
     apply_put(apply, TABLE_CLUSTER, cluster);

@@ -17,6 +17,7 @@
 #define WHERRY_STORE_CHANGE_H
 
 #include "store/model.h"
+#include "store/notifier.h"
 #include "store/site.h"
 
 #include "base/err.h"
@@ -48,6 +49,9 @@
     X(TOKEN_CREATE, 35, token_create)                                                              \
     X(TOKEN_ROTATE, 36, token_rotate)                                                              \
     X(TOKEN_DELETE, 37, token_delete)                                                              \
+    X(NOTIFIER_ADD, 90, notifier_add)                                                              \
+    X(NOTIFIER_REMOVE, 91, notifier_remove)                                                        \
+    X(NOTIFIER_MARK, 92, notifier_mark)                                                            \
     X(REGISTRY_SET, 40, registry_set)                                                              \
     X(REGISTRY_REMOVE, 41, registry_remove)                                                        \
     X(ISSUER_SET, 82, issuer_set)                                                                  \
@@ -328,6 +332,8 @@ struct change_key_set {
     size_t contents_n;
     struct sealed site_key FIELD(.since = 9);
     int64_t issuer_index FIELD(.since = 9); /* of the row that it was taken from */
+    struct notifier_resealed *notifiers FIELD(.since = 9);
+    size_t notifiers_n;
 } RECORD(change_key_set);
 
 /* A new CA takes over; the one before stays beside it. Refused (ERR_CONFLICT) as above, or while an

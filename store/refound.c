@@ -180,6 +180,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     drop_tasks(apply, result);
     drop_tokens(apply, result);
     drop_logins(apply, result);
+    notifiers_reseal(apply, NULL, err);
     empty_secrets(apply, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     sites_refound(apply, &refound->site_key);

@@ -8,6 +8,8 @@ const struct schema_addition schema_additions[] = {
     {9, "CREATE TABLE issuer(id INTEGER PRIMARY KEY, record BLOB NOT NULL)"},
     {9, "CREATE TABLE certificate(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
         " record BLOB NOT NULL)"},
+    {9, "CREATE TABLE notifier(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
+        " record BLOB NOT NULL)"},
     {0},
 };
 

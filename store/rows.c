@@ -25,6 +25,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_VOLUME] = {INFO(volume), .named = true, .columns = {COLUMN(volume, stack_id)}},
     [TABLE_TOKEN] = {INFO(token), .named = true},
     [TABLE_EVENT] = {INFO(event)},
+    [TABLE_NOTIFIER] = {INFO(notifier), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
     [TABLE_CERTIFICATE] = {INFO(certificate), .named = true},
@@ -66,6 +67,8 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct network *)row)->name));
     case TABLE_VOLUME:
         return str_copy(str_or_empty(((const struct volume *)row)->name));
+    case TABLE_NOTIFIER:
+        return str_copy(str_or_empty(((const struct notifier *)row)->name));
     case TABLE_REGISTRY:
         return str_copy(str_or_empty(((const struct registry *)row)->name));
     case TABLE_CERTIFICATE:

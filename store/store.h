@@ -37,6 +37,7 @@ enum table {
     TABLE_DNS_RECORD,
     TABLE_ISSUER,
     TABLE_CERTIFICATE,
+    TABLE_NOTIFIER,
     TABLE_MAX
 };
 

@@ -44,6 +44,7 @@ struct command;
     X(image)                                                                                       \
     X(status)                                                                                      \
     X(ui)                                                                                          \
+    X(notify)                                                                                      \
     X(init)                                                                                        \
     X(join)                                                                                        \
     X(connect)                                                                                     \

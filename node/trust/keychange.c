@@ -12,6 +12,7 @@
 #include "node/member/propose.h"
 #include "node/reach/forward.h"
 #include "node/trust/keys.h"
+#include "node/trust/notifiers.h"
 #include "node/trust/registries.h"
 #include "node/trust/site_key.h"
 
@@ -134,7 +135,8 @@ static void propose(struct keychange *c)
                 c->held, c->holders);
     if (err.code != 0 || seal_all(c, &change.keys, &err) < 0 ||
         (c->fresh.generation != c->cluster.keys.generation &&
-         (seal_registries(c, &change, &err) < 0 || seal_secrets(c, &change, &err) < 0)))
+         (seal_registries(c, &change, &err) < 0 || seal_secrets(c, &change, &err) < 0 ||
+          notifiers_seal_anew(d, &c->fresh, &change, &err) < 0)))
         end(c, &err);
     else
         propose_change(d->member->propose, CHANGE_KEY_SET, &change, NULL, PROPOSE_TIMEOUT_MS,

@@ -80,6 +80,7 @@ void api_clean_uploads(struct daemon *d);
     X(service_halt) X(logs_kept)                                 \
     X(page_link) X(page_rights) X(usage_list)                    \
     X(compose_start) X(compose_progress)                         \
+    X(notify_add) X(notify_list) X(notify_test) X(notify_remove) \
     X(logs) X(exec) X(attach)                                    \
     X(session_read) X(session_write) X(session_end)              \
     X(port_connect) X(port_read) X(port_write) X(port_end)       \

@@ -22,6 +22,7 @@
 #include "node/member/clocks.h"
 #include "node/member/members.h"
 #include "node/member/space.h"
+#include "node/notify/notify.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
 #include "node/reach/portcheck.h"
@@ -266,6 +267,8 @@ static void judge_cluster(struct asking *a, const struct view *view, struct heal
     c.tokens = tokens;
     diagnose_cluster(&c, reply);
     describe_time(d, reply);
+    if (!is_scoped(&call->caller))
+        notify_diagnose(d, reply);
     record_free_list(&token_type, tokens, c.tokens_n);
     reply->members = c.members;
     reply->members_n = c.members_n;

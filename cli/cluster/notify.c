@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* notify: where the cluster sends word of problems. */
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "cli/call/cli.h"
+#include "cli/call/commands.h"
+#include "cli/text/secret_input.h"
+#include "cli/text/table.h"
+#include "cli/text/units.h"
+
+#include <fnmatch.h>
+
+enum {
+    SECRET_MAX = 4096
+};
+
+struct add_options {
+    const char *name, *kind, *user, *from, *ca, *quiet, *time_zone;
+    struct arg_texts to, stacks;
+    int64_t after_ms;
+    bool secret_stdin, wake, replace;
+};
+
+static enum notifier_kind guess_kind(const char *url)
+{
+    static const struct {
+        const char *pattern;
+        enum notifier_kind kind;
+    } known[] = {
+        {"smtp*", NOTIFIER_MAIL},
+        {"*://ntfy[.:/]*", NOTIFIER_NTFY},
+        {"*://gotify[.:/]*", NOTIFIER_GOTIFY},
+        {"*/message[?]token=*", NOTIFIER_GOTIFY},
+        {"*://hooks.slack.com/*", NOTIFIER_SLACK},
+        {"*discord*.com/api/webhooks/*", NOTIFIER_DISCORD},
+        {"*://matrix[.:/]*", NOTIFIER_MATRIX},
+        {"*://api.telegram.org*", NOTIFIER_TELEGRAM},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+        if (fnmatch(known[i].pattern, url, FNM_CASEFOLD) == 0)
+            return known[i].kind;
+    return NOTIFIER_WEBHOOK;
+}
+
+static int read_kind(const char *name, enum notifier_kind *ret, struct err *err)
+{
+    for (size_t i = 0; notifier_kind_names[i]; i++)
+        if (strcasecmp(name, notifier_kind_names[i]) == 0) {
+            *ret = (enum notifier_kind)i;
+            return 0;
+        }
+    return err_set(
+        err, ERR_INVALID,
+        "--kind %.40s: must be webhook, ntfy, gotify, slack, discord, matrix, telegram or mail",
+        name);
+}
+
+/* Quiet hours are meant by the clock of whoever types them. */
+static char *local_zone(void)
+{
+    static const char folder[] = "zoneinfo/";
+    cleanup_free char *file = realpath("/etc/localtime", NULL);
+    const char *name = *str_or_empty(getenv("TZ")) ? getenv("TZ") : file;
+    const char *in = strstr(str_or_empty(name), folder);
+    if (in)
+        return str_copy(in + strlen(folder));
+    return str_copy(!name || *name == '/' || *name == ':' ? "UTC" : name);
+}
+
+static char **copy_texts(const struct arg_texts *texts)
+{
+    char **copy = mem_alloc(texts->n, sizeof(*copy));
+    for (size_t i = 0; i < texts->n; i++)
+        copy[i] = str_copy(texts->items[i]);
+    return copy;
+}
+
+static int read_address(const struct add_options *o, const char *url, struct notify_address *a,
+                        struct err *err)
+{
+    cleanup_buf struct buf ca = BUF_INIT;
+    if (o->ca && file_read(o->ca, NOTIFIER_ADDRESS_MAX, &ca, err) < 0)
+        return err->code;
+    *a = (struct notify_address){.username = str_copy(o->user),
+                                 .to = copy_texts(&o->to),
+                                 .to_n = o->to.n,
+                                 .from = str_copy(o->from),
+                                 .ca = buf_take(&ca)};
+    if (!str_equal(url, "-"))
+        a->url = str_copy(url);
+    else if (secret_read("URL", SECRET_MAX, &a->url, err) < 0)
+        return err->code;
+    if (!o->user && !o->secret_stdin)
+        return 0;
+    return secret_read(o->user ? "Password" : "Token", SECRET_MAX, &a->secret, err);
+}
+
+static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct add_options *o = options;
+    cleanup_of(notify_add_request) struct notify_add_request r = {
+        .rules = {.stacks = copy_texts(&o->stacks),
+                  .stacks_n = o->stacks.n,
+                  .after_ms = o->after_ms,
+                  .quiet = str_copy(o->quiet),
+                  .time_zone = o->quiet && !o->time_zone ? local_zone() : str_copy(o->time_zone),
+                  .wake = o->wake},
+        .replace = o->replace};
+    (void)words_n;
+    if ((o->kind && read_kind(o->kind, &r.kind, err) < 0) ||
+        read_address(o, words[0], &r.address, err) < 0)
+        return err->code;
+    if (!o->kind)
+        r.kind = guess_kind(str_or_empty(r.address.url));
+    r.name = str_copy(o->name ? o->name : notifier_kind_names[r.kind]);
+    if (cli_call(cli, "notify.add", &r, &(struct empty){0}, err) < 0)
+        return err->code;
+    printf("Added %s, of kind %s. 'wherry notify test %s' sends it a message.\n", r.name,
+           notifier_kind_names[r.kind], r.name);
+    if (o->quiet)
+        printf("It is quiet %s (%s).\n", o->quiet, r.rules.time_zone);
+    return 0;
+}
+
+#define OPTION(...) ARG_OPTION(struct add_options, __VA_ARGS__)
+
+static const struct command notify_add = {
+    .name = "add",
+    .usage = "[OPTIONS] URL",
+    .summary = "send word of problems to a webhook, a chat or a mailbox",
+    .details =
+        "Whatever 'wherry status' shows as broken or needing attention is sent once, with what\n"
+        "to do, and once more when it is over. URL and secret are sealed by the cluster key.\n"
+        "A URL of - is read from standard input. Mail with a password needs TLS.",
+    .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
+                "  wherry notify add --kind gotify --secret-stdin https://push.example.com\n"
+                "  wherry notify add --stack shop https://hooks.slack.com/services/KEY\n"
+                "  wherry notify add --quiet-hours 22-7 https://discord.com/api/webhooks/ID/KEY\n"
+                "  wherry notify add --to '!ROOM' --secret-stdin https://matrix.example.com\n"
+                "  wherry notify add --to CHAT https://api.telegram.org/botTOKEN\n"
+                "  wherry notify add --to ops@example.com -u USER smtp://mail.example.com:587\n",
+    .options =
+        (const struct arg_option[]){
+            OPTION(ARG_TEXT, name, 0, "name", "NAME", "what to call it (default: its kind)"),
+            OPTION(ARG_TEXT, kind, 0, "kind", "KIND",
+                   "webhook, ntfy, gotify, slack, discord, matrix, telegram or mail (default: by "
+                   "the URL)"),
+            OPTION(ARG_TEXTS, to, 0, "to", "WHOM",
+                   "a Matrix room, a Telegram chat, or mail addresses, one each time"),
+            OPTION(ARG_TEXT, from, 0, "from", "ADDRESS",
+                   "the sender of mail (default: the user, or the first recipient)"),
+            OPTION(ARG_TEXT, user, 'u', "username", "USER",
+                   "log in; the password is read from standard input"),
+            OPTION(ARG_FLAG, secret_stdin, 0, "secret-stdin", NULL,
+                   "read an access token from standard input"),
+            OPTION(ARG_TEXT, ca, 0, "ca", "FILE", "also trust this CA (PEM)"),
+            OPTION(ARG_TEXTS, stacks, 0, "stack", "STACK",
+                   "only about its services; may be given several times"),
+            OPTION(ARG_DURATION, after_ms, 0, "after", "DURATION",
+                   "how long a problem must last, and be gone (default 1m)"),
+            OPTION(ARG_TEXT, quiet, 0, "quiet-hours", "FROM-TO",
+                   "hold messages back then, as in 22:00-07:00"),
+            OPTION(ARG_TEXT, time_zone, 0, "time-zone", "ZONE",
+                   "of those hours (default: this machine's)"),
+            OPTION(ARG_FLAG, wake, 0, "wake", NULL, "send what is broken in quiet hours too"),
+            OPTION(ARG_FLAG, replace, 0, "replace", NULL, "replace the notifier of that name"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct add_options),
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_add,
+};
+
+static void add_row(struct table *table, const struct notifier_info *n)
+{
+    char ago[UNITS_TEXT];
+    cleanup_buf struct buf stacks = BUF_INIT;
+    for (size_t i = 0; i < n->rules.stacks_n; i++)
+        buf_printf(&stacks, "%s%s", i ? "," : "", n->rules.stacks[i]);
+    table_add(table, n->name);
+    table_add(table, notifier_kind_names[n->kind]);
+    table_add(table, n->host);
+    table_add(table, stacks.len ? stacks.data : "everything");
+    table_addf(table, "%s %s", *str_or_empty(n->rules.quiet) ? n->rules.quiet : "-",
+               str_or_empty(n->rules.time_zone));
+    table_addf(table, "%zu", n->alerts_n);
+    if (*str_or_empty(n->problem))
+        table_addf(table, "%s: %s", delivery_state_names[n->state], n->problem);
+    else
+        table_add(table, n->at_ms ? units_ago(n->at_ms, clock_wall_ms(), ago) : "-");
+}
+
+static int run_ls(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    cleanup_of(notify_list_reply) struct notify_list_reply reply = {0};
+    cleanup_buf struct buf out = BUF_INIT;
+    struct table table;
+    (void)options, (void)words_n, (void)words;
+    if (cli_call(cli, "notify.list", &(struct empty){0}, &reply, err) < 0)
+        return err->code;
+    if (cli->json) {
+        cli_print_json(cli, &notifier_info_type, reply.notifiers, reply.notifiers_n);
+    } else if (cli->quiet) {
+        for (size_t i = 0; i < reply.notifiers_n; i++)
+            puts(reply.notifiers[i].name);
+    } else {
+        table_init(&table, (const char *[]){"NAME", "KIND", "HOST", "ABOUT", "QUIET", "OPEN",
+                                            "LAST MESSAGE", NULL});
+        for (size_t i = 0; i < reply.notifiers_n; i++)
+            add_row(&table, &reply.notifiers[i]);
+        table_print(&table, &out);
+        table_release(&table);
+        fputs(out.data, stdout);
+    }
+    return 0;
+}
+
+static const struct command notify_ls = {
+    .name = "ls",
+    .usage = "[--json] [-q] [--stale]",
+    .summary = "list notifiers, their open problems, and how the last message went",
+    .examples = "  wherry notify ls\n",
+    .json = true,
+    .quiet = true,
+    .stale = true,
+    .run = run_ls,
+};
+
+static int run_test(struct cli *cli, const void *options, int words_n, char **words,
+                    struct err *err)
+{
+    cleanup_of(notify_list_reply) struct notify_list_reply all = {0};
+    (void)options;
+    if (words_n == 0 && cli_call(cli, "notify.list", &(struct empty){0}, &all, err) < 0)
+        return err->code;
+    int n = words_n ? words_n : (int)all.notifiers_n;
+    if (n == 0)
+        return err_set(err, ERR_NOTFOUND, "there is no notifier yet: 'wherry notify add URL'");
+    for (int i = 0; i < n; i++) {
+        struct name_request request = {.name = words_n ? words[i] : all.notifiers[i].name};
+        if (cli_call(cli, "notify.test", &request, &(struct empty){0}, err) == 0) {
+            printf("%s: sent\n", request.name);
+            continue;
+        }
+        err_wrap(err, "%.64s", request.name);
+        if (cli_next(cli, n, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static const struct command notify_test = {
+    .name = "test",
+    .usage = "[NAME...]",
+    .summary = "send a test message now, to all notifiers or to some",
+    .examples = "  wherry notify test\n",
+    .words_max = -1,
+    .run = run_test,
+};
+
+static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    (void)options;
+    for (int i = 0; i < words_n; i++) {
+        struct name_request request = {.name = words[i]};
+        if (cli_call(cli, "notify.remove", &request, &(struct empty){0}, err) < 0 &&
+            cli_next(cli, words_n, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static const struct command notify_rm = {
+    .name = "rm",
+    .usage = "NAME...",
+    .summary = "remove notifiers",
+    .examples = "  wherry notify rm ntfy\n",
+    .words_min = 1,
+    .words_max = -1,
+    .run = run_rm,
+};
+
+const struct command command_notify = {
+    .name = "notify",
+    .usage = "COMMAND",
+    .summary = "get a message when something is wrong, and when it is over",
+    .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
+                "  wherry notify test\n",
+    .subcommands =
+        (const struct command *const[]){&notify_add, &notify_ls, &notify_test, &notify_rm, NULL},
+};

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How notifiers are, for `wherry notify ls` and `wherry status`. */
+#include "node/notify/notify.h"
+
+#include "base/base.h"
+#include "node/base/daemon.h"
+#include "node/status/diagnose.h"
+#include "node/trust/notifiers.h"
+
+enum {
+    SENDING_MAX_MS = 60000
+};
+
+void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_info *ret)
+{
+    struct err err = {0};
+    struct notifier_info info = {.name = n->name,
+                                 .kind = n->kind,
+                                 .host = n->host,
+                                 .rules = n->rules,
+                                 .state = n->delivery.state,
+                                 .problem = n->delivery.problem,
+                                 .at_ms = n->delivery.at_ms,
+                                 .alerts = n->delivery.alerts,
+                                 .alerts_n = n->delivery.alerts_n};
+    if (notifier_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&
+        llabs(now_ms - info.at_ms) > SENDING_MAX_MS)
+        err_set(&err, ERR_UNKNOWN, "it may not have arrived: the member that sent it was lost");
+    if (err.code != 0) {
+        info.state = DELIVERY_FAILED;
+        info.problem = err.msg;
+    }
+    record_copy(&notifier_info_type, &info, ret);
+}
+
+void notify_diagnose(struct daemon *d, struct health_reply *to)
+{
+    struct notifier *rows;
+    size_t n;
+    store_list(d->store, TABLE_NOTIFIER, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(notifier_info) struct notifier_info info = {0};
+        notify_describe(&rows[i], daemon_now_ms(d), &info);
+        /* A server's refusal may repeat the URL, so only admins get to read it. */
+        if (rows[i].address.data.len == 0 ||
+            (*str_or_empty(info.problem) && info.state != DELIVERY_FAILED))
+            diagnose_add(to, FINDING_WARNING, "notifier", info.name, "'wherry notify ls' says why",
+                         "notifications do not reach %s", str_or_empty(info.host));
+    }
+    record_free_list(&notifier_type, rows, n);
+}
