@@ -11,10 +11,10 @@
 
 /* Where a host's certificate comes from. */
 enum route_tls {
-    ROUTE_TLS_ACME,
-    ROUTE_TLS_CLUSTER,
-    ROUTE_TLS_SECRET,
-    ROUTE_TLS_NONE, /* plain http only */
+    ROUTE_TLS_ACME WORD("acme"),
+    ROUTE_TLS_CLUSTER WORD("cluster"),
+    ROUTE_TLS_SECRET WORD("secret"),
+    ROUTE_TLS_NONE WORD("none"), /* plain http only */
 } WORDS(route_tls);
 
 /* What the tasks speak. */

@@ -175,7 +175,7 @@ pid_t haproxy_pid(const struct runtime *rt, struct err *err)
 
 int haproxy_prepare(const struct runtime *rt, struct err *err)
 {
-    cleanup_free char *folder = haproxy_path(rt, ""), *jail = haproxy_path(rt, "empty");
+    cleanup_free char *folder = haproxy_path(rt, ""), *jail = haproxy_path(rt, "jail");
     cleanup_free struct listener *list = NULL;
     size_t n = 0;
     if (!find_program())
@@ -190,7 +190,7 @@ int haproxy_prepare(const struct runtime *rt, struct err *err)
         return err_set(err, ERR_BUSY, "port %d is held by %s: stop it, or give it another port",
                        list[i].port, holder);
     }
-    return file_mkdirs(folder, 0700, err) < 0 ? err->code : file_mkdirs(jail, 0555, err);
+    return file_mkdirs(folder, 0711, err) < 0 ? err->code : file_mkdirs(jail, 0555, err);
 }
 
 /* The process that we start ends as soon as its child serves, or when that fails. */

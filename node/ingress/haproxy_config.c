@@ -55,6 +55,12 @@ static const char global[] =
     /* traffic_log() reads this. No query: it may hold secrets. */
     "    log-format '%lc %Ts.%ms %ci %ST %B %Ta %s %[var(txn.site)] %HM %HPO %[var(txn.host)]'\n";
 
+/* After a reload the old process hears of no changes. When an idle connection of HTTP/1 brings it
+ * one more request, it passes that on to the new process. Clients of HTTP/2 were sent away. */
+static const char hand_over[] =
+    "    http-request set-var-fmt(txn.to) next-%[so_name] if { stopping } { fc_http_major 1 }\n"
+    "    http-request allow if { var(txn.to) -m found }\n";
+
 /* The client is the rightmost address that is not a trusted proxy's, up to three proxies deep. */
 static const char behind_proxies[] =
     "    http-request set-var(txn.scheme) str(https) if trusted"
@@ -112,9 +118,31 @@ static void put_clients(const struct ingress_settings *settings, struct buf *out
         buf_puts(out, "    tcp-request connection expect-proxy layer4 if balancer\n");
     for (size_t i = 0; i < settings->trust_n; i++)
         buf_printf(out, "    acl trusted src %s\n", settings->trust[i]);
-    buf_puts(out, "    http-request set-var(txn.scheme) ssl_fc,iif(https,http)\n");
+    buf_puts(out, hand_over);
+    buf_puts(out, "    http-request set-var(txn.scheme) so_name\n");
     buf_puts(out, settings->trust_n ? behind_proxies
                                     : "    http-request del-header x-forwarded- -m beg\n");
+}
+
+/* A socket's name is the scheme of its requests. */
+static void put_binds(const struct haproxy_machine *machine, const char *scheme, int port,
+                      const char *options, struct buf *out)
+{
+    buf_printf(out, "    bind :%d name %s %s\n", port, scheme, options);
+    if (machine->ipv6) /* apart, or clients of IPv4 appear as ::ffff:… */
+        buf_printf(out, "    bind [::]:%d v6only name %s %s\n", port, scheme, options);
+    buf_printf(out, "    bind unix@jail/%s name %s accept-proxy uid %u mode 600\n", scheme, scheme,
+               machine->uid);
+}
+
+static void put_next(const char *scheme, bool jailed, struct buf *out)
+{
+    buf_printf(out,
+               "backend next-%s\n"
+               "    retry-on conn-failure\n"
+               "    http-request set-log-level silent\n"
+               "    server next unix@%s/%s send-proxy-v2\n",
+               scheme, jailed ? "" : "jail", scheme);
 }
 
 void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
@@ -127,15 +155,14 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
                "global\n    uid %u\n    gid %u\n    nbthread %d\n    maxconn %d\n",
                machine->uid, machine->gid, machine->threads, machine->connections);
     if (!settings->syslog) /* /dev/log is outside */
-        buf_puts(out, "    chroot empty\n");
+        buf_puts(out, "    chroot jail\n");
     if (needs_apr1(routes))
         buf_puts(out, "    lua-load-per-thread apr1.lua\n");
     buf_puts(out, global);
     if (settings->syslog)
         buf_puts(out, "    log /dev/log daemon\n    log-tag wherry-ingress\n");
-    buf_printf(out, "    bind :80\n    bind :443 %s\n", tls);
-    if (machine->ipv6) /* apart, or clients of IPv4 appear as ::ffff:… */
-        buf_printf(out, "    bind [::]:80 v6only\n    bind [::]:443 v6only %s\n", tls);
+    put_binds(machine, "http", 80, "", out);
+    put_binds(machine, "https", 443, tls, out);
     put_clients(settings, out);
     buf_puts(out, find_site);
     buf_printf(out,
@@ -143,6 +170,8 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
                " if { var(txn.path) -m str /.well-known/wherry } declared\n",
                routes->cluster.uuid);
     buf_puts(out, find_route);
+    put_next("http", !settings->syslog, out);
+    put_next("https", !settings->syslog, out);
 }
 
 static char *target_of(const struct route *route, size_t number)
