@@ -288,12 +288,14 @@ void compose_read_ingress(struct reader *r, const struct yaml *root)
     if (ours)
         compose_section(r, ours, keys, ARRAY_SIZE(keys), &labels);
     compose_leave(r, top);
-    if (labels)
-        traefik_read(r);
     for (size_t i = 0; i < r->drafts_n; i++) {
         size_t before = compose_enter(r, "services");
         compose_enter(r, r->drafts[i].key->text);
         read_service(r, &r->drafts[i]);
         compose_leave(r, before);
     }
+    if (labels)
+        traefik_read(r);
+    else if (!yaml_get(ours, keys[0].name))
+        traefik_mention(r);
 }

@@ -6,9 +6,6 @@
 #include <fnmatch.h>
 #include <strings.h>
 
-#define ROUTERS  "traefik.http.routers."
-#define SERVICES "traefik.http.services."
-
 enum {
     ENTRIES_MAX = 2048,
 };
@@ -24,107 +21,6 @@ struct entries {
     struct entry *items;
     size_t n;
 };
-
-/* --- labels ---------------------------------------------------------------------------------- */
-
-static struct traefik_label label_at(const struct compose_draft *draft, size_t i)
-{
-    const struct pair *pair = &draft->service->spec.labels[i];
-    return (struct traefik_label){draft, pair->key, str_or_empty(pair->value)};
-}
-
-struct traefik_label traefik_find(const struct compose_draft *draft, const char *fmt, ...)
-{
-    cleanup_buf struct buf key = BUF_INIT;
-    va_list args;
-    va_start(args, fmt);
-    buf_vprintf(&key, fmt, args);
-    va_end(args);
-    for (size_t i = 0; i < draft->service->spec.labels_n; i++)
-        if (fnmatch(key.data, label_at(draft, i).key, FNM_CASEFOLD) == 0)
-            return label_at(draft, i);
-    return (struct traefik_label){.draft = draft};
-}
-
-/* Where it is written; the service's name if it comes from a variable or another file. */
-static const struct yaml *place_of(const struct reader *r, struct traefik_label label)
-{
-    const struct yaml *service = yaml_get(r->services, label.draft->key->text);
-    const struct yaml *lists[] = {yaml_get(service, "labels"),
-                                  yaml_get(yaml_get(service, "deploy"), "labels")};
-    cleanup_free char *start = str_printf("%s=", label.key);
-    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-        if (yaml_get(lists[i], label.key))
-            return yaml_get(lists[i], label.key);
-        for (size_t k = 0; lists[i] && lists[i]->kind == YAML_LIST && k < lists[i]->n; k++)
-            if (str_starts(str_or_empty(lists[i]->items[k]->text), start))
-                return lists[i]->items[k];
-    }
-    return label.draft->key;
-}
-
-void traefik_refuse(struct reader *r, struct traefik_label label, const char *fmt, ...)
-{
-    cleanup_buf struct buf text = BUF_INIT;
-    va_list args;
-    va_start(args, fmt);
-    buf_vprintf(&text, fmt, args);
-    va_end(args);
-    compose_error(r, place_of(r, label), "%.150s: %s", label.key, text.data);
-}
-
-bool traefik_is_on(struct traefik_label label)
-{
-    return label.value && strcasecmp(label.value, "false") != 0 && strcmp(label.value, "0") != 0;
-}
-
-char *traefik_next(char **rest)
-{
-    char *item = strsep(rest, ", \t\r\n");
-    while (item && !*item)
-        item = strsep(rest, ", \t\r\n");
-    if (item && (str_ends(item, "@docker") || str_ends(item, "@swarm")))
-        item[strcspn(item, "@")] = '\0';
-    return item;
-}
-
-/* The first that matches KEY=VALUE counts; without advice the label is understood. */
-static const char *const known[][2] = {
-    {"traefik.enable=*"},
-    {"traefik.docker.*"},
-    {"traefik.swarm.*"},
-    {"traefik.constraint-label=*"},
-    {"traefik.http.middlewares.*"},
-    {ROUTERS "*.rule=*"},
-    {ROUTERS "*.rulesyntax=*"},
-    {ROUTERS "*.entrypoints=*"},
-    {ROUTERS "*.middlewares=*"},
-    {ROUTERS "*.priority=*"},
-    {ROUTERS "*.service=*"},
-    {ROUTERS "*.tls=*"},
-    {ROUTERS "*.tls.certresolver=*"},
-    {ROUTERS "*.tls.domains*"},
-    {ROUTERS "*.tls.options=default"},
-    {SERVICES "*.loadbalancer.server.port=*"},
-    {SERVICES "*.loadbalancer.server.scheme=*"},
-    {SERVICES "*.loadbalancer.sticky*"},
-    {SERVICES "*.loadbalancer.passhostheader=true"},
-    {SERVICES "*.loadbalancer.healthcheck.*", "use healthcheck: or x-wherry.probe"},
-    {"traefik.tcp.*", "publish the port under ports:"},
-    {"traefik.udp.*", "publish the port under ports:"},
-    {"traefik.http.*", "leave it out"},
-    {"traefik.*", "for labels of Traefik v1 write x-wherry: {ingress: HOST:PORT}"},
-};
-
-static void check_label(struct reader *r, struct traefik_label label)
-{
-    cleanup_free char *text = str_printf("%s=%s", label.key, label.value);
-    size_t i = 0;
-    while (i < ARRAY_SIZE(known) && fnmatch(known[i][0], text, FNM_CASEFOLD) != 0)
-        i++;
-    if (i < ARRAY_SIZE(known) && known[i][1])
-        traefik_refuse(r, label, "is not supported; %s", known[i][1]);
-}
 
 /* --- a router -------------------------------------------------------------------------------- */
 
@@ -150,6 +46,14 @@ static void read_entrypoints(struct reader *r, const char *router, struct entry 
     }
 }
 
+static bool has_several_ports(const struct compose_draft *draft)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < draft->service->spec.labels_n; i++)
+        n += fnmatch(SERVICES "*.server.port", traefik_label_at(draft, i).key, FNM_CASEFOLD) == 0;
+    return n > 1;
+}
+
 static void read_balancer(struct reader *r, const char *router, struct entry *entry)
 {
     const struct compose_draft *draft = entry->rule.draft;
@@ -166,6 +70,9 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
         traefik_refuse(r, service,
                        "'%.64s' is not defined here; put the router on the service that answers",
                        name);
+    else if (!name && has_several_ports(draft))
+        traefik_refuse(r, entry->rule,
+                       "there are several ports; choose with " ROUTERS "%.64s.service", router);
     else if (port.key && !compose_number(port.value, 1, UINT16_MAX, &route->port))
         traefik_refuse(r, port, "'%.64s' is not a port", port.value);
     else if (route->port == 0)
@@ -214,19 +121,26 @@ static void read_router(struct reader *r, struct traefik_label rule, const char 
     free(matches.items);
 }
 
+static bool is_proxy(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->ports_n; i++)
+        if (spec->ports[i].protocol == PROTOCOL_TCP &&
+            (spec->ports[i].published == 80 || spec->ports[i].published == 443))
+            return true;
+    return false;
+}
+
 static void read_service(struct reader *r, const struct compose_draft *draft, struct entries *all)
 {
     const struct spec *spec = &draft->service->spec;
     struct traefik_label enable = traefik_find(draft, "traefik.enable");
-    for (size_t i = 0; i < spec->ports_n; i++)
-        if (spec->ports[i].protocol == PROTOCOL_TCP &&
-            (spec->ports[i].published == 80 || spec->ports[i].published == 443)) {
-            compose_error(r, draft->key,
-                          "services.%s: publishes port 80 or 443, which the ingress needs; leave "
-                          "this service out, and deploy with --prune",
-                          draft->key->text);
-            return;
-        }
+    if (is_proxy(spec)) {
+        compose_error(r, draft->key,
+                      "services.%s: publishes port 80 or 443, which the ingress needs; leave "
+                      "this service out, and deploy with --prune",
+                      draft->key->text);
+        return;
+    }
     if (enable.key && !traefik_is_on(enable))
         return;
     if ((enable.key != NULL) != (traefik_find(draft, ROUTERS "*").key != NULL))
@@ -234,8 +148,8 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
                      enable.key ? "is not served, since its labels have no router"
                                 : "is served without traefik.enable=true; false would hide it");
     for (size_t i = 0; i < spec->labels_n; i++) {
-        struct traefik_label label = label_at(draft, i);
-        check_label(r, label);
+        struct traefik_label label = traefik_label_at(draft, i);
+        traefik_check(r, label);
         if (strncasecmp(label.key, ROUTERS, strlen(ROUTERS)) != 0)
             continue;
         cleanup_free char *router = str_copy(label.key + strlen(ROUTERS));
@@ -284,14 +198,14 @@ static void add_entry(struct reader *r, const struct entries *all, const struct 
         if (entry->https || !other->https)
             continue;
         if (!alike)
-            compose_warn(r, place_of(r, entry->rule),
+            compose_warn(r, traefik_place(r, entry->rule),
                          "%.150s: differs from the router for https, so it redirects there",
                          entry->rule.key);
         return;
     }
     route.tls = secure ? ROUTE_TLS_ACME : ROUTE_TLS_NONE;
     route.rules.allow_http = secure && http;
-    compose_add_route(r, entry->rule.draft, place_of(r, entry->rule), &route);
+    compose_add_route(r, entry->rule.draft, traefik_place(r, entry->rule), &route);
 }
 
 void traefik_read(struct reader *r)
@@ -306,4 +220,21 @@ void traefik_read(struct reader *r)
     for (size_t i = 0; i < all.n; i++)
         record_release(&route_spec_type, &all.items[i].route);
     free(all.items);
+}
+
+void traefik_mention(struct reader *r)
+{
+    struct traefik_label rule = {0};
+    for (size_t i = 0; i < r->drafts_n; i++) {
+        const struct spec *spec = &r->drafts[i].service->spec;
+        if (is_proxy(spec) || spec->routes_n > 0)
+            return;
+        if (!rule.key)
+            rule = traefik_find(&r->drafts[i], ROUTERS "*.rule");
+    }
+    if (rule.key)
+        compose_warn(
+            r, traefik_place(r, rule),
+            "to have Wherry serve Traefik's labels, add 'x-wherry: {traefik-labels: true}' "
+            "at the top level; false hides this note");
 }

@@ -11,6 +11,9 @@
 
 #include "cli/compose/compose_ingress.h"
 
+#define ROUTERS  "traefik.http.routers."
+#define SERVICES "traefik.http.services."
+
 /* One host and path that a rule matches. */
 struct traefik_match {
     char host[256], path[256];
@@ -31,12 +34,24 @@ struct traefik_label {
 /* Give the services the routes that their labels describe. */
 void traefik_read(struct reader *r);
 
+/* Warn that labels go unread, unless the file has a proxy or routes of its own. */
+void traefik_mention(struct reader *r);
+
 /* Parse a router's rule into the zeroed @matches. Free its items, also after a failure. */
 int traefik_rule_parse(const char *rule, struct traefik_matches *matches, struct err *err);
 
 /* Apply the middlewares that @list names to @route, which has its host and path. Returns true when
  * one of them redirects to https. */
 bool traefik_middlewares(struct reader *r, struct traefik_label list, struct route_spec *route);
+
+/* Label @i of @draft. */
+struct traefik_label traefik_label_at(const struct compose_draft *draft, size_t i);
+
+/* Where @label is written; at the service's name if its key comes from a variable or a file. */
+const struct yaml *traefik_place(const struct reader *r, struct traefik_label label);
+
+/* Refuse @label if it is Traefik's and cannot be honoured. Middlewares are checked when used. */
+void traefik_check(struct reader *r, struct traefik_label label);
 
 /* The first label of @draft whose key matches the formatted pattern (fnmatch(3)). */
 struct traefik_label traefik_find(const struct compose_draft *draft, const char *fmt, ...)
