@@ -9,6 +9,7 @@
 #   sudo make bench-runtime  one machine's runtime beside containerd, dockerd and podman (installs them)
 #   sudo make bench-page     the web page: its first view, and what an open one costs a member
 #   sudo make bench-wear     what a change writes to the disks
+#   sudo make bench-ingress  requests through the ingress beside bare HAProxy
 #   make bench-scheduler bench-cluster bench-commit     single rooms
 #   sudo make bench-network                containers' network beside the bare link (installs iperf3)
 #   sudo make bench-rules                  1,000 services: one of them changes
@@ -17,7 +18,7 @@
 # BENCH_ROUNDS=5 BENCH_SECONDS=60 set how often, and how long idling is watched. All of the table
 # stands in tests/bench/README.md.
 
-.PHONY: bench bench-apply bench-runtime bench-peers bench-wear bench-state bench-members bench-swarm bench-scheduler bench-cluster bench-commit bench-snapshot bench-rules bench-network
+.PHONY: bench bench-apply bench-runtime bench-peers bench-ingress bench-wear bench-state bench-members bench-swarm bench-scheduler bench-cluster bench-commit bench-snapshot bench-rules bench-network
 
 $(O)/tests/%_bench: $(O)/tests/%_bench.o $(TEST_LIB)
 	$(call say,LD $@)
@@ -52,6 +53,11 @@ bench: deps
 	$(MAKE) all $(O)/tests/bench/probe $(O)/tests/bench/apply_bench
 	tests/bench/bench.sh
 	$(O)/tests/bench/apply_bench
+
+bench-ingress: deps
+	$(call install,wrk socat)
+	$(MAKE) all
+	tests/bench/ingress.sh
 
 bench-apply: $(O)/tests/bench/apply_bench
 	$<

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How the percentages of services become the weights of their tasks. */
+#include "node/ingress/routes.h"
+
+#include "base/base.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+/* The percentage of requests that the second of two services gets; -1: neither gets any. */
+static int second_gets(int64_t weight, size_t tasks, int64_t second_weight, size_t second_tasks)
+{
+    struct route_task all[2][50];
+    struct route_spec specs[] = {{.weight = weight}, {.weight = second_weight}};
+    struct route_share shares[] = {{.spec = &specs[0], .tasks = all[0], .tasks_n = tasks},
+                                   {.spec = &specs[1], .tasks = all[1], .tasks_n = second_tasks}};
+    int sums[2] = {0};
+    route_weigh(&(struct route){.shares = shares, .shares_n = 2});
+    for (size_t i = 0; i < 2; i++)
+        for (size_t k = 0; k < shares[i].tasks_n; k++) {
+            assert_in_range(all[i][k].weight, 0, ROUTES_WEIGHT_MAX);
+            sums[i] += all[i][k].weight;
+        }
+    int sum = sums[0] + sums[1];
+    return sum ? (100 * sums[1] + sum / 2) / sum : -1;
+}
+
+static void a_share_holds_for_any_number_of_tasks(void **state)
+{
+    (void)state;
+    for (int percent = 1; percent <= 100; percent++)
+        for (size_t tasks = 1; tasks <= 50; tasks += 7)
+            for (size_t canaries = 1; canaries <= 50; canaries += 7)
+                assert_int_equal(second_gets(0, tasks, percent, canaries), percent);
+}
+
+static void others_stand_in_unless_their_weight_is_zero(void **state)
+{
+    (void)state;
+    assert_int_equal(second_gets(0, 0, 5, 1), 100);
+    assert_int_equal(second_gets(0, 1, 5, 0), 0);
+    assert_int_equal(second_gets(0, 0, -1, 1), -1);
+}
+
+static void weights_need_not_add_up(void **state)
+{
+    (void)state;
+    assert_int_equal(second_gets(3, 1, 1, 1), 25);
+    assert_int_equal(second_gets(-1, 1, -1, 1), 50);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_share_holds_for_any_number_of_tasks),
+        cmocka_unit_test(others_stand_in_unless_their_weight_is_zero),
+        cmocka_unit_test(weights_need_not_add_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
