@@ -76,8 +76,9 @@ struct network_status_reply {
 struct network_ports_request {
     struct network_port {
         int64_t port;
-        bool udp;     /* else TCP */
-        char *holder; /* in a reply: "sshd (pid 812)" */
+        bool udp;      /* else TCP */
+        char *holder;  /* in a reply: "sshd (pid 812)" */
+        char *address; /* on this one alone; "": on all */
     } * ports;
     size_t ports_n;
 } RECORD(network_ports_request);
@@ -85,6 +86,8 @@ struct network_ports_request {
 struct network_ports_reply {
     struct network_port *held;
     size_t held_n;
+    char **addresses; /* those of the request that the machine has */
+    size_t addresses_n;
 } RECORD(network_ports_reply);
 
 struct dns_request {

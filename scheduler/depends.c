@@ -83,6 +83,20 @@ static const char *lacks(const struct lookup *lookup, const struct service_tasks
     return NULL;
 }
 
+/* True when waiting for @on is of no use. */
+static bool has_failed(const struct service_tasks *on)
+{
+    if (!on || on->service->removed || on->service->stopped)
+        return true;
+    for (size_t i = 0; i < on->n; i++) {
+        const struct task *task = on->tasks[i];
+        if (task->desired == DESIRED_RUN &&
+            (task->state == TASK_FAILED || task->health == HEALTH_UNHEALTHY || task->attempts > 1))
+            return true;
+    }
+    return false;
+}
+
 /* True when the dependencies of @service are there: all, or only those on completed jobs. */
 static bool are_there(const struct lookup *lookup, const struct service_tasks *service,
                       bool only_jobs, char *ret_waits_for)
@@ -90,11 +104,15 @@ static bool are_there(const struct lookup *lookup, const struct service_tasks *s
     const struct service *row = service->service;
     for (size_t i = 0; i < row->spec.depends_on_n; i++) {
         const struct depends_spec *depends = &row->spec.depends_on[i];
-        if (only_jobs && depends->condition != DEPENDS_COMPLETED)
-            continue;
         const char *name = str_or_empty(depends->service);
-        const char *what = lacks(lookup, lookup_service(lookup, row, name), depends->condition);
-        if (what) {
+        const struct service_tasks *on = lookup_service(lookup, row, name);
+        const char *what = NULL;
+        if (!only_jobs || depends->condition == DEPENDS_COMPLETED)
+            what = lacks(lookup, on, depends->condition);
+        else if (depends->restart && on && !on->service->stopped &&
+                 on->service->rollout == ROLLOUT_UPDATING)
+            what = "to be updated";
+        if (what && !(depends->optional && has_failed(on))) {
             snprintf(ret_waits_for, WAITS_FOR_BYTES, "%s.%s %s", str_or_empty(row->stack), name,
                      what);
             return false;

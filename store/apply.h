@@ -117,6 +117,13 @@ void runs_delete(struct apply *apply, int64_t service_id);
  * or on each other in a circle. */
 int depends_validate(const char *stack, const struct service *services, size_t n, struct err *err);
 
+/* Restart those of a stack's @services that depend with `restart: true` on one that gets new tasks
+ * (@renewed[i]), then those that depend on them. Each is restarted once, and marked. */
+void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed);
+
+/* The same after @service alone got new tasks. */
+void depends_restart_after(struct apply *apply, const struct service *service);
+
 /* --- apply_service.c ----------------------------------------------------------------------- */
 
 /* What users call a service ("app.web"), as a new string. */
@@ -131,6 +138,9 @@ int service_check_routes(struct apply *apply, const struct service *service, str
 /* Refuse a change that takes port 80 or 443 from the ingress. @owner_before is what
  * store_web_port_owner() said before it: a proxy that was there first may stay. */
 int web_ports_check(struct apply *apply, const char *owner_before, struct err *err);
+
+/* The id of a service whose port collides with @port, or 0. */
+int64_t port_owner(struct store *store, const struct port_spec *port);
 
 /* Let go of the ports of a service. */
 void service_drop_ports(struct apply *apply, int64_t service_id);

@@ -97,3 +97,46 @@ int depends_validate(const char *stack, const struct service *services, size_t n
     }
     return 0;
 }
+
+static bool follows(const struct spec *spec, const char *name)
+{
+    for (size_t i = 0; i < spec->depends_on_n; i++)
+        if (spec->depends_on[i].restart && str_equal(spec->depends_on[i].service, name))
+            return true;
+    return false;
+}
+
+void depends_restart(struct apply *apply, struct service *services, size_t n, bool *renewed)
+{
+    cleanup_free size_t *queue = mem_alloc(n, sizeof(*queue));
+    size_t queued = 0;
+    for (size_t i = 0; i < n; i++)
+        if (renewed[i])
+            queue[queued++] = i;
+    for (size_t next = 0; next < queued; next++) {
+        const char *name = services[queue[next]].name;
+        for (size_t i = 0; i < n; i++) {
+            if (renewed[i] || services[i].removed || !follows(&services[i].spec, name))
+                continue;
+            cleanup_free char *cause = str_printf("restarted with %s", name);
+            cleanup_of(spec) struct spec spec;
+            record_copy(&spec_type, &services[i].spec, &spec);
+            spec.restarts++;
+            service_revise(apply, &services[i], &spec, cause);
+            renewed[i] = true;
+            queue[queued++] = i;
+        }
+    }
+}
+
+void depends_restart_after(struct apply *apply, const struct service *service)
+{
+    struct service *services;
+    size_t n;
+    store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, service->stack_id, &services, &n);
+    cleanup_free bool *renewed = mem_alloc(n, sizeof(*renewed));
+    for (size_t i = 0; i < n; i++)
+        renewed[i] = services[i].id == service->id;
+    depends_restart(apply, services, n, renewed);
+    record_free_list(&service_type, services, n);
+}

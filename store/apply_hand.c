@@ -43,6 +43,7 @@ int apply_service_restart(struct apply *apply, const struct change_service_resta
     record_copy(&spec_type, &service.spec, &spec);
     spec.restarts++;
     service_revise(apply, &service, &spec, "restarted");
+    depends_restart_after(apply, &service);
     return 0;
 }
 

@@ -27,10 +27,7 @@ char *store_web_port_owner(struct store *store)
     static const int64_t ports[] = {80, 443};
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
         cleanup_of(service) struct service owner = {0};
-        sqlite3_stmt *stmt = sql(&store->sql, SQL_PORT_GET);
-        sql_int(stmt, 1, (int64_t)PROTOCOL_TCP << 16 | ports[i]);
-        int64_t id = sql_step(stmt) ? sqlite3_column_int64(stmt, 0) : 0;
-        sql_reset(stmt);
+        int64_t id = port_owner(store, &(struct port_spec){.published = ports[i]});
         if (id != 0 && store_get(store, TABLE_SERVICE, id, &owner) == 0)
             return service_title(&owner);
     }

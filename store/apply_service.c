@@ -4,6 +4,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "base/digest.h"
 
 char *service_title(const struct service *service)
 {
@@ -12,9 +13,28 @@ char *service_title(const struct service *service)
 
 /* --- ports --------------------------------------------------------------------------------- */
 
+enum {
+    ADDRESS_BITS = 40,
+};
+
+/* The key of a port on all addresses. */
 static int64_t port_number(const struct port_spec *port)
 {
     return (int64_t)port->protocol << 16 | port->published;
+}
+
+/* Its key in the table. A port on one address has a hash of the address below its number, so the
+ * keys of one number are a range. */
+static int64_t port_key(const struct port_spec *port)
+{
+    int64_t key = port_number(port);
+    unsigned char hash[DIGEST_BYTES];
+    if (!*str_or_empty(port->host_ip))
+        return key;
+    digest_of(port->host_ip, strlen(port->host_ip), hash);
+    for (size_t i = 0; i < ADDRESS_BITS / 8; i++)
+        key = key << 8 | hash[i];
+    return key;
 }
 
 static int port_is_taken(struct apply *apply, const struct service *service,
@@ -29,23 +49,31 @@ static int port_is_taken(struct apply *apply, const struct service *service,
     return ERR_EXISTS;
 }
 
+int64_t port_owner(struct store *store, const struct port_spec *port)
+{
+    const int64_t number = port_number(port), key = port_key(port);
+    sqlite3_stmt *stmt = sql(&store->sql, SQL_PORT_GET);
+    sql_int(stmt, 1, number);
+    sql_int(stmt, 2, key == number ? number << ADDRESS_BITS : key);
+    sql_int(stmt, 3, key == number ? ((number + 1) << ADDRESS_BITS) - 1 : key);
+    int64_t id = sql_step(stmt) ? sqlite3_column_int64(stmt, 0) : 0;
+    sql_reset(stmt);
+    return id;
+}
+
 int service_claim_ports(struct apply *apply, const struct service *service, struct err *err)
 {
     for (size_t i = 0; i < service->spec.ports_n; i++) {
         const struct port_spec *port = &service->spec.ports[i];
-        sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_PORT_GET);
-        sql_int(stmt, 1, port_number(port));
-        if (sql_step(stmt)) {
-            int64_t owner_id = sqlite3_column_int64(stmt, 0);
-            sql_reset(stmt);
+        int64_t owner_id = port_owner(apply->store, port);
+        if (owner_id != 0)
             return port_is_taken(apply, service, port, owner_id, err);
-        }
-        stmt = sql(&apply->store->sql, SQL_PORT_PUT);
-        sql_int(stmt, 1, port_number(port));
+        sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_PORT_PUT);
+        sql_int(stmt, 1, port_key(port));
         sql_int(stmt, 2, service->id);
         sql_run(stmt);
     }
-    return service_check_routes(apply, service, err);
+    return 0;
 }
 
 void service_drop_ports(struct apply *apply, int64_t service_id)

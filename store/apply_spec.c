@@ -16,6 +16,14 @@ enum {
     COUNT_MAX = 1 << 22, /* as many processes as Linux has */
 };
 
+static bool is_one_address(const char *text)
+{
+    struct in6_addr ip;
+    char shortest[INET6_ADDRSTRLEN];
+    return netip_parse(text, &ip) && !netip_is_none(&ip) && !str_equal(text, "0.0.0.0") &&
+           str_equal(netip_text(&ip, shortest), text);
+}
+
 static int check_ports(const struct spec *spec, const char *object, struct err *err)
 {
     for (size_t i = 0; i < spec->ports_n; i++) {
@@ -25,9 +33,12 @@ static int check_ports(const struct spec *spec, const char *object, struct err *
             return err_set(err, ERR_INVALID,
                            "%s: port %" PRId64 ":%" PRId64 " is not within 1 to 65535", object,
                            port->published, port->target);
+        if (*str_or_empty(port->host_ip) && !is_one_address(port->host_ip))
+            return err_set(err, ERR_INVALID,
+                           "%s: host_ip '%.64s' is not an IP address in its shortest form", object,
+                           port->host_ip);
         for (size_t k = 0; k < i; k++)
-            if (spec->ports[k].published == port->published &&
-                spec->ports[k].protocol == port->protocol)
+            if (ports_collide(&spec->ports[k], port))
                 return err_set(err, ERR_INVALID, "%s: port %" PRId64 "/%s is published twice",
                                object, port->published, protocol_names[port->protocol]);
     }
@@ -148,6 +159,8 @@ static int check_numbers(const struct spec *spec, const char *object, struct err
         int64_t max;
     } numbers[] = {
         {"replicas", spec->replicas, REPLICAS_MAX},
+        {"the length of post_start", (int64_t)spec->post_start_n, HOOKS_MAX},
+        {"the length of pre_stop", (int64_t)spec->pre_stop_n, HOOKS_MAX},
         {"stop_grace_period", spec->stop_grace_ms, DURATION_MS_MAX},
         {"restart_policy.delay", spec->restart.delay_ms, DURATION_MS_MAX},
         {"restart_policy.max_attempts", spec->restart.max_attempts, COUNT_MAX},

@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "store/route.h"
+#include "store/spec_change.h"
 
 /* A deploy under way. */
 struct deploy {
@@ -18,6 +19,7 @@ struct deploy {
     struct service *services; /* of the stack as it will be, by id */
     size_t services_n;
     bool *touched; /* written by this deploy */
+    bool *renewed; /* gets new tasks */
 };
 
 /* --- the change itself --------------------------------------------------------------------- */
@@ -207,10 +209,13 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
     if (!service) {
         service_create(deploy, given, title);
         deploy->touched[deploy->services_n - 1] = true;
+        deploy->renewed[deploy->services_n - 1] = true;
         service = &deploy->services[deploy->services_n - 1];
     } else {
         struct spec spec = given->spec; /* borrowed */
         spec.restarts = service->spec.restarts;
+        deploy->renewed[service - deploy->services] =
+            service->removed || spec_change(&service->spec, &spec) == SPEC_REPLACE;
         if (service_revise(deploy->apply, service, &spec, "deployed"))
             deploy->touched[service - deploy->services] = true;
     }
@@ -257,6 +262,7 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     size_t most = deploy->services_n + change->services_n;
     deploy->services = mem_resize(existing, most, sizeof(*existing));
     deploy->touched = mem_alloc(most, sizeof(bool));
+    deploy->renewed = mem_alloc(most, sizeof(bool));
     for (size_t i = 0; i < change->services_n; i++) {
         int rv = deploy_service(deploy, &change->services[i], err);
         if (rv < 0)
@@ -264,6 +270,7 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     }
     if (change->prune)
         prune(deploy);
+    depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed);
     int rv = depends_validate(deploy->stack.name, deploy->services, deploy->services_n, err);
     if (rv == 0)
         rv = claim_ports(deploy, err);
@@ -287,6 +294,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = web_ports_check(apply, web_ports, err);
     record_free_list(&service_type, deploy.services, deploy.services_n);
     free(deploy.touched);
+    free(deploy.renewed);
     record_release(&stack_type, &deploy.stack);
     return rv;
 }

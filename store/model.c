@@ -32,6 +32,13 @@ bool health_is_checked(const struct health_spec *health)
     return health->test_n > 0 || health->probe != PROBE_COMMAND;
 }
 
+bool ports_collide(const struct port_spec *a, const struct port_spec *b)
+{
+    return a->published == b->published && a->protocol == b->protocol &&
+           (!*str_or_empty(a->host_ip) || !*str_or_empty(b->host_ip) ||
+            str_equal(a->host_ip, b->host_ip));
+}
+
 int64_t spec_lease_ms(const struct spec *spec)
 {
     return spec->lease_ms > 0 ? spec->lease_ms : LEASE_DEFAULT_MS;

@@ -36,6 +36,10 @@ struct port_spec {
     int64_t published;
     int64_t target;
     enum port_mode mode;
+    char *host_ip FIELD(.since = 9); /* on this address alone, in its shortest form; "": on all */
+    /* The file gave no number: @published is picked from this range, and is 0 until then. */
+    int64_t pick_from FIELD(.since = 9);
+    int64_t pick_to FIELD(.since = 9);
 } RECORD_AS(port_spec, "port");
 
 /* A network that the tasks are in. */
@@ -100,6 +104,8 @@ enum depends_condition {
 struct depends_spec {
     char *service; /* short name, same stack */
     enum depends_condition condition;
+    bool restart FIELD(.since = 9); /* restart this service when that one is updated or restarted */
+    bool optional FIELD(.since = 9); /* stop waiting when that one has failed */
 } RECORD_AS(depends_spec, "depends_on");
 
 enum probe_kind {
@@ -119,6 +125,14 @@ enum unhealthy_action {
     UNHEALTHY_KEEP,    /* it runs on, out of sight of those who look for the service */
 } WORDS(unhealthy_action);
 
+/* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
+enum image_check_use {
+    IMAGE_CHECK_UNSET
+        WORD("unset"), /* no; in a deploy: the member decides (node/leader/arrange.h) */
+    IMAGE_CHECK_ON WORD("on"),
+    IMAGE_CHECK_OFF WORD("off"),
+} WORDS(image_check_use);
+
 /* What tells whether a task is healthy; a command without a test: nothing does. */
 struct health_spec {
     char **test; /* argv to exec in the container */
@@ -134,6 +148,7 @@ struct health_spec {
     char *host;    /* of PROBE_HTTP: the header Host; "": the address */
     char *service; /* of PROBE_GRPC: the service asked for; "": the server */
     enum unhealthy_action on_unhealthy;
+    enum image_check_use image_check FIELD(.since = 9);
 } RECORD_AS(health_spec, "healthcheck");
 
 enum service_mode {
@@ -223,6 +238,21 @@ enum pull_policy {
     PULL_NEVER,   /* it must be on a member already */
 } WORDS(pull_policy);
 
+enum {
+    HOOKS_MAX = 16, /* of each kind */
+};
+
+/* A command that is run in a task's container after its start, or before its stop signal. */
+struct hook_spec {
+    char **command;
+    size_t command_n;
+    char **environment; /* "K=V", over the container's */
+    size_t environment_n;
+    char *user;        /* "": the container's */
+    char *working_dir; /* "": the container's */
+    bool privileged;
+} RECORD_AS(hook_spec, "hook");
+
 struct spec {
     char *image;
     char **entrypoint; /* with entrypoint_set: instead of the image's */
@@ -247,6 +277,8 @@ struct spec {
     size_t routes_n;
     struct attachment *networks; /* empty: no network but loopback */
     size_t networks_n;
+    struct pair *links FIELD(.since = 9); /* for its own tasks each key means the name in value */
+    size_t links_n;
     struct mount_spec *mounts;
     size_t mounts_n;
     struct restart_policy restart;
@@ -271,6 +303,10 @@ struct spec {
     struct container_options options;
     struct update_policy rollback;
     struct job_spec job;
+    struct hook_spec *post_start FIELD(.since = 9);
+    size_t post_start_n;
+    struct hook_spec *pre_stop FIELD(.since = 9);
+    size_t pre_stop_n;
     struct resource *resources; /* taken from the node's */
     size_t resources_n;
     char **spread; /* labels, "node.labels.zone": as many tasks for each value, the first first */
@@ -767,6 +803,9 @@ enum {
 
 /* True when something tells whether a task is healthy. */
 bool health_is_checked(const struct health_spec *health);
+
+/* True when both need the same port of a member: number, protocol, and an address in common. */
+bool ports_collide(const struct port_spec *a, const struct port_spec *b);
 
 /* How long a lease of a single service is good. */
 int64_t spec_lease_ms(const struct spec *spec);

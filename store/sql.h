@@ -63,7 +63,8 @@ enum {
     X(SERVICE_STACK, "SELECT stack_id FROM service WHERE id = ?1")                                 \
     X(SERVICE_NAME, "SELECT name FROM service WHERE id = ?1")                                      \
     X(CONTENT_BYTES, "SELECT total(length(record)) FROM content")                                  \
-    X(PORT_GET, "SELECT service_id FROM port WHERE number = ?1")                                   \
+    X(PORT_GET,                                                                                    \
+      "SELECT service_id FROM port WHERE number = ?1 OR number BETWEEN ?2 AND ?3 ORDER BY number") \
     X(PORT_PUT, "INSERT INTO port(number, service_id) VALUES(?1, ?2)")                             \
     X(PORT_DROP, "DELETE FROM port WHERE service_id = ?1")                                         \
     X(LEASE_PUT, "INSERT OR REPLACE INTO lease(pool, number, owner, freed) "                       \

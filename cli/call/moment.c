@@ -8,20 +8,7 @@
 
 enum {
     SECONDS_DIGITS = 9, /* of a time since 1970, from 1973 on */
-    DAY_MS = 24 * 3600 * 1000,
 };
-
-/* "2d": compose_duration() knows no days. */
-static bool parse_ago(const char *text, int64_t *ret_ms)
-{
-    char *end;
-    long long days = strtoll(text, &end, 10);
-    if (*text >= '0' && *text <= '9' && strcmp(end, "d") == 0 && days >= 0 && days < 100000) {
-        *ret_ms = days * DAY_MS;
-        return true;
-    }
-    return compose_duration(text, ret_ms);
-}
 
 static bool parse_seconds(const char *text, int64_t *ret_ms)
 {
@@ -83,7 +70,7 @@ int moment_parse(const char *option, const char *text, int64_t now_ms, int64_t *
     int64_t ago;
     if (parse_seconds(text, ret_ms) || parse_date(text, ret_ms))
         return 0;
-    if (parse_ago(text, &ago)) {
+    if (compose_duration(text, &ago)) {
         *ret_ms = now_ms - ago;
         return 0;
     }

@@ -72,19 +72,40 @@ static int find_directory(struct reader *r)
     return 0;
 }
 
+/* An env file that the user names; its path starts at the working directory. */
+static int read_named_env(struct reader *r, const char *name)
+{
+    cleanup_free char *here = realpath(".", NULL);
+    cleanup_free char *path =
+        *name == '/' ? str_copy(name) : str_printf("%s/%s", str_or_empty(here), name);
+    return compose_read_defaults(r, NULL, path, true, &r->dotenv);
+}
+
 static int read_dotenv(struct reader *r)
 {
-    return r->options->lookup ? 0 : compose_read_defaults(r, NULL, ".env", false, &r->dotenv);
+    const struct compose_options *o = r->options;
+    if (o->lookup)
+        return 0;
+    cleanup_free char *listed =
+        str_copy(o->env_files_n ? "" : str_or_empty(getenv("COMPOSE_ENV_FILES")));
+    if (o->env_files_n == 0 && !*listed)
+        return compose_read_defaults(r, NULL, ".env", false, &r->dotenv);
+    int rc = 0;
+    for (size_t i = 0; i < o->env_files_n && rc == 0; i++)
+        rc = read_named_env(r, o->env_files[i]);
+    for (char *rest = listed, *name; rc == 0 && (name = strsep(&rest, ","));)
+        rc = *name ? read_named_env(r, name) : 0;
+    return rc;
 }
 
 /* --- the stack's name ---------------------------------------------------------------------- */
 
-/* The folder's name as a name of ours: lower case, other bytes left out. */
-static char *folder_name(const char *directory)
+/* @text as a name of ours: lower case, other bytes left out. */
+static char *plain_name(const char *text)
 {
     static const char inner[] = "abcdefghijklmnopqrstuvwxyz0123456789_-";
     struct buf b = BUF_INIT;
-    for (const char *s = strrchr(directory, '/') + 1; *s; s++) {
+    for (const char *s = text; *s; s++) {
         char c = *s >= 'A' && *s <= 'Z' ? (char)(*s | 0x20) : *s;
         if (strchr(inner, c) && b.len < 63 && !(b.len == 0 && (c == '_' || c == '-')))
             buf_putc(&b, c);
@@ -105,12 +126,13 @@ static void read_stack_name(struct reader *r, const struct yaml *root)
     } else if (given && given->kind != YAML_NULL) {
         at = given;
         size_t before = compose_enter(r, "name");
-        name = compose_text(r, given);
+        cleanup_free char *text = compose_text(r, given);
         compose_leave(r, before);
-        if (!name)
+        if (!text)
             return;
+        name = plain_name(*text ? text : strrchr(r->directory, '/') + 1);
     } else {
-        name = folder_name(r->directory);
+        name = plain_name(strrchr(r->directory, '/') + 1);
     }
     r->project.name = name;
     if (!name_is_valid(name))
@@ -193,7 +215,7 @@ static const struct compose_key root_keys[] = {
     {"volumes", .read = read_volumes},   {"configs", .read = read_configs},
     {"include", .state = KEY_NOTED},  /* compose_gather */
     {"x-wherry", .state = KEY_NOTED}, /* compose_read_ingress */
-    {"models", .state = KEY_LATER},      {"secrets", .read = read_secrets},
+    {"models", .state = KEY_IGNORED},    {"secrets", .read = read_secrets},
 };
 
 static void read_root(struct reader *r, const struct yaml *root)
@@ -224,6 +246,7 @@ static int read_document(struct reader *r, const char *text, size_t len)
         compose_error_at(r->errs, r->file, error.line, error.column, "%s", error.msg);
         return ERR_INVALID;
     }
+    compose_merge_documents(r, &document);
     struct yaml *root = document.root;
     if (root) {
         compose_gather(r, root);
@@ -238,8 +261,10 @@ static int read_document(struct reader *r, const char *text, size_t len)
     return r->errs->n > 0 ? ERR_INVALID : 0;
 }
 
-int compose_parse(const struct compose_options *options, const char *text, size_t len,
-                  struct compose_project *ret, struct compose_errors *errs)
+/* @outer: variables that count before those of the file's own .env, or NULL. */
+static int parse_within(const struct compose_options *options, const struct compose_env *outer,
+                        const char *text, size_t len, struct compose_project *ret,
+                        struct compose_errors *errs)
 {
     check(options->file && errs->n == 0 && errs->warnings_n == 0);
     struct reader r = {.options = options, .file = options->file, .errs = errs};
@@ -247,6 +272,8 @@ int compose_parse(const struct compose_options *options, const char *text, size_
     int rc = find_directory(&r);
     if (rc == 0)
         rc = read_dotenv(&r);
+    for (size_t i = 0; outer && i < outer->n; i++)
+        compose_env_add(&r.dotenv, outer->pairs[i].key, outer->pairs[i].value);
     if (rc == 0)
         rc = read_document(&r, text, len);
     if (rc == 0) {
@@ -256,6 +283,12 @@ int compose_parse(const struct compose_options *options, const char *text, size_
     check(rc == 0 || errs->n > 0);
     reader_release(&r);
     return rc;
+}
+
+int compose_parse(const struct compose_options *options, const char *text, size_t len,
+                  struct compose_project *ret, struct compose_errors *errs)
+{
+    return parse_within(options, NULL, text, len, ret, errs);
 }
 
 static const char *const usual_files[] = {"compose.yaml", "compose.yml", "docker-compose.yaml",
@@ -273,8 +306,8 @@ static const char *first_there(const char *const *names)
     return *names;
 }
 
-int compose_load(const struct compose_options *options, struct compose_project *ret,
-                 struct compose_errors *errs)
+static int load(const struct compose_options *options, const struct compose_env *outer,
+                struct compose_project *ret, struct compose_errors *errs)
 {
     struct compose_options found = *options;
     const char *override = NULL;
@@ -295,8 +328,41 @@ int compose_load(const struct compose_options *options, struct compose_project *
     }
     int rc = compose_read_named(errs, found.file, &text);
     if (rc == 0)
-        rc = compose_parse(&found, str_or_empty(text.data), text.len, ret, errs);
+        rc = parse_within(&found, outer, str_or_empty(text.data), text.len, ret, errs);
     if (rc == 0)
         ret->found = override;
+    return rc;
+}
+
+/* The files of COMPOSE_FILE as @here, the working directory, has it; else the usual ones. */
+static int load_listed(struct reader *here, struct compose_project *ret)
+{
+    struct compose_scope scope = compose_scope(here);
+    struct compose_options options = *here->options;
+    cleanup_free char *list = str_copy(str_or_empty(scope.get(scope.data, "COMPOSE_FILE")));
+    cleanup_free const char **files = mem_alloc(strlen(list) + 1, sizeof(*files));
+    const char *separator = str_or_empty(scope.get(scope.data, "COMPOSE_PATH_SEPARATOR"));
+    size_t n = 0;
+    for (char *rest = list, *name; (name = strsep(&rest, *separator ? separator : ":;"));)
+        if (*name)
+            files[n++] = name;
+    if (n > 0) {
+        options.file = files[0];
+        options.over = files + 1;
+        options.over_n = n - 1;
+    }
+    return load(&options, n > 0 ? &here->dotenv : NULL, ret, here->errs);
+}
+
+int compose_load(const struct compose_options *options, struct compose_project *ret,
+                 struct compose_errors *errs)
+{
+    if (options->file)
+        return load(options, NULL, ret, errs);
+    struct reader here = {.options = options, .errs = errs, .directory = str_copy(".")};
+    int rc = read_dotenv(&here);
+    if (rc == 0)
+        rc = load_listed(&here, ret);
+    reader_release(&here);
     return rc;
 }

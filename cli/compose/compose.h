@@ -10,9 +10,9 @@
  *
  * What is honoured, in the words of the specification: name, services, networks (own ones, of
  * driver bridge or overlay, which here are the same), volumes (own ones, of driver local); of a
- * service those keys that the table in compose_service.c reads. Other valid keys are refused as
- * "not supported yet", all others as unknown: nothing is ignored silently. Where a cluster differs
- * from one machine:
+ * service those keys that the table in compose_service.c reads. A valid key without meaning here is
+ * a warning, an unknown one an error: nothing is ignored silently. Where a cluster differs from one
+ * machine:
  *
  * - without restart: and deploy.restart_policy a service is restarted whatever its exit status,
  *   except that one which another service waits for with service_completed_successfully is
@@ -66,16 +66,19 @@ struct compose_project {
 typedef const char *(*compose_lookup_cb)(void *data, const char *name);
 
 struct compose_options {
-    const char *file;        /* NULL: compose.yaml, compose.yml, docker-compose.yaml or
-                                docker-compose.yml of the working directory, the first there is;
-                                compose.override.yml or its like goes over it, if there */
+    const char
+        *file;               /* NULL: those of $COMPOSE_FILE, else compose.yaml, compose.yml,
+                                docker-compose.yaml or        docker-compose.yml of the working directory, the
+                                first there is;        compose.override.yml or its like goes over it, if there */
     const char *const *over; /* more files, each merged over those before it; their relative paths
                                 start at the folder of @file */
     size_t over_n;
     const char *stack; /* the stack's name; NULL: $COMPOSE_PROJECT_NAME, name:, or the folder's */
-    const char *const *profiles; /* that are active, each perhaps several, with commas */
-    size_t profiles_n;           /* 0: those of $COMPOSE_PROFILES */
-    compose_lookup_cb lookup;    /* NULL: getenv(3), then the file .env beside the Compose file */
+    const char *const *profiles;  /* that are active, each perhaps several, with commas */
+    size_t profiles_n;            /* 0: those of $COMPOSE_PROFILES */
+    const char *const *env_files; /* read in place of .env; none: those of $COMPOSE_ENV_FILES */
+    size_t env_files_n;
+    compose_lookup_cb lookup; /* NULL: getenv(3), then the file .env beside the Compose file */
     void *lookup_data;
 };
 

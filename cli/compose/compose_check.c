@@ -103,9 +103,28 @@ static void walk_service(struct walk *w, size_t service)
     w->visits[service] = VISIT_DONE;
 }
 
+/* `required: false` on a service that is not deployed asks for nothing. */
+static void drop_absent(struct reader *r, struct compose_draft *draft)
+{
+    struct spec *spec = &draft->service->spec;
+    size_t kept = 0;
+    for (size_t k = 0; k < spec->depends_on_n; k++) {
+        struct depends_spec *depends = &spec->depends_on[k];
+        if (depends->optional && find_service(&r->project, depends->service) == SIZE_MAX) {
+            free(depends->service);
+            continue;
+        }
+        draft->depends_at[kept] = draft->depends_at[k];
+        spec->depends_on[kept++] = *depends;
+    }
+    spec->depends_on_n = kept;
+}
+
 static void check_depends(struct reader *r)
 {
     size_t n = r->project.services_n;
+    for (size_t i = 0; i < n; i++)
+        drop_absent(r, &r->drafts[i]);
     struct walk w = {.reader = r,
                      .visits = mem_alloc(n + 1, sizeof(*w.visits)),
                      .way = mem_alloc(n + 1, sizeof(*w.way))};
@@ -126,7 +145,7 @@ static void check_condition(struct reader *r, size_t service, size_t k)
         return;
     struct spec *spec = &p->services[target].spec;
     const struct compose_draft *draft = &r->drafts[target];
-    if (depends->condition == DEPENDS_HEALTHY && !health_is_checked(&spec->health))
+    if (depends->condition == DEPENDS_HEALTHY && draft->health_disabled)
         compose_warn(r, r->drafts[service].depends_at[k],
                      "services.%s.depends_on: service '%s' has no healthcheck: running counts as "
                      "healthy",
@@ -235,4 +254,5 @@ void compose_check(struct reader *r)
         for (size_t k = 0; k < p->services[i].spec.depends_on_n; k++)
             check_condition(r, i, k);
     compose_settle_resources(r);
+    compose_settle_names(r);
 }

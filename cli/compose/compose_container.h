@@ -25,7 +25,7 @@ void compose_read_form(struct reader *r, const struct yaml *node, enum option_fo
                        char **ret);
 
 /* Append each text of @node, a list or (with @single) one text, to *@list: at most @max, each of
- * @form and none twice. */
+ * @form. Empty and repeated ones are left out. */
 void compose_read_forms(struct reader *r, const struct yaml *node, bool single,
                         enum option_form form, size_t max, char ***list, size_t *n);
 
@@ -48,6 +48,13 @@ void compose_read_userns_mode(struct reader *r, const struct yaml *value, void *
 void compose_read_cgroup(struct reader *r, const struct yaml *value, void *object);
 void compose_read_domainname(struct reader *r, const struct yaml *value, void *object);
 void compose_read_isolation(struct reader *r, const struct yaml *value, void *object);
+
+/* compose_service.c: a list as it is, or text split as a shell does. False for nothing. */
+bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n);
+
+/* compose_hooks.c */
+void compose_read_post_start(struct reader *r, const struct yaml *value, void *object);
+void compose_read_pre_stop(struct reader *r, const struct yaml *value, void *object);
 
 /* compose_process.c */
 void compose_read_init(struct reader *r, const struct yaml *value, void *object);

@@ -31,14 +31,15 @@ void compose_read_restart(struct reader *r, const struct yaml *value, void *obje
     cleanup_free char *text = compose_text(r, value);
     if (!text)
         return;
-    if (strcmp(text, "no") == 0 || strcmp(text, "false") == 0) {
+    if (strcmp(text, "no") == 0 || strcasecmp(text, "false") == 0 || strcmp(text, "none") == 0) {
         policy->condition = RESTART_NONE;
-    } else if (strcmp(text, "always") == 0 || strcmp(text, "unless-stopped") == 0) {
+    } else if (strcmp(text, "always") == 0 || strcmp(text, "any") == 0 ||
+               strcmp(text, "unless-stopped") == 0) {
         policy->condition = RESTART_ANY;
     } else if (strcmp(text, "on-failure") == 0) {
         policy->condition = RESTART_ON_FAILURE;
     } else if (str_starts(text, "on-failure:") &&
-               compose_number(text + strlen("on-failure:"), 1, ATTEMPTS_MAX,
+               compose_number(text + strlen("on-failure:"), 0, ATTEMPTS_MAX,
                               &policy->max_attempts)) {
         policy->condition = RESTART_ON_FAILURE;
     } else {
@@ -48,9 +49,19 @@ void compose_read_restart(struct reader *r, const struct yaml *value, void *obje
     }
 }
 
+/* The words of restart: are taken here too. */
+static void read_condition(struct reader *r, const struct yaml *value, void *object)
+{
+    cleanup_free char *text = compose_text(r, value);
+    int choice = str_equal(text, "always") || str_equal(text, "unless-stopped") ? RESTART_ANY
+                 : str_equal(text, "no")                                        ? RESTART_NONE
+                                         : compose_read_choice(r, value, restart_condition_names);
+    if (choice >= 0)
+        draft_of(object)->policy.condition = (enum restart_condition)choice;
+}
+
 static const struct compose_key restart_keys[] = {
-    {"condition", IN(struct compose_draft, policy.condition, VALUE_CHOICE),
-     .names = restart_condition_names},
+    {"condition", .read = read_condition},
     {"delay", IN(struct compose_draft, policy.delay_ms, VALUE_DURATION)},
     {"max_attempts", IN(struct compose_draft, policy.max_attempts, VALUE_NUMBER), .min = 0,
      .max = ATTEMPTS_MAX},
@@ -93,7 +104,9 @@ static void read_memory_limit(struct reader *r, const struct yaml *value, void *
 
 static void read_pids(struct reader *r, const struct yaml *value, void *object)
 {
-    compose_read_number(r, value, 1, PIDS_MAX, &((struct resources *)object)->pids);
+    int64_t pids;
+    if (compose_read_number(r, value, -1, PIDS_MAX, &pids))
+        ((struct resources *)object)->pids = pids < 0 ? PIDS_MAX : pids;
 }
 
 static const struct compose_key limit_keys[] = {
@@ -113,7 +126,8 @@ static const struct compose_key reservation_keys[] = {
     {"cpus", .read = read_cpus},
     {"memory", .read = read_memory},
     {"generic_resources", .read = read_generic},
-    {"devices", KEY_LATER, .advice = "reserve a count by generic_resources, and name the devices"},
+    {"devices", KEY_IGNORED,
+     .advice = "the task gets no GPU by it; name the device files under the service's devices:"},
 };
 
 static const struct compose_key resource_keys[] = {
@@ -163,9 +177,9 @@ static void check_role(struct reader *r, const struct yaml *at, const char *role
     if (!manager && strcmp(role, "worker") != 0)
         compose_error(r, at, "'%.64s' must be manager or worker", role);
     else if (manager == negated)
-        compose_error(r, at,
-                      "every member of Wherry is a manager, so no node would do; give nodes labels "
-                      "(wherry node --label) and ask for node.labels.KEY");
+        compose_warn(r, at,
+                     "has no effect here: members have no roles; give nodes labels "
+                     "(wherry node --label) and ask for node.labels.KEY");
     else
         compose_warn(r, at, "every member of Wherry is a manager: this holds for all");
 }

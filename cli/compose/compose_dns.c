@@ -25,7 +25,7 @@ static void add_host(struct reader *r, const struct yaml *at, struct container_o
 static void read_host(struct reader *r, const struct yaml *value, struct container_options *o)
 {
     cleanup_free char *text = compose_text(r, value);
-    if (!text)
+    if (!text || !*text)
         return;
     char *separator = strchr(text, '=');
     if (!separator)

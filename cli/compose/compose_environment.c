@@ -13,7 +13,10 @@
 static void add_variable(struct reader *r, const struct yaml *at, struct compose_env *env,
                          const char *name, const char *value)
 {
-    if (!*name || strpbrk(name, "= ")) {
+    if (strchr(name, ' '))
+        compose_warn(r, at, "'%.64s' has a blank, so programs will not find it; write NAME=VALUE",
+                     name);
+    if (!*name || strchr(name, '=')) {
         compose_error(r, at, "'%.64s' is no name of a variable; write NAME=VALUE", name);
         return;
     }
@@ -45,10 +48,7 @@ static void add_label(struct reader *r, const struct yaml *at, struct compose_en
     }
     const char *other = compose_env_get(env, name);
     if (other && strcmp(other, value) != 0)
-        compose_error(r, at,
-                      "label '%.64s' is given twice with different values; labels and "
-                      "deploy.labels are one set here",
-                      name);
+        compose_warn(r, at, "label '%.64s' is given twice; the later value counts", name);
     compose_env_add(env, name, value);
 }
 
@@ -78,7 +78,7 @@ static void read_pairs(struct reader *r, const struct yaml *value, struct compos
         return;
     for (size_t i = 0; i < value->n; i++) {
         cleanup_free char *text = compose_text(r, value->items[i]);
-        if (!text)
+        if (!text || !*text) /* as of ${DEBUG:+LEVEL=debug} */
             continue;
         char *equals = strchr(text, '=');
         if (equals)
@@ -129,6 +129,7 @@ struct env_entry {
     char *path;
     const struct yaml *at;
     bool required;
+    bool raw;
 };
 
 static void read_path(struct reader *r, const struct yaml *value, void *object)
@@ -138,10 +139,16 @@ static void read_path(struct reader *r, const struct yaml *value, void *object)
     compose_read_text(r, value, &entry->path);
 }
 
+static void read_format(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char *const names[] = {"raw", "dotenv", NULL};
+    ((struct env_entry *)object)->raw = compose_read_choice(r, value, names) == 0;
+}
+
 static const struct compose_key entry_keys[] = {
     {"path", .read = read_path},
     {"required", IN(struct env_entry, required, VALUE_BOOL)},
-    {"format", .state = KEY_LATER},
+    {"format", .read = read_format},
 };
 
 static void load_env_file(struct reader *r, const struct env_entry *entry, struct compose_env *env)
@@ -150,13 +157,13 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
     cleanup_buf struct buf text = BUF_INIT;
     struct err err;
     struct stat st;
-    if (r->text_left == 0)
+    if (r->text_left == 0 || str_equal(path, "/dev/null"))
         return;
     if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
         compose_error(r, entry->at, "'%.100s' is no regular file", entry->path);
         return;
     }
-    int rc = file_read(path, COMPOSE_FILE_MAX, &text, &err);
+    int rc = compose_read_saved(path, &text, &err);
     if (rc == ERR_NOTFOUND && !entry->required)
         return;
     if (rc < 0) {
@@ -172,9 +179,12 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
                       COMPOSE_TEXTS_MAX >> 20);
     } else if (memchr(str_or_empty(text.data), 0, text.len)) {
         compose_error(r, entry->at, "'%.100s' holds a 0 byte; is it a text file?", entry->path);
-    } else if (compose_env_parse(str_or_empty(text.data), &scope, env, &line, &err) < 0) {
+    } else if (!entry->raw &&
+               compose_env_parse(str_or_empty(text.data), &scope, env, &line, &err) < 0) {
         compose_error(r, entry->at, "'%.100s' line %d: %s", entry->path, line, err.msg);
     } else {
+        if (entry->raw)
+            compose_env_parse_raw(text.data, &scope, env);
         r->text_left -= text.len;
         if (env->n > 4 * COMPOSE_ENVIRONMENT_MAX)
             compose_error(r, entry->at, "the files have %zu variables, and a service takes %d",

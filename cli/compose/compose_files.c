@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "cli/compose/saved_text.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -96,6 +97,23 @@ static int read_text(struct reader *r, const struct yaml *at, const char *path, 
     return rv;
 }
 
+void compose_merge_documents(struct reader *r, struct yaml_document *document)
+{
+    const struct yaml *later = document->later;
+    for (size_t i = 0; later && i < later->n && document->root->kind == YAML_MAP; i++)
+        if (compose_is_map(r, later->items[i], "a mapping"))
+            document->root = compose_merge_roots(r, document->root, later->items[i]);
+}
+
+int compose_read_saved(const char *path, struct buf *text, struct err *err)
+{
+    cleanup_buf struct buf saved = BUF_INIT;
+    int rc = file_read(path, COMPOSE_FILE_MAX, &saved, err);
+    if (rc == 0)
+        saved_text_decode(str_or_empty(saved.data), saved.len, text);
+    return rc;
+}
+
 static int parse(struct reader *r, const struct buf *text, struct compose_file *file)
 {
     struct yaml_error error;
@@ -105,6 +123,7 @@ static int parse(struct reader *r, const struct buf *text, struct compose_file *
     }
     for (size_t i = 0; i < file->document.nodes_n; i++)
         file->document.nodes[i]->source = file;
+    compose_merge_documents(r, &file->document);
     const struct yaml *root = file->document.root;
     if (root && root->kind == YAML_MAP)
         return 0;
@@ -224,7 +243,10 @@ int compose_read_defaults(struct reader *r, const struct yaml *at, const char *p
     struct compose_scope scope = compose_scope_at(&place);
     struct err err;
     int line = 0;
-    int rc = file_read(full, COMPOSE_FILE_MAX, &text, &err);
+    struct stat st;
+    if (!required && stat(full, &st) == 0 && S_ISDIR(st.st_mode))
+        return 0; /* Python's virtual environments are often called .env */
+    int rc = compose_read_saved(full, &text, &err);
     if (rc == ERR_NOTFOUND && !required)
         return 0;
     if (rc == 0 && memchr(str_or_empty(text.data), 0, text.len))

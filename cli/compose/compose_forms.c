@@ -2,6 +2,7 @@
 #include "cli/compose/compose_container.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 
 struct container_options *compose_options_of(void *object)
 {
@@ -40,15 +41,22 @@ bool compose_has_room(struct reader *r, const struct yaml *at, size_t n, size_t 
 static void read_one(struct reader *r, const struct yaml *node, enum option_form form, char ***list,
                      size_t *n)
 {
-    cleanup_free char *text = compose_form_text(r, node, form);
-    if (!text)
+    cleanup_free char *text = compose_text(r, node);
+    struct in6_addr address;
+    if (!text || !*text)
         return;
     for (size_t i = 0; i < *n; i++)
-        if (strcmp((*list)[i], text) == 0) {
-            compose_error(r, node, "'%.64s' is there twice", text);
+        if (strcmp((*list)[i], text) == 0)
             return;
-        }
-    compose_strings_add(list, n, steal(&text));
+    if (option_ok(form, text))
+        compose_strings_add(list, n, steal(&text));
+    else if (form == OPTION_NAMESERVER && netip_parse(text, &address))
+        compose_warn(r, node,
+                     "'%.64s' is left out: the task's machine asks the servers, over IPv4 and not "
+                     "on loopback",
+                     text);
+    else
+        compose_error(r, node, "'%.64s' must be %s", text, option_meant(form));
 }
 
 void compose_read_forms(struct reader *r, const struct yaml *node, bool single,
@@ -62,6 +70,13 @@ void compose_read_forms(struct reader *r, const struct yaml *node, bool single,
     }
     if (!compose_is_list(r, node, single ? "text or a list" : "a list"))
         return;
-    for (size_t i = 0; i < node->n && compose_has_room(r, node->items[i], *n, max); i++)
+    for (size_t i = 0; i < node->n; i++) {
+        if (form == OPTION_NAMESERVER && *n == max) {
+            compose_warn(r, node->items[i], "only the first %zu servers are asked", max);
+            return;
+        }
+        if (!compose_has_room(r, node->items[i], *n, max))
+            return;
         read_one(r, node->items[i], form, list, n);
+    }
 }

@@ -29,13 +29,17 @@ static void read_test_list(struct reader *r, const struct yaml *value, struct co
         draft->health_disabled = true;
     } else if (!shell && strcmp(kind, "CMD") != 0) {
         compose_error(r, value, "a list must start with CMD, CMD-SHELL or NONE");
-    } else if (shell ? value->n != 2 : value->n < 2 || value->n > COMPOSE_WORDS_MAX) {
+    } else if (value->n < 2 || value->n > COMPOSE_WORDS_MAX) {
         compose_error(r, value,
                       shell ? "CMD-SHELL takes one text" : "CMD needs a program and its arguments");
     } else {
+        if (shell && value->n > 2)
+            compose_warn(r, value->items[2],
+                         "the shell runs only the first text after CMD-SHELL; write the command as "
+                         "one text");
         for (size_t i = 1; i < value->n; i++) {
             cleanup_free char *text = compose_text(r, value->items[i]);
-            if (text && shell)
+            if (text && shell && i == 1)
                 shell_test(health, text);
             else if (text)
                 compose_strings_add(&health->test, &health->test_n, steal(&text));
@@ -54,7 +58,7 @@ static void read_test(struct reader *r, const struct yaml *value, void *object)
             shell_test(&draft->service->spec.health, text);
         return;
     }
-    if (compose_is_list(r, value, "text or a list"))
+    if (compose_is_list(r, value, "text or a list") && value->n > 0)
         read_test_list(r, value, draft);
 }
 
@@ -87,8 +91,6 @@ void compose_read_health(struct reader *r, const struct yaml *value, void *objec
         free(health->host);
         free(health->service);
         *health = (struct health_spec){0};
-    } else if (value->kind == YAML_MAP && value->n > 0 && !yaml_get(value, "test")) {
-        compose_error(r, value, "a check from the image is not supported yet; give a test:");
     }
 }
 
@@ -190,25 +192,39 @@ void compose_read_probe(struct reader *r, const struct yaml *value, void *object
 
 void compose_settle_health(struct reader *r, struct compose_draft *draft)
 {
-    const struct health_spec *health = &draft->service->spec.health;
+    struct health_spec *health = &draft->service->spec.health;
+    const struct yaml *section = yaml_get(draft->node, "healthcheck");
+    const struct yaml *action = yaml_get(yaml_get(draft->node, "x-wherry"), "on-unhealthy");
     if (draft->probe && (health->test_n > 0 || draft->health_disabled))
         compose_error(r, draft->probe, "healthcheck and probe: keep one of them");
+    if (health_is_checked(health))
+        return;
+    if (draft->health_disabled) {
+        health->image_check = IMAGE_CHECK_OFF;
+    } else if (section && section->n > 0) {
+        health->image_check = IMAGE_CHECK_ON;
+        if (!action)
+            health->on_unhealthy = UNHEALTHY_KEEP;
+    } else if (action && health->on_unhealthy == UNHEALTHY_RESTART) {
+        compose_warn(
+            r, action,
+            "on-unhealthy needs a check; 'healthcheck: {disable: false}' names the image's");
+    }
 }
 
 /* --- depends_on ---------------------------------------------------------------------------- */
 
 static void read_required(struct reader *r, const struct yaml *value, void *object)
 {
-    (void)object;
     bool required = true;
-    if (compose_read_bool(r, value, &required) && !required)
-        compose_error(r, value, "'required: false' is not supported yet");
+    compose_read_bool(r, value, &required);
+    ((struct depends_spec *)object)->optional = !required;
 }
 
 static const struct compose_key depends_keys[] = {
     {"condition", IN(struct depends_spec, condition, VALUE_CHOICE),
      .names = depends_condition_names},
-    {"restart", .state = KEY_LATER_IF_SET},
+    {"restart", IN(struct depends_spec, restart, VALUE_BOOL)},
     {"required", .read = read_required},
 };
 
@@ -218,10 +234,8 @@ static void add_dependency(struct reader *r, struct compose_draft *draft, const 
     struct spec *spec = &draft->service->spec;
     size_t n = spec->depends_on_n;
     for (size_t i = 0; i < n; i++)
-        if (strcmp(spec->depends_on[i].service, depends->service) == 0) {
-            compose_error(r, at, "service '%.64s' is named twice", depends->service);
+        if (strcmp(spec->depends_on[i].service, depends->service) == 0)
             return;
-        }
     if (n == DEPENDS_MAX) {
         compose_error(r, at, "more than %d services", DEPENDS_MAX);
         return;
@@ -232,6 +246,13 @@ static void add_dependency(struct reader *r, struct compose_draft *draft, const 
     spec->depends_on[n].service = str_copy(depends->service);
     draft->depends_at[n] = at;
     spec->depends_on_n++;
+}
+
+void compose_imply_dependency(struct reader *r, struct compose_draft *draft, const struct yaml *at,
+                              const char *service)
+{
+    cleanup_free char *name = str_copy(service);
+    add_dependency(r, draft, at, &(struct depends_spec){.service = name});
 }
 
 void compose_read_depends(struct reader *r, const struct yaml *value, void *object)
@@ -254,6 +275,6 @@ void compose_read_depends(struct reader *r, const struct yaml *value, void *obje
     for (size_t i = 0; i < value->n; i++) {
         cleanup_free char *text = compose_text(r, value->items[i]);
         if (text)
-            add_dependency(r, object, value->items[i], &(struct depends_spec){.service = text});
+            compose_imply_dependency(r, object, value->items[i], text);
     }
 }

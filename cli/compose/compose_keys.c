@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/compose/compose_container.h"
 
-#include "base/mem.h"
-
-#include <string.h>
+#include "base/base.h"
 
 enum {
     KEY_BYTES_MAX = 40, /* longer ones are like no valid key */
@@ -42,7 +40,7 @@ void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
     size_t best = strlen(name) < 4 ? 2 : 3; /* as many changes are too many */
     const char *meant = NULL;
     for (size_t i = 0; i < n; i++) {
-        size_t d = distance(name, keys[i].name);
+        size_t d = strcasecmp(name, keys[i].name) == 0 ? 0 : distance(name, keys[i].name);
         if (d < best) {
             best = d;
             meant = keys[i].name;
@@ -141,6 +139,41 @@ void compose_read_value(struct reader *r, const struct compose_key *key, const s
     }
 }
 
+/* Docker Compose takes these keys as absent when they are empty, as after a variable that is not
+ * set. */
+static bool is_left_empty(struct reader *r, const struct yaml_pair *pair)
+{
+    static const char *const names[] = {
+        "cgroup_parent", "container_name", "cpuset",       "domainname", "driver",
+        "endpoint_mode", "format",         "gateway",      "hostname",   "ip_range",
+        "ipc",           "ipv4_address",   "ipv6_address", "isolation",  "mac_address",
+        "name",          "network_mode",   "pid",          "platform",   "protocol",
+        "restart",       "runtime",        "stop_signal",  "subnet",     "userns_mode",
+        "uts",           "working_dir"};
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (strcmp(names[i], pair->key->text) != 0)
+            continue;
+        if (pair->value->kind != YAML_SCALAR)
+            return pair->value->kind == YAML_NULL;
+        size_t before = compose_enter(r, names[i]);
+        char *text = compose_text(r, pair->value);
+        bool empty = text && !*text;
+        free(text);
+        compose_leave(r, before);
+        return empty;
+    }
+    return false;
+}
+
+static void warn_ignored(struct reader *r, const struct yaml_pair *pair,
+                         const struct compose_key *key)
+{
+    const struct yaml *value = pair->value;
+    if (value->kind == YAML_SCALAR ? strcasecmp(value->text, "false") != 0 : value->n > 0)
+        compose_warn(r, pair->key, "'%s' has no effect here%s%s", key->name,
+                     key->advice ? ": " : "", str_or_empty(key->advice));
+}
+
 static void read_key(struct reader *r, const struct yaml_pair *pair, const struct compose_key *keys,
                      size_t n, void *object)
 {
@@ -148,6 +181,8 @@ static void read_key(struct reader *r, const struct yaml_pair *pair, const struc
     for (size_t i = 0; i < n; i++) {
         if (strcmp(keys[i].name, name) != 0)
             continue;
+        if (keys[i].state != KEY_NOTED && is_left_empty(r, pair))
+            return;
         switch (keys[i].state) {
         case KEY_READ: {
             size_t before = compose_enter(r, name);
@@ -156,6 +191,9 @@ static void read_key(struct reader *r, const struct yaml_pair *pair, const struc
             return;
         }
         case KEY_NOTED:
+            return;
+        case KEY_IGNORED:
+            warn_ignored(r, pair, &keys[i]);
             return;
         case KEY_LATER:
         case KEY_LATER_IF_SET:

@@ -23,7 +23,7 @@ void compose_read_shm_size(struct reader *r, const struct yaml *value, void *obj
     int64_t bytes;
     if (!compose_read_size(r, value, &bytes))
         return;
-    if (bytes < OPTIONS_SHM_BYTES_MIN)
+    if (bytes > 0 && bytes < OPTIONS_SHM_BYTES_MIN)
         compose_error(r, value, "must be at least %d bytes", OPTIONS_SHM_BYTES_MIN);
     else
         compose_options_of(object)->shm_bytes = bytes;
@@ -44,7 +44,7 @@ void compose_read_memswap_limit(struct reader *r, const struct yaml *value, void
 void compose_read_mem_swappiness(struct reader *r, const struct yaml *value, void *object)
 {
     int64_t percent;
-    if (compose_read_number(r, value, 0, 100, &percent))
+    if (compose_read_number(r, value, -1, 100, &percent))
         compose_options_of(object)->swappiness_set = 1 + percent;
 }
 
@@ -103,9 +103,7 @@ void compose_settle_limits(struct reader *r, struct compose_draft *draft)
 {
     if (!draft->cpu_quota) {
         if (draft->cpu_period)
-            compose_error(r, draft->cpu_period,
-                          "cpu_period is that of cpu_quota; give both, or "
-                          "cpus: alone");
+            compose_warn(r, draft->cpu_period, "'cpu_period' has no effect without cpu_quota");
         return;
     }
     int64_t period = draft->cpu_period ? draft->cpu_period_us : CPU_PERIOD_US;

@@ -12,10 +12,9 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
         return;
     bool kept = strcmp(text, "json-file") == 0 || strcmp(text, "local") == 0;
     if (!kept && strcmp(text, "none") != 0) {
-        compose_error(r, value,
-                      "'%.64s' is not here: logs are kept by the nodes (json-file, or local, which "
-                      "is the same) or thrown away (none); see `wherry logs`",
-                      text);
+        compose_warn(r, value,
+                     "'%.64s' has no effect here: the members keep the logs; see `wherry logs`",
+                     text);
         return;
     }
     free(logging->driver);
@@ -44,26 +43,49 @@ static void read_max_size(struct reader *r, const struct yaml *value, void *obje
 static void read_max_file(struct reader *r, const struct yaml *value, void *object)
 {
     int64_t files;
-    if (compose_read_number(r, value, 1, OPTIONS_LOG_FILES_MAX, &files))
-        add_option(&compose_options_of(object)->logging, "max-file", files);
+    if (!compose_read_number(r, value, 1, INT32_MAX, &files))
+        return;
+    if (files > OPTIONS_LOG_FILES_MAX) {
+        compose_warn(r, value, "at most %d files are kept", OPTIONS_LOG_FILES_MAX);
+        files = OPTIONS_LOG_FILES_MAX;
+    }
+    add_option(&compose_options_of(object)->logging, "max-file", files);
 }
 
-static const char ours[] = "is not here; max-size and max-file are";
-
 static const struct compose_key option_keys[] = {
-    {"max-size", .read = read_max_size},           {"max-file", .read = read_max_file},
-    {"compress", KEY_REFUSED, .advice = ours},     {"labels", KEY_REFUSED, .advice = ours},
-    {"labels-regex", KEY_REFUSED, .advice = ours}, {"env", KEY_REFUSED, .advice = ours},
-    {"env-regex", KEY_REFUSED, .advice = ours},    {"tag", KEY_REFUSED, .advice = ours},
-    {"mode", KEY_REFUSED, .advice = ours},         {"max-buffer-size", KEY_REFUSED, .advice = ours},
+    {"max-size", .read = read_max_size},
+    {"max-file", .read = read_max_file},
 };
+
+/* Each driver has options of its own, so no key is unknown. */
+static void read_options(struct reader *r, const struct yaml *value, void *object)
+{
+    if (value->kind == YAML_NULL || !compose_is_map(r, value, "a mapping"))
+        return;
+    for (size_t i = 0; i < value->n; i++) {
+        const struct yaml_pair *pair = &value->pairs[i];
+        size_t k = 0, before = compose_enter(r, pair->key->text);
+        while (k < ARRAY_SIZE(option_keys) && !str_equal(option_keys[k].name, pair->key->text))
+            k++;
+        if (k < ARRAY_SIZE(option_keys))
+            option_keys[k].read(r, pair->value, object);
+        else
+            compose_warn(r, pair->key, "has no effect here; max-size and max-file have");
+        compose_leave(r, before);
+    }
+}
 
 static const struct compose_key logging_keys[] = {
     {"driver", .read = read_driver},
-    {"options", SECTION(option_keys)},
+    {"options", .read = read_options},
 };
 
 void compose_read_logging(struct reader *r, const struct yaml *value, void *object)
 {
     compose_section(r, value, logging_keys, ARRAY_SIZE(logging_keys), object);
+    struct logging_spec *logging = &compose_options_of(object)->logging;
+    if (str_equal(logging->driver, "none")) {
+        record_free_list(&pair_type, steal(&logging->options), logging->options_n);
+        logging->options_n = 0;
+    }
 }

@@ -27,10 +27,8 @@ static void read_mode(struct reader *r, const struct yaml *value, const struct m
         free(*ret);
         *ret = str_copy(mode->meant);
     } else if (str_starts(text, "service:") || str_starts(text, "container:")) {
-        compose_error(r, value,
-                      "'%.64s': tasks do not share a namespace with others, which may be on "
-                      "another node",
-                      text);
+        compose_warn(r, value, "'%.64s' has no effect here: the other task may be on another node",
+                     text);
     } else {
         compose_error(r, value, "'%.64s' %s", text, mode->why);
     }
@@ -45,11 +43,9 @@ void compose_read_pid(struct reader *r, const struct yaml *value, void *object)
 void compose_read_ipc(struct reader *r, const struct yaml *value, void *object)
 {
     static const struct mode modes[] = {
-        {"host", "host", NULL},
-        {"private", "private", NULL},
+        {"host", "host", NULL},         {"private", "private", NULL},
         {"shareable", "private", NULL}, /* nobody can ask to share it */
-        {"none", NULL, "is not supported yet; private and host are"},
-        {NULL, NULL, "must be private, shareable or host"},
+        {"none", "private", NULL},      {NULL, NULL, "must be private, shareable or host"},
     };
     read_mode(r, value, modes, &compose_options_of(object)->ipc);
 }
@@ -93,5 +89,5 @@ void compose_read_isolation(struct reader *r, const struct yaml *value, void *ob
     (void)object;
     cleanup_free char *text = compose_text(r, value);
     if (text && strcmp(text, "default") != 0)
-        compose_error(r, value, "'%.64s' is for Windows; Linux has default", text);
+        compose_warn(r, value, "'%.64s' has no effect here: it is for Windows", text);
 }

@@ -37,9 +37,14 @@ static void read_aliases(struct reader *r, const struct yaml *value, void *objec
         char *text = compose_text(r, value->items[i]);
         if (!text)
             continue;
-        if (!node_name_is_valid(text))
-            compose_error(r, value->items[i],
-                          "'%.64s' is no valid name; use letters, digits, '.', '_' and '-'", text);
+        if (!*text) {
+            free(text);
+            continue;
+        }
+        if (strchr(text, '*'))
+            compose_warn(r, value->items[i], "an alias is no pattern; 'wherry dns add' takes one");
+        else
+            compose_check_name(r, value->items[i], text);
         compose_strings_add(&attachment->aliases, &attachment->aliases_n, text);
     }
     if (value->n > COMPOSE_NETWORKS_MAX)
@@ -72,11 +77,15 @@ static void read_ipv6_address(struct reader *r, const struct yaml *value, void *
 }
 
 static const struct compose_key attachment_keys[] = {
-    {"aliases", .read = read_aliases},           {"interface_name", .state = KEY_LATER},
-    {"ipv4_address", .read = read_ipv4_address}, {"ipv6_address", .read = read_ipv6_address},
-    {"link_local_ips", .state = KEY_LATER},      {"mac_address", .state = KEY_LATER},
-    {"driver_opts", .state = KEY_LATER},         {"priority", .state = KEY_NOTED},
-    {"gw_priority", .state = KEY_LATER},
+    {"aliases", .read = read_aliases},
+    {"interface_name", KEY_IGNORED, .advice = "a task has all its addresses on eth0"},
+    {"ipv4_address", .read = read_ipv4_address},
+    {"ipv6_address", .read = read_ipv6_address},
+    {"link_local_ips", .state = KEY_IGNORED},
+    {"mac_address", .state = KEY_IGNORED},
+    {"driver_opts", .state = KEY_IGNORED},
+    {"priority", .state = KEY_NOTED},
+    {"gw_priority", .state = KEY_IGNORED},
 };
 
 void compose_read_attachments(struct reader *r, const struct yaml *value, void *object)
@@ -129,8 +138,15 @@ void compose_read_network_mode(struct reader *r, const struct yaml *value, void 
 void compose_settle_networks(struct reader *r, struct compose_draft *draft)
 {
     struct spec *spec = &draft->service->spec;
-    if (draft->network_mode && draft->networks)
+    if (draft->network_mode && spec->networks_n > 0)
         compose_error(r, draft->network_mode, "networks and network_mode exclude each other");
+    if (spec->options.network_host && spec->ports_n > 0) {
+        compose_warn(
+            r, yaml_get(draft->node, "ports"),
+            "'ports' has no effect with network_mode host: the program listens on its machine");
+        record_free_list(&port_spec_type, steal(&spec->ports), spec->ports_n);
+        spec->ports_n = 0;
+    }
     if (draft->network_bridge)
         compose_warn(r, draft->network_mode,
                      "network_mode: machines have no bridge of their own here; it is the stack's "
@@ -160,7 +176,8 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
     cleanup_free char *text = compose_text(r, value);
     if (text && strcmp(text, "macvlan") == 0)
         network_of(object)->lan.on = true;
-    else if (text && strcmp(text, "bridge") != 0 && strcmp(text, "overlay") != 0)
+    else if (text && strcmp(text, "bridge") != 0 && strcmp(text, "default") != 0 &&
+             strcmp(text, "overlay") != 0)
         compose_error(r, value,
                       "driver '%.64s' is not supported; macvlan is, and bridge and overlay, which "
                       "are one and the same here",
@@ -243,7 +260,7 @@ static const struct compose_key range_keys[] = {
     {"subnet", .read = read_subnet},
     {"ip_range", .read = read_ip_range},
     {"gateway", .read = read_gateway},
-    {"aux_addresses", KEY_LATER, .advice = "keep them out of ip_range"},
+    {"aux_addresses", KEY_IGNORED, .advice = "keep them out of ip_range"},
 };
 
 static void read_ranges(struct reader *r, const struct yaml *value, void *object)
@@ -265,7 +282,7 @@ static void read_ipam_driver(struct reader *r, const struct yaml *value, void *o
 static const struct compose_key ipam_keys[] = {
     {"driver", .read = read_ipam_driver},
     {"config", .read = read_ranges},
-    {"options", .state = KEY_LATER},
+    {"options", .state = KEY_IGNORED},
 };
 
 static void read_driver_opts(struct reader *r, const struct yaml *value, void *object)
@@ -297,7 +314,8 @@ static void settle_lan(struct reader *r, const struct yaml *at, struct compose_n
         return;
     }
     if (def->options_at)
-        compose_warn(r, def->options_at, "are for Docker's drivers and mean nothing here");
+        compose_warn(r, def->options_at,
+                     "'driver_opts' has no effect here: those options are for Docker's drivers");
     if (def->gateway_at)
         compose_warn(r, def->gateway_at,
                      "the gateway is 169.254.1.1, or fe80::1, in every network; this one is not "
@@ -332,8 +350,10 @@ static void read_network(struct reader *r, const struct yaml_pair *pair)
         compose_error(r, pair->key, "ip_range needs a subnet beside it");
     if (!def->external)
         settle_lan(r, pair->key, def);
-    if (*str_or_empty(def->network.prefix6) && !def->network.ipv6)
-        compose_error(r, pair->key, "a subnet of IPv6 needs 'enable_ipv6: true'");
+    if (*str_or_empty(def->network.prefix6) && !def->network.ipv6) {
+        compose_warn(r, pair->key, "the subnet of IPv6 has no effect without 'enable_ipv6: true'");
+        free(steal(&def->network.prefix6));
+    }
 }
 
 void compose_read_networks(struct reader *r, const struct yaml *value)

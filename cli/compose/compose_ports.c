@@ -2,9 +2,16 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 
 enum {
     PORT_MAX = 65535,
+    /* For ports without a number: below those that Linux gives to outgoing connections. */
+    PICK_FROM = 30000,
+    PICK_TO = 32767,
+    /* Comparisons that a file may cause; a new port counts as many. */
+    NEW_PORT_WORK = 256,
+    WORK_MAX = NEW_PORT_WORK * COMPOSE_PUBLISHED_MAX,
 };
 
 struct range {
@@ -15,10 +22,9 @@ struct range {
 /* What one element of the list says. */
 struct port_entry {
     const struct yaml *at;
-    struct range published;
+    struct range published; /* zeros: not given */
     struct range target;
-    bool published_given;
-    bool target_given;
+    char host_ip[INET6_ADDRSTRLEN]; /* "": all addresses */
     enum protocol protocol;
     enum port_mode mode;
 };
@@ -44,64 +50,111 @@ static void bad_port(struct reader *r, const struct yaml *at, const char *text)
                   PORT_MAX);
 }
 
-/* True for "all addresses", which is what there is. */
-static bool take_address(struct reader *r, const struct yaml *at, const char *address)
+/* Nothing and 0 ask for any number. */
+static bool take_published(struct reader *r, const struct yaml *at, const char *text,
+                           struct port_entry *e)
 {
-    if (strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0 ||
-        strcmp(address, "[::]") == 0)
+    if (!*text || strcmp(text, "0") == 0 || parse_range(text, &e->published))
         return true;
-    compose_error(r, at,
-                  "a port on one address ('%.64s') is not supported yet; leave the address out: "
-                  "each member answers on all of its own",
-                  address);
+    bad_port(r, at, text);
     return false;
 }
 
+static bool take_address(struct reader *r, const struct yaml *at, char *text, struct port_entry *e)
+{
+    struct in6_addr address;
+    if (*text == '[' && str_ends(text, "]")) {
+        text[strlen(text) - 1] = '\0';
+        text++;
+    }
+    if (!*text || str_equal(text, "::"))
+        return true;
+    if (!netip_parse(text, &address)) {
+        compose_error(r, at, "'%.64s' must be an IP address, such as 127.0.0.1", text);
+        return false;
+    }
+    netip_text(&address, e->host_ip);
+    if (str_equal(e->host_ip, "0.0.0.0"))
+        e->host_ip[0] = '\0';
+    if (str_equal(e->host_ip, "::1")) {
+        compose_warn(r, at, "Linux cannot forward from ::1; the port is on 127.0.0.1");
+        str_fill(e->host_ip, sizeof(e->host_ip), "127.0.0.1");
+    }
+    return true;
+}
+
 /* --- into the spec ------------------------------------------------------------------------- */
+
+/* True when @port is there already; @ret_clash: for something else, which is reported. */
+static bool is_published(struct reader *r, const struct compose_draft *draft, const struct yaml *at,
+                         const struct port_spec *port, bool *ret_clash)
+{
+    for (size_t i = r->project.services_n; i-- > 0;) {
+        struct compose_service *service = &r->project.services[i];
+        for (size_t k = 0; k < service->spec.ports_n; k++) {
+            struct port_spec *other = &service->spec.ports[k];
+            if (!ports_collide(other, port))
+                continue;
+            /* Files name a port for IPv4 and again for IPv6. */
+            *ret_clash = i != draft->index || !record_equal(&port_spec_type, other, port);
+            if (*ret_clash)
+                compose_error(r, at, "port %lld/%s is published by service '%s' already",
+                              (long long)port->published, protocol_names[port->protocol],
+                              service->name);
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Add one port; false when no more should be tried. */
 static bool add_port(struct reader *r, struct compose_draft *draft, const struct yaml *at,
                      struct port_spec port)
 {
     struct spec *spec = &draft->service->spec;
-    int *owner = &r->published[(size_t)port.protocol * (PORT_MAX + 1) + (size_t)port.published];
-    if (*owner) {
-        compose_error(r, at, "port %lld/%s is published by service '%s' already",
-                      (long long)port.published, protocol_names[port.protocol],
-                      r->project.services[*owner - 1].name);
+    bool *seen = &r->published[(size_t)port.protocol * (PORT_MAX + 1) + (size_t)port.published];
+    bool clash;
+    r->port_work += *seen ? r->ports_n : NEW_PORT_WORK;
+    if (r->port_work > WORK_MAX) {
+        compose_error(r, at, "too many ports in one file; deploy it as several");
         return false;
     }
+    if (*seen && is_published(r, draft, at, &port, &clash))
+        return !clash;
     if (spec->ports_n == COMPOSE_PORTS_MAX) {
         compose_error(r, at, "more than %d ports", COMPOSE_PORTS_MAX);
         return false;
     }
-    *owner = (int)draft->index + 1;
+    *seen = port.published != 0;
+    r->ports_n++;
+    port.host_ip = str_copy(port.host_ip);
     spec->ports = mem_resize(spec->ports, spec->ports_n + 1, sizeof(*spec->ports));
     spec->ports[spec->ports_n++] = port;
     return true;
 }
 
-static void add_entry(struct reader *r, struct compose_draft *draft, const struct port_entry *e)
+static void add_entry(struct reader *r, struct compose_draft *draft, struct port_entry *e)
 {
-    int64_t n = e->target.last - e->target.first + 1;
-    if (!e->published_given) {
-        compose_error(r, e->at,
-                      "port %lld is not published under a number; write \"8080:%lld\", or leave it "
-                      "out: inside a network all ports are open",
-                      (long long)e->target.first, (long long)e->target.first);
-        return;
-    }
-    if (e->published.last - e->published.first + 1 != n) {
+    const int64_t n = e->target.last - e->target.first + 1,
+                  given = e->published.last - e->published.first + 1;
+    struct port_spec port = {
+        .protocol = e->protocol, .mode = e->mode, .host_ip = *e->host_ip ? e->host_ip : NULL};
+    if (e->published.first == 0) {
+        port.pick_from = PICK_FROM;
+        port.pick_to = PICK_TO;
+    } else if (n == 1 && given > 1) {
+        port.pick_from = e->published.first;
+        port.pick_to = e->published.last;
+    } else if (given != n) {
         compose_error(r, e->at, "the two ranges differ in length");
         return;
     }
-    for (int64_t i = 0; i < n; i++)
-        if (!add_port(r, draft, e->at,
-                      (struct port_spec){.protocol = e->protocol,
-                                         .published = e->published.first + i,
-                                         .target = e->target.first + i,
-                                         .mode = e->mode}))
+    for (int64_t i = 0; i < n; i++) {
+        port.published = port.pick_from ? 0 : e->published.first + i;
+        port.target = e->target.first + i;
+        if (!add_port(r, draft, e->at, port))
             return;
+    }
 }
 
 /* --- short syntax: [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL] ---------------------------------- */
@@ -110,7 +163,7 @@ static bool take_protocol(struct reader *r, const struct yaml *at, const char *n
                           enum protocol *ret)
 {
     for (int i = 0; protocol_names[i]; i++)
-        if (strcmp(name, protocol_names[i]) == 0) {
+        if (strcasecmp(name, protocol_names[i]) == 0) {
             *ret = (enum protocol)i;
             return true;
         }
@@ -120,14 +173,14 @@ static bool take_protocol(struct reader *r, const struct yaml *at, const char *n
 
 static void read_short(struct reader *r, const struct yaml *value, struct compose_draft *draft)
 {
-    struct port_entry e = {.at = value, .target_given = true};
+    struct port_entry e = {.at = value};
     cleanup_free char *text = compose_text(r, value);
     if (!text)
         return;
     char *slash = strchr(text, '/');
     if (slash) {
         *slash = '\0';
-        if (!take_protocol(r, value, slash + 1, &e.protocol))
+        if (slash[1] && !take_protocol(r, value, slash + 1, &e.protocol))
             return;
     }
     char *target = strrchr(text, ':');
@@ -136,14 +189,11 @@ static void read_short(struct reader *r, const struct yaml *value, struct compos
         char *published = strrchr(text, ':');
         if (published) {
             *published++ = '\0';
-            if (!take_address(r, value, text))
+            if (!take_address(r, value, text, &e))
                 return;
         }
-        e.published_given = true;
-        if (!parse_range(published ? published : text, &e.published)) {
-            bad_port(r, value, published ? published : text);
+        if (!take_published(r, value, published ? published : text, &e))
             return;
-        }
     }
     if (!parse_range(target ? target : text, &e.target))
         bad_port(r, value, target ? target : text);
@@ -153,35 +203,26 @@ static void read_short(struct reader *r, const struct yaml *value, struct compos
 
 /* --- long syntax --------------------------------------------------------------------------- */
 
-static bool read_range(struct reader *r, const struct yaml *value, struct range *ret)
-{
-    cleanup_free char *text = compose_text(r, value);
-    if (!text)
-        return false;
-    if (parse_range(text, ret))
-        return true;
-    bad_port(r, value, text);
-    return false;
-}
-
 static void read_target(struct reader *r, const struct yaml *value, void *object)
 {
     struct port_entry *e = object;
-    e->target_given = read_range(r, value, &e->target);
+    cleanup_free char *text = compose_text(r, value);
+    if (text && !parse_range(text, &e->target))
+        bad_port(r, value, text);
 }
 
 static void read_published(struct reader *r, const struct yaml *value, void *object)
 {
-    struct port_entry *e = object;
-    e->published_given = read_range(r, value, &e->published);
+    cleanup_free char *text = compose_text(r, value);
+    if (text)
+        take_published(r, value, text, object);
 }
 
 static void read_host_ip(struct reader *r, const struct yaml *value, void *object)
 {
-    (void)object;
     cleanup_free char *text = compose_text(r, value);
     if (text)
-        take_address(r, value, text);
+        take_address(r, value, text, object);
 }
 
 static const struct compose_key port_keys[] = {
@@ -197,10 +238,11 @@ static const struct compose_key port_keys[] = {
 static void read_long(struct reader *r, const struct yaml *value, struct compose_draft *draft)
 {
     struct port_entry e = {.at = value};
+    size_t errors = r->errs->n + r->errs->more;
     compose_section(r, value, port_keys, ARRAY_SIZE(port_keys), &e);
     if (!yaml_get(value, "target"))
         compose_error(r, value, "a port needs a target:");
-    else if (e.target_given && (e.published_given || !yaml_get(value, "published")))
+    else if (r->errs->n + r->errs->more == errors)
         add_entry(r, draft, &e);
 }
 

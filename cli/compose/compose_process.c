@@ -5,6 +5,8 @@
 #include "base/base.h"
 #include "base/container/architecture.h"
 
+#include <ctype.h>
+
 static struct spec *spec_of(void *object)
 {
     return &((struct compose_draft *)object)->service->spec;
@@ -39,6 +41,14 @@ void compose_read_platform(struct reader *r, const struct yaml *value, void *obj
     cleanup_free char *text = compose_text(r, value);
     if (!text)
         return;
+    for (char *c = text; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    if (str_equal(text, "linux"))
+        return;
+    if (!strchr(text, '/') && !str_equal(text, "windows")) { /* "amd64" */
+        cleanup_free char *architecture = text;
+        text = str_printf("linux/%s", architecture);
+    }
     char *slash = strchr(text, '/');
     if (slash && strncmp(text, "linux/", strlen("linux/")) != 0) {
         compose_error(r, value, "'%.64s': the nodes run Linux: linux/ARCHITECTURE", text);
@@ -70,10 +80,9 @@ void compose_read_pull_policy(struct reader *r, const struct yaml *value, void *
         compose_error(r, value, "images are not built here; missing, always and never are known");
     else if (strcmp(text, "daily") == 0 || strcmp(text, "weekly") == 0 ||
              strcmp(text, "refresh") == 0 || str_starts(text, "every_"))
-        compose_error(r, value,
-                      "'%.64s': a task runs what its image was when the service was deployed; use "
-                      "always, and deploy when you want a newer one",
-                      text);
+        compose_warn(r, value,
+                     "'%.64s' has no effect here: 'wherry deploy --pull' looks for newer images",
+                     text);
     else
         compose_error(r, value, "'%.64s' must be missing (or if_not_present), always or never",
                       text);

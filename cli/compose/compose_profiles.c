@@ -23,10 +23,10 @@ static bool is_name(const char *text)
 static bool is_in(const char *list, const char *name)
 {
     while (*list) {
-        size_t len = strcspn(list, ",");
+        size_t len = strcspn(list, ", ");
         if ((len == 1 && *list == '*') || (strlen(name) == len && strncmp(list, name, len) == 0))
             return true;
-        list += len + (list[len] == ',');
+        list += len + (list[len] != '\0');
     }
     return false;
 }
@@ -60,7 +60,7 @@ bool compose_profile_is_active(struct reader *r, const struct yaml *service)
         active = profiles->n == 0;
         for (size_t i = 0; i < profiles->n; i++) {
             cleanup_free char *name = compose_text(r, profiles->items[i]);
-            if (name && !is_name(name))
+            if (name && *name && !is_name(name))
                 compose_error(r, profiles->items[i],
                               "'%.64s' is no name of a profile: letters, digits, '_', '.', '-'",
                               name);

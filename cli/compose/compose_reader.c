@@ -2,6 +2,7 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
+#include "cli/compose/saved_text.h"
 
 #include <stdarg.h>
 
@@ -72,6 +73,9 @@ void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...
     va_start(args, fmt);
     buf_vprintf(&b, fmt, args);
     va_end(args);
+    const char *odd = at && at->text ? saved_text_lookalike(at->text) : NULL;
+    if (odd)
+        buf_printf(&b, "; it has %s", odd);
     note_add(r->errs->items, &r->errs->n, &r->errs->more, line, column, &b);
 }
 
@@ -166,6 +170,8 @@ const char *compose_kind(const struct yaml *node)
 static const char *scope_get(void *data, const char *name)
 {
     struct reader *r = data;
+    if (r->project.name && strcmp(name, "COMPOSE_PROJECT_NAME") == 0)
+        return r->project.name;
     if (r->options->lookup)
         return r->options->lookup(r->options->lookup_data, name);
     const char *value = getenv(name);
@@ -248,12 +254,12 @@ void compose_read_text(struct reader *r, const struct yaml *node, char **ret)
 
 bool compose_read_bool(struct reader *r, const struct yaml *node, bool *ret)
 {
-    static const char *const names[] = {"false", "no", "off", "true", "yes", "on"};
+    static const char *const names[] = {"false", "no", "off", "n", "true", "yes", "on", "y"};
     cleanup_free char *text = compose_text(r, node);
     if (!text)
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (strcmp(text, names[i]) != 0)
+        if (strcasecmp(text, names[i]) != 0)
             continue;
         *ret = i >= ARRAY_SIZE(names) / 2;
         return true;
@@ -262,13 +268,31 @@ bool compose_read_bool(struct reader *r, const struct yaml *node, bool *ret)
     return false;
 }
 
+/* Other ways of YAML to write a whole number: 65_536, +1, 2.0, 1e3, 0x10. */
+static bool yaml_number(const char *text, int64_t min, int64_t max, int64_t *ret)
+{
+    cleanup_buf struct buf digits = BUF_INIT;
+    char *end;
+    for (; *text; text++)
+        if (*text != '_')
+            buf_putc(&digits, *text);
+    double value = strtod(str_or_empty(digits.data), &end);
+    if (digits.len == 0 || *end || !(value > -1e15 && value < 1e15))
+        return false;
+    int64_t whole = (int64_t)value;
+    if ((double)whole != value || whole < min || whole > max)
+        return false;
+    *ret = whole;
+    return true;
+}
+
 bool compose_read_number(struct reader *r, const struct yaml *node, int64_t min, int64_t max,
                          int64_t *ret)
 {
     cleanup_free char *text = compose_text(r, node);
     if (!text)
         return false;
-    if (compose_number(text, min, max, ret))
+    if (compose_number(text, min, max, ret) || yaml_number(text, min, max, ret))
         return true;
     compose_error(r, node, "'%.64s' must be a whole number from %lld to %lld", text, (long long)min,
                   (long long)max);
@@ -305,9 +329,7 @@ bool compose_read_milli(struct reader *r, const struct yaml *node, int64_t *ret_
         return false;
     if (compose_milli(text, ret_milli))
         return true;
-    compose_error(r, node,
-                  "'%.64s' must be a number of CPUs such as 2 or 0.5, with at most 3 decimals",
-                  text);
+    compose_error(r, node, "'%.64s' must be a number of CPUs such as 2 or 0.5", text);
     return false;
 }
 
@@ -318,7 +340,7 @@ int compose_read_choice(struct reader *r, const struct yaml *node, const char *c
         return -1;
     cleanup_buf struct buf all = BUF_INIT;
     for (int i = 0; names[i]; i++) {
-        if (strcmp(text, names[i]) == 0)
+        if (strcasecmp(text, names[i]) == 0)
             return i;
         buf_printf(&all, "%s%s", i == 0 ? "" : names[i + 1] ? ", " : " or ", names[i]);
     }
@@ -345,9 +367,13 @@ bool compose_is_map(struct reader *r, const struct yaml *node, const char *meant
 
 void compose_check_name(struct reader *r, const struct yaml *at, const char *name)
 {
-    if (!name_is_valid(name))
-        compose_error(r, at, "'%.64s' is no valid name; use a-z, 0-9, '_' and '-', 63 at most",
-                      name);
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    size_t len = strlen(name);
+    if (len == 0 || len > DNS_NAME_MAX || strspn(name, letters) != len)
+        compose_error(r, at,
+                      "'%.64s' is no valid name; use letters, digits, '.', '_' and '-', %d at most",
+                      name, DNS_NAME_MAX);
 }
 
 void compose_use(struct compose_uses *uses, const struct compose_draft *draft, const char *name,

@@ -53,8 +53,9 @@ struct compose_scope {
 };
 
 /* Append @text with its variables replaced to @out: $NAME, ${NAME}, ${NAME:-word}, ${NAME-word},
- * ${NAME:?word}, ${NAME?word}, ${NAME:+word}, ${NAME+word}, words nested; "$$" is a dollar sign.
- * Past COMPOSE_TEXT_MAX bytes ERR_TOOBIG, on wrong syntax or a required variable ERR_INVALID. */
+ * ${NAME:?word}, ${NAME?word}, ${NAME:+word}, ${NAME+word}, words nested; "$$" is a dollar sign, as
+ * is one that no name follows. Past COMPOSE_TEXT_MAX bytes ERR_TOOBIG, on wrong syntax or a
+ * required variable ERR_INVALID. */
 int compose_interpolate(const char *text, const struct compose_scope *scope, struct buf *out,
                         struct err *err);
 
@@ -70,7 +71,8 @@ void compose_env_release(struct compose_env *env);
 /* Sort by name and keep the last of each; variables taken away stay, with NULL. */
 void compose_env_settle(struct compose_env *env);
 
-/* Refuse (ERR_INVALID) a variable so long that Linux starts no program with it. */
+/* Refuse (ERR_INVALID) a variable that is no UTF-8, or so long that Linux starts no program with
+ * it. */
 int compose_env_check(const char *name, const char *value, struct err *err);
 
 /* Add the lines of an env file to @env: NAME=VALUE, "export " before it, comments, '...' as it is,
@@ -80,6 +82,9 @@ int compose_env_check(const char *name, const char *value, struct err *err);
 int compose_env_parse(const char *text, const struct compose_scope *scope, struct compose_env *env,
                       int *ret_line, struct err *err);
 
+/* The same for `format: raw`: a value is the rest of its line, as it stands. Cuts @text up. */
+void compose_env_parse_raw(char *text, const struct compose_scope *scope, struct compose_env *env);
+
 /* --- values (compose_values.c) ------------------------------------------------------------- */
 
 /* "1m30s", "500ms", "1.5h" in milliseconds, at most 100 years; more than 0 is at least 1. */
@@ -88,7 +93,7 @@ bool compose_duration(const char *text, int64_t *ret_ms);
 /* "64M", "1gb", "0.5g", "1024" in bytes, units of 1024. */
 bool compose_size(const char *text, int64_t *ret_bytes);
 
-/* "0.5" in thousandths; not more than three digits after the point. */
+/* "0.5" in thousandths; rounded up. */
 bool compose_milli(const char *text, int64_t *ret_milli);
 
 /* A decimal number in @min..@max. */
@@ -122,7 +127,9 @@ struct compose_draft {
     const struct yaml *image, *restart, *restart_policy, *scale, *replicas, *max_per_node;
     const struct yaml *networks, *network_mode, *container_name, *parallelism;
     const struct yaml *probe;
-    const struct yaml *job; /* the first key that only jobs have */
+
+    const struct yaml *node; /* its mapping */
+    const struct yaml *job;  /* the first key that only jobs have */
     const struct yaml *cpu_period, *cpu_quota;
     int64_t cpu_period_us, cpu_quota_us;
     const struct yaml **depends_at; /* of each spec.depends_on */
@@ -188,9 +195,9 @@ struct reader {
     size_t text_left; /* of COMPOSE_TEXTS_MAX */
     char **unset;     /* variables already warned of */
     size_t unset_n;
-    int *published; /* COMPOSE_PUBLISHED_MAX of them, by protocol and port: 1 + index of the service
-                     */
-    /* Of the top level. */
+    bool *published; /* COMPOSE_PUBLISHED_MAX of them, by protocol and port: some service has it */
+    size_t ports_n, port_work; /* of all services so far */
+                               /* Of the top level. */
     const struct yaml *services, *networks, *volumes, *configs, *secrets;
     struct compose_uses network_uses, volume_uses, config_uses, secret_uses;
     struct compose_network *network_defs;
@@ -259,15 +266,16 @@ int compose_read_choice(struct reader *r, const struct yaml *node, const char *c
 bool compose_is_list(struct reader *r, const struct yaml *node, const char *meant);
 bool compose_is_map(struct reader *r, const struct yaml *node, const char *meant);
 
-/* Report @name when it is not one of ours (name_is_valid). */
+/* Report @name unless Compose allows it: letters, digits, '.', '_' and '-'. */
 void compose_check_name(struct reader *r, const struct yaml *at, const char *name);
 
 typedef void (*compose_read_cb)(struct reader *r, const struct yaml *value, void *object);
 
 enum compose_key_state {
-    KEY_READ,         /* honoured */
-    KEY_NOTED,        /* asks for nothing that differs: accepted */
-    KEY_LATER,        /* valid, but not honoured now */
+    KEY_READ,    /* honoured */
+    KEY_NOTED,   /* asks for nothing that differs: accepted */
+    KEY_LATER,   /* valid, but not honoured now */
+    KEY_IGNORED, /* valid, without meaning here: a warning with its advice, unless it is false */
     KEY_LATER_IF_SET, /* the same, but false asks for nothing */
     KEY_REFUSED,      /* valid, but not for us: advice says why and what to do */
 };
@@ -348,6 +356,14 @@ void compose_read_labels(struct reader *r, const struct yaml *value, void *objec
 void compose_read_label_file(struct reader *r, const struct yaml *value, void *object);
 /* Put environment and labels into the spec. */
 void compose_settle_environment(struct reader *r, struct compose_draft *draft);
+
+/* compose_names.c */
+void compose_read_links(struct reader *r, const struct yaml *value, void *object);
+void compose_read_external_links(struct reader *r, const struct yaml *value, void *object);
+
+/* The last step: services whose names the cluster does not take ("My.App") get others ("my-app").
+ */
+void compose_settle_names(struct reader *r);
 
 /* compose_ports.c */
 void compose_read_ports(struct reader *r, const struct yaml *value, void *object);
@@ -430,6 +446,9 @@ void compose_read_wherry(struct reader *r, const struct yaml *value, void *objec
 /* compose_health.c */
 void compose_read_health(struct reader *r, const struct yaml *value, void *object);
 void compose_read_depends(struct reader *r, const struct yaml *value, void *object);
+/* Have @draft wait for the start of @service, unless it depends on it already. */
+void compose_imply_dependency(struct reader *r, struct compose_draft *draft, const struct yaml *at,
+                              const char *service);
 
 /* compose_check.c: what holds between services: references, cycles, full names. */
 void compose_check(struct reader *r);

@@ -118,9 +118,9 @@ static void read_apparmor(struct reader *r, const struct yaml *at, const char *v
 static void read_no_new_privileges(struct reader *r, const struct yaml *at, const char *value,
                                    struct container_options *o)
 {
-    if (!value || strcmp(value, "true") == 0)
+    if (!value || strcasecmp(value, "true") == 0)
         o->no_new_privileges = true;
-    else if (strcmp(value, "false") == 0)
+    else if (strcasecmp(value, "false") == 0)
         o->no_new_privileges = false;
     else
         compose_error(r, at, "no-new-privileges is true or false");
@@ -142,7 +142,9 @@ static void read_security(struct reader *r, const struct yaml *at, struct contai
     else if (strcmp(text, "apparmor") == 0)
         read_apparmor(r, at, str_or_empty(value), o);
     else if (strcmp(text, "label") == 0 && !str_equal(value, "disable"))
-        compose_error(r, at, "label: the nodes use no SELinux labels; label=disable is accepted");
+        compose_warn(r, at, "'label' has no effect here: the nodes use no SELinux labels");
+    else if (str_equal(text, "systempaths") || str_equal(text, "writable-cgroups"))
+        compose_warn(r, at, "'%s' has no effect here; 'privileged: true' includes it", text);
     else if (strcmp(text, "label") != 0)
         compose_error(r, at,
                       "'%.64s' is not supported yet; no-new-privileges, seccomp and apparmor are",

@@ -65,8 +65,7 @@ static void warn_shell_words(struct reader *r, const struct yaml *value, char *c
             }
 }
 
-/* A list as it is, or text split as a shell does. False for nothing, which means "the image's". */
-static bool read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n)
+bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n)
 {
     if (value->kind == YAML_NULL)
         return false;
@@ -96,13 +95,13 @@ static bool read_words(struct reader *r, const struct yaml *value, char ***ret, 
 static void read_command(struct reader *r, const struct yaml *value, void *object)
 {
     struct spec *spec = spec_of(object);
-    spec->command_set = read_words(r, value, &spec->command, &spec->command_n);
+    spec->command_set = compose_read_words(r, value, &spec->command, &spec->command_n);
 }
 
 static void read_entrypoint(struct reader *r, const struct yaml *value, void *object)
 {
     struct spec *spec = spec_of(object);
-    spec->entrypoint_set = read_words(r, value, &spec->entrypoint, &spec->entrypoint_n);
+    spec->entrypoint_set = compose_read_words(r, value, &spec->entrypoint, &spec->entrypoint_n);
 }
 
 /* --- plain texts --------------------------------------------------------------------------- */
@@ -118,13 +117,18 @@ static void read_working_dir(struct reader *r, const struct yaml *value, void *o
 static void read_hostname(struct reader *r, const struct yaml *value, void *object)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                  ".-";
+                                  ".-_";
     char **name = &spec_of(object)->hostname;
     compose_read_text(r, value, name);
     size_t len = strlen(str_or_empty(*name));
+    if (*name && strstr(*name, "{{")) {
+        compose_warn(r, value,
+                     "Swarm's templates are not filled in; each task is called SERVICE-SLOT");
+        free(steal(name));
+    }
     if (*name && (len == 0 || len > 63 || strspn(*name, letters) != len || (*name)[0] == '-'))
         compose_error(r, value,
-                      "'%.64s' is no host name; use letters, digits, '.' and '-', 63 at most",
+                      "'%.64s' is no host name; use letters, digits, '.', '_' and '-', 63 at most",
                       *name);
 }
 
@@ -154,20 +158,19 @@ static void read_container_name(struct reader *r, const struct yaml *value, void
 static void read_expose(struct reader *r, const struct yaml *value, void *object)
 {
     (void)object;
-    if (!compose_is_list(r, value, "a list of ports"))
+    if (value->kind == YAML_NULL || !compose_is_list(r, value, "a list of ports"))
         return;
     for (size_t i = 0; i < value->n; i++) {
         cleanup_free char *text = compose_text(r, value->items[i]);
-        if (text && (!*text || strspn(text, "0123456789-/tcpud") != strlen(text)))
+        if (text && strspn(text, "0123456789-:/stcpudSTCPUD") != strlen(text))
             compose_error(r, value->items[i], "'%.64s' must be a port such as 80 or 53/udp", text);
     }
 }
 
 /* --- the table ----------------------------------------------------------------------------- */
 
-static const char by_name[] = "services of a network reach each other by name without it";
-static const char windows[] = "is for Windows containers; use cpus: or deploy.resources";
-static const char realtime[] = "takes a kernel that shares out real time between groups, which "
+static const char windows[] = "it is for Windows containers; use cpus: or deploy.resources";
+static const char realtime[] = "it takes a kernel that shares out real time between groups, which "
                                "those with cgroups of version 2 do not; ulimits: {rtprio: N} and "
                                "cap_add: [SYS_NICE] let a program ask for it itself";
 
@@ -247,34 +250,36 @@ static const struct compose_key service_keys[] = {
     {"cgroup", .read = compose_read_cgroup},
     {"isolation", .read = compose_read_isolation},
     {"build", .state = KEY_NOTED}, /* check_build */
-    {"cgroup_parent", KEY_REFUSED,
+    {"cgroup_parent", KEY_IGNORED,
      .advice =
          "each task has a group of its own below the daemon's, by which it is limited, counted and "
          "ended; limit it with deploy.resources"},
-    {"cpu_count", KEY_REFUSED, .advice = windows},
-    {"cpu_percent", KEY_REFUSED, .advice = windows},
-    {"cpu_rt_period", KEY_REFUSED, .advice = realtime},
-    {"cpu_rt_runtime", KEY_REFUSED, .advice = realtime},
-    {"credential_spec", KEY_REFUSED, .advice = "is for Windows containers"},
-    {"gpus", KEY_REFUSED,
+    {"cpu_count", KEY_IGNORED, .advice = windows},
+    {"cpu_percent", KEY_IGNORED, .advice = windows},
+    {"cpu_rt_period", KEY_IGNORED, .advice = realtime},
+    {"cpu_rt_runtime", KEY_IGNORED, .advice = realtime},
+    {"credential_spec", KEY_IGNORED, .advice = "it is for Windows containers"},
+    {"gpus", KEY_IGNORED,
      .advice = "drivers of GPUs are not set up in containers yet; name the device files of the "
                "nodes under "
                "devices:, and bind-mount the driver's libraries"},
-    {"attach", KEY_LATER_IF_SET, .advice = "a deploy attaches to nothing; see `wherry logs`"},
+    {"attach", KEY_IGNORED, .advice = "a deploy attaches to nothing; see `wherry logs`"},
     {"configs", .read = compose_read_configs},
-    {"develop", KEY_LATER, .advice = "leave it to the file you develop with"},
+    {"develop", KEY_IGNORED, .advice = "no files are watched; deploy again after a change"},
     {"extends", .state = KEY_NOTED}, /* compose_extend */
-    {"external_links", .state = KEY_LATER},
-    {"links", KEY_LATER, .advice = by_name},
-    {"mac_address", .state = KEY_LATER},
-    {"models", .state = KEY_LATER},
-    {"post_start", .state = KEY_LATER},
-    {"pre_stop", .state = KEY_LATER},
+    {"external_links", .read = compose_read_external_links},
+    {"links", .state = KEY_NOTED}, /* after depends_on */
+    {"mac_address", KEY_IGNORED, .advice = "a task's MAC follows from its address"},
+    {"models", KEY_IGNORED,
+     .advice = "run the model as a service, and set its URL in environment:"},
+    {"post_start", .read = compose_read_post_start},
+    {"pre_stop", .read = compose_read_pre_stop},
     {"profiles", .state = KEY_NOTED}, /* see compose_profiles.c */
-    {"provider", .state = KEY_LATER},
-    {"pull_refresh_after", .state = KEY_LATER},
+    {"provider", KEY_REFUSED,
+     .advice = "needs a plug-in of Docker; run an image, or remove the service"},
+    {"pull_refresh_after", KEY_IGNORED, .advice = "'wherry deploy --pull' looks for newer images"},
     {"secrets", .read = compose_read_secrets},
-    {"use_api_socket", .state = KEY_LATER_IF_SET},
+    {"use_api_socket", KEY_IGNORED, .advice = "Wherry has no Docker API"},
     {"volumes_from", KEY_LATER, .advice = "name the volume in both services"},
 };
 
@@ -326,6 +331,9 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
         compose_error(r, draft->key, "has no image; name one with image:");
     if (spec->entrypoint_set && !spec->command_set)
         spec->command_set = true; /* the image's command is for the image's entrypoint */
+    draft->node = node;
+    if (yaml_get(node, "links"))
+        compose_read_links(r, yaml_get(node, "links"), draft);
     compose_settle_environment(r, draft);
     compose_settle_networks(r, draft);
     compose_settle_limits(r, draft);

@@ -51,7 +51,13 @@ bool compose_duration(const char *text, int64_t *ret_ms)
     static const struct {
         const char *name;
         int64_t us;
-    } units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600 * 1000000LL}};
+    } units[] = {{"us", 1},
+                 {"ms", 1000},
+                 {"s", 1000000},
+                 {"m", 60000000},
+                 {"h", 3600 * 1000000LL},
+                 {"d", 86400 * 1000000LL},
+                 {"w", 7 * 86400 * 1000000LL}};
     int64_t total_us = 0;
     if (strcmp(text, "0") == 0) {
         *ret_ms = 0;
@@ -98,7 +104,7 @@ bool compose_size(const char *text, int64_t *ret_bytes)
 bool compose_milli(const char *text, int64_t *ret_milli)
 {
     int64_t whole, fraction;
-    return decimal(&text, &whole, &fraction) && !*text && fraction % (fraction_unit / 1000) == 0 &&
+    return decimal(&text, &whole, &fraction) && !*text &&
            scaled(whole, fraction, 1000, 1000000000, ret_milli);
 }
 

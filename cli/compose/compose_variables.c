@@ -2,6 +2,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "cli/text/utf8.h"
 
 enum {
     NESTING_MAX = 16,
@@ -28,8 +29,9 @@ static int put(struct buf *out, const char *text, size_t len, struct err *err)
     return 0;
 }
 
-/* Where the "}" is that ends the expression whose content starts at @s, or NULL. */
-static const char *closing_brace(const char *s, const char *end)
+/* Where the "}" is that ends the expression whose content starts at @s, or NULL. With @all_braces
+ * those of JSON count too. */
+static const char *closing_brace(const char *s, const char *end, bool all_braces)
 {
     int depth = 1;
     for (; s < end; s++) {
@@ -37,6 +39,8 @@ static const char *closing_brace(const char *s, const char *end)
             s++;
         else if (s[0] == '$' && s + 1 < end && s[1] == '{')
             depth++, s++;
+        else if (s[0] == '{' && all_braces)
+            depth++;
         else if (s[0] == '}' && --depth == 0)
             return s;
     }
@@ -89,9 +93,11 @@ static int put_expression(const char **s, const char *end, const struct compose_
     const char *p = *s;
     bool braces = p < end && *p == '{';
     size_t len = name_length(p + braces);
+    if (len == 0 && !braces)
+        return put(out, "$", 1, err);
     if (len == 0)
         return err_set(err, ERR_INVALID,
-                       "'$' starts no variable here; write '$$' for a dollar sign");
+                       "'${' starts no variable here; write '$$' for a dollar sign");
     char name[NAME_MAX_BYTES + 1];
     if (len > NAME_MAX_BYTES)
         return err_set(err, ERR_INVALID, "a variable's name is longer than %d bytes",
@@ -102,7 +108,9 @@ static int put_expression(const char **s, const char *end, const struct compose_
         *s = p + len;
         return put_variable(name, scope, out, err);
     }
-    const char *close = closing_brace(p + 1, end);
+    const char *close = closing_brace(p + 1, end, true);
+    if (!close)
+        close = closing_brace(p + 1, end, false);
     if (!close)
         return err_set(err, ERR_INVALID, "'${%.60s' has no closing '}'", name);
     *s = close + 1;
@@ -181,6 +189,11 @@ void compose_env_release(struct compose_env *env)
 
 int compose_env_check(const char *name, const char *value, struct err *err)
 {
+    for (size_t i = 0, n, len = strlen(value); i < len; i += n)
+        if ((n = utf8_length(value + i, len - i)) == 0)
+            return err_set(err, ERR_INVALID,
+                           "variable '%.64s': byte 0x%02x is no UTF-8; save its file as UTF-8",
+                           name, (unsigned char)value[i]);
     if (strlen(name) + strlen("=") + strlen(value) < VARIABLE_BYTES_MAX)
         return 0;
     return err_set(err, ERR_INVALID,
@@ -241,6 +254,13 @@ static void skip_blanks(struct env_file *f)
     f->s += strspn(f->s, " \t");
 }
 
+/* Before a name a no-break space is a blank too. */
+static void skip_indent(struct env_file *f)
+{
+    for (skip_blanks(f); str_starts(f->s, "\u00a0"); skip_blanks(f))
+        f->s += strlen("\u00a0");
+}
+
 static void skip_line(struct env_file *f)
 {
     f->s += strcspn(f->s, "\n");
@@ -259,6 +279,12 @@ static void put_escape(char c, struct buf *out)
     buf_putc(out, c);
 }
 
+/* In single quotes \' is a quote, except as the end of a path of Windows: 'C:\dir\'. */
+static bool is_inner_quote(const char *s)
+{
+    return *s == '\'' && !strchr("\n#", s[1 + strspn(s + 1, " \t")]);
+}
+
 /* A quoted value, from behind its opening quote to behind the closing one. */
 static int quoted(struct env_file *f, char quote, struct buf *out, struct err *err)
 {
@@ -273,6 +299,8 @@ static int quoted(struct env_file *f, char quote, struct buf *out, struct err *e
         if (quote == '"' && c == '\\' && *f->s) {
             c = *f->s++;
             put_escape(c, out);
+        } else if (c == '\\' && is_inner_quote(f->s)) {
+            buf_putc(out, *f->s++);
         } else {
             buf_putc(out, c);
         }
@@ -286,8 +314,7 @@ static void unquoted(struct env_file *f, struct buf *out)
 {
     const char *end = f->s + strcspn(f->s, "\n");
     const char *comment = f->s;
-    while (comment < end &&
-           !(*comment == '#' && (comment == f->s || comment[-1] == ' ' || comment[-1] == '\t')))
+    while (comment < end && !(*comment == '#' && (comment[-1] == ' ' || comment[-1] == '\t')))
         comment++;
     const char *last = comment;
     while (last > f->s && strchr(" \t\r", last[-1]))
@@ -327,9 +354,17 @@ static int read_value(struct env_file *f, const char *name, struct err *err)
     return 0;
 }
 
+/* NAME=VALUE, or NAME: VALUE. .NET has colons in names (Logging:Level=Debug). */
+static size_t line_name_length(const char *s)
+{
+    size_t len = strcspn(s, "= \t\r\n");
+    const char *colon = memchr(s, ':', len);
+    return colon && s[len + strspn(s + len, " \t")] != '=' ? (size_t)(colon - s) : len;
+}
+
 static int read_line(struct env_file *f, struct err *err)
 {
-    skip_blanks(f);
+    skip_indent(f);
     if (strchr("#\r\n", *f->s)) {
         skip_line(f);
         return 0;
@@ -337,7 +372,7 @@ static int read_line(struct env_file *f, struct err *err)
     if (str_starts(f->s, "export ") || str_starts(f->s, "export\t"))
         f->s += sizeof("export");
     skip_blanks(f);
-    size_t len = strcspn(f->s, "= \t\r\n");
+    size_t len = line_name_length(f->s);
     if (len == 0 || len > NAME_MAX_BYTES)
         return err_set(err, ERR_INVALID, "a line must be NAME=VALUE");
     char name[NAME_MAX_BYTES + 1];
@@ -345,7 +380,7 @@ static int read_line(struct env_file *f, struct err *err)
     name[len] = '\0';
     f->s += len;
     f->s += strspn(f->s, " \t\r");
-    if (*f->s == '=') {
+    if (*f->s == '=' || *f->s == ':') {
         f->s++;
         return read_value(f, name, err);
     }
@@ -377,4 +412,15 @@ int compose_env_parse(const char *text, const struct compose_scope *scope, struc
         }
     }
     return 0;
+}
+
+void compose_env_parse_raw(char *text, const struct compose_scope *scope, struct compose_env *env)
+{
+    for (char *line; (line = strsep(&text, "\n"));) {
+        line += strspn(line, " \t");
+        const char *name = strsep(&line, "=");
+        const char *value = line ? line : scope->get(scope->data, name);
+        if (*name && *name != '#' && value)
+            compose_env_add(env, name, value);
+    }
 }

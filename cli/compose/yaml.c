@@ -2,6 +2,7 @@
 #include "cli/compose/yaml.h"
 
 #include "base/base.h"
+#include "cli/compose/saved_text.h"
 #include "cli/text/utf8.h"
 
 #include <libfyaml.h>
@@ -437,25 +438,38 @@ static int parse_node(struct parser *p, struct fy_event *event, int depth, struc
     return 0;
 }
 
+/* An empty document, as after a last "---", adds nothing. */
+static int parse_document(struct parser *p, struct fy_event *event)
+{
+    struct yaml_document *d = &p->document;
+    struct yaml *root = NULL;
+    if (parse_node(p, event, 0, &root) < 0 || !root || refuse_over(p, root) < 0)
+        return ERR_INVALID;
+    if (!d->root || d->root->kind == YAML_NULL) {
+        d->root = root;
+        return 0;
+    }
+    if (root->kind == YAML_NULL)
+        return 0;
+    if (!d->later)
+        d->later = yaml_new(d, YAML_LIST, root);
+    yaml_add_item(d->later, root);
+    return add_weight(p, d->later, root);
+}
+
 static int parse_stream(struct parser *p)
 {
-    int documents = 0;
     for (;;) {
         struct fy_event *event = fy_parser_parse(p->fy);
         if (!event)
             return fy_parser_get_stream_error(p->fy) ? library_error(p) : 0;
-        const struct fy_mark *mark = fy_event_start_mark(event);
         int rc = 0;
         switch (event->type) {
         case FYET_NONE:
         case FYET_STREAM_START:
         case FYET_STREAM_END:
         case FYET_DOCUMENT_END:
-            break;
         case FYET_DOCUMENT_START:
-            if (documents++ > 0)
-                rc = fail(p, mark ? mark->line + 1 : 1, 1,
-                          "a second document starts here; a file holds one");
             break;
         case FYET_MAPPING_START:
         case FYET_MAPPING_END:
@@ -463,9 +477,7 @@ static int parse_stream(struct parser *p)
         case FYET_SEQUENCE_END:
         case FYET_SCALAR:
         case FYET_ALIAS:
-            rc = parse_node(p, event, 0, &p->document.root);
-            if (rc == 0)
-                rc = refuse_over(p, p->document.root);
+            rc = parse_document(p, event);
             break;
         }
         fy_parser_event_free(p->fy, event);
@@ -530,7 +542,8 @@ static int parse_text(const char *text, size_t len, struct yaml_document *ret,
     p.diag = fy_diag_create(&quiet);
     check(p.diag);
     fy_diag_set_collect_errors(p.diag, true);
-    struct fy_parse_cfg config = {.flags = FYPCF_DEFAULT_VERSION_1_2 | FYPCF_JSON_NONE,
+    struct fy_parse_cfg config = {.flags = FYPCF_DEFAULT_VERSION_1_2 | FYPCF_JSON_NONE |
+                                           FYPCF_SLOPPY_FLOW_INDENTATION,
                                   .diag = p.diag};
     p.fy = fy_parser_create(&config);
     check(p.fy);
@@ -549,7 +562,8 @@ static int parse_text(const char *text, size_t len, struct yaml_document *ret,
     return rc;
 }
 
-int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error)
+static int parse_plain(const char *text, size_t len, struct yaml_document *ret,
+                       struct yaml_error *error)
 {
     struct parser p = {.error = error};
     if (check_bytes(&p, text, len) < 0)
@@ -562,4 +576,29 @@ int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct y
     if (some < len && parse_text(text, some, &begin, error, &too_deep) == 0)
         yaml_release(&begin);
     return too_deep ? ERR_INVALID : parse_text(text, len, ret, error, &too_deep);
+}
+
+/* Text from a web page has characters that look right. The parser stumbles there, or a line later.
+ */
+static void name_lookalike(char *text, struct yaml_error *error)
+{
+    for (int n = 1; text && n <= error->line; n++) {
+        const char *line = strsep(&text, "\n");
+        const char *name = n >= error->line - 1 ? saved_text_lookalike(line) : NULL;
+        size_t len = strlen(error->msg);
+        if (name) {
+            snprintf(error->msg + len, sizeof(error->msg) - len, "; line %d has %s", n, name);
+            return;
+        }
+    }
+}
+
+int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error)
+{
+    cleanup_buf struct buf plain = BUF_INIT;
+    saved_text_decode(text, len, &plain);
+    int rc = parse_plain(str_or_empty(plain.data), plain.len, ret, error);
+    if (rc < 0)
+        name_lookalike(plain.data, error);
+    return rc;
 }

@@ -4,7 +4,7 @@
  *
  * Aliases are the node they point to, shared, and merge keys ("<<") are carried out, so a tree may
  * be a graph but never has a cycle. A text that would grow past the limits below when expanded is
- * refused, as are duplicate keys, keys that are no scalars, a second document, and tags but the
+ * refused, as are duplicate keys, keys that are no scalars, and tags but the
  * core schema's and the two that Compose has for merging. Pure; any thread.
  */
 #ifndef WHERRY_CLI_COMPOSE_YAML_H
@@ -57,7 +57,8 @@ struct yaml {
 };
 
 struct yaml_document {
-    struct yaml *root; /* NULL when the text holds no document */
+    struct yaml *root;  /* NULL when the text holds no document */
+    struct yaml *later; /* a list of the documents after the first, or NULL */
     struct yaml **nodes;
     size_t nodes_n;
 };
@@ -68,7 +69,8 @@ struct yaml_error {
     char msg[240];
 };
 
-/* Parse @len bytes. Returns 0, or ERR_INVALID with @error filled and *@ret untouched. */
+/* Parse @len bytes, saved as saved_text.h allows. Returns 0, or ERR_INVALID with @error filled and
+ * *@ret untouched. */
 int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error);
 
 /* Free the tree. */

@@ -6,11 +6,15 @@
 struct port {
     int published, target; /* 0: none */
     const char *rest;      /* "/tcp" */
+    const char *address;   /* "127.0.0.1:" */
+    int address_len;
 };
 
 static struct port port_of(const char *text)
 {
-    struct port p = {0};
+    const char *colon = strrchr(text, ':');
+    struct port p = {.address = text, .address_len = colon ? (int)(colon + 1 - text) : 0};
+    text += p.address_len;
     int at = 0;
     if (sscanf(text, "%5d->%5d%n", &p.published, &p.target, &at) != 2 || text[at] != '/' ||
         p.published <= 0 || p.target <= 0)
@@ -22,7 +26,9 @@ static struct port port_of(const char *text)
 static bool follows(const struct port *p, const struct port *before)
 {
     return before->published > 0 && p->published == before->published + 1 &&
-           p->target == before->target + 1 && strcmp(p->rest, before->rest) == 0;
+           p->target == before->target + 1 && strcmp(p->rest, before->rest) == 0 &&
+           p->address_len == before->address_len &&
+           strncmp(p->address, before->address, (size_t)p->address_len) == 0;
 }
 
 void port_ranges(char *const *ports, size_t n, struct buf *out)
@@ -39,7 +45,7 @@ void port_ranges(char *const *ports, size_t n, struct buf *out)
         if (end == i + 1)
             buf_puts(out, ports[i]);
         else
-            buf_printf(out, "%d-%d->%d-%d%s", first.published, last.published, first.target,
-                       last.target, first.rest);
+            buf_printf(out, "%.*s%d-%d->%d-%d%s", first.address_len, first.address, first.published,
+                       last.published, first.target, last.target, first.rest);
     }
 }

@@ -34,6 +34,14 @@ static bool covers_system(const struct spec *spec)
     return found;
 }
 
+static bool has_privileged(const struct hook_spec *hooks, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (hooks[i].privileged)
+            return true;
+    return false;
+}
+
 int privilege_check(const struct spec *spec, const char *service, struct err *err)
 {
     const struct container_options *o = &spec->options;
@@ -42,6 +50,8 @@ int privilege_check(const struct spec *spec, const char *service, struct err *er
         const char *what;
     } asks[] = {
         {o->privileged, "privileged: true"},
+        {has_privileged(spec->post_start, spec->post_start_n), "a privileged post_start"},
+        {has_privileged(spec->pre_stop, spec->pre_stop_n), "a privileged pre_stop"},
         {adds_capability(o), "cap_add: of a capability that containers do not have"},
         {o->devices_n > 0, "devices:"},
         {o->device_rules_n > 0, "device_cgroup_rules:"},

@@ -287,12 +287,61 @@ static bool find_node(const struct names *names, const char *whole, struct name_
     return true;
 }
 
+/* The name that @name stands for by the links of the asker's service, or NULL. */
+static const char *find_link(const struct names *names, const struct named_task *asker,
+                             const char *name)
+{
+    if (!asker || asker->service == SIZE_MAX)
+        return NULL;
+    const struct named_service *s = &names->services[asker->service];
+    for (size_t i = 0; i < s->links_n; i++)
+        if (strcasecmp(str_or_empty(s->links[i].key), name) == 0)
+            return s->links[i].value;
+    return NULL;
+}
+
+/* The N of "STACK-SERVICE-N", as Docker Compose calls a container, or once did with '_'; else 0. */
+static int64_t container_slot(const struct named_service *s, const char *name)
+{
+    const char *const parts[] = {s->stack, s->name};
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+        size_t len = strlen(parts[i]);
+        if (!str_starts(name, parts[i]) || (name[len] != '-' && name[len] != '_'))
+            return 0;
+        name += len + 1;
+    }
+    return is_number(name) ? atoll(name) : 0;
+}
+
+/* Docker also answers for a container's name and its hostname. These hide no member, and no public
+ * name: a hostname with dots is not answered. */
+static void find_container(const struct names *names, const struct named_task *asker,
+                           struct question *q, struct meant *meant)
+{
+    if (!asker || q->n != 1 ||
+        (names->nodes_n &&
+         bsearch(q->whole, names->nodes, names->nodes_n, sizeof(*names->nodes), compare_node_name)))
+        return;
+    for (size_t i = 0; i < names->services_n; i++) {
+        const struct named_service *s = &names->services[i];
+        int64_t slot = container_slot(s, q->whole);
+        if ((slot || strcasecmp(str_or_empty(s->hostname), q->whole) == 0) &&
+            shares_network(names, asker, s)) {
+            q->slot = slot;
+            add_meant(meant, s);
+        }
+    }
+}
+
 /* What is meant by @name, after "tasks." if that is before it. */
 static bool find(struct names *names, const struct named_task *asker, const char *name,
                  struct question *q, struct meant *meant)
 {
     meant->n = 0;
     if (!split(name, q))
+        return false;
+    const char *linked = find_link(names, asker, q->whole);
+    if (linked && !split(linked, q))
         return false;
     find_aliases(names, asker, q->whole, NULL, meant); /* one with dots in it */
     if (q->n > 0 && strchr(q->whole, '.') == NULL)
@@ -303,6 +352,8 @@ static bool find(struct names *names, const struct named_task *asker, const char
         find_meant(names, asker, q, 1, meant);
         q->tasks = true;
     }
+    if (meant->n == 0)
+        find_container(names, asker, q, meant);
     return meant->n > 0;
 }
 

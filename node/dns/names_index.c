@@ -59,8 +59,10 @@ static void forget(struct names *names)
     for (size_t i = 0; i < names->services_n; i++) {
         free(names->services[i].stack);
         free(names->services[i].name);
+        free(names->services[i].hostname);
         free(names->services[i].addresses);
-        free(names->services[i].ports);
+        record_free_list(&port_spec_type, names->services[i].ports, names->services[i].ports_n);
+        record_free_list(&pair_type, names->services[i].links, names->services[i].links_n);
     }
     for (size_t i = 0; i < names->tasks_n; i++) {
         free(names->tasks[i].stack);
@@ -223,6 +225,10 @@ static void read_services(struct names *names)
                                     .ports_n = rows[i].spec.ports_n};
         rows[i].spec.ports = NULL;
         rows[i].spec.ports_n = 0;
+        s->links = steal(&rows[i].spec.links);
+        s->links_n = rows[i].spec.links_n;
+        rows[i].spec.links_n = 0;
+        s->hostname = steal(&rows[i].spec.hostname);
         s->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &s->addresses_n);
         take_aliases(names, &rows[i], &aliases, &aliases_n);
         names->services_n++;

@@ -16,10 +16,13 @@ struct named_address {
 struct named_service {
     int64_t id;
     char *stack, *name;
+    char *hostname;                  /* of its spec; may be NULL */
     struct named_address *addresses; /* that stand for its tasks */
     size_t addresses_n;
     struct port_spec *ports;
     size_t ports_n;
+    struct pair *links;
+    size_t links_n;
     size_t first_task, tasks_n; /* in names.tasks */
 };
 

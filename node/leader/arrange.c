@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api.h"
+#include "store/level.h"
 #include "store/store.h"
 
 /* What a list consists of. */
@@ -92,13 +93,32 @@ void arrange_spec(struct spec *spec, const struct spec *stored)
                  stored->options.logging.options, stored->options.logging.options_n);
 }
 
+void arrange_image_check(struct spec *spec, const struct spec *stored, int level)
+{
+    struct health_spec *health = &spec->health;
+    if (health_is_checked(health) || health->image_check == IMAGE_CHECK_ON)
+        return;
+    bool older = stored && stored->health.image_check == IMAGE_CHECK_UNSET &&
+                 !health_is_checked(&stored->health) && str_equal(stored->image, spec->image);
+    if (older || level == LEVEL_FIRST || mode_is_job(spec->mode)) {
+        health->image_check = IMAGE_CHECK_UNSET;
+    } else if (health->image_check == IMAGE_CHECK_UNSET) {
+        health->image_check = IMAGE_CHECK_ON;
+        health->on_unhealthy = UNHEALTHY_KEEP;
+    }
+}
+
 void arrange(struct store *store, struct deploy_request *deploy)
 {
+    const int level = store_level(store);
     for (size_t i = 0; i < deploy->services_n; i++) {
         struct service service;
         cleanup_free char *title =
             str_printf("%s.%s", str_or_empty(deploy->name), str_or_empty(deploy->services[i].name));
-        if (store_find(store, TABLE_SERVICE, title, &service) < 0)
+        bool known = store_find(store, TABLE_SERVICE, title, &service) == 0;
+        arrange_image_check(&deploy->services[i].spec,
+                            known && !service.removed ? &service.spec : NULL, level);
+        if (!known)
             continue;
         arrange_spec(&deploy->services[i].spec, &service.spec);
         record_release(&service_type, &service);

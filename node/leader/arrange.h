@@ -21,4 +21,9 @@ void arrange(struct store *store, struct deploy_request *deploy);
  */
 void arrange_spec(struct spec *spec, const struct spec *stored);
 
+/* Decide whether @spec runs the check of its image, where its file does not say. It does, and stays
+ * up when unhealthy, as in Docker. But a service from before level 9 (@stored; NULL: a new one)
+ * stays as it is until its file names another image. @level is the cluster's. */
+void arrange_image_check(struct spec *spec, const struct spec *stored, int level);
+
 #endif

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/shorten.h"
 #include "node/base/daemon.h"
+#include "node/task/hooks.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
@@ -60,6 +61,8 @@ void agent_free(struct agent *a)
     check(!a->busy && !a->checking);
     record_release(&task_type, &a->task);
     record_release(&spec_type, &a->spec);
+    record_release(&health_spec_type, &a->check);
+    hooks_release(a);
     free(a->netns);
     free(a);
 }
@@ -84,6 +87,11 @@ static void wake_companions(const struct agent *a)
 static bool should_end(const struct agent *a)
 {
     return a->row_gone || a->halted || a->task.desired == DESIRED_END;
+}
+
+static int64_t grace_ms(const struct agent *a)
+{
+    return a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
 }
 
 /* Greater than any before, also than what an earlier process of ours said that our copy of the
@@ -305,6 +313,7 @@ void agent_on_started(struct agent *a, const struct err *err)
         a->note[0] = '\0';
         a->ailing = false;
         health_begin(a);
+        hooks_begin(a);
         agent_say(a, TASK_RUNNING, "");
         wake_companions(a);
         agent_look(a); /* it may be over already */
@@ -328,7 +337,7 @@ static void note_oom_kills(struct agent *a, int64_t kills)
 /* What is said of a run that was killed since its grace was over. */
 static void say_killed(const struct agent *a, char *out, size_t size)
 {
-    int64_t grace = a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
+    int64_t grace = grace_ms(a);
     snprintf(out, size, "killed, as it did not end within %lld%s of %s%s",
              (long long)(grace % 1000 ? grace : grace / 1000), grace % 1000 ? "ms" : "s",
              *a->stop.signal ? a->stop.signal : "its stop signal",
@@ -396,7 +405,8 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     a->health = HEALTH_NONE;
     if (ending) {
         a->exit_code = code;
-        str_fill(a->last_words, sizeof(a->last_words), a->killed ? message : "");
+        if (a->killed)
+            str_fill(a->last_words, sizeof(a->last_words), message);
         a->phase = AGENT_REMOVE;
         a->due_ms = 0; /* the rest of its grace is not needed */
     } else if (anew) {
@@ -485,7 +495,7 @@ static void begin_stop(struct agent *a, enum agent_phase phase)
     a->phase = phase;
     a->killed = false;
     a->ailing = false;
-    int64_t grace = a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
+    int64_t grace = grace_ms(a);
     a->due_ms = clock_boot_ms() + grace;
     agent_run_signal(a);
 }
@@ -592,6 +602,8 @@ void agent_adopt(struct agent *a, const struct container_state *state)
             health_begin(a);
             if (a->task.health == HEALTH_HEALTHY)
                 a->health = HEALTH_HEALTHY; /* until a check says otherwise */
+            if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
+                hooks_begin(a);
             agent_say(a, TASK_RUNNING, "");
             wake_companions(a);
         }
@@ -706,9 +718,9 @@ static void step_work(struct agent *a, int64_t now)
         }
         break;
     case AGENT_DRAIN:
-        if (now >= a->due_ms)
+        if (now >= a->due_ms && hooks_pre_stop(a, grace_ms(a)))
             begin_stop(a, AGENT_STOP);
-        else if (now >= a->poll_ms)
+        else if (!a->busy && now >= a->poll_ms)
             agent_run_look(a);
         break;
     case AGENT_ANEW:
@@ -748,7 +760,7 @@ void agent_step(struct agent *a)
         return;
     step_clock(a, now);
     step_work(a, now);
-    if (a->phase == AGENT_RUN)
+    if (a->phase == AGENT_RUN && hooks_post_start(a))
         health_step(a);
     reconcile_arm(a->daemon->task->reconcile);
 }

@@ -73,7 +73,11 @@ struct agent {
     int64_t files_ms;           /* boot time before which that is not tried again */
     unsigned limits_due; /* those (container_update_field) of the spec that the container lacks */
 
+    struct hooks *hooks; /* under way (hooks.h), or NULL */
+
     /* Health: see health.c. */
+    struct health_spec check; /* the spec's, completed from the image */
+    bool check_known;         /* the image was looked at, or need not be */
     int64_t check_due_ms;
     int64_t check_failures;
     bool checking;
@@ -178,6 +182,9 @@ void agent_on_limited(struct agent *a, const struct err *err);
 void agent_on_filed(struct agent *a, const struct err *err);
 
 /* --- health.c --------------------------------------------------------------------------------- */
+
+/* @health (copied) is the check, as the image completes it. */
+void health_learn(struct agent *a, const struct health_spec *health);
 
 /* A run began: the first check is due after one interval. */
 void health_begin(struct agent *a);

@@ -8,6 +8,7 @@
 #include "node/base/job.h"
 #include "node/task/agent.h"
 #include "node/task/container_of.h"
+#include "node/task/image_check.h"
 #include "node/task/kept_logs.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
@@ -340,7 +341,8 @@ static void create_container(struct agent_job *job, char *const *paths)
 {
     struct container_spec spec;
     char **files = file_paths(job);
-    find_image(job);
+    if (find_image(job) == 0)
+        image_check_fill(job->runtime, job->image, &job->spec.health);
     container_of(&(struct container_of){.spec = &job->spec,
                                         .id = job->id,
                                         .image = job->image,
@@ -443,11 +445,13 @@ static void work_start(void *arg)
     if (container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
     task_files_note(&job->beside);
+    image_check_fill_for(job->runtime, job->id, &job->spec.health);
     container_start(job->runtime, job->id, job->run, &job->err);
 }
 
 static void done_start(struct agent_job *job)
 {
+    health_learn(job->agent, &job->spec.health);
     agent_on_started(job->agent, &job->err);
 }
 

@@ -10,6 +10,7 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/task/agent.h"
+#include "node/task/image_check.h"
 #include "node/task/parts.h"
 #include "node/task/probe.h"
 #include "node/task/reconcile.h"
@@ -29,6 +30,7 @@ struct check_job {
     char **argv;        /* NULL-terminated, owned; NULL: @probe asks */
     struct probe probe; /* owned */
     int64_t timeout_ms;
+    struct health_spec health; /* of a job that only looks at the image */
     struct buf output;
     int exit_code;
     struct err err;
@@ -36,20 +38,65 @@ struct check_job {
 
 static int64_t interval_ms(const struct agent *a)
 {
-    int64_t interval =
-        a->spec.health.interval_ms ? a->spec.health.interval_ms : INTERVAL_DEFAULT_MS;
-    int64_t start =
-        a->spec.health.start_interval_ms ? a->spec.health.start_interval_ms : STARTING_INTERVAL_MS;
+    int64_t interval = a->check.interval_ms ? a->check.interval_ms : INTERVAL_DEFAULT_MS;
+    int64_t start = a->check.start_interval_ms ? a->check.start_interval_ms : STARTING_INTERVAL_MS;
     bool starting = a->health == HEALTH_STARTING;
     return starting && interval > start ? start : interval;
 }
 
+void health_learn(struct agent *a, const struct health_spec *health)
+{
+    record_release(&health_spec_type, &a->check);
+    record_copy(&health_spec_type, health, &a->check);
+    a->check_known = true;
+}
+
 void health_begin(struct agent *a)
 {
-    bool has_check = health_is_checked(&a->spec.health);
-    a->health = has_check ? HEALTH_STARTING : HEALTH_NONE;
     a->check_failures = 0;
+    if (!image_check_is_wanted(&a->spec.health))
+        health_learn(a, &a->spec.health);
+    if (!a->check_known) { /* adopted: what was reported holds until the image has been read */
+        bool reported = a->task.state == TASK_RUNNING && a->task.run == a->run;
+        a->health = reported ? a->task.health : HEALTH_STARTING;
+        a->check_due_ms = clock_boot_ms();
+        return;
+    }
+    bool has_check = health_is_checked(&a->check);
+    a->health = has_check ? HEALTH_STARTING : HEALTH_NONE;
     a->check_due_ms = has_check ? clock_boot_ms() + interval_ms(a) : 0;
+}
+
+static void work_learn(void *arg)
+{
+    struct check_job *job = arg;
+    image_check_fill_for(job->runtime, job->id, &job->health);
+}
+
+static void done_learn(void *arg)
+{
+    struct check_job *job = arg;
+    struct agent *a = job->agent;
+    a->checking = false;
+    health_learn(a, &job->health);
+    record_release(&health_spec_type, &job->health);
+    free(job);
+    if (a->daemon->stopping)
+        return;
+    if (a->phase == AGENT_RUN && !health_is_checked(&a->check)) {
+        health_begin(a);
+        agent_say(a, TASK_RUNNING, a->note);
+    }
+    reconcile_wake(a->daemon->task->reconcile);
+}
+
+/* A starting task is checked more often than its interval says, so that it serves soon. That must
+ * not shorten the time it has: Docker gives it the start period and @retries intervals. */
+static bool has_time_left(const struct agent *a, int64_t retries)
+{
+    int64_t interval = a->check.interval_ms ? a->check.interval_ms : INTERVAL_DEFAULT_MS;
+    int64_t counted = clock_boot_ms() - a->started_ms - a->check.start_period_ms;
+    return a->health == HEALTH_STARTING && counted / interval < retries;
 }
 
 static void work(void *arg)
@@ -64,11 +111,11 @@ static void work(void *arg)
 
 static void on_failed(struct agent *a, const struct check_job *job)
 {
-    const struct health_spec *health = &a->spec.health;
+    const struct health_spec *health = &a->check;
     int64_t retries = health->retries ? health->retries : RETRIES_DEFAULT;
     if (a->health == HEALTH_STARTING && clock_boot_ms() - a->started_ms < health->start_period_ms)
         return;
-    if (++a->check_failures < retries)
+    if (++a->check_failures < retries || has_time_left(a, retries))
         return;
     a->health = HEALTH_UNHEALTHY;
     char message[200];
@@ -78,6 +125,11 @@ static void on_failed(struct agent *a, const struct check_job *job)
         snprintf(message, sizeof(message), "health check exited with %d%s%.120s", job->exit_code,
                  job->output.len > 0 ? ": " : "", str_or_empty(job->output.data));
     message[strcspn(message, "\n")] = '\0';
+    if (health->image_check == IMAGE_CHECK_ON) {
+        cleanup_free char *whose =
+            str_printf("the image's %.120s ('healthcheck: {disable: true}' turns it off)", message);
+        str_fill(message, sizeof(message), whose);
+    }
     if (health->on_unhealthy == UNHEALTHY_RESTART) {
         a->ailing = true;
         snprintf(a->ailment, sizeof(a->ailment), "unhealthy, %.100s", message);
@@ -114,7 +166,7 @@ static void done(void *arg)
 /* At the task's own address, in its own namespace. */
 static void aim(const struct agent *a, struct probe *probe)
 {
-    const struct health_spec *health = &a->spec.health;
+    const struct health_spec *health = &a->check;
     bool own = a->task.addresses_n > 0 && !a->spec.options.network_host;
     *probe = (struct probe){
         .kind = health->probe,
@@ -131,12 +183,18 @@ void health_step(struct agent *a)
 {
     if (a->checking || a->check_due_ms == 0 || clock_boot_ms() < a->check_due_ms)
         return;
-    const struct health_spec *health = &a->spec.health;
+    const struct health_spec *health = &a->check;
     struct check_job *job = mem_alloc(1, sizeof(*job));
     job->agent = a;
     job->runtime = a->daemon->runtime;
     memcpy(job->id, a->id, sizeof(job->id));
     job->run = a->run;
+    a->checking = true;
+    if (!a->check_known) {
+        record_copy(&health_spec_type, &a->spec.health, &job->health);
+        jobs_run(a->daemon->check_jobs, work_learn, done_learn, job);
+        return;
+    }
     job->timeout_ms = health->timeout_ms ? health->timeout_ms : TIMEOUT_DEFAULT_MS;
     if (health->probe == PROBE_COMMAND) {
         job->argv = mem_alloc(health->test_n + 1, sizeof(char *));
@@ -145,6 +203,5 @@ void health_step(struct agent *a)
     } else {
         aim(a, &job->probe);
     }
-    a->checking = true;
     jobs_run(a->daemon->check_jobs, work, done, job);
 }

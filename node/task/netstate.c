@@ -275,7 +275,7 @@ static void add_remotes(struct netstate *net, const struct task *tasks, size_t n
     net->state.remotes = net->remotes;
 }
 
-/* Tasks that serve, by service. */
+/* Tasks that run, by service; the healthy ones first. */
 struct serving {
     const struct task **tasks;
     size_t n;
@@ -286,6 +286,8 @@ static int compare_serving(const void *a, const void *b)
     const struct task *const *x = a, *const *y = b;
     if ((*x)->service_id != (*y)->service_id)
         return (*x)->service_id < (*y)->service_id ? -1 : 1;
+    if (task_is_healthy(*x) != task_is_healthy(*y))
+        return task_is_healthy(*x) ? -1 : 1;
     return (*x)->id < (*y)->id ? -1 : (*x)->id > (*y)->id;
 }
 
@@ -293,17 +295,20 @@ static struct serving find_serving(const struct netstate *net, const struct task
 {
     struct serving serving = {.tasks = mem_alloc(n, sizeof(*serving.tasks))};
     for (size_t i = 0; i < n; i++)
-        if (tasks[i].desired == DESIRED_RUN && task_is_healthy(&tasks[i]) &&
+        if (tasks[i].desired == DESIRED_RUN && tasks[i].state == TASK_RUNNING &&
             tasks[i].addresses_n > 0 && is_reached(net, tasks[i].node_id))
             serving.tasks[serving.n++] = &tasks[i];
     qsort(serving.tasks, serving.n, sizeof(*serving.tasks), compare_serving);
     return serving;
 }
 
-/* Those of one service: *@ret_n of them from here on. */
-static const struct task *const *serving_of(const struct serving *serving, int64_t service_id,
-                                            size_t *ret_n)
+/* Those that serve for one service: *@ret_n of them from here on. Docker connects to a container
+ * whatever its check says, and files rely on that: the check of an image only decides which tasks
+ * are preferred. */
+static const struct task *const *serving_of(const struct serving *serving,
+                                            const struct service *service, size_t *ret_n)
 {
+    const int64_t service_id = service->id;
     size_t low = 0, high = serving->n;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
@@ -314,7 +319,11 @@ static const struct task *const *serving_of(const struct serving *serving, int64
     }
     for (high = low; high < serving->n && serving->tasks[high]->service_id == service_id;)
         high++;
-    *ret_n = high - low;
+    size_t healthy = 0;
+    while (low + healthy < high && task_is_healthy(serving->tasks[low + healthy]))
+        healthy++;
+    *ret_n =
+        healthy == 0 && service->spec.health.image_check == IMAGE_CHECK_ON ? high - low : healthy;
     return serving->tasks + low;
 }
 
@@ -342,7 +351,7 @@ static void add_publish(struct netstate *net, const struct service *service,
                         const struct port_spec *port, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service->id, &n);
+    const struct task *const *tasks = serving_of(serving, service, &n);
     struct network_publish *p = &net->publishes[net->state.publishes_n];
     struct network_backend *backends = mem_alloc(2 * n, sizeof(*backends));
     *p = (struct network_publish){.protocol =
@@ -350,6 +359,8 @@ static void add_publish(struct netstate *net, const struct service *service,
                                   .port = (uint16_t)port->published,
                                   .has6 = net->ipv6 && has_ipv6(service),
                                   .backends = backends};
+    if (*str_or_empty(port->host_ip))
+        check(netip_parse(port->host_ip, &p->address)); /* checked when it was applied */
     for (size_t i = 0; i < 2 * n; i++) {
         struct network_backend *b = &backends[p->backends_n];
         const struct task *task = tasks[i / 2];
@@ -372,7 +383,7 @@ static void add_service(struct netstate *net, const struct service *service,
                         const struct task_address *address, bool six, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service->id, &n);
+    const struct task *const *tasks = serving_of(serving, service, &n);
     struct network_service *s = &net->services[net->state.services_n];
     if (!read_address(net, address, six, &s->address))
         return;
@@ -487,9 +498,10 @@ void netstate_leave_held_ports(struct netstate *net)
     }
     for (size_t i = 0; i < net->state.publishes_n; i++) {
         struct network_publish *p = &net->publishes[i];
-        const struct listener *held = listeners_find(list, n, p->protocol, p->port, false);
-        const struct listener *held6 =
-            p->has6 ? listeners_find(list, n, p->protocol, p->port, true) : NULL;
+        const struct listener *held = listeners_find_at(list, n, p->protocol, p->port, &p->address);
+        const struct listener *held6 = p->has6 && netip_is_none(&p->address)
+                                           ? listeners_find(list, n, p->protocol, p->port, true)
+                                           : NULL;
         if (held || held6)
             note_held(net, p, held ? held : held6, !held);
         if (held) {

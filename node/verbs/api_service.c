@@ -177,10 +177,13 @@ static void describe_ports(const struct spec *spec, struct service_info *info)
 {
     info->ports_n = spec->ports_n;
     info->ports = mem_alloc(spec->ports_n, sizeof(char *));
-    for (size_t i = 0; i < spec->ports_n; i++)
-        info->ports[i] =
-            str_printf("%lld->%lld/%s", (long long)spec->ports[i].published,
-                       (long long)spec->ports[i].target, protocol_names[spec->ports[i].protocol]);
+    for (size_t i = 0; i < spec->ports_n; i++) {
+        const struct port_spec *port = &spec->ports[i];
+        const char *ip = str_or_empty(port->host_ip), *six = strchr(ip, ':');
+        info->ports[i] = str_printf("%s%s%s%s%lld->%lld/%s", six ? "[" : "", ip, six ? "]" : "",
+                                    *ip ? ":" : "", (long long)port->published,
+                                    (long long)port->target, protocol_names[port->protocol]);
+    }
 }
 
 static void describe_service(const struct picture *p, const struct service *s, bool brief,

@@ -8,6 +8,7 @@
 #include "node/leader/arrange.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pins.h"
+#include "node/leader/portpick.h"
 #include "node/leader/speccheck.h"
 #include "node/leader/stackplan.h"
 #include "node/member/parts.h"
@@ -105,6 +106,12 @@ static char **copy_strings(char *const *strings, size_t n)
     return copy;
 }
 
+static void add_warning(struct deploy_reply *reply, const char *text)
+{
+    reply->warnings = mem_resize(reply->warnings, reply->warnings_n + 1, sizeof(char *));
+    reply->warnings[reply->warnings_n++] = str_copy(text);
+}
+
 /* --- deploy ----------------------------------------------------------------------------------- */
 
 static void on_deployed(void *arg, const struct change_result *result)
@@ -175,8 +182,8 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
         deploying_free(w);
         return;
     }
-    w->reply.warnings = copy_strings(warnings, n);
-    w->reply.warnings_n = n;
+    for (size_t i = 0; i < n; i++)
+        add_warning(&w->reply, warnings[i]);
     add_contents(w);
 }
 
@@ -190,9 +197,11 @@ static bool may_run(struct api_call *c, const struct deploy_request *r)
     return false;
 }
 
-static void on_ports(void *arg, const struct err *failed)
+static void on_ports(void *arg, const struct err *failed, const char *warning)
 {
     struct deploying *w = arg;
+    if (warning)
+        add_warning(&w->reply, warning);
     if (failed->code == 0) {
         pins_resolve(w->call->daemon, &w->request, true, on_pinned, w);
         return;
@@ -260,6 +269,7 @@ static void on_plan_pinned(void *arg, const struct err *failed, char *const *war
     struct store *state = NULL;
     if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
         sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0 ||
+        portpick(c->daemon->store, &w->request, NULL, 0, &err) < 0 ||
         foresee_copy(c->daemon->store, &state, &err) < 0) {
         api_fail(c, &err);
         deploying_free(w);

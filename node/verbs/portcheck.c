@@ -2,8 +2,10 @@
 #include "node/verbs/portcheck.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/leader/portpick.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
 #include "node/verbs/api.h"
@@ -13,7 +15,8 @@
 
 enum {
     WAIT_MS = 2000,
-    TOLD_MAX = 3, /* of the ports that are held */
+    ROUNDS_MAX = 8, /* of picking other numbers */
+    TOLD_MAX = 3,   /* of the ports that are held */
 };
 
 /* --- here ------------------------------------------------------------------------------------- */
@@ -34,10 +37,15 @@ static void look(void *arg)
     if (listeners_read(&list, &n, &w->err) < 0)
         return;
     w->reply.held = mem_alloc(w->request.ports_n, sizeof(*w->reply.held));
+    w->reply.addresses = mem_alloc(w->request.ports_n, sizeof(char *));
     for (size_t i = 0; i < w->request.ports_n; i++) {
         const struct network_port *p = &w->request.ports[i];
-        const struct listener *found =
-            listeners_find(list, n, p->udp ? IPPROTO_UDP : IPPROTO_TCP, (uint16_t)p->port, false);
+        struct in6_addr address = {0};
+        if (*str_or_empty(p->address) && netip_parse(p->address, &address) &&
+            listeners_may_use(&address))
+            w->reply.addresses[w->reply.addresses_n++] = str_copy(p->address);
+        const struct listener *found = listeners_find_at(
+            list, n, p->udp ? IPPROTO_UDP : IPPROTO_TCP, (uint16_t)p->port, &address);
         char holder[LISTENERS_HOLDER];
         if (!found)
             continue;
@@ -78,10 +86,16 @@ void api_network_ports(struct api_call *c, const void *request)
 struct check {
     struct daemon *daemon;
     struct network_ports_request request;
+    bool *present; /* for each of its ports: a member has the address */
+    struct deploy_request *deploy;
+    struct network_port *avoided; /* picked, and found to be held */
+    size_t avoided_n;
+    int round;
+    bool again;
     size_t waiting;
     size_t held;
     struct buf told;
-    void (*cb)(void *arg, const struct err *err);
+    void (*cb)(void *arg, const struct err *err, const char *warning);
     void *arg;
     struct look here; /* without a call */
 };
@@ -99,7 +113,8 @@ static bool is_published(const struct service *services, size_t n, const char *s
         for (size_t k = 0; k < services[i].spec.ports_n; k++) {
             const struct port_spec *p = &services[i].spec.ports[k];
             if (str_equal(services[i].stack, stack) && p->published == port->published &&
-                p->protocol == port->protocol && p->mode == port->mode)
+                p->protocol == port->protocol && p->mode == port->mode &&
+                str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip)))
                 return true;
         }
     return false;
@@ -113,26 +128,70 @@ static void find_ports(struct check *check, const struct deploy_request *r)
     for (size_t i = 0; i < r->services_n; i++)
         most += r->services[i].spec.ports_n;
     check->request.ports = mem_alloc(most, sizeof(*check->request.ports));
+    free(check->present);
+    check->present = mem_alloc(most, sizeof(bool));
     for (size_t i = 0; i < r->services_n; i++)
         for (size_t k = 0; k < r->services[i].spec.ports_n; k++) {
             const struct port_spec *p = &r->services[i].spec.ports[k];
             if (p->published && p->mode != PORT_HOST && !is_published(services, n, r->name, p))
                 check->request.ports[check->request.ports_n++] =
-                    (struct network_port){.port = p->published, .udp = p->protocol == PROTOCOL_UDP};
+                    (struct network_port){.port = p->published,
+                                          .udp = p->protocol == PROTOCOL_UDP,
+                                          .address = str_copy(p->host_ip)};
         }
     record_free_list(&service_type, services, n);
 }
 
+static bool was_picked(const struct deploy_request *r, const struct network_port *port)
+{
+    for (size_t i = 0; i < r->services_n; i++)
+        for (size_t k = 0; k < r->services[i].spec.ports_n; k++)
+            if (r->services[i].spec.ports[k].pick_from &&
+                r->services[i].spec.ports[k].published == port->port)
+                return true;
+    return false;
+}
+
 static void add_held(struct check *check, const char *node, const struct network_ports_reply *reply)
 {
+    for (size_t i = 0; i < check->request.ports_n; i++)
+        for (size_t k = 0; k < reply->addresses_n && !check->present[i]; k++)
+            check->present[i] = str_equal(check->request.ports[i].address, reply->addresses[k]);
     for (size_t i = 0; i < reply->held_n; i++) {
         const struct network_port *p = &reply->held[i];
+        if (check->round < ROUNDS_MAX && was_picked(check->deploy, p)) {
+            check->avoided = mem_resize(check->avoided, check->avoided_n + 1, sizeof(*p));
+            check->avoided[check->avoided_n++] =
+                (struct network_port){.port = p->port, .udp = p->udp};
+            check->again = true;
+            continue;
+        }
         if (check->held++ < TOLD_MAX)
             buf_printf(&check->told, "%sport %lld/%s is held by %s on %s",
                        check->told.len ? "; " : "", (long long)p->port, p->udp ? "udp" : "tcp",
                        str_or_empty(p->holder), node);
     }
 }
+
+static void finish(struct check *check, const struct err *err)
+{
+    cleanup_free char *warning = NULL;
+    for (size_t i = 0; i < check->request.ports_n && !warning; i++) {
+        const struct network_port *p = &check->request.ports[i];
+        if (*str_or_empty(p->address) && !check->present[i])
+            warning =
+                str_printf("no member has the address %.64s: port %lld stays closed until one does",
+                           p->address, (long long)p->port);
+    }
+    check->cb(check->arg, err, warning);
+    buf_release(&check->told);
+    record_release(&network_ports_request_type, &check->request);
+    free(check->present);
+    free(check->avoided);
+    free(check);
+}
+
+static void ask_all(struct check *check);
 
 static void answered(struct check *check)
 {
@@ -143,10 +202,10 @@ static void answered(struct check *check)
         err_set(&err, ERR_CONFLICT, "%s%s: publish others, or stop those",
                 check->told.len ? check->told.data : "",
                 check->held > TOLD_MAX ? "; and more" : "");
-    check->cb(check->arg, &err);
-    buf_release(&check->told);
-    record_release(&network_ports_request_type, &check->request);
-    free(check);
+    if (check->again && !check->held)
+        ask_all(check);
+    else
+        finish(check, &err);
 }
 
 static void on_here(void *arg)
@@ -193,12 +252,20 @@ static void ask(struct check *check, const struct node *node)
     forward_call(check->daemon->reach->forward, node->id, &call, WAIT_MS, on_reply, q);
 }
 
-void portcheck(struct daemon *d, const struct deploy_request *request,
-               void (*cb)(void *arg, const struct err *err), void *arg)
+static void ask_all(struct check *check)
 {
-    struct check *check = mem_alloc(1, sizeof(*check));
-    *check = (struct check){.daemon = d, .cb = cb, .arg = arg, .waiting = 1};
-    find_ports(check, request);
+    struct daemon *d = check->daemon;
+    struct err err;
+    if (portpick(d->store, check->deploy, check->avoided, check->avoided_n, &err) < 0) {
+        finish(check, &err);
+        return;
+    }
+    check->round++;
+    check->again = false;
+    check->waiting = 1;
+    check->here = (struct look){0};
+    record_release(&network_ports_request_type, &check->request);
+    find_ports(check, check->deploy);
     struct node *nodes;
     size_t n;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
@@ -210,4 +277,12 @@ void portcheck(struct daemon *d, const struct deploy_request *request,
         jobs_run(d->jobs, look_here, on_here, check);
     else
         answered(check);
+}
+
+void portcheck(struct daemon *d, struct deploy_request *request,
+               void (*cb)(void *arg, const struct err *err, const char *warning), void *arg)
+{
+    struct check *check = mem_alloc(1, sizeof(*check));
+    *check = (struct check){.daemon = d, .deploy = request, .cb = cb, .arg = arg};
+    ask_all(check);
 }

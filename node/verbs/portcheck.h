@@ -15,8 +15,10 @@ struct deploy_request;
 struct err;
 struct network_ports_reply;
 
-/* Ask all members. @cb comes later, exactly once; ERR_CONFLICT names who holds which port where. */
-void portcheck(struct daemon *d, const struct deploy_request *request,
-               void (*cb)(void *arg, const struct err *err), void *arg);
+/* Pick the numbers that @request lacks (portpick.h) and ask all members; @request must last until
+ * @cb. That comes exactly once: ERR_CONFLICT names who holds which port where; @warning, borrowed
+ * or NULL, names an address that no member has. */
+void portcheck(struct daemon *d, struct deploy_request *request,
+               void (*cb)(void *arg, const struct err *err, const char *warning), void *arg);
 
 #endif

@@ -32,6 +32,7 @@ void image_release(struct image *image)
     free(image->user);
     free(image->working_dir);
     free(image->stop_signal);
+    image_strings_free(image->health.test);
     image_strings_free(image->layer_dirs);
     *image = (struct image){0};
 }

@@ -42,6 +42,11 @@ struct image {
     char *working_dir;  /* "" means "/" */
     char *stop_signal;  /* "" means SIGTERM */
     char **layer_dirs;  /* absolute folders of the unpacked layers, lowest first */
+    /* HEALTHCHECK; a number that the image does not give is 0. */
+    struct image_health {
+        char **test; /* "CMD", "CMD-SHELL" or "NONE" first; NULL-terminated or NULL */
+        int64_t interval_ms, timeout_ms, start_period_ms, start_interval_ms, retries;
+    } health;
 };
 
 /* Free what @image holds and zero it. */

@@ -66,6 +66,27 @@ static int parse_string(json_t *config, const char *key, char **ret, struct err 
     return 0;
 }
 
+/* Nanoseconds in the image. */
+static int64_t parse_ms(json_t *object, const char *key)
+{
+    int64_t ns = json_integer_value(json_object_get(object, key));
+    return ns > 0 ? (ns - 1) / 1000000 + 1 : 0;
+}
+
+/* An image with a broken check still runs, without it. */
+static void parse_health(json_t *object, struct image_health *ret)
+{
+    struct err ignored;
+    int64_t retries = json_integer_value(json_object_get(object, "Retries"));
+    *ret = (struct image_health){.interval_ms = parse_ms(object, "Interval"),
+                                 .timeout_ms = parse_ms(object, "Timeout"),
+                                 .start_period_ms = parse_ms(object, "StartPeriod"),
+                                 .start_interval_ms = parse_ms(object, "StartInterval"),
+                                 .retries = retries > 0 ? retries : 0};
+    if (parse_strings(object, "Test", &ret->test, &ignored) < 0)
+        image_strings_free(steal(&ret->test));
+}
+
 int image_config_check(const char *data, size_t len, const struct image_platform *platform,
                        struct err *err)
 {
@@ -128,5 +149,6 @@ int image_config_parse(const char *data, size_t len, struct image *ret_image,
         (rv = parse_string(config, "WorkingDir", &ret_image->working_dir, err)) < 0 ||
         (rv = parse_string(config, "StopSignal", &ret_image->stop_signal, err)) < 0)
         return rv;
+    parse_health(json_object_get(config, "Healthcheck"), &ret_image->health);
     return 0;
 }

@@ -73,8 +73,8 @@ static bool is_current(const struct netplan *plan, const struct tuple *original,
             return true;
     if (netplan_is_ours(plan, &original->destination))
         return false;
-    const struct network_publish *publish =
-        netplan_find_publish(plan, original->protocol, original->destination_port);
+    const struct network_publish *publish = netplan_find_publish(
+        plan, original->protocol, &original->destination, original->destination_port);
     for (size_t i = 0; publish && i < publish->backends_n; i++)
         if (netip_equal(&publish->backends[i].address, &reply->source) &&
             publish->backends[i].port == reply->source_port)

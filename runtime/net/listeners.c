@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/netip.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 
@@ -70,7 +71,13 @@ static void add(struct found *found, const struct table *table, const void *addr
         return;
     if ((found->n & (found->n - 1)) == 0)
         found->list = mem_resize(found->list, found->n ? found->n * 2 : 1, sizeof(*found->list));
-    found->list[found->n++] = (struct listener){table->protocol, (uint16_t)port, six, inode};
+    struct listener *added = &found->list[found->n++];
+    *added = (struct listener){
+        .protocol = table->protocol, .port = (uint16_t)port, .six = six, .inode = inode};
+    if (table->family == AF_INET)
+        added->address = netip_from4(*(const struct in_addr *)address);
+    else
+        memcpy(&added->address, address, sizeof(added->address));
 }
 
 /* --- by netlink, which finds those that listen among many that do not (sock_diag(7)) ---------- */
@@ -187,6 +194,36 @@ const struct listener *listeners_find(const struct listener *list, size_t n, uin
         if (list[i].protocol == protocol && list[i].port == port && list[i].six == six)
             return &list[i];
     return NULL;
+}
+
+const struct listener *listeners_find_at(const struct listener *list, size_t n, uint8_t protocol,
+                                         uint16_t port, const struct in6_addr *address)
+{
+    const struct in6_addr any4 = netip_from4((struct in_addr){0});
+    if (netip_is_none(address))
+        return listeners_find(list, n, protocol, port, false);
+    for (size_t i = 0; i < n; i++) {
+        const struct in6_addr *at = &list[i].address;
+        if (list[i].protocol == protocol && list[i].port == port &&
+            (netip_equal(at, address) || IN6_IS_ADDR_UNSPECIFIED(at) ||
+             (netip_is4(address) && netip_equal(at, &any4))))
+            return listeners_may_use(address) ? &list[i] : NULL;
+    }
+    return NULL;
+}
+
+bool listeners_may_use(const struct in6_addr *address)
+{
+    cleanup_close int fd =
+        socket(netip_is4(address) ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    if (netip_is4(address)) {
+        const struct sockaddr_in four = {.sin_family = AF_INET, .sin_addr = netip_to4(address)};
+        return bind(fd, (const struct sockaddr *)&four, sizeof(four)) == 0;
+    }
+    const struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_addr = *address};
+    return bind(fd, (const struct sockaddr *)&six, sizeof(six)) == 0;
 }
 
 /* True when the process has a descriptor that leads to @target. */

@@ -10,6 +10,7 @@
 #ifndef WHERRY_RUNTIME_NET_LISTENERS_H
 #define WHERRY_RUNTIME_NET_LISTENERS_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,6 +26,7 @@ struct listener {
     uint16_t port;
     bool six; /* for clients of IPv6 alone */
     uint64_t inode;
+    struct in6_addr address; /* that it is bound to, as in base/netip.h */
 };
 
 /* Read those of the calling thread's network namespace (sock_diag(7), else proc_net(5)). Free
@@ -35,6 +37,13 @@ int listeners_read(struct listener **ret, size_t *ret_n, struct err *err);
  * an address of that other than ::1. */
 const struct listener *listeners_find(const struct listener *list, size_t n, uint8_t protocol,
                                       uint16_t port, bool six);
+
+/* The one that holds the port at @address, or NULL; with "::" as listeners_find() for IPv4. */
+const struct listener *listeners_find_at(const struct listener *list, size_t n, uint8_t protocol,
+                                         uint16_t port, const struct in6_addr *address);
+
+/* True when a program of this machine could listen on @address. */
+bool listeners_may_use(const struct in6_addr *address);
 
 /* Which process it is, "sshd (pid 812)"; "a process" when it is not seen. Looks at every process.
  */

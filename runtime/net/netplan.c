@@ -73,7 +73,8 @@ static int compare_publishes(const void *a, const void *b)
 {
     const struct network_publish *const *x = a, *const *y = b;
     int by_protocol = order((*x)->protocol, (*y)->protocol);
-    return by_protocol ? by_protocol : order((*x)->port, (*y)->port);
+    int by_port = by_protocol ? by_protocol : order((*x)->port, (*y)->port);
+    return by_port ? by_port : netip_compare(&(*x)->address, &(*y)->address);
 }
 
 /* Remember the first row that is left out. */
@@ -537,6 +538,8 @@ static void plan_publishes(struct netplan *plan)
             plan->publishes[kept++] = plan->publishes[i];
     }
     plan->publishes_n = kept;
+    for (size_t i = 0; i < kept; i++)
+        plan->bound |= !netip_is_none(&plan->publishes[i]->address);
 }
 
 static int compare_services(const void *a, const void *b)
@@ -594,12 +597,19 @@ const struct network_service *netplan_find_service(const struct netplan *plan,
 }
 
 const struct network_publish *netplan_find_publish(const struct netplan *plan, uint8_t protocol,
-                                                   uint16_t port)
+                                                   const struct in6_addr *address, uint16_t port)
 {
-    const struct network_publish key = {.protocol = protocol, .port = port}, *key_p = &key;
-    const struct network_publish **found = bsearch(&key_p, plan->publishes, plan->publishes_n,
-                                                   sizeof(*plan->publishes), compare_publishes);
-    return found ? *found : NULL;
+    const struct network_publish keys[] = {
+        {.protocol = protocol, .port = port},
+        {.protocol = protocol, .port = port, .address = *address}};
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        const struct network_publish *key = &keys[i];
+        const struct network_publish **found = bsearch(&key, plan->publishes, plan->publishes_n,
+                                                       sizeof(*plan->publishes), compare_publishes);
+        if (found)
+            return *found;
+    }
+    return NULL;
 }
 
 bool netplan_has_address(const struct netplan *plan, const struct in6_addr *address)

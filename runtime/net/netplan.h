@@ -96,6 +96,7 @@ struct netplan {
     size_t peers_n;
     const struct network_publish **publishes;
     size_t publishes_n;
+    bool bound; /* some of them are on one address */
     const struct network_service **services;
     size_t services_n;
     struct err problem; /* the first row left out; code 0: none */
@@ -110,9 +111,9 @@ int netplan_init(struct netplan *plan, const struct network_state *state,
 void netplan_release(struct netplan *plan);
 #define cleanup_netplan __attribute__((cleanup(netplan_release)))
 
-/* The published port of the plan, or NULL. */
+/* The published port of the plan that answers at @address, or NULL. */
 const struct network_publish *netplan_find_publish(const struct netplan *plan, uint8_t protocol,
-                                                   uint16_t port);
+                                                   const struct in6_addr *address, uint16_t port);
 
 /* The service of the plan that has @address, or NULL. */
 const struct network_service *netplan_find_service(const struct netplan *plan,

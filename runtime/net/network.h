@@ -99,6 +99,7 @@ struct network_publish {
     const struct network_backend *backends; /* healthy tasks anywhere, by each family's address;
                                              * none: the port is refused */
     size_t backends_n;
+    struct in6_addr address; /* on this one alone, while the machine has it; "::": on all */
 };
 
 /* An address that stands for several containers, in one network. Who reaches the address reaches

@@ -36,7 +36,7 @@ struct nftnl_rule;
 struct nft_set;
 
 enum {
-    NFT_SETS_MAX = 24,
+    NFT_SETS_MAX = 32,
     NFT_KEY_MAX = 32,
     NFT_DATA_MAX = 32,
     NFT_PART_CHAIN = -1,

@@ -184,6 +184,33 @@ static void build_dnat_rules(struct nft_batch *b, const char *chain,
     nft_rule_end(b, rule);
 }
 
+/* Ports on one address. One without a backend needs no rule: nobody listens, so the kernel refuses.
+ */
+static void build_bound_rule(struct nft_batch *b, const char *chain,
+                             const struct match_family *family)
+{
+    const uint32_t local = RTN_LOCAL;
+    struct nftnl_rule *rule = nft_rule(b, chain);
+    match_family(rule, family);
+    if (family == &match_ip4)
+        match_address(rule, family->destination, NFT_CMP_NEQ, netname_gateway());
+    nft_destination_type(rule, NFT_REG_1);
+    nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, &local, sizeof(local));
+    match_load_bound(rule, family);
+    nft_map(rule, family->bound, NFT_REG_1, NFT_REG_VERDICT);
+    nft_rule_end(b, rule);
+}
+
+/* A neighbour can send us a packet for 127.0.0.1. Routing drops it, but only if it was not
+ * translated before. */
+static void build_loopback_guard(struct nft_batch *b)
+{
+    struct nftnl_rule *rule = nft_rule(b, "dnat");
+    match_ipv4(rule);
+    match_loopback(rule, match_ip4.destination);
+    rule_end_verdict(b, rule, NF_ACCEPT);
+}
+
 static void build_dnat(struct nft_batch *b, const struct netplan *plan)
 {
     const struct {
@@ -194,6 +221,10 @@ static void build_dnat(struct nft_batch *b, const struct netplan *plan)
         nft_base_chain(b, chains[i].name, "nat", chains[i].hook, PRIORITY_DSTNAT);
         for (size_t k = 0; k < families_n(plan); k++)
             build_dnat_rules(b, chains[i].name, families[k]);
+        if (plan->bound && chains[i].hook == NF_INET_PRE_ROUTING)
+            build_loopback_guard(b);
+        for (size_t k = 0; plan->bound && k < families_n(plan); k++)
+            build_bound_rule(b, chains[i].name, families[k]);
     }
 }
 

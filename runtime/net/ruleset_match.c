@@ -27,6 +27,8 @@ const struct match_family match_ip4 = {
     .ports = "ports",
     .port_backends = "port_backends",
     .closed = "closed",
+    .bound = "bound",
+    .bound_backends = "bound_backends",
 };
 
 const struct match_family match_ip6 = {
@@ -46,6 +48,8 @@ const struct match_family match_ip6 = {
     .ports = "ports6",
     .port_backends = "port_backends6",
     .closed = "closed6",
+    .bound = "bound6",
+    .bound_backends = "bound_backends6",
 };
 
 void match_device(struct nftnl_rule *rule, uint32_t key, uint32_t op, const char *name)
@@ -144,6 +148,12 @@ void match_load_port(struct nftnl_rule *rule)
 {
     nft_meta(rule, NFT_META_L4PROTO, NFT_REG32_00);
     nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, NFT_REG32_01);
+}
+
+void match_load_bound(struct nftnl_rule *rule, const struct match_family *family)
+{
+    match_load_port(rule);
+    nft_payload(rule, NFT_PAYLOAD_NETWORK_HEADER, family->destination, family->len, NFT_REG32_02);
 }
 
 void match_bits(struct nftnl_rule *rule, uint32_t key, uint32_t bits)

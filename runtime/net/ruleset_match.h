@@ -19,6 +19,7 @@ struct match_family {
     enum nft_type type;
     const char *endpoints, *pairs, *ranges, *internals, *itself;
     const char *services, *backends, *ports, *port_backends, *closed;
+    const char *bound, *bound_backends; /* of ports on one address */
 };
 extern const struct match_family match_ip4, match_ip6;
 
@@ -91,6 +92,9 @@ void match_destination_port(struct nftnl_rule *rule, uint16_t port);
 
 /* Load (protocol, destination port) as the sets of ports have it. */
 void match_load_port(struct nftnl_rule *rule);
+
+/* Load (protocol, destination port, destination), for ports on one address. */
+void match_load_bound(struct nftnl_rule *rule, const struct match_family *family);
 
 /* Only packets of which a bit of NFT_CT_STATE or NFT_CT_STATUS is set. */
 void match_bits(struct nftnl_rule *rule, uint32_t key, uint32_t bits);

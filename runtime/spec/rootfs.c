@@ -133,9 +133,11 @@ int rootfs_user(int root_fd, const char *text, struct rootfs_user *ret_user, str
     char *colon = strchr(copy, ':');
     if (colon)
         *colon = '\0';
+    if (colon && !colon[1]) /* an empty part is not given, as of "$UID:$GID" */
+        colon = NULL;
     unsigned uid = 0, gid = 0;
     char name[256] = "";
-    bool by_id = parse_id(copy, &uid);
+    bool by_id = !*copy || parse_id(copy, &uid);
     if (!find_passwd(passwd.data, by_id ? NULL : copy, uid, &user, name, sizeof(name))) {
         if (!by_id)
             return err_set(err, ERR_NOTFOUND, "user '%s' is not in the image's /etc/passwd", copy);

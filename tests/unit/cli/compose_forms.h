@@ -23,6 +23,9 @@ static inline int parse(const char *text, size_t len, struct compose_project *pr
 
 /* --- forms --------------------------------------------------------------------------------- */
 
+/* The rest of a port that has a number, on all addresses. */
+#define FIXED ", \"host_ip\": \"\", \"pick_from\": 0, \"pick_to\": 0"
+
 struct form {
     const char *body; /* of service web, or with a leading "services:" a whole file */
     const char *want; /* found in the project's JSON */
@@ -35,36 +38,67 @@ static inline char *whole_file(const char *body)
     return str_printf("services:\n  web:\n    image: nginx\n    %s\n", body);
 }
 
+/* The checks below go through all their rows, and fail at the end. */
 static inline void check_forms(const struct form *forms, size_t n)
 {
+    size_t good = 0;
     for (size_t i = 0; i < n; i++) {
         cleanup_free char *text = whole_file(forms[i].body);
-        struct compose_project project;
+        struct compose_project project = {.name = NULL};
         struct compose_errors errors = {0};
         cleanup_buf struct buf json = BUF_INIT;
-        if (parse(text, strlen(text), &project, &errors) < 0)
-            fail_msg("%s\nis refused: %s", text, errors.items[0].text);
+        int rv = parse(text, strlen(text), &project, &errors);
         record_json(&compose_project_type, &project, -1, &json);
-        if (!strstr(json.data, forms[i].want))
-            fail_msg("%s\nlacks %s\nin %s", text, forms[i].want, json.data);
+        if (rv < 0)
+            print_error("%s\n  is refused: %s\n", forms[i].body, errors.items[0].text);
+        else if (!strstr(json.data, forms[i].want))
+            fprintf(stderr, "%s\n  lacks %s\n  in %s\n", forms[i].body, forms[i].want, json.data);
+        else
+            good++;
         compose_project_release(&project);
         compose_errors_release(&errors);
     }
+    assert_int_equal(good, n);
+}
+
+/* Each loads, and its first warning has the wanted text. */
+static inline void check_warnings(const struct form *forms, size_t n)
+{
+    size_t good = 0;
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *text = whole_file(forms[i].body);
+        struct compose_project project = {.name = NULL};
+        struct compose_errors errors = {0};
+        if (parse(text, strlen(text), &project, &errors) < 0)
+            print_error("%s\n  is refused: %s\n", forms[i].body, errors.items[0].text);
+        else if (!strstr(str_or_empty(errors.warnings[0].text), forms[i].want))
+            print_error("%s\n  warns: %s\n", forms[i].body, str_or_empty(errors.warnings[0].text));
+        else
+            good++;
+        compose_project_release(&project);
+        compose_errors_release(&errors);
+    }
+    assert_int_equal(good, n);
 }
 
 static inline void check_faults(const struct form *faults, size_t n)
 {
+    size_t good = 0;
     for (size_t i = 0; i < n; i++) {
         cleanup_free char *text = whole_file(faults[i].body);
         struct compose_project project = {.name = NULL};
         struct compose_errors errors = {0};
-        if (parse(text, strlen(text), &project, &errors) == 0)
-            fail_msg("%s\nloads", text);
-        assert_null(project.name);
-        if (!str_starts(errors.items[0].text, faults[i].want))
-            fail_msg("%s\ngives %s\nnot   %s", text, errors.items[0].text, faults[i].want);
+        if (parse(text, strlen(text), &project, &errors) == 0 || project.name)
+            print_error("%s\n  loads\n", faults[i].body);
+        else if (!str_starts(errors.items[0].text, faults[i].want))
+            print_error("%s\n  gives %s\n  not   %s\n", faults[i].body, errors.items[0].text,
+                        faults[i].want);
+        else
+            good++;
+        compose_project_release(&project);
         compose_errors_release(&errors);
     }
+    assert_int_equal(good, n);
 }
 
 #endif

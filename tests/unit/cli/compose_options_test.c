@@ -53,8 +53,6 @@ static void security_is_read(void **state)
         {"cap_add: NET_ADMIN", "c.yaml:4:14: services.web.cap_add: must be a list of capab"},
         {"privileged: 2", "c.yaml:4:17: services.web.privileged: '2' must be true or false"},
         {"security_opt: [nonsense]", "c.yaml:4:20: services.web.security_opt: 'nonsense' is not"},
-        {"security_opt: [systempaths=unconfined]",
-         "c.yaml:4:20: services.web.security_opt: 'systempaths' is not supported yet; no-new"},
         {"security_opt: [no-new-privileges=1]",
          "c.yaml:4:20: services.web.security_opt: no-new-privileges is true or false"},
         {"security_opt: [seccomp=]", "c.yaml:4:20: services.web.security_opt: seccomp takes"},
@@ -62,8 +60,6 @@ static void security_is_read(void **state)
          "c.yaml:4:20: services.web.security_opt: the seccomp profile: open /nowhere.json"},
         {"security_opt: [seccomp=/dev/zero]",
          "c.yaml:4:20: services.web.security_opt: '/dev/zero' is no regular file"},
-        {"security_opt: [label=type:x]",
-         "c.yaml:4:20: services.web.security_opt: label: the nodes use no SELinux"},
         {"security_opt: ['apparmor=a b']", "c.yaml:4:20: services.web.security_opt: apparmor t"},
         {"sysctls: {vm.swappiness: 1}",
          "c.yaml:4:14: services.web.sysctls: 'vm.swappiness' must be a setting that a container"},
@@ -116,7 +112,6 @@ static void limits_are_read(void **state)
     };
     check_forms(forms, ARRAY_SIZE(forms));
     static const struct form faults[] = {
-        {"shm_size: 0", "c.yaml:4:15: services.web.shm_size: must be at least 4096"},
         {"memswap_limit: 1g", "c.yaml:2:3: services.web: memswap_limit: is memory and swap toget"},
         {"mem_limit: 2g\n    memswap_limit: 1g",
          "c.yaml:2:3: services.web: memswap_limit: is memory and swap together, so not less"},
@@ -126,16 +121,11 @@ static void limits_are_read(void **state)
         {"cpuset: 1,", "c.yaml:4:13: services.web.cpuset: '1,' must be a list of CPUs"},
         {"cpuset: '99999'", "c.yaml:4:13: services.web.cpuset: '99999' must be"},
         {"cpu_shares: 1", "c.yaml:4:17: services.web.cpu_shares: must be 0 (not given) or at le"},
-        {"cpu_period: 20000", "c.yaml:4:17: services.web: cpu_period is that of cpu_quota"},
         {"cpu_period: 5\n    cpu_quota: 5000",
          "c.yaml:4:17: services.web.cpu_period: '5' must be 1000 to 1000000 microseconds"},
         {"cpu_quota: 50000\n    cpus: 2", "c.yaml:4:16: services.web: cpus and cpu_quota differ"},
         {"cpu_quota: 50000\n    deploy: {resources: {limits: {cpus: 2}}}",
          "c.yaml:4:16: services.web: cpus and deploy.resources differ"},
-        {"cpu_count: 2", "c.yaml:4:5: services.web.cpu_count: is for Windows containers"},
-        {"cpu_percent: 2", "c.yaml:4:5: services.web.cpu_percent: is for Windows containers"},
-        {"cpu_rt_runtime: 2", "c.yaml:4:5: services.web.cpu_rt_runtime: takes a kernel that"},
-        {"cpu_rt_period: 2", "c.yaml:4:5: services.web.cpu_rt_period: takes a kernel that"},
         {"ulimits: {nofiles: 1}", "c.yaml:4:15: services.web.ulimits: 'nofiles' must be a limit"},
         {"ulimits: {nofile: {soft: 2, hard: 1}}",
          "c.yaml:4:15: services.web.ulimits.nofile: the soft limit is higher"},
@@ -152,7 +142,6 @@ static void limits_are_read(void **state)
          "c.yaml:4:45: services.web.blkio_config.device_read_bps.path: 'sda' must be an absolute"},
         {"storage_opt: {sise: 1G}",
          "c.yaml:4:19: services.web.storage_opt: unknown key 'sise' (did you mean 'size'?)"},
-        {"cgroup_parent: x", "c.yaml:4:5: services.web.cgroup_parent: each task has a group of"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
@@ -203,8 +192,6 @@ static void devices_and_memory_file_systems_are_read(void **state)
          "c.yaml:4:27: services.web.device_cgroup_rules: 'd 1:3 r' must be a rule"},
         {"device_cgroup_rules: ['c 1:3']",
          "c.yaml:4:27: services.web.device_cgroup_rules: 'c 1:3' must be a rule"},
-        {"device_cgroup_rules: ['c 1:3 r', 'c 1:3 r']",
-         "c.yaml:4:38: services.web.device_cgroup_rules: 'c 1:3 r' is there twice"},
         {"tmpfs: run", "c.yaml:4:12: services.web.tmpfs: the place in the container, 'run'"},
         {"tmpfs: /", "c.yaml:4:12: services.web.tmpfs: the place in the container, '/'"},
         {"tmpfs: [/a, /a/]", "c.yaml:4:17: services.web.tmpfs: '/a' is mounted twice"},
@@ -256,9 +243,6 @@ static void names_are_read(void **state)
     check_forms(forms, ARRAY_SIZE(forms));
     static const struct form faults[] = {
         {"dns: [dns.google]", "c.yaml:4:11: services.web.dns: 'dns.google' must be the IPv4 addr"},
-        {"dns: 127.0.0.53", "c.yaml:4:10: services.web.dns: '127.0.0.53' must be the IPv4"},
-        {"dns: ['::1']", "c.yaml:4:11: services.web.dns: '::1' must be the IPv4 address"},
-        {"dns: [1.1.1.1, 1.1.1.2, 1.1.1.3, 1.1.1.4]", "c.yaml:4:38: services.web.dns: more than 3"},
         {"dns_search: ['a b']", "c.yaml:4:18: services.web.dns_search: 'a b' must be a domain"},
         {"dns_search: [\"a\\nb\"]", "c.yaml:4:18: services.web.dns_search: 'a b' must be a dom"},
         {"dns_opt: ['a b']", "c.yaml:4:15: services.web.dns_opt: 'a b' must be an option of re"},
@@ -267,8 +251,6 @@ static void names_are_read(void **state)
         {"extra_hosts: {'a b': 1.1.1.1}",
          "c.yaml:4:26: services.web.extra_hosts: 'a b' and '1.1.1.1' must be a name"},
         {"domainname: a..b", "c.yaml:4:17: services.web.domainname: 'a..b' must be a domain"},
-        {"network_mode: host\n    ports: [80:80]",
-         "c.yaml:2:3: services.web: ports: with network_mode host the program's ports"},
         {"network_mode: host\n    networks: [default]",
          "c.yaml:4:19: services.web: networks and network_mode exclude each other"},
         {"network_mode: host\n    dns_search: a.example",
@@ -276,14 +258,10 @@ static void names_are_read(void **state)
         {"domainname: .", "c.yaml:2:3: services.web: domainname: not a domain of up to 63"},
         {"uts: host\n    hostname: a", "c.yaml:2:3: services.web: uts: with the machine's names"},
         {"uts: private", "c.yaml:4:10: services.web.uts: 'private' must be host"},
-        {"pid: service:db", "c.yaml:4:10: services.web.pid: 'service:db': tasks do not share"},
-        {"ipc: container:db", "c.yaml:4:10: services.web.ipc: 'container:db': tasks do not sha"},
-        {"ipc: none", "c.yaml:4:10: services.web.ipc: 'none' is not supported yet; private and"},
         {"cgroup: none", "c.yaml:4:13: services.web.cgroup: 'none' must be host or private"},
         {"userns_mode: x", "c.yaml:4:18: services.web.userns_mode: 'x' must be host, or auto"},
         {"userns_mode: auto\n    privileged: true",
          "c.yaml:2:3: services.web: userns_mode: auto and privileged exclude each other"},
-        {"isolation: hyperv", "c.yaml:4:16: services.web.isolation: 'hyperv' is for Windows"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
@@ -319,24 +297,13 @@ static void the_rest_is_read(void **state)
         {"annotations: {'a=b': 1}", "c.yaml:4:18: services.web.annotations: 'a=b' must be a key"},
         {"group_add: ['a b']", "c.yaml:4:17: services.web.group_add: 'a b' must be a group's na"},
         {"init: /sbin/init", "c.yaml:4:11: services.web.init: '/sbin/init' must be true or f"},
-        {"logging: {driver: syslog}",
-         "c.yaml:4:23: services.web.logging.driver: 'syslog' is not here: logs are kept by"},
-        {"logging: {options: {tag: x}}",
-         "c.yaml:4:25: services.web.logging.options.tag: is not here; max-size and max-file are"},
         {"logging: {options: {max-size: 1}}",
          "c.yaml:4:35: services.web.logging.options.max-size: a log file has at least 4096"},
-        {"logging: {driver: none, options: {max-file: 2}}",
-         "c.yaml:2:3: services.web: logging: driver none keeps nothing"},
         {"platform: windows/amd64", "c.yaml:4:15: services.web.platform: 'windows/amd64': the no"},
-        {"platform: arm64", "c.yaml:4:15: services.web.platform: 'arm64' must be a platform"},
         {"pull_policy: build", "c.yaml:4:18: services.web.pull_policy: images are not built here"},
-        {"pull_policy: daily", "c.yaml:4:18: services.web.pull_policy: 'daily': a task runs wha"},
-        {"pull_policy: every_12h", "c.yaml:4:18: services.web.pull_policy: 'every_12h': a task"},
         {"pull_policy: x", "c.yaml:4:18: services.web.pull_policy: 'x' must be missing"},
         {"runtime: ../x", "c.yaml:4:14: services.web.runtime: '../x' must be the name of an OCI"},
-        {"credential_spec: {file: a}", "c.yaml:4:5: services.web.credential_spec: is for Windows"},
         {"label_file: nowhere", "c.yaml:4:17: services.web.label_file: open "},
-        {"post_start: [{command: a}]", "c.yaml:4:5: services.web: 'post_start' is not supported"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }

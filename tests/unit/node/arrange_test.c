@@ -27,8 +27,9 @@ static void another_order_is_no_change(void **state)
     struct attachment networks[][2] = {
         {{.network = S("a")}, {.network = S("b"), .address = S("x")}},
         {{.network = S("b"), .address = S("x")}, {.network = S("a")}}};
-    struct depends_spec depends[][2] = {{{S("p"), DEPENDS_STARTED}, {S("q"), DEPENDS_HEALTHY}},
-                                        {{S("q"), DEPENDS_HEALTHY}, {S("p"), DEPENDS_STARTED}}};
+    struct depends_spec depends[][2] = {
+        {{S("p"), .condition = DEPENDS_STARTED}, {S("q"), .condition = DEPENDS_HEALTHY}},
+        {{S("q"), .condition = DEPENDS_HEALTHY}, {S("p"), .condition = DEPENDS_STARTED}}};
     struct ulimit_spec limits[][3] = {{{S("core"), 0, 0}, {S("nofile"), 1, 2}, {S("nproc"), 3, 3}},
                                       {{S("nproc"), 3, 3}, {S("core"), 0, 0}, {S("nofile"), 1, 2}}};
     char *hosts[][3] = {{S("x 10.0.0.1"), S("x 10.0.0.2"), S("y 10.0.0.3")},
@@ -75,12 +76,35 @@ static void other_items_are_a_change(void **state)
     assert_int_equal(change_to(&new, &old), SPEC_REPLACE);
 }
 
+static void only_new_services_and_images_get_the_check_of_their_image(void **state)
+{
+    (void)state;
+    const struct spec released = {.image = S("web:1")};
+    struct spec fresh = released, same = released, other = {.image = S("web:2")};
+    arrange_image_check(&fresh, NULL, 8);
+    assert_int_equal(spec_change(&released, &fresh), SPEC_SAME);
+    arrange_image_check(&fresh, NULL, 9);
+    assert_int_equal(fresh.health.image_check, IMAGE_CHECK_ON);
+    assert_int_equal(fresh.health.on_unhealthy, UNHEALTHY_KEEP);
+    arrange_image_check(&other, &released, 9);
+    assert_int_equal(other.health.image_check, IMAGE_CHECK_ON);
+
+    arrange_image_check(&same, &released, 9);
+    assert_int_equal(spec_change(&released, &same), SPEC_SAME);
+    same.health.image_check = IMAGE_CHECK_OFF;
+    arrange_image_check(&same, &released, 9);
+    assert_int_equal(spec_change(&released, &same), SPEC_SAME);
+    arrange_image_check(&same, &fresh, 9);
+    assert_int_equal(spec_change(&fresh, &same), SPEC_SAME);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(another_order_is_no_change),
         cmocka_unit_test(the_order_of_one_names_addresses_is_a_change),
         cmocka_unit_test(other_items_are_a_change),
+        cmocka_unit_test(only_new_services_and_images_get_the_check_of_their_image),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

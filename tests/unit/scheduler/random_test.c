@@ -23,8 +23,9 @@ static struct constraint constraints[] = {{S("node.labels.zone"), false, S("a")}
                                           {S("node.hostname"), true, S("n2")}};
 static struct mount_spec mounts[] = {{.source = S("app_a"), .target = S("/a")},
                                      {.source = S("app_b"), .target = S("/b")}};
-static struct depends_spec depends[] = {
-    {S("s0"), DEPENDS_STARTED}, {S("s1"), DEPENDS_HEALTHY}, {S("s2"), DEPENDS_COMPLETED}};
+static struct depends_spec depends[] = {{S("s0"), .condition = DEPENDS_STARTED},
+                                        {S("s1"), .condition = DEPENDS_HEALTHY},
+                                        {S("s2"), .condition = DEPENDS_COMPLETED}};
 static char *health_test[] = {S("true")};
 
 static uint64_t dice;

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/hooks.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/log.h"
+#include "node/base/daemon.h"
+#include "node/base/job.h"
+#include "node/task/agent.h"
+#include "runtime/run/attach.h"
+#include "runtime/run/exec.h"
+
+#include <unistd.h>
+
+enum {
+    POLL_MS = 100,
+    MESSAGES_MAX = 64, /* read in one step */
+};
+
+struct hooks {
+    int64_t end_ms; /* of pre_stop; 0: this is post_start */
+    size_t begun;   /* commands so far */
+    int fd;         /* to the shim of the one under way, or -1 */
+    struct shim_frames frames;
+    char output[80]; /* the first line of what it wrote last */
+    struct err err;
+};
+
+/* --- one command ------------------------------------------------------------------------------ */
+
+struct start_job {
+    struct agent *agent;
+    struct runtime *runtime;
+    char id[24];
+    struct hook_spec hook;
+    int fd;
+    struct err err;
+};
+
+/* The same strings, with NULL at the end. The caller frees the array. */
+static const char **terminated(char *const *list, size_t n)
+{
+    const char **all = mem_alloc(n + 1, sizeof(*all));
+    for (size_t i = 0; i < n; i++)
+        all[i] = str_or_empty(list[i]);
+    return all;
+}
+
+static void work_start(void *arg)
+{
+    struct start_job *job = arg;
+    const struct hook_spec *hook = &job->hook;
+    cleanup_free const char **argv = terminated(hook->command, hook->command_n);
+    cleanup_free const char **env = terminated(hook->environment, hook->environment_n);
+    const struct exec_spec spec = {.argv = argv,
+                                   .env = env,
+                                   .user = *str_or_empty(hook->user) ? hook->user : NULL,
+                                   .working_dir =
+                                       *str_or_empty(hook->working_dir) ? hook->working_dir : NULL,
+                                   .privileged = hook->privileged};
+    unsigned char drawn[EXEC_NAME_LEN / 2];
+    char name[EXEC_NAME_LEN + 1];
+    random_bytes(drawn, sizeof(drawn));
+    hex_encode(drawn, sizeof(drawn), name);
+    if (exec_start(job->runtime, job->id, name, &spec, &job->err) == 0)
+        exec_attach(job->runtime, job->id, name, 0, &job->fd, &job->err);
+}
+
+static void done_start(void *arg)
+{
+    struct start_job *job = arg;
+    struct agent *a = job->agent;
+    *a->hooks = (struct hooks){
+        .end_ms = a->hooks->end_ms, .begun = a->hooks->begun + 1, .fd = job->fd, .err = job->err};
+    record_release(&hook_spec_type, &job->hook);
+    free(job);
+    a->busy = false;
+    agent_step(a);
+}
+
+static void start(struct agent *a, const struct hook_spec *hook)
+{
+    struct start_job *job = mem_alloc(1, sizeof(*job));
+    *job = (struct start_job){.agent = a, .runtime = a->daemon->runtime, .fd = -1};
+    memcpy(job->id, a->id, sizeof(job->id));
+    record_copy(&hook_spec_type, hook, &job->hook);
+    a->busy = true;
+    jobs_run(a->daemon->jobs, work_start, done_start, job);
+}
+
+static void hang_up(struct hooks *h)
+{
+    attach_send(h->fd, &(struct shim_message){.kind = SHIM_END});
+    close(h->fd);
+    h->fd = -1;
+}
+
+static void take_output(struct hooks *h, struct shim_message *m)
+{
+    const unsigned char *piece;
+    size_t len;
+    attach_send(h->fd, &(struct shim_message){.kind = SHIM_ACK, .offset = m->offset + m->len});
+    while (shim_frames_next(&h->frames, &m->data, &m->len, &piece, &len) > 0)
+        for (size_t i = 0; i < len && i + 1 < sizeof(h->output) && piece[i] != '\n'; i++) {
+            h->output[i] = (char)(piece[i] < ' ' || piece[i] > '~' ? '?' : piece[i]);
+            h->output[i + 1] = '\0';
+        }
+}
+
+/* Read what the shim has to say; at the command's end let go of it. */
+static void follow(struct hooks *h)
+{
+    unsigned char packet[SHIM_MESSAGE_MAX + 1];
+    struct shim_message m;
+    for (int i = 0; i < MESSAGES_MAX && h->fd >= 0; i++) {
+        int rv = attach_receive(h->fd, packet, &m);
+        if (rv == 0)
+            return;
+        if (rv < 0)
+            err_set(&h->err, ERR_FAILED, "was killed");
+        else if (m.kind == SHIM_OUTPUT)
+            take_output(h, &m);
+        else if (m.kind == SHIM_EXITED && m.code != 0)
+            err_set(&h->err, ERR_FAILED, "exited with %d%s%s", m.code, *h->output ? ": " : "",
+                    h->output);
+        if (rv < 0 || m.kind == SHIM_EXITED)
+            hang_up(h);
+    }
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+/* True when all have run, or one has failed. */
+static bool step(struct agent *a, const struct hook_spec *list, size_t n)
+{
+    struct hooks *h = a->hooks;
+    follow(h);
+    if (h->fd >= 0)
+        return false;
+    if (h->err.code != 0 || h->begun >= n)
+        return true;
+    start(a, &list[h->begun]);
+    return false;
+}
+
+void hooks_release(struct agent *a)
+{
+    if (a->hooks && a->hooks->fd >= 0)
+        hang_up(a->hooks);
+    free(steal(&a->hooks));
+}
+
+static void begin(struct agent *a, int64_t end_ms)
+{
+    hooks_release(a);
+    a->hooks = mem_copy(&(struct hooks){.end_ms = end_ms, .fd = -1}, sizeof(struct hooks));
+}
+
+void hooks_begin(struct agent *a)
+{
+    if (a->spec.post_start_n == 0)
+        return;
+    begin(a, 0);
+    a->health = HEALTH_STARTING;
+    a->check_due_ms = clock_boot_ms();
+}
+
+bool hooks_post_start(struct agent *a)
+{
+    if (!a->hooks)
+        return true;
+    a->check_due_ms = clock_boot_ms() + POLL_MS;
+    if (a->busy || !step(a, a->spec.post_start, a->spec.post_start_n)) {
+        agent_say(a, TASK_RUNNING, "runs its post_start commands");
+        return false;
+    }
+    if (a->hooks->err.code != 0) {
+        a->ailing = true;
+        snprintf(a->ailment, sizeof(a->ailment), "post_start: %.100s", a->hooks->err.msg);
+        return false;
+    }
+    hooks_release(a);
+    health_begin(a);
+    agent_say(a, TASK_RUNNING, a->note);
+    return true;
+}
+
+bool hooks_pre_stop(struct agent *a, int64_t grace_ms)
+{
+    const int64_t now = clock_boot_ms();
+    if (!a->hooks || a->hooks->end_ms == 0)
+        begin(a, now + grace_ms);
+    if (now >= a->hooks->end_ms) {
+        err_set(&a->hooks->err, ERR_TIMEOUT, "did not end within stop_grace_period");
+    } else if (!step(a, a->spec.pre_stop, a->spec.pre_stop_n)) {
+        a->due_ms = now + POLL_MS;
+        return false;
+    }
+    if (a->hooks->err.code != 0) {
+        snprintf(a->last_words, sizeof(a->last_words), "pre_stop: %.150s", a->hooks->err.msg);
+        log_warn("node", "%s: %s", a->id, a->last_words);
+    }
+    hooks_release(a);
+    return true;
+}

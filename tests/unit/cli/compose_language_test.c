@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What Docker Compose takes is taken here, and means the same. */
+#include "cli/compose/compose_reader.h"
+#include "cli/compose/saved_text.h"
+
+#include "base/base.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "compose_forms.h"
+
+static void values_are_read_as_docker_compose_does(void **state)
+{
+    (void)state;
+    static const struct form rows[] = {
+        {"user: ^a$ $1 $(b)", "\"user\": \"^a$ $1 $(b)\""},
+        {"user: ${NONE:-[{a}]}${SET:-[{a}]}${NONE:+{a}}|", "\"user\": \"[{a}]value|\""},
+        {"user: ${NONE:-{}", "\"user\": \"{\""},
+        {"user: $COMPOSE_PROJECT_NAME", "\"user\": \"app\""},
+        {"command: [\n      a\n    ]", "\"command\": [\"a\"]"},
+        {"hostname: my_app", "\"hostname\": \"my_app\""},
+        {"network_mode: $EMPTY\n    dns: $EMPTY\n    platform: $EMPTY", "\"network\": \"default\""},
+        {"read_only: Y", "\"read_only\": true"},
+        {"cpus: 0.3333", "\"cpu_milli\": 334"},
+        {"scale: 1_0", "\"replicas\": 10"},
+        {"pids_limit: -1", "\"pids\": 4194304"},
+        {"platform: arm64", "\"linux/arm64\""},
+        {"stop_grace_period: 1d", "\"stop_grace_ms\": 86400000"},
+        {"restart: no\n    deploy: {restart_policy: {condition: always}}",
+         "\"condition\": \"any\""},
+        {"dns: [1.1.1.1, 1.1.1.1]", "\"dns\": [\"1.1.1.1\"]"},
+        {"healthcheck: {disable: false}", "\"on_unhealthy\": \"keep\", \"image_check\": \"on\""},
+        {"healthcheck: {retries: 1}\n    x-wherry: {on-unhealthy: restart}",
+         "\"restart\", \"image_check\": \"on\""},
+        {"healthcheck: {test: [NONE]}", "\"image_check\": \"off\""},
+        {"depends_on: {gone: {required: false}}", "\"depends_on\": []"},
+        {"services: {web: {image: i, user: a}}\n---\nservices: {web: {user: b}}\n---",
+         "\"user\": \"b\""},
+    };
+    check_forms(rows, ARRAY_SIZE(rows));
+}
+
+static void ports_have_addresses_or_no_number(void **state)
+{
+    (void)state;
+    static const struct form rows[] = {
+        {"ports: ['127.0.0.1:1:2/TCP']", "\"host_ip\": \"127.0.0.1\", \"pick_from\": 0"},
+        {"ports: ['[FD00:0::1]::2']", "\"host_ip\": \"fd00::1\", \"pick_from\": 30000"},
+        {"ports: ['$EMPTY:1:2', '[::]:1:2']", "\"host_ip\": \"\", \"pick_from\": 0"},
+        {"ports: ['10.0.0.1:1:2', '10.0.0.2:1:3']", "\"host_ip\": \"10.0.0.2\""},
+        {"ports: [80, '0:81', {target: 82}]", "\"published\": 0, \"target\": 82"},
+        {"ports: ['5-9:80']", "\"pick_from\": 5, \"pick_to\": 9"},
+    };
+    check_forms(rows, ARRAY_SIZE(rows));
+}
+
+static void names_keep_their_meaning(void **state)
+{
+    (void)state;
+    static const struct form rows[] = {
+        {"services: {My.App: {image: i}}", "\"aliases\": [\"My.App\"]"},
+        {"services: {My.App: {image: i}, b: {image: i, links: [My.App]}}",
+         "\"service\": \"my-app\""},
+        {"services: {My.App: {image: i}, my-app: {image: i}}", "\"name\": \"my-app-"},
+        {"services: {V: {image: i}, b: {image: i, network_mode: 'service:V'}}",
+         "\"network_of\": \"v\""},
+        {"networks: [A.b]\nnetworks: {A.b: }", "\"own_networks\": [{\"name\": \"A.b\""},
+        {"volumes: ['A.b:/x']\nvolumes: {A.b: }", "\"app_A.b\""},
+        {"external_links: ['a:b']", "\"links\": [{\"key\": \"b\", \"value\": \"a\"}]"},
+    };
+    check_forms(rows, ARRAY_SIZE(rows));
+}
+
+static void what_has_no_meaning_here_is_a_warning(void **state)
+{
+    (void)state;
+    static const struct form rows[] = {
+        {"gpus: all", "c.yaml:4:5: services.web: 'gpus' has no effect"},
+        {"cgroup_parent: x", "'cgroup_parent' has no effect"},
+        {"cpu_period: 20000", "without cpu_quota"},
+        {"develop: {watch: []}", "'develop' has no effect"},
+        {"logging: {driver: syslog}", "'syslog' has no effect"},
+        {"logging: {options: {tag: x}}", "options.tag: has no effect"},
+        {"dns: [127.0.0.1, 1.1.1.1]", "'127.0.0.1' is left out"},
+        {"dns: [1.1.1.1, 1.1.1.2, 1.1.1.3, 1.1.1.4]", "only the first 3"},
+        {"network_mode: host\n    ports: [80:80]", "'ports' has no effect"},
+        {"ports: ['[::1]:80:80']", "is on 127.0.0.1"},
+        {"pid: service:db", "'service:db' has no effect"},
+        {"security_opt: [label=type:x]", "'label' has no effect"},
+        {"pull_policy: daily", "'daily' has no effect"},
+        {"labels: [a=b, a=c]", "the later value counts"},
+        {"environment: ['A = b']", "has a blank"},
+        {"deploy: {placement: {constraints: [node.role==worker]}}", "members have no roles"},
+        {"networks: [x]\nnetworks: {x: {driver_opts: {a: b}}}", "'driver_opts' has no effect"},
+    };
+    check_warnings(rows, ARRAY_SIZE(rows));
+}
+
+static void mistakes_are_still_refused(void **state)
+{
+    (void)state;
+    static const struct form rows[] = {
+        {"ports: ['localhost:1:2']",
+         "c.yaml:4:13: services.web.ports: 'localhost' must be an IP address"},
+        {"ports: ['127.0.0.1:1:2', '1:2']",
+         "c.yaml:4:30: services.web.ports: port 1/tcp is published"},
+        {"links: [a]", "c.yaml:4:13: services.web.depends_on: no service 'a'"},
+        {"user: ${1}", "c.yaml:4:11: services.web.user: '${' starts no variable"},
+        {"scale: 1.5", "c.yaml:4:12: services.web.scale: '1.5' must be a whole number"},
+        {"services: {a b: {image: i}}", "c.yaml:1:12: services: 'a b' is no valid name"},
+        {"services:\n  a:\n    image:\u00a0i",
+         "c.yaml:3:5: services.a: must be a mapping, but is text; it has a no-break space"},
+    };
+    check_faults(rows, ARRAY_SIZE(rows));
+}
+
+static void env_files_are_read_as_written(void **state)
+{
+    (void)state;
+    static const char *const rows[][3] = {{"A=#ff8800", "A", "#ff8800"},
+                                          {"A= #none", "A", ""},
+                                          {"A='Let\\'s go'", "A", "Let's go"},
+                                          {"A='C:\\dir\\'", "A", "C:\\dir\\"},
+                                          {"A=cost$5$", "A", "cost$5$"},
+                                          {"A: b=c", "A", "b=c"},
+                                          {"A:B=c", "A:B", "c"}};
+    const struct compose_scope scope = {.get = lookup};
+    struct compose_env env = {0};
+    struct err err;
+    int line;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        assert_int_equal(compose_env_parse(rows[i][0], &scope, &env, &line, &err), 0);
+        assert_string_equal(compose_env_get(&env, rows[i][1]), rows[i][2]);
+    }
+    char raw[] = "A=\"$SET\" #x\n#A=1\n";
+    compose_env_parse_raw(raw, &scope, &env);
+    assert_string_equal(compose_env_get(&env, "A"), "\"$SET\" #x");
+    compose_env_release(&env);
+}
+
+#define SAVED(text) text, sizeof(text) - 1
+
+static void files_are_read_as_saved(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        size_t len;
+        const char *want;
+    } rows[] = {
+        {SAVED("\ufeffx\r\ny\rz\r"), "x\ny\nz\n"},
+        {SAVED("\xff\xfex\0\r\0\n\0\xe9\0\x3d\xd8\x00\xde"), "x\n\u00e9\U0001f600"},
+        {SAVED("\xfe\xff\0x\x20\xac"), "x\u20ac"},
+        {SAVED("x\0y\0"), "xy"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        cleanup_buf struct buf out = BUF_INIT;
+        saved_text_decode(rows[i].text, rows[i].len, &out);
+        assert_string_equal(out.data, rows[i].want);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(values_are_read_as_docker_compose_does),
+        cmocka_unit_test(ports_have_addresses_or_no_number),
+        cmocka_unit_test(names_keep_their_meaning),
+        cmocka_unit_test(what_has_no_meaning_here_is_a_warning),
+        cmocka_unit_test(mistakes_are_still_refused),
+        cmocka_unit_test(env_files_are_read_as_written),
+        cmocka_unit_test(files_are_read_as_saved),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
