@@ -55,7 +55,7 @@ static void on_tcp_closed(uv_handle_t *handle)
         bus->conns = c->next;
     if (c->next)
         c->next->prev = c->prev;
-    tls_free(c->tls);
+    tls_conn_free(c->tls);
     free_queue(c);
     buf_release(&c->message);
     buf_release(&c->held);

@@ -131,7 +131,7 @@ static int fetch_ca(const struct address *address, const unsigned char ca_hash[3
     rv = shake_hands(fd, tls, deadline_ms, err);
     if (rv == 0)
         *ret_pem = str_copy(tls_ca_cert(tls));
-    tls_free(tls);
+    tls_conn_free(tls);
     return rv < 0 ? err_wrap(err, "%s port %s", address->host, address->port) : 0;
 }
 

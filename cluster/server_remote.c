@@ -114,7 +114,7 @@ static void on_caller_closed(uv_handle_t *handle)
 {
     struct caller *c = handle->data;
     struct remote *remote = c->remote;
-    tls_free(c->tls);
+    tls_conn_free(c->tls);
     rest_drop(remote->server, &c->rest);
     buf_release(&c->in);
     free(c);

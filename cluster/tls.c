@@ -252,7 +252,7 @@ struct tls *tls_new(struct tls_context *context, bool server)
     return tls;
 }
 
-void tls_free(struct tls *tls)
+void tls_conn_free(struct tls *tls)
 {
     if (!tls)
         return;

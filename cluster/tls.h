@@ -46,7 +46,7 @@ void tls_context_free(struct tls_context *context);
 struct tls *tls_new(struct tls_context *context, bool server);
 
 /* Free. NULL is fine. */
-void tls_free(struct tls *tls);
+void tls_conn_free(struct tls *tls);
 
 /* Before the handshake, as a client: go on only if the server's certificate is signed by the CA
  * whose certificate hashes to @ca_hash and is among those it sends, or by one that this CA has

@@ -44,7 +44,7 @@ git -c safe.directory='*' ls-files -co --exclude-standard | while read -r f; do 
 status=0
 inside apt-get update -q >"$root.log"
 inside apt-get install -qy --no-install-recommends make pkg-config >>"$root.log"
-build deps >>"$root.log"
+build deps-static >>"$root.log"
 inside apt-get install -qy --no-install-recommends libcmocka-dev dpkg-dev attr libcap2-bin openssl xz-utils >>"$root.log"
 if [ $# -gt 1 ]; then
     inside "${@:2}"
@@ -52,7 +52,7 @@ if [ $# -gt 1 ]; then
 fi
 # Does this release have all that "make check" would install?
 build deps-test 'install=apt-get install -qs --no-install-recommends $(1)' >>"$root.log"
-build all unit sim
+build all static unit sim
 build -k check-unit check-sim || status=1
 
 build deb

@@ -10,6 +10,13 @@ if ! history rev-parse -q --verify "$since^{commit}" >/dev/null 2>&1; then
     [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 fi
+# Each version has other checks behind the same patterns.
+version=$(clang-tidy --version | sed -n 's/.*LLVM version \([0-9]*\).*/\1/p')
+if [ "${version:-14}" != 14 ]; then
+    echo "skip   tidy: the checks are chosen for clang-tidy 14, this is $version"
+    [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    exit 0
+fi
 mapfile -t new < <(history diff --name-only -M -l10000 --diff-filter=A $since -- '*.c')
 run() { # run FILE
     local out

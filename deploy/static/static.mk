@@ -13,8 +13,10 @@
 STATIC_PACKAGES = libmbedtls-dev liblz4-dev libnghttp2-dev libzstd-dev zlib1g-dev libbrotli-dev liblzma-dev libbz2-dev
 CROSS_PACKAGES = gcc-$(subst _,-,$(TRIPLET)) qemu-user-static debian-archive-keyring
 
+# Debian 12 calls it libuv_a.
+STATIC_UV := $(if $(wildcard /usr/lib/*/libuv_a.a),-luv_a,-luv)
 # What Wherry's libraries need in turn; a shared one names it itself.
-STATIC_LIBS := $(patsubst -luv,-luv_a,$(LIBS)) -lmbedtls -lmbedx509 -lmbedcrypto -llz4 -lm
+STATIC_LIBS := $(patsubst -luv,$(STATIC_UV),$(LIBS)) -lmbedtls -lmbedx509 -lmbedcrypto -llz4 -lzstd -lz -lm
 STATIC_FETCH_LIBS := $(FETCH_LIBS) -lssl -lnghttp2 -lz -lzstd -lbrotlidec -lbrotlicommon -llz4 -llzma -lbz2 -lm
 
 STATIC = $(O)/static

@@ -217,7 +217,7 @@ static int speak(const struct sockaddr_in *sa, struct tls_context *context, cons
         printf("%zu bytes of an answer\n", came);
     else
         printf("refused\n");
-    tls_free(tls);
+    tls_conn_free(tls);
     return 0;
 }
 

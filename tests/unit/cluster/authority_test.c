@@ -146,8 +146,8 @@ static int shake_hands(const struct identity *id, const unsigned char hash[32])
     }
     if (rv == 1)
         assert_non_null(strstr(tls_ca_cert(client), "BEGIN CERTIFICATE"));
-    tls_free(server);
-    tls_free(client);
+    tls_conn_free(server);
+    tls_conn_free(client);
     tls_context_free(server_context);
     tls_context_free(client_context);
     return rv;

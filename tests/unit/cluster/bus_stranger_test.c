@@ -336,7 +336,7 @@ static void raw_is_cut(struct raw *r)
     for (int i = 0; i < 500 && !r->closed; i++)
         raw_pump(r);
     assert_true(r->closed);
-    tls_free(r->tls);
+    tls_conn_free(r->tls);
     buf_release(&r->in);
     close(r->fd);
 }

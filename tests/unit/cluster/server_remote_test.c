@@ -197,7 +197,7 @@ static void break_off(int steps)
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
     usleep((useconds_t)steps * 20);
     close(fd);
-    tls_free(tls);
+    tls_conn_free(tls);
 }
 
 /* Callers that break off at every point of a call leave nothing behind: not a descriptor. */
