@@ -23,8 +23,8 @@
 #include "cluster/api_image.h"
 #include "cluster/api_ingress.h"
 #include "cluster/api_network.h"
-#include "cluster/api_page.h"
 #include "cluster/api_notify.h"
+#include "cluster/api_page.h"
 #include "cluster/api_port.h"
 #include "cluster/api_registry.h"
 #include "cluster/api_service.h"
@@ -102,6 +102,7 @@
     X("image.inspect", image_request, image_record)                                                \
     X("image.save", image_save_request, image_save_reply)                                          \
     X("image.prune", image_prune_request, job_reply)                                               \
+    X("image.outdated", outdated_request, outdated_reply)                                          \
     X("image.check", image_check_request, job_reply)                                               \
     X("issuer.inspect", empty, issuer_reply)                                                       \
     X("issuer.set", issuer_request, empty)                                                         \

@@ -133,4 +133,33 @@ struct image_checked {
     size_t findings_n;
 } RECORD(image_checked);
 
+struct outdated_request {
+    char *name;  /* "", "stack" or "stack.service" */
+    bool cached; /* this member's answers of the last hours will do; always so for viewers */
+} RECORD(outdated_request);
+
+enum freshness {
+    FRESHNESS_UNKNOWN,
+    FRESHNESS_PENDING, /* the registry has not answered yet: ask again, with cached */
+    FRESHNESS_CURRENT,
+    FRESHNESS_OUTDATED,
+} WORDS(freshness);
+
+struct outdated_image {
+    char *stack;
+    char *service;
+    char *image;
+    enum freshness state;
+    bool moved;  /* its tag stands for another image now */
+    char *patch; /* the newest tag of each kind; "": there is none */
+    char *minor;
+    char *major;
+    char *reason; /* why something is not known */
+} RECORD(outdated_image);
+
+struct outdated_reply {
+    struct outdated_image *images;
+    size_t images_n;
+} RECORD(outdated_reply);
+
 #endif

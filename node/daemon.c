@@ -50,11 +50,11 @@
 #include "node/member/members.h"
 #include "node/member/space.h"
 #include "node/member/witness.h"
+#include "node/notify/notify.h"
 #include "node/page/links.h"
 #include "node/page/parts.h"
 #include "node/page/pasted.h"
 #include "node/page/sampler.h"
-#include "node/notify/notify.h"
 #include "node/pulse.h"
 #include "node/reach/addresses.h"
 #include "node/reach/forward.h"
@@ -69,6 +69,8 @@
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
+#include "node/update/outdated.h"
+#include "node/update/updater.h"
 #include "node/verbs/api.h"
 #include "node/verbs/callers.h"
 #include "runtime/base/registry.h"
@@ -132,6 +134,8 @@ static void on_watch(void *arg, unsigned tables)
     sites_on_change(d->trust->sites, tables);
     if (tables & 1U << TABLE_NOTIFIER)
         notify_on_change(d->notify);
+    if (tables & 1U << TABLE_SERVICE)
+        updater_on_change(d->updater);
     if (tables & 1U << TABLE_REGISTRY)
         registries_on_change(d->trust->registries);
     if (!d->witness) {
@@ -157,6 +161,7 @@ static void on_leader(void *arg, int64_t leader_id, bool ready)
     struct daemon *d = arg;
     if (d->waiters)
         core_on_leader(d, leader_id, ready);
+    updater_on_change(d->updater);
     sites_on_change(d->trust->sites, 0);
 }
 
@@ -272,6 +277,7 @@ static void start_machine(struct daemon *d)
     d->trust->sites = sites_new(d);
     d->task->netsync = netsync_new(d, on_networks);
     d->images->imagecare = imagecare_new(d);
+    d->updater = updater_new(d);
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
@@ -409,9 +415,9 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->notify_jobs,  &d->jobs,        &d->call_jobs,    &d->image_jobs,
-                             &d->copy_jobs,    &d->check_jobs,  &d->resolve_jobs, &d->blob_jobs,
-                             &d->network_jobs, &d->ingress_jobs};
+    struct jobs **kinds[] = {&d->notify_jobs, &d->update_jobs,  &d->jobs,        &d->call_jobs,
+                             &d->image_jobs,  &d->copy_jobs,    &d->check_jobs,  &d->resolve_jobs,
+                             &d->blob_jobs,   &d->network_jobs, &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);
@@ -428,6 +434,7 @@ static void stop_parts(struct daemon *d)
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     notify_stop(d->notify);
+    updater_stop(d->updater);
     portcheck_stop(d);
     sites_free(steal(&d->trust->sites));
     space_free(steal(&d->member->space));
@@ -597,6 +604,8 @@ static void release(struct daemon *d)
     runtime_close(d->runtime);
     registries_free(d->trust->registries);
     notify_free(d->notify);
+    free(d->updater);
+    outdated_free(d->outdated);
     if (d->witness)
         close(d->lock_fd);
     lease_free(d->task->lease);

@@ -73,6 +73,8 @@ static bool on_failure(struct slots *slots, const char *reason)
     const struct service *service = slots_service(slots);
     enum update_failure failure = rollout_policy(service)->failure;
     bool back = service->rollout == ROLLOUT_ROLLING_BACK;
+    if (failure == FAILURE_PAUSE && str_equal(service->cause, CAUSE_AUTO_UPDATE))
+        failure = FAILURE_ROLLBACK;
     if (failure == FAILURE_CONTINUE)
         return true;
     if (back)

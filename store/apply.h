@@ -80,6 +80,9 @@ int node_join(struct apply *apply, const struct node *given, struct err *err);
 /* Refuse (ERR_INVALID) what no node could run. @object names it: "service app.web". */
 int spec_validate(const struct spec *spec, const char *object, struct err *err);
 
+/* The part of that for spec->auto_update (apply_auto_update.c). */
+int auto_update_validate(const struct spec *spec, const char *object, struct err *err);
+
 /* --- apply_revision.c ---------------------------------------------------------------------- */
 
 /* Give @service the spec @spec (copied) as a new revision, or as the same one when only its number

@@ -64,6 +64,7 @@
     X(INGRESS_SET, 76, ingress_set)                                                                \
     X(INGRESS_PAUSE, 77, ingress_pause)                                                            \
     X(INGRESS_WEIGHT, 78, ingress_weight)                                                          \
+    X(AUTO_UPDATE, 93, auto_update)                                                                \
     X(ROLLOUT_SET, 46, rollout_set)                                                                \
     X(TASK_MOVE, 47, task_move)                                                                    \
     X(TASK_RELEASE, 48, task_release)                                                              \

@@ -16,6 +16,7 @@
 #include "base/container/container_options.h"
 #include "base/record/pair.h"
 #include "base/record/record.h"
+#include "store/auto_update.h"
 #include "store/route_spec.h"
 
 /* --- what a service runs: the Compose "services" element --------------------------------- */
@@ -302,6 +303,7 @@ struct spec {
     char *platform; /* "linux/arm64"; "": the node's own */
     struct container_options options;
     struct update_policy rollback;
+    struct auto_update auto_update FIELD(.since = 9);
     struct job_spec job;
     struct hook_spec *post_start FIELD(.since = 9);
     size_t post_start_n;
@@ -441,6 +443,7 @@ struct service {
     size_t reserved_n;
     struct pair *paused FIELD(.since = 9); /* hosts under maintenance, each with its message */
     size_t paused_n;
+    struct auto_update_state auto_update FIELD(.since = 9);
     int64_t created_ms;
     int64_t updated_ms;
     int64_t created_index;

@@ -27,6 +27,7 @@ node/ingress   | web sites: routes, and the HAProxy that serves them       | nod
 node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/base
 node/page      | the web page (app/), its samples, links and pasted files  | node/call node/base
 node/notify    | messages about what is wrong, to chats and mailboxes      | node/status node/trust node/member node/call node/base
+node/update    | newer images of services: found, and rolled out           | node/leader node/member node/call node/base
 node/status    | what is wrong on this machine and in the cluster          | node/member
 node/backup    | backups, and clusters that start from one                 | node/join node/trust node/member node/base
 node/join      | how a machine becomes a member, gets a new log, and leaves | node/task node/trust node/member node/disk node/reach node/base

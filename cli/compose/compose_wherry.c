@@ -88,6 +88,7 @@ static const struct compose_key keys[] = {
     {"ingress", .state = KEY_NOTED}, /* compose_read_ingress */
     {"drain", IN_SPEC(drain_ms, VALUE_DURATION), .zero = -1},
     {"rollout-deadline", .read = read_deadline},
+    {"update", .read = compose_read_auto_update},
     {"rebalance", .read = read_rebalance},
     {"single", .read = read_single},
     {"on-change", .read = read_on_change},

@@ -343,5 +343,5 @@ const struct command command_image = {
         (const struct command *const[]){&image_load, &image_pull, &image_push, &image_ls,
                                         &command_image_inspect, &command_image_history, &image_tag,
                                         &image_rm, &command_image_save, &command_image_prune,
-                                        &command_image_check, NULL},
+                                        &command_image_check, &command_image_outdated, NULL},
 };

@@ -8,7 +8,7 @@
 #include "cli/call/cli.h"
 
 extern const struct command command_image_inspect, command_image_history, command_image_save,
-    command_image_prune, command_image_check;
+    command_image_prune, command_image_check, command_image_outdated;
 
 /* --node of struct @s, which has a member node. */
 #define IMAGE_NODE_OPTION(s)                                                                       \

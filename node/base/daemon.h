@@ -56,6 +56,7 @@ struct daemon {
     struct jobs *resolve_jobs; /* questions to registries: seconds each */
     struct jobs *blob_jobs;    /* what other members read of our images; NULL of a witness */
     struct jobs *notify_jobs;  /* messages to the outside; NULL until the first */
+    struct jobs *update_jobs;  /* looks for newer images; NULL until the first */
     struct jobs *network_jobs; /* one thread: network_apply() may not run twice at once */
     struct jobs *ingress_jobs; /* one thread, once there is a route */
     atomic_bool giving_up;     /* set at the stop: long jobs end early */
@@ -82,8 +83,10 @@ struct daemon {
     struct ingress *ingress; /* NULL of a witness */
     struct dns *dns;         /* NULL of a witness */
     struct leader *leader;
-    struct notify *notify; /* NULL of a witness */
-    struct web *web;       /* the HTTP API; NULL: there is none */
+    struct notify *notify;     /* NULL of a witness */
+    struct updater *updater;   /* NULL of a witness */
+    struct outdated *outdated; /* NULL until somebody asks */
+    struct web *web;           /* the HTTP API; NULL: there is none */
 
     /* Only once we are a member. */
     int64_t id;

@@ -364,6 +364,27 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
     return l;
 }
 
+/* Deploying the same file again must not undo an automatic update. @deployed may be NULL. */
+static void keep_update(struct pins *p, struct spec *spec, const struct spec *deployed)
+{
+    free(steal(&spec->auto_update.base)); /* is not the caller's to say */
+    if (!deployed || !*str_or_empty(spec->image) ||
+        !str_equal(deployed->auto_update.base, spec->image))
+        return;
+    if (!*str_or_empty(spec->auto_update.schedule)) {
+        add_warning(
+            p,
+            str_printf(
+                "%s goes back to %s, since x-wherry.update is off; to keep it, name it in the file",
+                deployed->image, spec->image));
+        return;
+    }
+    add_warning(p, str_printf("%s was updated automatically, and stays at %s", spec->image,
+                              deployed->image));
+    spec->auto_update.base = spec->image;
+    spec->image = str_copy(deployed->image);
+}
+
 /* What service @i needs, which may be nothing. */
 static void begin_one(struct pins *p, size_t i, bool may_ask)
 {
@@ -373,6 +394,7 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     struct service deployed;
     char *digest;
     bool known = find_deployed(d, p->deploy->name, service->name, &deployed);
+    keep_update(p, spec, known ? &deployed.spec : NULL);
     enum pin_way way = pin_decide(spec, known ? &deployed.spec : NULL, p->deploy->pull, &digest);
     free(spec->image_digest); /* is not the caller's to say */
     spec->image_digest = digest;

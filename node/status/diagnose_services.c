@@ -200,6 +200,10 @@ static void judge(const struct view *view, const struct plan *plan, const struct
     }
     to->services_wanted++;
     say_rollout(s, name, to);
+    if (*str_or_empty(s->spec.auto_update.schedule) && *str_or_empty(s->auto_update.problem))
+        diagnose_add(to, FINDING_WARNING, "service", name,
+                     "it tries again within 15 minutes; 'wherry image outdated' asks now",
+                     "cannot look for a newer image: %s", s->auto_update.problem);
     look(plan, &l);
     bool job_failed = mode_is_job(s->spec.mode) && say_job(view, s, name, to);
     if (l.waits)

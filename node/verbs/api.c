@@ -129,6 +129,8 @@ static const struct verb verbs[] = {
          VERB_IMAGE | VERB_DEPLOYER),
     VERB("image.prune", image_prune_request, job_reply, api_image_prune,
          VERB_IMAGE | VERB_DEPLOYER),
+    VERB("image.outdated", outdated_request, outdated_reply, api_image_outdated,
+         VERB_READ | VERB_SEE),
     VERB("image.check", image_check_request, job_reply, api_image_check,
          VERB_IMAGE | VERB_DEPLOYER),
     VERB("issuer.inspect", empty, issuer_reply, api_issuer_inspect, VERB_READ | VERB_VIEWER),

@@ -87,7 +87,7 @@ void api_clean_uploads(struct daemon *d);
     X(files_look) X(files_offer) X(files_put)                    \
     X(files_fetch) X(files_compare)                              \
     X(upload) X(image_load) X(image_pull) X(image_push)          \
-    X(image_progress)                                            \
+    X(image_progress) X(image_outdated)                          \
     X(image_list) X(image_remove) X(image_tag) X(image_inspect)  \
     X(image_save) X(image_prune) X(image_check)                  \
     X(issuer_inspect) X(issuer_set) X(issuer_key)                \

@@ -6,6 +6,7 @@
 #include "node/base/job.h"
 #include "node/call/elsewhere.h"
 #include "node/images/imagesave.h"
+#include "node/update/outdated.h"
 #include "node/verbs/api.h"
 #include "runtime/image/image.h"
 
@@ -222,4 +223,9 @@ void api_image_save(struct api_call *c, const void *request)
     const struct image_save_request *r = request;
     if (!call_elsewhere(c, r->node, r, REMOVE_MS))
         image_save(c, r);
+}
+
+void api_image_outdated(struct api_call *c, const void *request)
+{
+    outdated_serve(c, request);
 }

@@ -56,6 +56,7 @@ struct http_answer {
     long status;
     char challenge[AUTH_HEADER_MAX]; /* WWW-Authenticate headers, joined by ", " */
     char location[HTTP_URL_MAX];     /* absolute, "" without */
+    char next[1024];                 /* the Link header to the next page, as it came */
     char digest[128];                /* Docker-Content-Digest as it came */
     int64_t retry_after_s;           /* 0 when it did not say */
     char words[HTTP_WORDS_MAX];      /* of an error, printable, or "" */

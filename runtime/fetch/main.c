@@ -6,6 +6,7 @@
  *     wherry-image push FOLDER MAX-BYTES NAME        the blobs of FOLDER to a registry
  *     wherry-image resolve FOLDER MAX-BYTES NAME     what the name stands for
  *     wherry-image archs   FOLDER MAX-BYTES NAME     the architectures that it is for
+ *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer.h
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
  *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
@@ -30,6 +31,7 @@
 #include "runtime/fetch/confine.h"
 #include "runtime/fetch/layer.h"
 #include "runtime/fetch/load.h"
+#include "runtime/fetch/newer.h"
 #include "runtime/fetch/pull.h"
 #include "runtime/fetch/push.h"
 #include "runtime/fetch/report.h"
@@ -124,6 +126,16 @@ static int run_resolve(char **argv, int64_t max_bytes, struct err *err)
 static int run_archs(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, ask_architectures, err);
+}
+
+static int run_moved(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, newer_digest, err);
+}
+
+static int run_tags(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, newer_tags, err);
 }
 
 static int run_check(char **argv, int64_t max_bytes, struct err *err)
@@ -261,7 +273,7 @@ static const struct mode {
     {"check", 5, run_check},      {"load", 4, run_load},         {"unpack", 9, run_unpack},
     {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
     {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
-    {"archs", 5, run_archs},
+    {"moved", 5, run_moved},      {"tags", 5, run_tags},         {"archs", 5, run_archs},
 };
 
 enum {

@@ -10,6 +10,7 @@
  *     image DIGEST NAME          a manifest whose blobs were all reported; NAME may be "-"
  *     digest DIGEST              what a name stands for
  *     architecture NAME          one that an image is for
+ *     tag TAG                    the repository has it
  *     opaque PATH                this folder of the layer hides what lower layers have in it
  *     implied PATH               this folder was not in the archive but something in it was
  *     login ORIGIN               how is that reached, to which a registry redirects? y: it is in

@@ -135,6 +135,7 @@ static const struct {
     {"image.inspect", "ynyn"},
     {"image.save", "ynnn"},
     {"image.prune", "ynnn"},
+    {"image.outdated", "yyyy"},
     {"image.check", "ynnn"},
     {"content.set", "ynnn"},
     {"content.list", "yyyy"},

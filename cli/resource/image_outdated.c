@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* image outdated: which services could run a newer image. */
+#include "base/base.h"
+#include "cli/call/cli.h"
+#include "cli/resource/image_commands.h"
+#include "cli/text/table.h"
+
+static size_t count(const struct outdated_reply *reply, enum freshness state)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < reply->images_n; i++)
+        n += reply->images[i].state == state;
+    return n;
+}
+
+/* A member answers after 15 s with what it has, and its questions go on. */
+static int ask(struct cli *cli, struct outdated_request *request, struct outdated_reply *ret,
+               struct err *err)
+{
+    enum {
+        ROUNDS_MAX = 18
+    };
+    for (int round = 1;; round++) {
+        if (cli_call(cli, "image.outdated", request, ret, err) < 0)
+            return err->code;
+        size_t pending = count(ret, FRESHNESS_PENDING);
+        if (pending == 0 || round == ROUNDS_MAX)
+            return 0;
+        cli_warn("waiting for the registries of %zu of %zu services", pending, ret->images_n);
+        record_release(&outdated_reply_type, ret);
+        request->cached = true;
+    }
+}
+
+static void add_row(struct table *table, const struct outdated_image *image)
+{
+    const char *tags[] = {image->patch, image->minor, image->major};
+    const char *reason = str_or_empty(image->reason);
+    table_addf(table, "%s.%s", image->stack, image->service);
+    table_addf(table, "%.*s", (int)strcspn(image->image, "@"), image->image);
+    for (size_t i = 0; i < ARRAY_SIZE(tags); i++)
+        table_add(table, *str_or_empty(tags[i]) ? tags[i] : "-");
+    table_addf(table, "%s%s%s%s", freshness_names[image->state],
+               image->moved ? ", its tag has moved" : "", *reason ? ": " : "", reason);
+}
+
+static void print_table(const struct outdated_reply *reply)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    struct table table;
+    table_init(&table,
+               (const char *[]){"SERVICE", "IMAGE", "PATCH", "MINOR", "MAJOR", "STATE", NULL});
+    for (size_t i = 0; i < reply->images_n; i++)
+        add_row(&table, &reply->images[i]);
+    table_print(&table, &out);
+    table_release(&table);
+    fputs(out.data, stdout);
+}
+
+static int run(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    cleanup_of(outdated_request) struct outdated_request request = {0};
+    cleanup_of(outdated_reply) struct outdated_reply reply = {0};
+    (void)options;
+    if ((words_n > 0 && cli_resolve(cli, words[0], true, &request.name, err) < 0) ||
+        ask(cli, &request, &reply, err) < 0)
+        return err->code;
+    if (words_n > 0 && reply.images_n == 0)
+        return err_set(err, ERR_NOTFOUND,
+                       "there is no stack or service '%.100s' ('wherry ls' lists them)", words[0]);
+    if (cli->json) {
+        cli_print_json(cli, &outdated_image_type, reply.images, reply.images_n);
+    } else if (cli->quiet) {
+        for (size_t i = 0; i < reply.images_n; i++)
+            if (reply.images[i].state == FRESHNESS_OUTDATED)
+                printf("%s.%s\n", reply.images[i].stack, reply.images[i].service);
+    } else {
+        print_table(&reply);
+    }
+    return 0;
+}
+
+const struct command command_image_outdated = {
+    .name = "outdated",
+    .usage = "[--json] [-q] [STACK | SERVICE]",
+    .summary = "show which services could run a newer image",
+    .details =
+        "Ask the registries whether each service's tag has moved, and for newer versions of the\n"
+        "same form: 1.27.3-alpine is followed by 1.27.4-alpine, not by 1.28 or 1.28.0-rc1.\n"
+        "No layer is downloaded. -q prints only the names of outdated services.\n\n"
+        "'wherry deploy --pull' follows a moved tag; for a newer version, change the Compose\n"
+        "file. 'x-wherry: {update: {only: patch}}' does both every day.",
+    .examples = "  wherry image outdated\n"
+                "  wherry image outdated -q shop\n",
+    .words_max = 1,
+    .json = true,
+    .quiet = true,
+    .run = run,
+};

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/update/outdated.h"
+
+#include "base/base.h"
+#include "node/base/daemon.h"
+#include "node/call/call.h"
+#include "runtime/image/image_newer.h"
+
+enum {
+    THREADS = 4,
+    WAIT_MS = 15000,
+    KEEP_MS = 6 * 3600000,
+    KEEP_FAILURE_MS = 300000,
+};
+
+/* What a registry says about one image. While @pending, the job owns what follows that. */
+struct survey {
+    struct survey *next;
+    struct daemon *daemon;
+    struct image_ref ref;
+    int64_t until_ms;
+    bool pending;
+    char digest[IMAGE_DIGEST_SIZE];
+    struct image_versions versions;
+    struct err err;
+};
+
+struct inquiry {
+    struct inquiry *next;
+    struct api_call *call;
+    uv_timer_t timer;
+    struct outdated_reply reply;
+    struct survey **awaited; /* for each of its images; NULL once that is described */
+};
+
+struct outdated {
+    struct survey *surveys;
+    struct inquiry *inquiries;
+};
+
+void outdated_run(struct daemon *d, job_work_cb work, job_done_cb done, void *arg)
+{
+    check(!d->stopping);
+    if (!d->update_jobs)
+        d->update_jobs = jobs_new(&d->loop, THREADS);
+    jobs_run(d->update_jobs, work, done, arg);
+}
+
+int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err)
+{
+    const char *image = str_or_empty(spec->image);
+    const char *running = strchr(str_or_empty(spec->image_digest), '@');
+    if (image_ref_parse(image, ret, err) < 0)
+        return err->code;
+    if (spec->pull_policy == PULL_NEVER)
+        return err_set(err, ERR_UNSUPPORTED, "its pull_policy is never");
+    if (!*ret->tag || image_digest_valid(image))
+        return err_set(err, ERR_UNSUPPORTED, "it is named by its digest alone");
+    if (running)
+        str_fill(ret->digest, sizeof(ret->digest), running + 1);
+    return 0;
+}
+
+static void describe(const struct survey *s, struct outdated_image *image)
+{
+    const struct image_versions *v = &s->versions;
+    const char *reason = s->err.code      ? s->err.msg
+                         : *s->ref.digest ? NULL
+                                          : "its tag was not resolved when it was deployed";
+    image->moved = *s->digest && *s->ref.digest && !str_equal(s->digest, s->ref.digest);
+    image->patch = str_copy(v->patch);
+    image->minor = str_copy(v->minor);
+    image->major = str_copy(v->major);
+    image->reason = str_copy(reason);
+    image->state = image->moved || *v->patch || *v->minor || *v->major ? FRESHNESS_OUTDATED
+                   : reason                                            ? FRESHNESS_UNKNOWN
+                                                                       : FRESHNESS_CURRENT;
+}
+
+static void answer(struct inquiry *q)
+{
+    struct inquiry **link = &q->call->daemon->outdated->inquiries;
+    while (*link != q)
+        link = &(*link)->next;
+    *link = q->next;
+    api_reply(q->call, &q->reply);
+    record_release(&outdated_reply_type, &q->reply);
+    free(q->awaited);
+    uv_close((uv_handle_t *)&q->timer, free_closed);
+}
+
+static void on_timeout(uv_timer_t *timer)
+{
+    answer(timer->data);
+}
+
+static void collect(struct inquiry *q)
+{
+    bool whole = true;
+    for (size_t i = 0; i < q->reply.images_n; i++)
+        if (q->awaited[i] && q->awaited[i]->pending)
+            whole = false;
+        else if (q->awaited[i])
+            describe(steal(&q->awaited[i]), &q->reply.images[i]);
+    if (whole)
+        answer(q);
+}
+
+/* A tag that was deleted may still have successors. */
+static void work(void *arg)
+{
+    struct survey *s = arg;
+    struct daemon *d = s->daemon;
+    struct err ignored;
+    int rv = image_newer_digest(d->runtime, &s->ref, &d->giving_up, s->digest, &s->err);
+    if (rv == 0 || rv == ERR_NOTFOUND)
+        image_newer_versions(d->runtime, &s->ref, &d->giving_up, &s->versions,
+                             rv == 0 ? &s->err : &ignored);
+}
+
+static void on_surveyed(void *arg)
+{
+    struct survey *s = arg;
+    s->pending = false;
+    s->until_ms = clock_boot_ms() + (s->err.code ? KEEP_FAILURE_MS : KEEP_MS);
+    for (struct inquiry *q = s->daemon->outdated->inquiries, *next; q; q = next) {
+        next = q->next;
+        collect(q);
+    }
+}
+
+static bool is_same(const struct image_ref *a, const struct image_ref *b)
+{
+    return str_equal(a->digest, b->digest) && str_equal(a->tag, b->tag) &&
+           str_equal(a->repository, b->repository) && str_equal(a->registry, b->registry);
+}
+
+static struct survey *survey_of(struct daemon *d, const struct image_ref *ref, bool cached)
+{
+    struct survey **link = &d->outdated->surveys;
+    while (*link && !is_same(&(*link)->ref, ref))
+        link = &(*link)->next;
+    if (*link && (cached || (*link)->pending))
+        return *link;
+    if (!*link)
+        *link = mem_alloc(1, sizeof(**link));
+    **link = (struct survey){.next = (*link)->next, .daemon = d, .ref = *ref, .pending = true};
+    outdated_run(d, work, on_surveyed, *link);
+    return *link;
+}
+
+static void forget_until(struct outdated *o, int64_t now_ms)
+{
+    for (struct survey **link = &o->surveys, *s; (s = *link);) {
+        if (s->pending || s->until_ms > now_ms) {
+            link = &s->next;
+        } else {
+            *link = s->next;
+            free(s);
+        }
+    }
+}
+
+static void add_service(struct inquiry *q, const struct service *s, bool cached)
+{
+    struct image_ref ref;
+    struct err err;
+    bool asks = outdated_ref(&s->spec, &ref, &err) == 0;
+    q->awaited[q->reply.images_n] = asks ? survey_of(q->call->daemon, &ref, cached) : NULL;
+    q->reply.images[q->reply.images_n++] =
+        (struct outdated_image){.stack = str_copy(s->stack),
+                                .service = str_copy(s->name),
+                                .image = str_copy(s->spec.image),
+                                .state = asks ? FRESHNESS_PENDING : FRESHNESS_UNKNOWN,
+                                .reason = asks ? NULL : str_copy(err.msg)};
+}
+
+void outdated_serve(struct api_call *c, const struct outdated_request *request)
+{
+    struct daemon *d = c->daemon;
+    const char *name = str_or_empty(request->name);
+    struct service *services;
+    size_t n;
+    /* A viewer must not use up the cluster's allowance at a registry. */
+    bool cached = request->cached || (!c->caller.trusted && c->caller.token.role == TOKEN_VIEWER);
+    if (d->stopping) {
+        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        return;
+    }
+    if (!d->outdated)
+        d->outdated = mem_alloc(1, sizeof(*d->outdated));
+    forget_until(d->outdated, clock_boot_ms());
+    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    struct inquiry *q = mem_alloc(1, sizeof(*q));
+    *q = (struct inquiry){.next = d->outdated->inquiries,
+                          .call = c,
+                          .reply.images = mem_alloc(n, sizeof(*q->reply.images)),
+                          .awaited = mem_alloc(n, sizeof(struct survey *))};
+    d->outdated->inquiries = q;
+    for (size_t i = 0; i < n; i++) {
+        const struct service *s = &services[i];
+        cleanup_free char *title = str_printf("%s.%s", s->stack, s->name);
+        if (!s->removed && caller_sees(&c->caller, s->stack) &&
+            (!*name || str_equal(name, s->stack) || str_equal(name, title)))
+            add_service(q, s, cached);
+    }
+    record_free_list(&service_type, services, n);
+    uv_timer_init(&d->loop, &q->timer);
+    q->timer.data = q;
+    uv_timer_start(&q->timer, on_timeout, WAIT_MS, 0);
+    collect(q);
+}
+
+void outdated_free(struct outdated *o)
+{
+    if (o)
+        forget_until(o, INT64_MAX);
+    free(o);
+}

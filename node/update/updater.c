@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/update/updater.h"
+
+#include "base/base.h"
+#include "base/cron.h"
+#include "base/log.h"
+#include "cluster/consensus.h"
+#include "node/base/daemon.h"
+#include "node/leader/pin_architectures.h"
+#include "node/leader/pin_rules.h"
+#include "node/member/parts.h"
+#include "node/member/propose.h"
+#include "node/update/outdated.h"
+#include "runtime/image/image_newer.h"
+
+#include <sys/param.h>
+
+enum {
+    SOON_MS = 1000,
+    REFUSED_MS = 60000,
+    RETRY_MS = 15 * 60000, /* also the longest sleep: the clock may be set meanwhile */
+};
+
+struct updater {
+    struct daemon *daemon;
+    uv_timer_t timer;
+    bool busy; /* the job owns the rest then */
+    struct spec spec;
+    struct change_auto_update change;
+};
+
+static void on_timer(uv_timer_t *timer);
+
+static const char *choose(const struct image_versions *v, enum version_step only)
+{
+    return only >= VERSION_MAJOR && *v->major   ? v->major
+           : only >= VERSION_MINOR && *v->minor ? v->minor
+                                                : v->patch;
+}
+
+static int look(struct updater *u, struct err *err)
+{
+    struct daemon *d = u->daemon;
+    const struct spec *spec = &u->spec;
+    struct image_versions versions = {0};
+    struct image_ref ref;
+    struct zone zone = {0};
+    char digest[IMAGE_DIGEST_SIZE], architectures[IMAGE_ARCHITECTURES_SIZE];
+    if (outdated_ref(spec, &ref, err) < 0 ||
+        zone_load(str_or_empty(spec->auto_update.time_zone), &zone, err) < 0)
+        return err->code;
+    zone_release(&zone);
+    if (spec->auto_update.only != VERSION_DIGEST &&
+        image_newer_versions(d->runtime, &ref, &d->giving_up, &versions, err) < 0)
+        return err->code;
+    const char *tag = choose(&versions, spec->auto_update.only);
+    size_t kept = strlen(spec->image) - (*tag ? strlen(ref.tag) : 0);
+    if (*tag) {
+        str_fill(ref.tag, sizeof(ref.tag), tag);
+        ref.digest[0] = '\0';
+    }
+    if (image_newer_digest(d->runtime, &ref, &d->giving_up, digest, err) < 0)
+        return err->code;
+    if (str_equal(digest, ref.digest))
+        return 0;
+    if (pin_name(spec->image, digest, &u->change.image_digest, err) < 0)
+        return err->code;
+    u->change.image = str_printf("%.*s%s", (int)kept, spec->image, tag);
+    pin_architectures(d->runtime, u->change.image, digest, architectures);
+    u->change.image_architectures = str_copy(architectures);
+    return 0;
+}
+
+static void work(void *arg)
+{
+    struct updater *u = arg;
+    struct err err;
+    if (look(u, &err) < 0)
+        u->change.problem = str_copy(err.msg);
+}
+
+static void on_proposed(void *arg, const struct change_result *result)
+{
+    struct updater *u = arg;
+    bool refused = result->err.code != 0 && result->err.code != ERR_CONFLICT;
+    u->busy = false;
+    if (refused)
+        log_warn("update", "%s", result->err.msg);
+    if (!u->daemon->stopping)
+        uv_timer_start(&u->timer, on_timer, refused ? REFUSED_MS : SOON_MS, 0);
+}
+
+static void on_looked(void *arg)
+{
+    struct updater *u = arg;
+    if (!u->daemon->stopping)
+        propose_change(u->daemon->member->propose, CHANGE_AUTO_UPDATE, &u->change, NULL,
+                       PROPOSE_TIMEOUT_MS, on_proposed, u);
+    record_release(&change_auto_update_type, &u->change);
+    record_release(&spec_type, &u->spec);
+}
+
+/* INT64_MAX: not until it changes. */
+static int64_t due_ms(const struct service *s, int64_t now_ms)
+{
+    const struct auto_update *update = &s->spec.auto_update;
+    bool settled = s->rollout == ROLLOUT_NONE || s->rollout == ROLLOUT_DONE ||
+                   s->rollout == ROLLOUT_ROLLED_BACK;
+    struct cron cron;
+    struct zone zone = {0};
+    struct err err;
+    if (!*str_or_empty(update->schedule) || s->removed || s->stopped || !settled ||
+        cron_parse(update->schedule, &cron, &err) < 0)
+        return INT64_MAX;
+    /* The state's time may be ahead, if a clock was wrong once. */
+    int64_t last_ms = s->auto_update.looked_ms;
+    if (s->revision_ms <= now_ms + RETRY_MS)
+        last_ms = MAX(last_ms, s->revision_ms);
+    bool known = zone_load(str_or_empty(update->time_zone), &zone, &err) == 0;
+    int64_t next_ms = cron_next(&cron, &zone, last_ms);
+    zone_release(&zone);
+    if (!known || *str_or_empty(s->auto_update.problem))
+        return MIN(next_ms, s->auto_update.looked_ms + RETRY_MS);
+    return next_ms;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct updater *u = timer->data;
+    struct daemon *d = u->daemon;
+    struct service *services, *first = NULL;
+    size_t n;
+    int64_t now_ms = daemon_now_ms(d), first_ms = INT64_MAX;
+    if (d->stopping || u->busy || !consensus_is_ready(d->consensus))
+        return;
+    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        int64_t at_ms = due_ms(&services[i], now_ms);
+        if (at_ms < first_ms) {
+            first = &services[i];
+            first_ms = at_ms;
+        }
+    }
+    if (first && first_ms > now_ms) {
+        uv_timer_start(timer, on_timer, (uint64_t)MIN(first_ms - now_ms, RETRY_MS), 0);
+    } else if (first) {
+        u->busy = true;
+        u->change = (struct change_auto_update){
+            .service_id = first->id, .revision = first->revision, .looked_ms = now_ms};
+        record_copy(&spec_type, &first->spec, &u->spec);
+        outdated_run(d, work, on_looked, u);
+    }
+    record_free_list(&service_type, services, n);
+}
+
+void updater_on_change(struct updater *u)
+{
+    if (!u || u->daemon->stopping)
+        return;
+    if (!uv_is_active((uv_handle_t *)&u->timer) || uv_timer_get_due_in(&u->timer) > SOON_MS)
+        uv_timer_start(&u->timer, on_timer, SOON_MS, 0);
+}
+
+struct updater *updater_new(struct daemon *d)
+{
+    struct updater *u = mem_alloc(1, sizeof(*u));
+    u->daemon = d;
+    uv_timer_init(&d->loop, &u->timer);
+    u->timer.data = u;
+    return u;
+}
+
+void updater_stop(struct updater *u)
+{
+    if (u)
+        uv_close((uv_handle_t *)&u->timer, NULL);
+}
