@@ -414,6 +414,7 @@ struct deploy_request {
      * have those that are in the cluster already. */
     struct content *contents;
     size_t contents_n;
+    struct bytes source; /* an encoded struct pasted_source to keep with the stack, or none */
 } RECORD(deploy_request);
 
 struct deploy_reply {

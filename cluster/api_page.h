@@ -12,6 +12,7 @@
     X("page.link", link_request, link_reply)                                                       \
     X("page.rights", empty, rights_reply)                                                          \
     X("usage.list", usage_request, usage_reply)                                                    \
+    X("compose.inspect", name_request, pasted_source)                                              \
     X("compose.start", pasted_request, job_reply)                                                  \
     X("compose.progress", pasted_progress_request, pasted_progress)
 
@@ -74,6 +75,16 @@ struct pasted_file {
     struct bytes data;
 } RECORD(pasted_file);
 
+/* What a stack was last deployed from. Only @project is set unless compose.start did that. */
+struct pasted_source {
+    char *project; /* "host:/folder" */
+    char *text;
+    struct pasted_file *files;
+    size_t files_n;
+    char **missing; /* files that were sent along but not kept */
+    size_t missing_n;
+} RECORD(pasted_source);
+
 /* Run `wherry plan` or `wherry deploy --detach` with the caller's token. */
 struct pasted_request {
     char *text; /* of compose.yaml */
@@ -84,6 +95,9 @@ struct pasted_request {
     bool prune;
     bool adopt;
     bool pull;
+    bool yes;
+    bool keep_data;
+    bool store_files; /* keep @files with the stack too, unencrypted; else only their names */
 } RECORD(pasted_request);
 
 struct pasted_progress_request {

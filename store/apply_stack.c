@@ -96,6 +96,9 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     int rv = check_precondition(deploy, exists, err);
     if (rv < 0)
         return rv;
+    if (deploy->change->source.len > STACK_SOURCE_MAX)
+        return err_set(err, ERR_TOOBIG, "a stack's source may have %d KiB", STACK_SOURCE_MAX >> 10);
+    bytes_set(&stack->source, deploy->change->source.data, deploy->change->source.len);
     if (!exists) {
         stack->id = apply_next_id(apply);
         stack->name = str_copy(deploy->change->name);

@@ -185,6 +185,7 @@ struct change_stack_deploy {
     size_t own_networks_n;
     struct deploy_volume *own_volumes; /* besides @volumes */
     size_t own_volumes_n;
+    struct bytes source FIELD(.since = 9); /* replaces the stack's, also when empty */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */

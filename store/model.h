@@ -390,12 +390,17 @@ struct cluster {
     int64_t modified_index;
 } RECORD(cluster);
 
+enum {
+    STACK_SOURCE_MAX = 64 << 10,
+};
+
 /* A deployed Compose project. */
 struct stack {
     int64_t id;
     char *name;
     char *project;    /* identity of the project it came from */
     int64_t revision; /* counts deploys; a deploy names the one it was planned from */
+    struct bytes source FIELD(.since = 9); /* what the web page deployed, to edit it again */
     int64_t created_ms;
     int64_t updated_ms;
     int64_t created_index;

@@ -82,6 +82,7 @@ struct program {
     /* Leave nothing of a daemon on this machine, but perhaps its volumes. */
     int (*uninstall)(const char *data_dir, const char *run_dir, const char *cgroup_parent,
                      bool keep_volumes, struct err *err);
+    struct bytes source; /* for deploy_request.source, when `wherry pasted` runs the command */
 };
 
 struct cli {

@@ -241,6 +241,7 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     request.prune = o->prune;
     request.adopt = o->adopt;
     request.pull = o->pull;
+    request.source = cli->program->source;
     announce(cli, &request);
     int rv = send(cli, &request, &reply, err);
     if (rv == 0) {

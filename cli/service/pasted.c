@@ -115,6 +115,25 @@ static int tell_project(const char *stack, struct err *err)
     return rv < 0 ? err_errno(err, -rv, "answer the daemon") : 0;
 }
 
+/* As much as the stack has room for. */
+static void encode_source(const struct pasted_request *r, struct buf *out)
+{
+    cleanup_free char **names = mem_alloc(r->files_n, sizeof(char *));
+    struct pasted_source whole = {.text = r->text, .files = r->files, .files_n = r->files_n};
+    struct pasted_source bare = {.text = r->text, .missing = names, .missing_n = r->files_n};
+    for (size_t i = 0; i < r->files_n; i++)
+        names[i] = r->files[i].name;
+    record_encode(&pasted_source_type, r->store_files ? &whole : &bare, out);
+    if (out->len <= STACK_SOURCE_MAX)
+        return;
+    buf_reset(out);
+    record_encode(&pasted_source_type, &bare, out);
+    if (out->len > STACK_SOURCE_MAX)
+        buf_reset(out);
+    cli_warn("the cluster stores %d KiB for the next update: keep your own copy of %s",
+             STACK_SOURCE_MAX >> 10, out->len ? "the added files" : "the Compose file");
+}
+
 static int run_command(const struct program *program, const struct pasted_order *order,
                        const char *stack)
 {
@@ -129,6 +148,8 @@ static int run_command(const struct program *program, const struct pasted_order 
                            r->prune ? "--prune" : NULL,
                            r->adopt ? "--adopt" : NULL,
                            r->pull ? "--pull" : NULL,
+                           r->yes && r->deploy ? "--yes" : NULL,
+                           r->keep_data ? "--keep-data" : NULL,
                            "--",
                            stack};
     char *argv[ARRAY_SIZE(words) + 1] = {0};
@@ -154,7 +175,11 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
     if (!r->deploy && dup2(PASTED_PLAN_FD, STDOUT_FILENO) < 0)
         return err_errno(err, errno, "answer the daemon");
     setvbuf(stdout, NULL, _IOLBF, 0);
-    cli->exit_status = run_command(cli->program, &order, stack);
+    cleanup_buf struct buf source = BUF_INIT;
+    struct program program = *cli->program;
+    encode_source(r, &source);
+    program.source = (struct bytes){(unsigned char *)source.data, source.len};
+    cli->exit_status = run_command(&program, &order, stack);
     return 0;
 }
 

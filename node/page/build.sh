@@ -49,7 +49,8 @@ done
 "$here/fetch.sh" "$here" . || without "npm could not fetch its libraries"
 
 rm -rf out
-NODE_PATH=$PWD/node_modules esbuild "$here"/app/{main,shell}.jsx --bundle --splitting --format=esm --minify \
+# No shared chunks: each would cost the first view a round trip.
+NODE_PATH=$PWD/node_modules esbuild "$here"/app/{main.jsx,shell.jsx,plot.js} --bundle --format=esm --minify \
     --target=es2021 --jsx=automatic --jsx-import-source=preact --legal-comments=none --log-level=warning --outdir=out
 for license in node_modules/{,@*/}*/LICENSE; do
     printf '=== %s ===\n\n%s\n\n' "$(dirname "${license#*/}")" "$(cat "$license")"

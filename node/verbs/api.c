@@ -86,6 +86,8 @@ static const struct verb verbs[] = {
     VERB("page.link", link_request, link_reply, api_page_link, VERB_SEE),
     VERB("page.rights", empty, rights_reply, api_page_rights, VERB_SEE),
     VERB("usage.list", usage_request, usage_reply, api_usage_list, VERB_MEMBERS | VERB_SEE),
+    VERB("compose.inspect", name_request, pasted_source, api_compose_inspect,
+         VERB_READ | VERB_DEPLOY),
     VERB("compose.start", pasted_request, job_reply, api_compose_start, VERB_DEPLOY),
     VERB("compose.progress", pasted_progress_request, pasted_progress, api_compose_progress,
          VERB_DEPLOY),

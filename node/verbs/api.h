@@ -79,7 +79,7 @@ void api_clean_uploads(struct daemon *d);
     X(job_list) X(service_foresee) X(event_list)                 \
     X(service_halt) X(logs_kept)                                 \
     X(page_link) X(page_rights) X(usage_list)                    \
-    X(compose_start) X(compose_progress)                         \
+    X(compose_start) X(compose_progress) X(compose_inspect)      \
     X(notify_add) X(notify_list) X(notify_test) X(notify_remove) \
     X(logs) X(exec) X(attach)                                    \
     X(session_read) X(session_write) X(session_end)              \

@@ -86,6 +86,26 @@ void api_usage_list(struct api_call *c, const void *request)
     api_reply(c, &reply);
 }
 
+void api_compose_inspect(struct api_call *c, const void *request)
+{
+    const char *name = str_or_empty(((const struct name_request *)request)->name);
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_of(pasted_source) struct pasted_source source = {0};
+    struct err err;
+    if (!caller_sees(&c->caller, name) ||
+        store_find(c->daemon->store, TABLE_STACK, name, &stack) < 0) {
+        api_fail_with(c, ERR_NOTFOUND, "stack %.63s does not exist", name);
+        return;
+    }
+    /* Any deployer could have sent these bytes: unreadable ones count as none. */
+    if (stack.source.len > 0)
+        record_decode(&pasted_source_type, stack.source.data, stack.source.len, false, &source,
+                      &err);
+    free(source.project);
+    source.project = steal(&stack.project);
+    api_reply(c, &source);
+}
+
 void api_compose_start(struct api_call *c, const void *request)
 {
     pasted_start(c, request);

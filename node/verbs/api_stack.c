@@ -16,6 +16,7 @@
 #include "node/trust/contents.h"
 #include "node/verbs/api.h"
 #include "node/verbs/portcheck.h"
+#include "store/level.h"
 
 /* Borrows everything from @r but the array of services, which the caller frees. */
 static struct change_stack_deploy change_of(struct daemon *d, const struct deploy_request *r)
@@ -35,6 +36,8 @@ static struct change_stack_deploy change_of(struct daemon *d, const struct deplo
         .own_volumes = r->own_volumes,
         .own_volumes_n = r->own_volumes_n,
     };
+    if (store_level(d->store) > LEVEL_FIRST)
+        change.source = r->source;
     struct stack stack;
     if (store_find(d->store, TABLE_STACK, str_or_empty(r->name), &stack) == 0) {
         change.expected_revision = stack.revision;

@@ -72,6 +72,7 @@ test_case "a pasted file sees the files sent with it, but none of the member's, 
 test_rights() {
     has 'status 6.*admin' pasted "volumes: ['$LAB_RUN/open.env:/x']" '' 'deploy: true' &&
         has 'status [36]' pasted '' '' 'deploy: true, stack: "other"' &&
+        has 'does not exist' post "$deployer" /v1/compose.inspect '{"name": "shop"}' &&
         has 'role deployer' post "$viewer" /v1/compose.start &&
         wait_for 30 "a sample" has shop.db post "$viewer" /v1/usage.list '{"node": "n2"}' &&
         post "$deployer" /v1/usage.list '{"node": "n2", "name": "shop"}' | jq -e '.points + .services == []'

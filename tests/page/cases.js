@@ -68,6 +68,7 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
     ["stacks/shop.report/runs", "succeeded"],
     ["tasks", "shop.report.1"],
     ["events", "shop.web"],
+    ["ingress", "https://shop.test"],
     ["volumes", "used by shop.db"],
     ["images", "demo/busybox:1"],
     ["graphs", "Most memory"],
@@ -135,8 +136,13 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   await see("1/1 ready");
   await audit("deploy-done");
   await page.getByRole("link", { name: "Open blog" }).click();
+  await page.evaluate(() => sessionStorage.removeItem("draft blog")); // as in another browser
   await page.getByRole("link", { name: "Update" }).click();
+  await see("The last deploy also had .env");
+  assert.equal(await editor.inputValue(), BLOG);
+  assert.ok(await button("Show plan").isDisabled());
   await page.getByLabel("Variables").fill("COLOUR=blue");
+  await page.getByLabel("Keep variables").check();
   await button("Show plan").click();
   await button("Deploy blog").waitFor();
   assert.deepEqual(await page.locator(".diff > div").allTextContents(), [
@@ -147,6 +153,8 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   await button("Deploy blog").click();
   await see("has accepted blog");
   assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=blue"]);
+  await page.reload();
+  assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=blue");
 });
 
 await test("deployed: roll back, restart once though the answer is lost, scale by keyboard, remove", async () => {
@@ -187,6 +195,56 @@ await test("deployed: roll back, restart once though the answer is lost, scale b
   await lab("wait_for 30 'its end' not w 1 ps blog");
 });
 
+await test("a dropped folder names the stack, and its files are mounted", async () => {
+  const file = await lab(
+    `compose wiki <<<'${BLOG.replace("${COLOUR}", "red")}    volumes: [./conf/a.txt:/a:ro, ./data:/data]'`,
+  );
+  const folder = file.replace(/\/[^/]+$/, "");
+  await lab(`mkdir ${folder}/conf && echo hello >${folder}/conf/a.txt`);
+  await go("deploy");
+  const { x, y } = await editor.boundingBox();
+  const devtools = await context.newCDPSession(page);
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await devtools.send("Input.dispatchDragEvent", {
+      type,
+      x: x + 50,
+      y: y + 50,
+      data: { items: [], files: [folder], dragOperationsMask: 1 },
+    });
+  await see("conf/a.txt ×");
+  await button("Show plan").click();
+  await see("./data", ".pad");
+  await audit("deploy-folder");
+  await button("Deploy wiki").click();
+  await see("1/1 ready");
+  assert.equal(await lab("w 1 exec wiki.app sh -c 'cp /a /data/b && cat /data/b' </dev/null"), "hello");
+});
+
+await test("upkeep on a phone: remove a volume, pause a member, run a job, save a log", async () => {
+  await lab("w 3 volume create spare");
+  await page.setViewportSize({ width: 390, height: 844 });
+  await button("More").click();
+  await page.getByRole("link", { name: "Volumes" }).click();
+  await button("Remove spare").click();
+  await page.getByLabel("to confirm").fill("spare");
+  await confirm("Remove");
+  await button("Remove spare").waitFor({ state: "detached" });
+  await go("members/n3");
+  for (const label of ["Pause", "Activate"]) {
+    await button(`${label} n3`).click();
+    await confirm(label);
+  }
+  await go("stacks/shop.report/runs");
+  await button("Run shop.report").click();
+  await confirm("Run");
+  await see("2, by hand");
+  await go("logs");
+  await see("GET /basket");
+  const [saved] = await Promise.all([page.waitForEvent("download"), button("Download").click()]);
+  assert.match(await lab(`cat ${await saved.path()}`), /Z shop\.web\.\d GET \/basket/);
+  await audit("all-logs");
+});
+
 await test("a shell runs in a task of another member", async () => {
   await go("stacks/shop.db");
   await page.getByRole("link", { name: "Shell in shop.db.1" }).click();
@@ -202,7 +260,7 @@ await test("a shell runs in a task of another member", async () => {
   await see("Connected.");
 });
 
-await test("a service that fails says why, with its last lines", async () => {
+await test("a service that fails says why, with its last lines, which stay when it is stopped", async () => {
   await deploy("mail", 'command: [sh, -c, "echo no database at db:5432; exit 7"], restart: "no"');
   await go("stacks/mail.app");
   await see("no database at db:5432", ".pad");
@@ -210,6 +268,12 @@ await test("a service that fails says why, with its last lines", async () => {
   await go("");
   await see("mail.app", ".findings");
   await audit("trouble");
+  await go("stacks/mail.app");
+  await button("Stop mail.app").click();
+  await confirm("Stop");
+  await see("There are no tasks here");
+  await go("stacks/mail.app/logs");
+  await see("no database at db:5432", ".log");
 });
 
 await test("1,000 tasks scroll, with only the visible rows drawn", async () => {

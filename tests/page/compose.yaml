@@ -19,6 +19,7 @@ services:
     environment:
       PASSWORD: sesame
     ports: ["8080:80"]
+    x-wherry: { ingress: "shop.test:80" }
     deploy:
       mode: global
       resources: { limits: { memory: 64M } }

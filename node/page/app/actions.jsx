@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Buttons that change something. Each asks first, and shows a refusal in its dialog.
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { call, randomId } from "./api.js";
+import { call, randomId, sleep } from "./api.js";
 import { cluster, may, update, useCall } from "./cluster.js";
 import { count } from "./format.js";
 import { Loaded, Problem, Steps } from "./widgets.jsx";
@@ -15,7 +15,18 @@ export function toast(text) {
   update({ toast: text });
 }
 
-function Dialog({ label, subject, title = `${label} ${subject}`, verb, request, danger, typed, after, children }) {
+function Dialog({
+  label,
+  subject,
+  title = `${label} ${subject}`,
+  verb,
+  request,
+  danger,
+  typed,
+  before,
+  after,
+  children,
+}) {
   const dialog = useRef(null);
   const [{ busy, error, warned }, setState] = useState({});
   const [text, setText] = useState("");
@@ -26,6 +37,7 @@ function Dialog({ label, subject, title = `${label} ${subject}`, verb, request, 
   async function submit(event) {
     event.preventDefault();
     setState({ busy: true, warned });
+    await before?.();
     for (const [i, one] of [request].flat().entries()) {
       try {
         const reply = await call(verb, warned ? { ...one, yes: true } : one, { key: (keys[i] ??= randomId()) });
@@ -124,6 +136,14 @@ function Scale({ from, ...props }) {
 
 export const isJob = (service) => service.mode.endsWith("job");
 
+/** A member with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/halt.c. */
+async function haltOnFullDisks(services) {
+  for (const { name: node } of cluster.nodes.filter((n) => n.disk_full && n.status === "up")) {
+    const halt = () => call("service.halt", { node, services: services.map((s) => s.name) });
+    for (let i = 0; i < 120 && !(await halt().catch(() => ({ done: true }))).done; i++) await sleep(500);
+  }
+}
+
 /** The buttons of a service, or of a stack with all its `services`. */
 export function ServiceActions({ name, services }) {
   const one = services.find((s) => s.name === name);
@@ -131,7 +151,13 @@ export function ServiceActions({ name, services }) {
     const request = services.filter((s) => !s.removed && fits(s)).map((s) => ({ name: s.name, action }));
     return (
       request.length > 0 && (
-        <Action verb="service.act" label={label} subject={name} request={request}>
+        <Action
+          verb="service.act"
+          label={label}
+          subject={name}
+          request={request}
+          before={() => action === "stop" && haltOnFullDisks(request)}
+        >
           {text}
         </Action>
       )
@@ -154,7 +180,12 @@ export function ServiceActions({ name, services }) {
           "The last revision that was rolled out completely comes back. History offers the others.",
         )}
       {act("Start", "start", (s) => s.stopped, "Stopped services get their tasks back.")}
-      {act("Stop", "stop", (s) => !s.stopped, "All tasks end until you start it again. Volumes stay.")}
+      {act(
+        "Stop",
+        "stop",
+        (s) => !s.stopped && (one || !isJob(s)),
+        "All tasks end until you start it again. Volumes stay.",
+      )}
       <Action
         danger
         typed
@@ -162,6 +193,7 @@ export function ServiceActions({ name, services }) {
         subject={name}
         verb={one ? "service.act" : "stack.remove"}
         request={one ? { name, action: "remove" } : { name }}
+        before={() => haltOnFullDisks(services)}
         after={() => (location.hash = "#/stacks")}
       >
         All tasks end, and settings and history are deleted. Volumes stay.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What every screen knows of the cluster. One long poll waits for its state to change; then everything shown is read again.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, sleep, visible } from "./api.js";
 
 const WAIT_MS = 5000;
@@ -45,6 +45,19 @@ async function read() {
   update({ status, nodes, services, version: cluster.version + 1, heardAt: Date.now(), lost: null });
 }
 
+const newer = { revisions: "", at: 0, busy: false };
+
+/** The member remembers what registries said. It is asked again after a deploy, and every hour. */
+async function findNewer() {
+  const revisions = cluster.services.map((s) => `${s.id}.${s.revision}`).join();
+  if (newer.busy || !may("image.outdated") || (revisions === newer.revisions && Date.now() - newer.at < 3600000))
+    return;
+  newer.busy = true;
+  const { images = [] } = await call("image.outdated", { cached: true }).catch(() => ({}));
+  Object.assign(newer, { revisions, busy: false, at: images.some((i) => i.state === "pending") ? 0 : Date.now() });
+  update({ outdated: images });
+}
+
 async function waitForChange() {
   const after = cluster.status.index;
   for (const end = Date.now() + REFRESH_MS; Date.now() < end && !document.hidden;) {
@@ -62,6 +75,7 @@ async function follow() {
       const began = Date.now();
       await read();
       failures = 0;
+      findNewer();
       await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy member is asked less often
     } catch (error) {
       if (error.code === "ERR_DENIED") {
@@ -78,14 +92,9 @@ export async function logIn(token) {
   const session = await call("cluster.session", {}, { token });
   sessionStorage.token = token;
   const [{ verbs }] = await Promise.all([call("page.rights"), read()]);
-  update({ session, verbs, refusal: "", outdated: [] });
+  update({ session, verbs, refusal: "" });
   follow();
-  // The marks are an extra, and registries may be slow or out of reach.
-  if (may("image.outdated"))
-    call("image.outdated", { cached: true }).then(
-      ({ images }) => update({ outdated: images }),
-      () => {},
-    );
+  findNewer();
 }
 
 /**
@@ -116,7 +125,7 @@ export function useLoad(load, key, every) {
     state.busy = false;
   };
   useEffect(() => () => (state.gone = true), [key]);
-  useEffect(() => void state.reload(), [key, every ? !cluster.lost : cluster.version]);
+  useLayoutEffect(() => void state.reload(), [key, every ? !cluster.lost : cluster.version]);
   useEffect(() => {
     const timer = every && setInterval(state.reload, every);
     return () => clearInterval(timer);

@@ -1,23 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Compose file with what belongs beside it, and its way to the member (node/page/pasted.h).
-import { call, toHex } from "./api.js";
+import { call, fromHex, toHex } from "./api.js";
 
 const BODY_MAX = 1 << 20; // of a request; files travel in hexadecimal
 const TOO_LARGE = "The page takes files of up to 500 kB together. Use 'wherry deploy' for more.";
 const COMPOSE = /^(docker-)?compose\.ya?ml$/;
 
-/** Drafts may hold passwords, so they last only as long as the tab. */
-export function loadDraft(stack = "") {
-  return { text: "", env: "", files: [], stack, ...JSON.parse(sessionStorage.getItem(`draft ${stack}`)) };
+/**
+ * What the cluster has kept of `stack`, unless this tab has a draft that began from that same text (`base`).
+ * `missing` names the files of the last deploy that were not kept.
+ */
+export async function loadDraft(stack = "") {
+  const { text = "", files = [], missing = [], project } = stack ? await call("compose.inspect", { name: stack }) : {};
+  const env = new TextDecoder().decode(fromHex(files.find((f) => f.name === ".env")?.data ?? ""));
+  const draft = JSON.parse(sessionStorage.getItem(`draft ${stack}`));
+  const kept = { text, env, files: files.filter((f) => f.name !== ".env"), store_files: files.length > 0 };
+  return { ...kept, stack, ...(draft?.base === text && draft), base: text, missing, project };
 }
 
-export function saveDraft(stack = "", { text, env, files, stack: named }) {
+/** Drafts may hold passwords, so they last only as long as the tab. */
+export function saveDraft(stack = "", { text, env, files, base, stack: named }) {
   try {
-    sessionStorage.setItem(`draft ${stack}`, JSON.stringify({ text, env, files, stack: named }));
+    sessionStorage.setItem(`draft ${stack}`, JSON.stringify({ text, env, files, base, stack: named }));
   } catch {
     // The storage is full. The draft is still on the screen.
   }
 }
+
+export const dropDraft = (stack = "") => sessionStorage.removeItem(`draft ${stack}`);
 
 async function walk(entry, path, found) {
   if (found.length > 1000) throw new Error(TOO_LARGE);
@@ -64,7 +74,7 @@ export async function withFiles(draft, found) {
 }
 
 /** Plan or deploy. Resolves to the last compose.progress; `onText` gets the output meanwhile. */
-export async function send({ env, files, ...draft }, deploy, onText) {
+export async function send({ env, files, base, missing, project, ...draft }, deploy, onText) {
   const request = {
     ...draft,
     deploy,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A textarea with line numbers. Tab still moves the focus on; Enter keeps the indentation.
+// A textarea with line numbers and colours. Tab still moves the focus on; Enter keeps the indentation.
 import { useRef } from "preact/hooks";
 
 export function goToLine(area, line) {
@@ -20,15 +20,32 @@ function onKeyDown(event) {
   document.execCommand("insertText", false, `\n${line.match(/^ */)[0]}${line.endsWith(":") ? "  " : ""}`);
 }
 
+// Comments, keys, variables, quoted text. A guess line by line: the member does the real reading.
+const TOKENS = /((?:^|\s)#.*)|(^[\s-]*[\w.<][\w.<\/-]*:(?=\s|$))|(\$\{[^}]*\})|("[^"]*"|'[^']*')/;
+const CLASSES = ["", "idle", "c4", "c5", "c2"];
+
+const paint = (line) =>
+  line.split(TOKENS).map((text, i) => text && (i % 5 ? <span class={CLASSES[i % 5]}>{text}</span> : text));
+
+/** The textarea's own text is invisible; a coloured copy lies behind it. */
 export function Editor({ area, value, set, marked, ...rest }) {
-  const gutter = useRef(null);
+  const gutter = useRef(null),
+    copy = useRef(null);
+  const lines = value.split("\n");
+  function onScroll({ target }) {
+    gutter.current.scrollTop = target.scrollTop;
+    copy.current.scrollTo(target.scrollLeft, target.scrollTop);
+  }
   return (
     <div class="editor">
       <div ref={gutter} aria-hidden="true">
-        {value.split("\n").map((_, i) => (
+        {lines.map((_, i) => (
           <div class={marked.includes(i + 1) ? "bad" : ""}>{i + 1}</div>
         ))}
       </div>
+      <pre ref={copy} aria-hidden="true">
+        {lines.map((line) => [paint(line), "\n"])}
+      </pre>
       <textarea
         {...rest}
         ref={area}
@@ -38,7 +55,7 @@ export function Editor({ area, value, set, marked, ...rest }) {
         autocapitalize="off"
         onKeyDown={onKeyDown}
         onInput={(e) => set(e.target.value)}
-        onScroll={(e) => (gutter.current.scrollTop = e.target.scrollTop)}
+        onScroll={onScroll}
       />
     </div>
   );

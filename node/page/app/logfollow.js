@@ -68,6 +68,7 @@ export class LogFollower {
     try {
       const { lines, more, ended, run, file, offset } = await call("logs.read", {
         task_id: task.id,
+        kept_on: task.state === "stopped" ? task.node : "",
         ...(source.cursor ?? { has_tail: true, tail }),
       });
       const taken = [...reader.take(fromHex(lines)), ...(ended || !lines ? reader.flush() : [])];

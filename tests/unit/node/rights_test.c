@@ -113,6 +113,7 @@ static const struct {
     {"page.link", "yyyy"},
     {"page.rights", "yyyy"},
     {"usage.list", "yyyy"},
+    {"compose.inspect", "yynn"},
     {"compose.start", "yynn"},
     {"compose.progress", "yynn"},
     {"logs.read", "yyyy"},

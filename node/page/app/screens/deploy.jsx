@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Paste or drop a Compose file, see the plan, deploy it.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { call } from "../api.js";
-import { cluster } from "../cluster.js";
-import { droppedFiles, loadDraft, saveDraft, send, withFiles } from "../draft.js";
-import { Editor, goToLine } from "../editor.jsx";
-import { count } from "../format.js";
-import { specDiff } from "../spec.js";
-import { Card, Check, Diff, Empty, Head, Name, Problem, State, Steps, Table } from "../widgets.jsx";
-import { Ready } from "./stacks.jsx";
+import { cluster, useLoad } from "../cluster.js";
+import { dropDraft, droppedFiles, loadDraft, saveDraft, send, withFiles } from "../draft.js";
+import { Editor } from "../editor.jsx";
+import { Card, Check, Empty, Head, Loaded, Problem } from "../widgets.jsx";
+import { lineOf, Output, Plan, readPlan, Rollout } from "./plan.jsx";
 
 const EXAMPLE = `name: hello
 services:
@@ -19,110 +16,17 @@ services:
     deploy:
       replicas: 2
 `;
-const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
 
-const lineOf = (message) => +message.match(/(?:^|\s)compose\.yaml:(\d+)/)?.[1];
-
-/** The cluster completes specs, with digests for example. So only the fields that its plan names are compared. */
-function diffOf({ action, object, detail }, project, running) {
-  const after = project.services.find((s) => `${project.name}.${s.name}` === object)?.spec;
-  if (action === "create") return specDiff({}, after);
-  if (action !== "update") return [];
-  const lines = specDiff(running.find((s) => s.name === object)?.spec, after).filter(
-    (line) => line.field !== "image_digest",
-  );
-  const named = lines.filter((line) => detail.split(/[,;] /).includes(line.field));
-  return detail.startsWith("settings") ? lines : named;
-}
-
-async function readPlan(progress) {
-  const project = JSON.parse(progress.project);
-  const exists = cluster.services.some((s) => s.stack === project.name);
-  const running = exists ? (await call("service.list", { name: project.name }, { whole: true })).services : [];
-  return {
-    stack: project.name,
-    items: JSON.parse(progress.plan).map((item) => ({ ...item, diff: diffOf(item, project, running) })),
-  };
-}
-
-function Plan({ items }) {
-  const steps = items.filter((item) => OF_TASKS.includes(item.action));
-  const waiting = steps.filter((item) => item.action === "wait").length;
-  return (
-    <>
-      {items.every((item) => ["keep", "leave"].includes(item.action)) && (
-        <p>No changes: the stack is as the file says.</p>
-      )}
-      {items
-        .filter((item) => !OF_TASKS.includes(item.action))
-        .map((item) => (
-          <div>
-            <State is={item.action} /> <b>{item.object}</b>
-            <small>{item.detail}</small>
-            <Diff lines={item.diff} />
-          </div>
-        ))}
-      {steps.length > 0 && (
-        <details open={steps.length <= 8}>
-          <summary>
-            {count(steps.length, "task")}
-            {waiting > 0 && `, ${waiting} will have to wait`}
-          </summary>
-          <Steps items={steps} />
-        </details>
-      )}
-    </>
-  );
-}
-
-function Output({ text, failed, area }) {
-  const isMessage = (line) => /^(wherry|error|warning): /.test(line);
-  const lines = text.split("\n").filter(Boolean);
-  const rest = lines.filter((line) => !isMessage(line));
-  return (
-    <>
-      {rest.length > 0 && <pre>{rest.slice(-40).join("\n")}</pre>}
-      {lines.filter(isMessage).map((line) => (
-        <p class={`notice ${failed && !line.startsWith("warning") ? "bad" : "warn"}`}>
-          {line.replace(/^\w+: /, "")}{" "}
-          {lineOf(line) > 0 && (
-            <button onClick={() => goToLine(area.current, lineOf(line))}>Go to line {lineOf(line)}</button>
-          )}
-        </p>
-      ))}
-    </>
-  );
-}
-
-const Rollout = ({ stack }) => (
-  <>
-    <p class="notice good">The cluster has accepted {stack}. The rollout goes on if you close the page.</p>
-    <Table
-      rows={cluster.services.filter((s) => s.stack === stack)}
-      columns={[
-        [
-          "Service",
-          (s) => (
-            <>
-              <Name of={s.name} />
-              <small>{s.message}</small>
-            </>
-          ),
-        ],
-        ["State", (s) => <State is={s.state} />],
-        ["Tasks", (s) => <Ready services={[s]} />],
-      ]}
-    />
-  </>
-);
-
-export function Deploy({ name }) {
-  const [draft, setDraft] = useState(() => loadDraft(name));
+function Form({ name, first }) {
+  const [draft, setDraft] = useState(first);
   const [{ busy, error, text = "", failed, plan, deployed }, setResult] = useState({});
   const area = useRef(null),
     picker = useRef(null),
     outcome = useRef(null);
-  useEffect(() => saveDraft(name, draft), [draft]);
+  useEffect(() => void (draft !== first && saveDraft(name, draft)), [draft]);
+  const missing = draft.missing.filter((file) =>
+    file === ".env" ? !draft.env : !draft.files.some((f) => f.name === file),
+  );
 
   // Only what was planned can be deployed. Mistakes stay in sight while they are corrected.
   function change(fields) {
@@ -136,7 +40,13 @@ export function Deploy({ name }) {
       const progress = await send(draft, deploy, (output) => setResult({ busy: true, text: output }));
       const result = { text: progress.text, failed: progress.status !== 0 };
       if (!result.failed && !deploy) result.plan = await readPlan(progress);
-      if (!result.failed && deploy) saveDraft((result.deployed = plan.stack), { ...draft, stack: plan.stack });
+      if (!result.failed && deploy) {
+        result.deployed = plan.stack;
+        dropDraft(name);
+        // Variables and files that the cluster does not keep are still at hand in this tab.
+        if (draft.store_files) dropDraft(plan.stack);
+        else saveDraft(plan.stack, { ...draft, stack: plan.stack, base: draft.text });
+      }
       setResult(result);
     } catch (failure) {
       if (deploy && failure.code === "LOST") failure.message += ". Show the plan again to see whether it was deployed.";
@@ -160,20 +70,31 @@ export function Deploy({ name }) {
   }
   function onSubmit(event) {
     event.preventDefault();
-    run(false);
+    if (!missing.length) run(false);
   }
   const option = (key, label) => (
     <Check value={!!draft[key]} set={(on) => change({ [key]: on })}>
       <span>
-        {label} <code>--{key}</code>
+        {label} <code>--{key.replace("_", "-")}</code>
       </span>
     </Check>
   );
-  const offered = (key, label) => (key in draft || text.includes(`--${key}`)) && option(key, label);
+  const offered = (key, label) => (key in draft || text.includes(`--${key.replace("_", "-")}`)) && option(key, label);
 
   return (
     <>
-      <Head title={name ? `Update ${name}` : "Deploy"} />
+      {name && !first.base && !deployed && (
+        <p class="notice busy">
+          The cluster does not have the file of {name}, which was deployed from {first.project}. Paste it here, or
+          deploy from there.
+        </p>
+      )}
+      {missing.length > 0 && (
+        <p class="notice warn">
+          The last deploy also had {missing.join(", ")}, which the cluster did not keep. Add that again first.{" "}
+          <button onClick={() => change({ missing: [] })}>Go on without</button>
+        </p>
+      )}
       <div class="halves" onDragOver={(e) => e.preventDefault()} onDrop={onDrop}>
         <form onSubmit={onSubmit}>
           <fieldset disabled={busy}>
@@ -239,8 +160,15 @@ export function Deploy({ name }) {
               {option("pull", "Ask registries for newer images")}
               {option("prune", "Remove services that are not in the file")}
               {offered("adopt", "Take over the stack that was deployed from elsewhere")}
+              {offered("keep_data", "Leave the data in volumes as it is")}
+              {offered("yes", "Replace or delete the data named in the plan")}
+              {(draft.env || draft.files.length > 0) && (
+                <Check value={draft.store_files} set={(on) => change({ store_files: on })}>
+                  Keep variables and files for the next update, unencrypted
+                </Check>
+              )}
             </div>
-            <button class={plan ? "" : "primary"} disabled={!!cluster.lost}>
+            <button class={plan ? "" : "primary"} disabled={!!cluster.lost || missing.length > 0}>
               Show plan
             </button>
           </fieldset>
@@ -278,6 +206,16 @@ export function Deploy({ name }) {
           </Card>
         </div>
       </div>
+    </>
+  );
+}
+
+export function Deploy({ name }) {
+  const draft = useLoad((before) => before ?? loadDraft(name), "draft");
+  return (
+    <>
+      <Head title={name ? `Update ${name}` : "Deploy"} />
+      <Loaded from={draft}>{(first) => <Form name={name} first={first} />}</Loaded>
     </>
   );
 }

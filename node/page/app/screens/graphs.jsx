@@ -142,7 +142,7 @@ async function readOn(nodes, request, before) {
 export function Graphs({ name, node }) {
   const [period, setPeriod] = useState("hour");
   const nodes = cluster.nodes.filter((n) => !node || n.name === node);
-  const library = useLoad(() => import("uplot"), "uplot");
+  const library = useLoad(() => import(new URL("plot.js", import.meta.url)), "uplot");
   const usage = useLoad((before) => readOn(nodes, { name, day: period === "day" }, before), period, 5000);
   const limits = useLoad(
     async () => name?.includes(".") && (await call("service.inspect", { name }, { whole: true })).spec.limits,

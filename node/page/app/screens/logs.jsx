@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The logs of all tasks of the cluster, a stack or a service, as one.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { cluster, useCall } from "../cluster.js";
+import { call } from "../api.js";
+import { askMembers, cluster, useLoad, within } from "../cluster.js";
 import { clock, count, matches } from "../format.js";
 import { LogFollower } from "../logfollow.js";
 import { Check, Choice, Empty, Filter, Missing, Problem } from "../widgets.jsx";
@@ -25,6 +26,14 @@ function download(name, lines) {
   setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
+/** Stopped services have no tasks, but members keep their logs. */
+async function tasksWithLogs(name) {
+  const { tasks } = await call("task.list", { name });
+  if (!name || !cluster.services.some((s) => s.stopped && (within(s.name, name) || within(name, s.name)))) return tasks;
+  const kept = await askMembers(cluster.nodes, (node) => call("logs.kept", { node, name }));
+  return [...tasks, ...kept.flatMap((answer) => answer.tasks ?? [])];
+}
+
 export function Logs({ name = "" }) {
   const [, redraw] = useState();
   const [filter, setFilter] = useState("");
@@ -32,8 +41,8 @@ export function Logs({ name = "" }) {
   const [most, setMost] = useState("500");
   const [held, setHeld] = useState(null); // the lines that stand still while somebody reads them
   const box = useRef(null);
-  const { data, error } = useCall("task.list", { name });
-  const tasks = data?.tasks ?? [];
+  const { data, error } = useLoad(() => tasksWithLogs(name), name);
+  const tasks = data ?? [];
   const follower = useMemo(() => new LogFollower(+most, () => redraw({})), [source, most]);
   useEffect(() => {
     setHeld(null);

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Action } from "../actions.jsx";
 import { call } from "../api.js";
 import { askMembers, cluster, useCall, useLoad } from "../cluster.js";
-import { byName, bytes, count, matches, span, sum } from "../format.js";
+import { byName, bytes, count, matches, sum } from "../format.js";
 import { Ago, Card, Filter, Loaded, Member, Missing, Name, Outside, State, Table, Words } from "../widgets.jsx";
 
 const EVERY_MS = 300000; // counting the size of a volume reads all its folders
@@ -111,10 +111,6 @@ export const Images = () => (
   />
 );
 
-function validity({ certificate_until_ms: until }) {
-  return until > 0 && (until > Date.now() ? `valid for ${span(until - Date.now())}` : "expired");
-}
-
 export const Ingress = () => (
   <Card>
     <Loaded from={useCall("ingress.list")}>
@@ -165,7 +161,7 @@ export const Ingress = () => (
               (r) => (
                 <>
                   {r.certificate}
-                  <small>{validity(r)}</small>
+                  <small>{r.certificate_state}</small>
                 </>
               ),
               "wide",

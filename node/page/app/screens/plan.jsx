@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// What comes back for a Compose file: mistakes, the plan with its diff, the rollout.
+import { call } from "../api.js";
+import { cluster } from "../cluster.js";
+import { goToLine } from "../editor.jsx";
+import { count } from "../format.js";
+import { specDiff } from "../spec.js";
+import { Diff, Name, State, Steps, Table } from "../widgets.jsx";
+import { Ready } from "./stacks.jsx";
+
+const OF_TASKS = ["place", "replace", "move", "stop", "wait"];
+
+export const lineOf = (message) => +message.match(/(?:^|\s)compose\.yaml:(\d+)/)?.[1];
+
+/** `spec` without what only a deploy fills in. The plan has lines of its own for mounts of added files. */
+function comparable(spec) {
+  if (!spec) return {};
+  const unversioned = (refs) => refs.map((ref) => ({ ...ref, source: ref.source.replace(/@\d+$/, "") }));
+  const mounts = spec.mounts.filter((m) => m.kind !== "files" && !/_(dir|file)\./.test(m.source));
+  return {
+    ...spec,
+    image_digest: "",
+    built: null,
+    restarts: 0,
+    mounts,
+    configs: unversioned(spec.configs),
+    secrets: unversioned(spec.secrets),
+  };
+}
+
+/** Of an update, only the fields that the plan names are compared. */
+function diffOf({ action, object, detail }, project, running) {
+  const after = comparable(project.services.find((s) => `${project.name}.${s.name}` === object)?.spec);
+  if (action === "create") return specDiff({}, after);
+  if (action !== "update") return [];
+  const lines = specDiff(comparable(running.find((s) => s.name === object)?.spec), after);
+  return detail.startsWith("settings") ? lines : lines.filter((line) => detail.split(/[,;] /).includes(line.field));
+}
+
+export async function readPlan(progress) {
+  const project = JSON.parse(progress.project);
+  const exists = cluster.services.some((s) => s.stack === project.name);
+  const running = exists ? (await call("service.list", { name: project.name }, { whole: true })).services : [];
+  return {
+    stack: project.name,
+    items: JSON.parse(progress.plan).map((item) => ({ ...item, diff: diffOf(item, project, running) })),
+  };
+}
+
+export function Plan({ items }) {
+  const steps = items.filter((item) => OF_TASKS.includes(item.action));
+  const waiting = steps.filter((item) => item.action === "wait").length;
+  return (
+    <>
+      {!items.some((item) => ["create", "update", "scale", "remove"].includes(item.action)) && (
+        <p>The services are already as the file says.</p>
+      )}
+      {items
+        .filter((item) => !OF_TASKS.includes(item.action))
+        .map((item) => (
+          <div>
+            <State is={item.action} /> <b>{item.object}</b>
+            <small>{item.detail}</small>
+            <Diff lines={item.diff} />
+          </div>
+        ))}
+      {steps.length > 0 && (
+        <details open={steps.length <= 8}>
+          <summary>
+            {count(steps.length, "task")}
+            {waiting > 0 && `, ${waiting} will have to wait`}
+          </summary>
+          <Steps items={steps} />
+        </details>
+      )}
+    </>
+  );
+}
+
+export function Output({ text, failed, area }) {
+  const isMessage = (line) => /^(wherry|error|warning): /.test(line);
+  const lines = text.split("\n").filter(Boolean);
+  const rest = lines.filter((line) => !isMessage(line));
+  return (
+    <>
+      {rest.length > 0 && <pre>{rest.slice(-40).join("\n")}</pre>}
+      {lines.filter(isMessage).map((line) => (
+        <p class={`notice ${failed && !line.startsWith("warning") ? "bad" : "warn"}`}>
+          {line.replace(/^\w+: /, "")}{" "}
+          {lineOf(line) > 0 && (
+            <button onClick={() => goToLine(area.current, lineOf(line))}>Go to line {lineOf(line)}</button>
+          )}
+        </p>
+      ))}
+    </>
+  );
+}
+
+export const Rollout = ({ stack }) => (
+  <>
+    <p class="notice good">The cluster has accepted {stack}. The rollout goes on if you close the page.</p>
+    <Table
+      rows={cluster.services.filter((s) => s.stack === stack)}
+      columns={[
+        [
+          "Service",
+          (s) => (
+            <>
+              <Name of={s.name} />
+              <small>{s.message}</small>
+            </>
+          ),
+        ],
+        ["State", (s) => <State is={s.state} />],
+        ["Tasks", (s) => <Ready services={[s]} />],
+      ]}
+    />
+  </>
+);
