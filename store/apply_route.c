@@ -5,6 +5,10 @@
 
 #include "base/base.h"
 
+enum {
+    SEARCHES_MAX = 16,
+};
+
 /* --- what the state has ---------------------------------------------------------------------- */
 
 void store_routed(struct store *store, struct service **ret, size_t *ret_n)
@@ -70,17 +74,23 @@ static int check_pair(const struct service *service, const struct route_spec *ou
 
 int service_check_routes(struct apply *apply, const struct service *service, struct err *err)
 {
+    /* Each search reads the service's own row again: with many routes, one for all is cheaper. */
+    bool at_once = service->spec.routes_n > SEARCHES_MAX;
+    struct service *others = NULL;
+    size_t n = 0;
     int rv = 0;
     for (size_t r = 0; r < service->spec.routes_n && rv == 0; r++) {
         const struct route_spec *route = &service->spec.routes[r];
-        struct service *others;
-        size_t n;
-        rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST, route->host, &others, &n);
+        if (r == 0 || !at_once) {
+            record_free_list(&service_type, others, n);
+            rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST,
+                            at_once ? MENTION_ANY_HOST : route->host, &others, &n);
+        }
         for (size_t i = 0; i < n; i++)
             for (size_t k = 0; k < others[i].spec.routes_n && rv == 0; k++)
                 rv = check_pair(service, route, &others[i], &others[i].spec.routes[k], err);
-        record_free_list(&service_type, others, n);
     }
+    record_free_list(&service_type, others, n);
     return rv < 0 ? err_wrap(err, "%s.%s", service->stack, service->name) : 0;
 }
 

@@ -176,6 +176,7 @@ pid_t haproxy_pid(const struct runtime *rt, struct err *err)
 int haproxy_prepare(const struct runtime *rt, struct err *err)
 {
     cleanup_free char *folder = haproxy_path(rt, ""), *jail = haproxy_path(rt, "jail");
+    cleanup_free char *group = group_of(rt);
     cleanup_free struct listener *list = NULL;
     size_t n = 0;
     if (!find_program())
@@ -186,6 +187,9 @@ int haproxy_prepare(const struct runtime *rt, struct err *err)
         char holder[LISTENERS_HOLDER];
         if (list[i].protocol != IPPROTO_TCP || (list[i].port != 80 && list[i].port != 443))
             continue;
+        /* It may be ours, out of reach because the daemon died while starting it. */
+        if (cgroup_kill(rt, group, 0) > 0)
+            return cgroup_clear(rt, group, END_MS, err) < 0 ? err->code : haproxy_prepare(rt, err);
         listener_holder(&list[i], holder);
         return err_set(err, ERR_BUSY, "port %d is held by %s: stop it, or give it another port",
                        list[i].port, holder);
@@ -211,12 +215,13 @@ static int await_start(const struct runtime *rt, pid_t pid, struct err *err)
     return err_set(err, ERR_FAILED, "HAProxy did not start%.*s", (int)strcspn(text, "\n"), text);
 }
 
-pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err)
+static int run_program(const struct runtime *rt, pid_t old, struct err *err)
 {
     cleanup_free char *folder = haproxy_path(rt, ""), *output = haproxy_path(rt, "output");
     cleanup_free char *group = group_of(rt), *old_text = str_printf("%d", old);
-    const char *argv[] = {find_program(),    "-D",      "-C",  folder,   "-f", "haproxy.cfg",
-                          old ? "-x" : NULL, "control", "-sf", old_text, NULL};
+    const char *argv[] = {
+        find_program(),    "-D",      "-C",  folder,   "-f", "haproxy.cfg", "-f", "control.cfg",
+        old ? "-x" : NULL, "control", "-sf", old_text, NULL};
     int join_fds[CGROUP_MOUNTS_MAX];
     cleanup_close int out = open(output, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (!argv[0])
@@ -228,15 +233,25 @@ pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err)
     pid_t pid = process_start(&process, 0, err);
     for (size_t i = 0; i < process.join_n; i++)
         close(join_fds[i]);
-    if (pid < 0 || await_start(rt, pid, err) < 0)
+    return pid < 0 ? pid : await_start(rt, pid, err);
+}
+
+/* Its socket is made under another name. With the same one it would share that of the old process,
+ * which would get some of our commands. */
+pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err)
+{
+    cleanup_free char *control = haproxy_path(rt, "control");
+    cleanup_free char *fresh = str_printf("%s-%d", control, old);
+    cleanup_buf struct buf config = BUF_INIT;
+    buf_printf(
+        &config,
+        "global\n    stats socket unix@control-%d mode 600 level admin expose-fd listeners\n", old);
+    if (haproxy_write(rt, "control.cfg", &config, err) < 0 || run_program(rt, old, err) < 0)
         return err->code;
-    /* The old process shares the socket until it has seen its signal. */
-    for (int ms = 0; ms < END_MS && (pid = haproxy_pid(rt, err)) != 0; ms += 10) {
-        if (pid > 0 && pid != old)
-            return pid;
-        usleep(10000);
-    }
-    return err_set(err, ERR_FAILED, "HAProxy started, but does not answer");
+    if (rename(fresh, control) < 0)
+        return err_errno(err, errno, "rename %s", fresh);
+    pid_t pid = haproxy_pid(rt, err);
+    return pid ? pid : err_set(err, ERR_FAILED, "HAProxy ended right after its start");
 }
 
 int haproxy_remove(const struct runtime *rt, struct err *err)

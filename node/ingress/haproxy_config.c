@@ -8,7 +8,6 @@
 #include <openssl/evp.h>
 
 static const char global[] =
-    "    stats socket unix@control mode 600 level admin expose-fd listeners\n"
     "    noreuseport\n" /* never share the ports with another server */
     "    hard-stop-after 24h\n"
     "    tune.ssl.cachesize 1000\n"             /* the default takes 4 MB when idle */

@@ -36,13 +36,14 @@ kill $holder
 test_case "which serves when the port is free" soon answers "It works" 2 https://blog.test/
 test_case "now nobody can take port 80" says "port.* 80" deploy "$edge"
 test_case "nor another stack the host" says "blog.test belongs to stack blog" deploy "$(plain other blog.test:80/x)"
+test_case "also among many" says "blog.test belongs to stack blog" deploy "$(plain other "[$(seq -s, -f h%g.test:80 20), blog.test:80]")"
 
 pid=$(proxy_pid 1)
 test_case "HAProxy has no privileges" grep -qE '^CapEff:\s+0+$' "/proc/$pid/status"
 deploy "$(plain blog '{host: news.test, port: 80, redirect-from: www.news.test}')" >/dev/null
 test_case "a new host is served" soon answers "It works" 1 https://news.test/
 test_case "a redirect keeps path and query" soon answers '^location: https://news.test/a\?b$' 1 "https://www.news.test/a?b"
-test_case "the old host is gone" status_is 404 1 http://blog.test/
+test_case "the old host is gone" soon status_is 404 1 http://blog.test/
 test_case "all without a reload" test "$(proxy_pid 1)" = "$pid"
 test_case "http leads to https" answers '^location: https://news.test/a\?b$' 1 "http://news.test/a?b"
 test_case "an unknown name gets no certificate" says "curl: .35." ask 1 https://nobody.test/
@@ -210,6 +211,10 @@ daemon_start 1
 soon w 1 scale blog.web=0
 test_case "the next daemon feeds it: no task, 503" soon answers "^retry-after: 5" 1 https://news.test/
 test_case "in the same process" test "$(proxy_pid 1)" = "$pid"
+rm "$LAB_RUN/1/ingress/control"
+w 1 scale blog.web=1 >/dev/null
+test_case "one that is out of reach is replaced" soon status_is 200 1 https://news.test/
+test_case "HAProxy took every command" not grep "HAProxy refused" "$LAB_RUN"/[12].log
 w 1 rm -d shop blog >/dev/null
 test_case "it ends with the last route" soon test ! -e "$LAB_RUN/1/ingress"
 test_case "and frees the ports" not shows ":(80|443) " in_host 1 ss -ltn
