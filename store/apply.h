@@ -132,7 +132,7 @@ void depends_restart_after(struct apply *apply, const struct service *service);
 /* What users call a service ("app.web"), as a new string. */
 char *service_title(const struct service *service);
 
-/* Claim the published ports of @service. ERR_EXISTS names who has one. */
+/* Claim the published ports and hosts of @service. ERR_EXISTS names who has one. */
 int service_claim_ports(struct apply *apply, const struct service *service, struct err *err);
 
 /* Refuse routes of @service, whose row is written, that conflict with those of any row. */

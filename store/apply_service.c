@@ -73,7 +73,7 @@ int service_claim_ports(struct apply *apply, const struct service *service, stru
         sql_int(stmt, 2, service->id);
         sql_run(stmt);
     }
-    return 0;
+    return service_check_routes(apply, service, err);
 }
 
 void service_drop_ports(struct apply *apply, int64_t service_id)
