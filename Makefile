@@ -14,6 +14,7 @@ PACKAGES = build-essential pkg-config \
   musl-tools crun runc iproute2 nftables curl jq busybox-static procps util-linux zstd \
   ca-certificates tzdata haproxy
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils \
+  buildah slirp4netns openssh-client git \
   docker-registry e2fsprogs xfsprogs iptables ufw socat faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $(shell apt-cache pkgnames docker-cli | grep -x docker-cli))
@@ -64,7 +65,7 @@ SHIM = $(wildcard runtime/shim/*.c)
 SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
 FETCH = $(wildcard runtime/fetch/*.c)
 FETCH_SHARED = runtime/image/image_name.c runtime/image/image_manifest.c runtime/image/platform.c \
-  runtime/image/machine32.c base/container/architecture.c $(filter-out base/record/% base/container/%,$(BASE))
+  runtime/image/machine32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \

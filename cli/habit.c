@@ -10,6 +10,7 @@ static const struct same {
 } sames[] = {
     /* Docker and Swarm */
     {"commit", "container commit"},
+    {"compose build", "build"},
     {"compose config", "plan"},
     {"container ps", "container ls"},
     {"cp", "container cp"},
@@ -134,7 +135,6 @@ static const struct habit {
     const char *typed;
     const char *use;
 } habits[] = {
-    {"build", "images are built elsewhere: 'wherry image load' or 'pull' brings them here"},
     {"compose", "'wherry deploy' runs a Compose file"},
     {"container rename", "there is none: make it anew with another --name"},
     {"demote", "which members vote follows from how many there are"},
@@ -146,7 +146,7 @@ static const struct habit {
     {"expose", "publish a port with ports: in the Compose file, then 'wherry deploy'"},
     {"gc", "'wherry image prune', 'wherry container prune' and 'wherry volume prune'"},
     {"get", "'wherry ls' lists services, 'wherry ps' tasks, 'wherry node ls' members"},
-    {"image build", "images are built elsewhere: 'wherry image load' or 'pull' brings them here"},
+    {"image build", "'wherry build' builds the services of a Compose file"},
     {"label", "a member's labels are options of its daemon: 'wherry node --label KEY=VALUE'"},
     {"migrate", "'wherry move' has a task run on another member, 'wherry volume move' its volume"},
     {"node demote", "which members vote follows from how many there are"},
@@ -189,7 +189,6 @@ const struct arg_option habit_options[] = {
     NONE("network-alias", "a service has aliases: below its networks: in the file"),
     NONE("volumes-from", "name the same volumes with --volume"),
     /* Compose and Swarm */
-    NONE("build", "images are built elsewhere: 'wherry image load' or 'pull' brings them here"),
     NONE("compose-file", "the file is given by -f"),
     NONE("force-recreate", "'wherry restart STACK' replaces all tasks"),
     NONE("remove-orphans", "--prune removes the services that are not in the file"),

@@ -13,6 +13,7 @@
 #ifndef WHERRY_CLUSTER_API_H
 #define WHERRY_CLUSTER_API_H
 
+#include "cluster/api_build.h"
 #include "cluster/api_container.h"
 #include "cluster/api_content.h"
 #include "cluster/api_event.h"
@@ -111,6 +112,7 @@
     X("site.inspect", name_request, site_reply)                                                    \
     X("site.renew", name_request, empty)                                                           \
     FILES_VERBS(X)                                                                                 \
+    BUILD_VERBS(X)                                                                                 \
     X("registry.set", registry_set_request, empty)                                                 \
     X("registry.list", empty, registry_list_reply)                                                 \
     X("registry.remove", name_request, empty)                                                      \
@@ -574,8 +576,9 @@ struct image_pull_request {
     char *name;
     char **plain_http; /* registries to speak plain HTTP with */
     size_t plain_http_n;
-    char *node;     /* the member that is to have it; "": the one that is called */
-    char *platform; /* "linux/arm64"; NULL: the member's own */
+    char *node;        /* the member that is to have it; "": the one that is called */
+    char *platform;    /* "linux/arm64"; NULL: the member's own */
+    bool members_only; /* ask no registry */
 } RECORD(image_pull_request);
 
 struct image_push_request {

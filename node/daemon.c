@@ -31,6 +31,7 @@
 #include "node/base/manager.h"
 #include "node/base/stalls.h"
 #include "node/base/waiters.h"
+#include "node/builds/builds.h"
 #include "node/core.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
@@ -415,8 +416,9 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->notify_jobs, &d->update_jobs,  &d->jobs,        &d->call_jobs,
-                             &d->image_jobs,  &d->copy_jobs,    &d->check_jobs,  &d->resolve_jobs,
+    struct jobs **kinds[] = {&d->notify_jobs, &d->update_jobs,  &d->jobs,
+                             &d->call_jobs,   &d->image_jobs,   &d->images->build_jobs,
+                             &d->copy_jobs,   &d->check_jobs,   &d->resolve_jobs,
                              &d->blob_jobs,   &d->network_jobs, &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
@@ -580,6 +582,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->blob_jobs = jobs_new(&d->loop, BLOB_THREADS);
         d->network_jobs = jobs_new(&d->loop, 1);
         d->images->blobs = blobs_new(d);
+        builds_sweep(d);
         d->image_peers = blobs_peers(d->images->blobs);
         d->session->sessions = sessions_new(d);
         d->session->tunnels = tunnels_new(d);

@@ -135,7 +135,8 @@ static int check_strings(const struct spec *spec, const char *object, struct err
     if (image_len > IMAGE_BYTES_MAX)
         return err_set(err, ERR_INVALID, "%s: its image's name is longer than %d bytes", object,
                        IMAGE_BYTES_MAX);
-    if (strlen(str_or_empty(spec->image_digest)) > IMAGE_BYTES_MAX)
+    if (strlen(str_or_empty(spec->built.source)) > IMAGE_BYTES_MAX ||
+        strlen(str_or_empty(spec->image_digest)) > IMAGE_BYTES_MAX)
         return err_set(err, ERR_INVALID, "%s: its image's digest is longer than %d bytes", object,
                        IMAGE_BYTES_MAX);
     if (strlen(str_or_empty(spec->image_architectures)) > IMAGE_BYTES_MAX)

@@ -254,6 +254,13 @@ struct hook_spec {
     bool privileged;
 } RECORD_AS(hook_spec, "hook");
 
+/* Set when the cluster built a service's image, which no registry has then. */
+struct built_image {
+    char *source; /* the digest of its recipe (base/dockerfile/recipe.h) */
+    int64_t at_ms;
+    bool whole_context; /* as in its recipe */
+} RECORD(built_image);
+
 struct spec {
     char *image;
     char **entrypoint; /* with entrypoint_set: instead of the image's */
@@ -299,6 +306,7 @@ struct spec {
     char *image_digest;
     /* The processors that those bits are for, "amd64,arm64"; "": not known. */
     char *image_architectures FIELD(.since = 9);
+    struct built_image built FIELD(.since = 9);
     enum pull_policy pull_policy;
     char *platform; /* "linux/arm64"; "": the node's own */
     struct container_options options;

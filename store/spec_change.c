@@ -13,8 +13,8 @@ static const struct {
     {"job", SPEC_KEEPS},          {"failover_ms", SPEC_KEEPS},  {"rollout_deadline_ms", SPEC_KEEPS},
     {"no_rebalance", SPEC_KEEPS}, {"depends_on", SPEC_KEEPS},   {"ports", SPEC_KEEPS},
     {"drain_ms", SPEC_LIVE},      {"restart", SPEC_LIVE},       {"stop_grace_ms", SPEC_LIVE},
-    {"limits", SPEC_LIVE},        {"reservations", SPEC_LIVE},  {"routes", SPEC_KEEPS},
-    {"auto_update", SPEC_KEEPS},
+    {"limits", SPEC_LIVE},        {"reservations", SPEC_LIVE},  {"built", SPEC_SCALED},
+    {"routes", SPEC_KEEPS},       {"auto_update", SPEC_KEEPS},
 };
 
 static enum spec_change change_of(const struct field *f)

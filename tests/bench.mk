@@ -10,6 +10,7 @@
 #   sudo make bench-page     the web page: its first view, and what an open one costs a member
 #   sudo make bench-wear     what a change writes to the disks
 #   sudo make bench-ingress  requests through the ingress beside bare HAProxy
+#   sudo make bench-build    a deploy with an unchanged build beside one without a build
 #   make bench-scheduler bench-cluster bench-commit     single rooms
 #   sudo make bench-network                containers' network beside the bare link (installs iperf3)
 #   sudo make bench-rules                  1,000 services: one of them changes
@@ -78,6 +79,12 @@ bench-page: deps-test
 bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load
 	tests/bench/wear.sh
+
+.PHONY: bench-build
+bench-build: deps
+	$(call install,buildah slirp4netns)
+	$(MAKE) all
+	tests/bench/build.sh
 
 # The replicated state beside etcd, on the same hosts.
 bench-state: deps

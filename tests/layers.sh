@@ -17,6 +17,7 @@ cli/cluster    | commands about members, keys, backups                     | cli
 cli/resource   | commands about images, volumes, networks, secrets         | cli
 cli/container  | commands about containers                                 | cli
 cli/service    | commands about stacks, services, jobs                     | cli
+cli/builds     | the images that a Compose file builds                     | cli
 cli/call       | whom a command calls, and how                             | cli/compose cli/text
 cli/compose    | the Compose reader                                        | cli/text
 cli/text       | what a terminal shows and takes                           |
@@ -35,6 +36,7 @@ node/leader    | what only the leader does                                 | nod
 node/session   | commands in containers, connections into them             | node/task node/call node/reach node/base
 node/dns       | names of services, answered                               | node/task node/base
 node/task      | tasks of this machine: from a row to a healthy container, its network | node/trust node/member node/call node/reach node/base
+node/builds    | builds: who has an image, who builds it, how far it is    | node/images node/call node/reach node/base
 node/images    | images: their upkeep, and to and from other members       | node/call node/reach node/base
 node/trust     | certificates, keys, registries' passwords, contents of secrets | node/member node/reach node/base
 node/member    | who belongs, who is alive, who votes; changes on their way | node/disk node/reach node/base
@@ -45,6 +47,7 @@ node/base      | what the others stand on: the daemon's facts, jobs, who may do 
 scheduler      | what should run next, and where                           | store/model base
 cluster        | consensus, the connections between members, calls         | store base
 runtime        | containers, images, volumes and networks of one machine   | runtime base
+runtime/builder | images from Dockerfiles: buildah in a sandbox            | runtime
 runtime/files  | files of containers: copied, compared, saved              | runtime
 runtime/volume | volumes and their snapshots                               | runtime/run runtime/spec runtime/image runtime/base
 runtime/run    | a container's life                                        | runtime
@@ -55,6 +58,7 @@ runtime/image  | images of this machine                                    | run
 runtime/shim   | the program that stays beside a container                 |
 runtime/base   | what the others stand on: an open runtime, control groups, processes | base
 store          | the replicated state                                      | base
+base/dockerfile | Dockerfiles, and what else an image is built from        | base
 base/container | what a container may be given: its options                | base
 base/record    | records on disk and on the wire                           | base
 base           | what every room uses                                      |

@@ -63,7 +63,7 @@ include tests/fuzz.mk
 
 COUNTS = $(CURDIR)/build/counts
 # In check-long alone.
-ONLY_LONG = tests/e2e/twenty.sh
+ONLY_LONG = tests/e2e/build_long.sh tests/e2e/twenty.sh
 E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/systemd.sh tests/vm/check.sh

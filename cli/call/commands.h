@@ -10,6 +10,7 @@ struct command;
 #define COMMANDS(X)                                                                                \
     X(deploy)                                                                                      \
     X(plan)                                                                                        \
+    X(build)                                                                                       \
     X(rm)                                                                                          \
     X(import)                                                                                      \
     X(ls)                                                                                          \

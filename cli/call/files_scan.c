@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -18,6 +19,17 @@ enum {
 };
 
 /* --- names ------------------------------------------------------------------------------------ */
+
+static void add_facts(struct files_scan *scan, const char *path, const struct stat *st)
+{
+    const int64_t facts[] = {st->st_mode,        (int64_t)st->st_ino, st->st_size,
+                             st->st_mtim.tv_sec, st->st_mtim.tv_nsec, st->st_ctim.tv_sec,
+                             st->st_ctim.tv_nsec};
+    bool folder = S_ISDIR(st->st_mode);
+    buf_append(&scan->facts, path, strlen(path) + 1);
+    buf_append(&scan->facts, facts, folder ? sizeof(facts[0]) : sizeof(facts));
+    scan->fresh |= !folder && st->st_ctime >= time(NULL) - 2; /* FAT counts in two seconds */
+}
 
 static void add(struct files_scan *scan, enum files_owners owners, const char *path,
                 const struct stat *st, const char *link)
@@ -36,6 +48,7 @@ static void add(struct files_scan *scan, enum files_owners owners, const char *p
         e.uid = st->st_uid;
         e.gid = st->st_gid;
     }
+    add_facts(scan, path, st);
     scan->bytes += e.size;
     scan->files += e.kind != FILESET_FOLDER;
     fileset_add(&scan->set, &e);
@@ -247,13 +260,25 @@ static int write_documents(struct files_scan *scan, struct err *err)
     return 0;
 }
 
+int files_scan_finish(struct files_scan *scan, struct err *err)
+{
+    if (scan->blobs)
+        return 0;
+    fileset_sort(&scan->set);
+    int rv = hash_contents(scan, err);
+    return rv < 0 ? rv : write_documents(scan, err);
+}
+
 int files_scan(const char *path, const struct files_scan_options *options, struct files_scan *ret,
                struct err *err)
 {
     struct files_scan scan = {0};
     int rv = list(&scan, options, path, err);
-    fileset_sort(&scan.set);
-    if (rv < 0 || (rv = hash_contents(&scan, err)) < 0 || (rv = write_documents(&scan, err)) < 0)
+    digest_of(scan.facts.data, scan.facts.len, scan.stamp);
+    buf_release(&scan.facts);
+    if (rv == 0 && !options->names_only)
+        rv = files_scan_finish(&scan, err);
+    if (rv < 0)
         files_scan_release(&scan);
     else
         *ret = scan;

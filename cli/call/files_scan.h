@@ -34,6 +34,7 @@ struct files_scan_options {
     enum files_choice (*filter)(void *arg, const char *path, bool folder);
     void *arg;
     int64_t max_bytes; /* 0: FILESET_BYTES_MAX */
+    bool names_only;   /* read no content before files_scan_finish() */
 };
 
 /* Places in files_scan.blobs. */
@@ -47,8 +48,11 @@ enum {
 struct files_scan {
     char digest[DIGEST_TEXT];
     int64_t bytes;
-    int64_t files; /* and links */
-    char *folder;  /* where the paths of the set begin */
+    int64_t files;                     /* and links */
+    char *folder;                      /* where the paths of the set begin */
+    unsigned char stamp[DIGEST_BYTES]; /* of names, inodes and times: any write changes it */
+    bool fresh; /* … unless this is set: a file is so new that a write may leave its times alone */
+    struct buf facts; /* that go into the stamp */
     struct fileset set;
     struct buf documents[FILES_BLOB_PACKS];
     struct files_blob *blobs;
@@ -59,6 +63,9 @@ struct files_scan {
  * set. ERR_TOOBIG comes before any content is read. */
 int files_scan(const char *path, const struct files_scan_options *options, struct files_scan *ret,
                struct err *err);
+
+/* Read the content of a scan that has names only. Does nothing to another one. */
+int files_scan_finish(struct files_scan *scan, struct err *err);
 
 /* Free what @scan holds and zero it. */
 void files_scan_release(struct files_scan *scan);

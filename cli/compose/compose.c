@@ -235,6 +235,7 @@ static void read_root(struct reader *r, const struct yaml *root)
     if (!yaml_get(root, "services"))
         compose_error(r, root, "no services: in this file");
     compose_read_ingress(r, root);
+    compose_settle_builds(r);
     compose_check(r);
 }
 

@@ -29,6 +29,7 @@
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_H
 #define WHERRY_CLI_COMPOSE_COMPOSE_H
 
+#include "cli/compose/compose_build.h"
 #include "store/model.h"
 
 enum {
@@ -48,6 +49,8 @@ struct compose_project {
     const char *found FIELD(none);    /* merged over it without being named, or NULL; static */
     struct compose_service *services; /* in the file's order */
     size_t services_n;
+    struct compose_build *builds;
+    size_t builds_n;
     char **networks; /* short names, sorted: "default" */
     size_t networks_n;
     char **volumes; /* full names, sorted: "stack_data" */

@@ -17,6 +17,7 @@ enum rule {
     RULE_TEXTS,   /* one text or a list; twice is twice */
     RULE_TARGETS, /* a list with one of each target in the container */
     RULE_PATHS,   /* a list of mappings with one of each path */
+    RULE_BUILD,   /* a mapping, or its context alone */
     RULE_PORTS,   /* a list with one of each address, port and protocol */
 };
 
@@ -31,6 +32,12 @@ static const struct {
     {"labels", RULE_NAMED},
     {"annotations", RULE_NAMED},
     {"deploy.labels", RULE_NAMED},
+    {"build", RULE_BUILD},
+    {"build.args", RULE_NAMED},
+    {"build.labels", RULE_NAMED},
+    {"build.ssh", RULE_NAMED},
+    {"build.additional_contexts", RULE_NAMED},
+    {"build.extra_hosts", RULE_NAMED},
     {"sysctls", RULE_NAMED},
     {"extra_hosts", RULE_NAMED},
     {"depends_on", RULE_KEYS},
@@ -128,6 +135,15 @@ static struct yaml *as_keys(struct merge *m, struct yaml *list)
         yaml_add_pair(map, new_text(m, list->items[i], name),
                       yaml_new(&m->r->merged, YAML_NULL, list->items[i]));
     }
+    return map;
+}
+
+static struct yaml *as_build(struct merge *m, struct yaml *node)
+{
+    if (node->kind != YAML_SCALAR)
+        return node;
+    struct yaml *map = yaml_new(&m->r->merged, YAML_MAP, node);
+    yaml_add_pair(map, new_text(m, node, str_copy("context")), node);
     return map;
 }
 
@@ -301,6 +317,10 @@ static struct yaml *merge(struct merge *m, struct yaml *base, struct yaml *over)
         return over->kind == YAML_NULL ? base : over;
     if (rule == RULE_REPLACE)
         return over;
+    if (rule == RULE_BUILD) {
+        base = as_build(m, base);
+        over = as_build(m, over);
+    }
     if (rule == RULE_TEXTS) {
         base = as_list(m, base);
         over = as_list(m, over);

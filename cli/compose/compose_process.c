@@ -77,7 +77,7 @@ void compose_read_pull_policy(struct reader *r, const struct yaml *value, void *
     else if (strcmp(text, "never") == 0)
         *policy = PULL_NEVER;
     else if (strcmp(text, "build") == 0)
-        compose_error(r, value, "images are not built here; missing, always and never are known");
+        ((struct compose_draft *)object)->build_always = true;
     else if (strcmp(text, "daily") == 0 || strcmp(text, "weekly") == 0 ||
              strcmp(text, "refresh") == 0 || str_starts(text, "every_"))
         compose_warn(r, value,

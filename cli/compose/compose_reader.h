@@ -127,6 +127,8 @@ struct compose_draft {
     const struct yaml *image, *restart, *restart_policy, *scale, *replicas, *max_per_node;
     const struct yaml *networks, *network_mode, *container_name, *parallelism;
     const struct yaml *probe;
+    const struct yaml *build;
+    bool build_always; /* pull_policy: build */
 
     const struct yaml *node; /* its mapping */
     const struct yaml *job;  /* the first key that only jobs have */

@@ -29,7 +29,7 @@ static void read_image(struct reader *r, const struct yaml *value, void *object)
     struct compose_draft *draft = object;
     draft->image = value;
     cleanup_free char *text = compose_text(r, value);
-    if (!text)
+    if (!text || (!*text && draft->build))
         return;
     size_t len = strlen(text);
     if (len == 0 || len > 512 || strspn(text, letters) != len || strchr("._-/:@", text[0]) ||
@@ -249,7 +249,7 @@ static const struct compose_key service_keys[] = {
     {"userns_mode", .read = compose_read_userns_mode},
     {"cgroup", .read = compose_read_cgroup},
     {"isolation", .read = compose_read_isolation},
-    {"build", .state = KEY_NOTED}, /* check_build */
+    {"build", .state = KEY_NOTED}, /* compose_settle_builds */
     {"cgroup_parent", KEY_IGNORED,
      .advice =
          "each task has a group of its own below the daemon's, by which it is limited, counted and "
@@ -292,25 +292,6 @@ void compose_read_service_key(struct reader *r, const char *name, const struct y
     compose_read_value(r, &service_keys[i], value, draft);
 }
 
-/* A file may say how `docker compose build` makes the image, too: what counts here is its name. */
-static void check_build(struct reader *r, const struct yaml *node)
-{
-    for (size_t i = 0; i < node->n; i++) {
-        if (strcmp(node->pairs[i].key->text, "build") != 0)
-            continue;
-        size_t before = compose_enter(r, "build");
-        if (yaml_get(node, "image"))
-            compose_warn(r, node->pairs[i].key,
-                         "images are not built here; after a build, push the image or `wherry "
-                         "image load` it");
-        else
-            compose_error(r, node->pairs[i].key,
-                          "images are not built here; build it elsewhere, push it or `wherry image "
-                          "load` it, and name it with image:");
-        compose_leave(r, before);
-    }
-}
-
 /* What takes more than one key, unless a mistake was found already. */
 static void check_together(struct reader *r, const struct compose_draft *draft, size_t errors)
 {
@@ -325,9 +306,10 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
     size_t errors = r->errs->n;
     if (!compose_is_map(r, node, "a mapping"))
         return;
-    check_build(r, node);
+    const struct yaml *build = yaml_get(node, "build");
+    draft->build = build && build->kind != YAML_NULL ? build : NULL;
     compose_section(r, node, service_keys, ARRAY_SIZE(service_keys), draft);
-    if (!draft->image && !yaml_get(node, "build"))
+    if (!draft->image && !draft->build)
         compose_error(r, draft->key, "has no image; name one with image:");
     if (spec->entrypoint_set && !spec->command_set)
         spec->command_set = true; /* the image's command is for the image's entrypoint */

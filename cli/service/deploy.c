@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* deploy and plan: from a Compose file to services that run. */
 #include "base/base.h"
+#include "cli/builds/project_build.h"
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
 #include "cli/service/beside.h"
@@ -28,6 +29,7 @@ struct plan_options {
     bool pull;
     bool exit_code;
     struct beside_options beside;
+    struct build_options builds;
 };
 
 static void print_warnings(char *const *warnings, size_t n)
@@ -46,7 +48,12 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
         return err->code;
     cleanup_of(plan_reply) struct plan_reply mounts = {0};
-    if (beside_foresee(cli, &project, &o->beside, &mounts, err) < 0) {
+    cleanup_of(plan_reply) struct plan_reply images = {0};
+    struct build_options builds = o->builds;
+    builds.pull = o->pull;
+    builds.dry_run = true;
+    if (project_build(cli, &project, &builds, &images, err) < 0 ||
+        beside_foresee(cli, &project, &o->beside, &mounts, err) < 0) {
         compose_project_release(&project);
         return err->code;
     }
@@ -60,6 +67,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     if (rv < 0)
         return rv;
     beside_add_notes(&plan, &mounts);
+    project_build_report(&images, &plan);
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);
     else
@@ -92,6 +100,7 @@ const struct command command_plan = {
                        "as a deploy with --adopt"),
             ARG_OPTION(struct plan_options, ARG_FLAG, pull, 0, "pull", NULL,
                        "as a deploy with --pull"),
+            BUILD_OPTIONS(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
                        "as a deploy with --keep-data"),
             ARG_OPTION(struct plan_options, ARG_FLAG, exit_code, 0, "exit-code", NULL,
@@ -117,6 +126,7 @@ struct deploy_options {
     bool detach;
     bool dry_run;
     struct beside_options beside;
+    struct build_options builds;
     int64_t timeout_ms;
 };
 
@@ -227,13 +237,17 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
                         &(struct plan_options){.files = o->files,
                                                .profiles = o->profiles,
                                                .beside = o->beside,
+                                               .builds = o->builds,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
                                                .pull = o->pull},
                         words_n, words, err);
     if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
         return err->code;
-    if (beside_prepare(cli, &project, &o->beside, err) < 0) {
+    struct build_options builds = o->builds;
+    builds.pull = o->pull;
+    if (project_build(cli, &project, &builds, NULL, err) < 0 ||
+        beside_prepare(cli, &project, &o->beside, err) < 0) {
         compose_project_release(&project);
         return err->code;
     }
@@ -270,7 +284,8 @@ const struct command command_deploy = {
         "are no longer in the file stay. Of several files each goes over those before it, as\n"
         "does compose.override.yaml over compose.yaml when no file is named. What an image's\n"
         "tag stands for is found out once, and all replicas run just that, until the file\n"
-        "names another image or --pull asks anew.",
+        "names another image or --pull asks anew. A service with build: is built first if\n"
+        "its source has changed.",
     .examples = "  wherry deploy\n"
                 "  wherry deploy -f shop/compose.yaml --prune shop\n"
                 "  wherry deploy -f compose.yaml -f production.yaml\n"
@@ -287,6 +302,7 @@ const struct command command_deploy = {
                        "take over a stack that was deployed from another folder"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, pull, 0, "pull", NULL,
                        "ask the registries anew what the images' tags stand for"),
+            BUILD_OPTIONS(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
                        "send no changes of writable folders (./data) into their volumes"),
             ARG_OPTION(

@@ -24,7 +24,7 @@ Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
 Depends: ${libraries:+$libraries, }crun | runc, ca-certificates, tzdata, adduser
-Recommends: haproxy, iptables
+Recommends: buildah, haproxy, iptables, slirp4netns
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Description: container orchestrator for a handful of machines
  One small daemon on each machine runs Compose files on several of them: with a

@@ -7,6 +7,7 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/images/filecare.h"
+#include "runtime/builder/builder.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_name.h"
 
@@ -185,6 +186,8 @@ static void work_room(void *arg)
 {
     struct room_job *job = arg;
     struct runtime *rt = job->care->daemon->runtime;
+    if (image_disk_is_short(rt))
+        builder_prune(rt, false);
     if (image_disk_is_short(rt) &&
         image_make_room(rt, MIN_AGE_MS, false, &job->pruned, &job->err) == 0)
         job->still_short = image_disk_is_short(rt);

@@ -6,6 +6,7 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/call/call.h"
+#include "runtime/builder/builder.h"
 #include "runtime/image/image.h"
 
 #include <pthread.h>
@@ -39,7 +40,8 @@ struct image_job {
     char **plain_http; /* NULL-terminated */
     bool all;          /* of a prune */
     bool dry_run;
-    bool repair; /* of a check */
+    bool members_only; /* of a pull */
+    bool repair;       /* of a check */
     pthread_mutex_t lock;
     char text[160]; /* under lock: written by the worker */
     bool done;      /* loop only */
@@ -65,8 +67,11 @@ static bool on_progress(void *arg, const char *text)
 static int transfer(struct image_job *j)
 {
     const char *const *plain_http = (const char *const *)j->plain_http;
-    struct image_pull_options pull = {
-        .platform = j->platform, .plain_http = plain_http, .progress = on_progress, .arg = j};
+    struct image_pull_options pull = {.platform = j->platform,
+                                      .peers_only = j->members_only,
+                                      .plain_http = plain_http,
+                                      .progress = on_progress,
+                                      .arg = j};
     struct image_push_options push = {.plain_http = plain_http, .progress = on_progress, .arg = j};
     return j->kind == KIND_PUSH ? image_push(j->runtime, j->name, &push, &j->err)
                                 : image_pull_with(j->runtime, j->name, &pull, &j->err);
@@ -88,7 +93,7 @@ static void work_prune(struct image_job *j)
     if (image_prune(j->runtime, j->all, j->dry_run, &pruned, &j->err) < 0)
         return;
     j->names = steal(&pruned.images);
-    j->bytes = pruned.bytes;
+    j->bytes = pruned.bytes + (j->all ? builder_prune(j->runtime, j->dry_run) : 0);
     image_pruned_release(&pruned);
 }
 
@@ -197,6 +202,7 @@ int image_job_transfer(struct daemon *d, const struct image_transfer *t, char id
     struct image_job *j = mem_alloc(1, sizeof(*j));
     j->kind = t->push ? KIND_PUSH : KIND_PULL;
     j->name = str_copy(t->name);
+    j->members_only = t->members_only;
     j->platform = str_copy(t->platform);
     j->plain_http = mem_alloc(t->plain_http_n + 1, sizeof(char *));
     for (size_t i = 0; i < t->plain_http_n; i++)

@@ -33,6 +33,7 @@ struct image_transfer {
     char *const *plain_http; /* registries to speak plain HTTP with */
     size_t plain_http_n;
     const char *platform; /* of a pull; NULL: this machine's */
+    bool members_only;    /* of a pull: ask no registry */
 };
 
 /* Do @transfer. ERR_BUSY likewise. */

@@ -8,6 +8,7 @@
 struct images_parts {
     struct blobs *blobs;
     struct imagecare *imagecare;
+    struct jobs *build_jobs; /* one thread; NULL before the first build */
 };
 
 #endif

@@ -16,9 +16,16 @@ enum pin_way pin_decide(const struct spec *wanted, const struct spec *deployed, 
 {
     bool anew = pull || wanted->pull_policy == PULL_ALWAYS;
     *ret_digest = NULL;
+    if (*str_or_empty(wanted->built.source)) {
+        /* In a plan it may not be built yet. */
+        if (has_digest(str_or_empty(wanted->image_digest)))
+            *ret_digest = str_copy(wanted->image_digest);
+        return PIN_STAYS;
+    }
     if (has_digest(str_or_empty(wanted->image)))
         return PIN_STAYS;
-    if (deployed && !anew && str_equal(deployed->image, wanted->image) &&
+    if (deployed && !anew && !*str_or_empty(deployed->built.source) &&
+        str_equal(deployed->image, wanted->image) &&
         str_equal(deployed->platform, wanted->platform)) {
         *ret_digest = str_copy(str_or_empty(deployed->image_digest));
         return PIN_STAYS;

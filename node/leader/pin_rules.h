@@ -6,6 +6,7 @@
  * a digest (spec.image_digest):
  *
  *     image: web@sha256:…          is one already
+ *     built by the cluster         the one that the build gave
  *     same image as deployed       what was deployed stays, whatever the registry has by now
  *     pull_policy missing          what the members have under that name, for it was loaded or
  *                                  pulled there by hand; else the registry's

@@ -23,7 +23,9 @@ static void describe_digest(const struct spec *a, const struct spec *b, struct b
 {
     char digest[32];
     pin_short(str_or_empty(b->image_digest), digest);
-    if (str_equal(a->image, b->image))
+    if (*str_or_empty(b->built.source))
+        buf_printf(out, "%sa new build", out->len ? ", " : "");
+    else if (str_equal(a->image, b->image))
         buf_printf(out, "%simage %s now is %s", out->len ? ", " : "", b->image,
                    *str_or_empty(b->image_digest) ? digest : "what each node finds");
 }
@@ -63,7 +65,8 @@ static void differences(const struct record_type *type, const void *a, const voi
 {
     for (size_t i = 0; i < type->fields_n; i++) {
         const struct field *f = &type->fields[i];
-        if (record_field_equal(f, a, b) || strcmp(f->name, "image_architectures") == 0)
+        if (record_field_equal(f, a, b) || strcmp(f->name, "image_architectures") == 0 ||
+            f->type == &built_image_type)
             continue;
         if (type == &spec_type && strcmp(f->name, "image_digest") == 0)
             describe_digest(a, b, out);

@@ -186,6 +186,8 @@ static int find_image(struct agent_job *job)
 static void name_image(struct agent_job *job)
 {
     struct err err;
+    if (*str_or_empty(job->spec.built.source))
+        return; /* its digest is the deployer's word, and must not decide what a name stands for */
     if (*str_or_empty(job->spec.image_digest) &&
         image_name_bound(job->runtime, job->spec.image_digest, str_or_empty(job->spec.image),
                          &err) < 0)
@@ -205,11 +207,17 @@ static void work_fetch(void *arg)
     if (rv != ERR_NOTFOUND)
         return;
     bool never = job->spec.pull_policy == PULL_NEVER;
-    struct image_pull_options options = {
-        .platform = job->spec.platform, .peers_only = never, .progress = on_progress, .arg = job};
+    bool built = *str_or_empty(job->spec.built.source);
+    struct image_pull_options options = {.platform = job->spec.platform,
+                                         .peers_only = never || built,
+                                         .progress = on_progress,
+                                         .arg = job};
     job->err = (struct err){0};
     if (image_pull_with(job->runtime, container_image(&job->spec), &options, &job->err) == 0)
         name_image(job);
+    else if (built && job->err.code == ERR_NOTFOUND)
+        err_set(&job->err, ERR_NOTFOUND,
+                "no member has the built image; 'wherry deploy' builds it again");
     else if (never)
         err_wrap(&job->err, "pull_policy is never");
 }

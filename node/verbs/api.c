@@ -6,6 +6,7 @@
 #include "cluster/bus.h"
 #include "cluster/server.h"
 #include "node/base/daemon.h"
+#include "node/builds/builds.h"
 #include "node/call/callnote.h"
 #include "node/disk/copy.h"
 #include "node/images/blobs.h"
@@ -141,6 +142,11 @@ static const struct verb verbs[] = {
     VERB("issuer.rotate", empty, empty, api_issuer_rotate, VERB_FRESH),
     VERB("site.inspect", name_request, site_reply, api_site_inspect, VERB_READ | VERB_SEE),
     VERB("site.renew", name_request, empty, api_site_renew, VERB_FRESH),
+    VERB("build.find", build_find_request, build_find_reply, builds_find, VERB_MEMBERS | VERB_SEE),
+    VERB("build.start", build_start_request, build_start_reply, builds_start,
+         VERB_MEMBERS | VERB_DEPLOY),
+    VERB("build.read", build_read_request, build_read_reply, builds_read,
+         VERB_MEMBERS | VERB_DEPLOY),
     VERB("registry.set", registry_set_request, empty, api_registry_set, VERB_FRESH),
     VERB("registry.list", empty, registry_list_reply, api_registry_list, VERB_READ | VERB_VIEWER),
     VERB("registry.remove", name_request, empty, api_registry_remove, VERB_FRESH),

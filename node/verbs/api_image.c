@@ -235,6 +235,7 @@ void api_image_pull(struct api_call *c, const void *request)
     struct image_transfer transfer = {.name = str_or_empty(r->name),
                                       .plain_http = r->plain_http,
                                       .plain_http_n = r->plain_http_n,
+                                      .members_only = r->members_only,
                                       .platform = r->platform};
     begin_transfer(c, &transfer);
 }

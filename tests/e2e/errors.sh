@@ -106,7 +106,7 @@ Kubernetes' list                 | a# wherry get pods                        | 2
 Kubernetes by name               | a# wherry kubectl get nodes               | 2 | did you mean 'wherry node ls'?
 Kubernetes' deploy               | a# wherry apply -f x.yaml                 | 2 | did you mean 'wherry deploy -f FILE'?
 Nomad's jobs                     | a# wherry job status                      | 2 | did you mean 'wherry job ls'?
-a build                          | a# wherry build .                         | 2 | images are built elsewhere
+a build                          | a# wherry build .                         | 2 | builds the services of a Compose file
 a slip in an option              | a# wherry ls --jsn                        | 2 | did you mean --json?
 … where commands may follow      | a# wherry token --til 5m                  | 2 | did you mean --ttl?
 a long option with one dash      | a# wherry ls -json                        | 2 | did you mean --json?
@@ -135,7 +135,7 @@ no indentation                   | a# wherry deploy -f flat.yaml             | 2
 an unknown key                   | a# wherry deploy -f key.yaml              | 2 | key.yaml:3:5: services.web: unknown key 'imge' (did you mean 'image'?)
 a port twice                     | a# wherry deploy -f twice.yaml            | 2 | services.api.ports: port 8080/tcp is published by service 'web' already
 an image in upper case           | a# wherry deploy -f upper.yaml            | 2 | 'Demo/Busybox': names of images are in lower case
-an image to build                | a# wherry deploy -f build.yaml            | 2 | images are not built here; build it elsewhere
+an image to build                | a# wherry deploy -f build.yaml            | 3 | there is no Dockerfile
 a size in words                  | a# wherry deploy -f size.yaml             | 2 | size.yaml:2:*'10 megs' must be a size
 a size without a unit            | a# wherry deploy -f limit.yaml            | 2 | '512' is less than the 6 MiB that a container takes; give it a unit, as in 512m
 a duration in words              | a# wherry deploy -f duration.yaml         | 2 | '5 min' must be a duration with its unit, such as 10s

@@ -300,7 +300,6 @@ static void the_rest_is_read(void **state)
         {"logging: {options: {max-size: 1}}",
          "c.yaml:4:35: services.web.logging.options.max-size: a log file has at least 4096"},
         {"platform: windows/amd64", "c.yaml:4:15: services.web.platform: 'windows/amd64': the no"},
-        {"pull_policy: build", "c.yaml:4:18: services.web.pull_policy: images are not built here"},
         {"pull_policy: x", "c.yaml:4:18: services.web.pull_policy: 'x' must be missing"},
         {"runtime: ../x", "c.yaml:4:14: services.web.runtime: '../x' must be the name of an OCI"},
         {"label_file: nowhere", "c.yaml:4:17: services.web.label_file: open "},

@@ -314,8 +314,8 @@ static void keys_are_checked(void **state)
     static const struct form faults[] = {
         {"imge: x", "c.yaml:4:5: services.web: unknown key 'imge' (did you mean 'image'?)"},
         {"zzzzzz: x", "c.yaml:4:5: services.web: unknown key 'zzzzzz'"},
-        {"services: {w: {build: .}}",
-         "c.yaml:1:16: services.w.build: images are not built here; build it elsewhere"},
+        {"services: {w: {build: {contxt: .}}}",
+         "c.yaml:1:24: services.w.build: unknown key 'contxt'"},
         {"deploy: {replcas: 2}",
          "c.yaml:4:14: services.web.deploy: unknown key 'replcas' (did you mean 'replicas'?)"},
         {"x-wherry: {a: 1}", "c.yaml:4:16: services.web.x-wherry: unknown key 'a'"},
@@ -539,15 +539,34 @@ static void warnings_do_not_refuse(void **state)
     struct compose_project project;
     struct compose_errors errors = {0};
     assert_int_equal(parse(text, strlen(text), &project, &errors), 0);
-    assert_int_equal(errors.warnings_n, 4);
+    assert_int_equal(errors.warnings_n, 3);
     assert_true(str_starts(errors.warnings[0].text, "c.yaml:1:10: version: is obsolete"));
     assert_true(
         str_starts(errors.warnings[1].text, "c.yaml:2:32: services.w.user: variable 'NONE' is no"));
     assert_true(
         str_starts(errors.warnings[2].text, "c.yaml:2:54: services.w.command: no shell reads"));
-    assert_true(
-        str_starts(errors.warnings[3].text, "c.yaml:2:62: services.w.build: images are not built"));
     compose_project_release(&project);
+    compose_errors_release(&errors);
+}
+
+static void builds_are_merged_and_named(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "services:\n"
+        "  a: {build: /src, image: ''}\n"
+        "  b: {extends: a, build: {args: [X=1, NONE], target: ''}}\n"
+        "  My.App: {extends: b, build: {args: {Y: 2}}, pull_policy: build}\n";
+    cleanup_of(compose_project) struct compose_project project = {0};
+    struct compose_errors errors = {0};
+    if (parse(text, strlen(text), &project, &errors) < 0)
+        fail_msg("%s", errors.items[0].text);
+    assert_int_equal(project.builds_n, 3);
+    const struct compose_build *build = &project.builds[2];
+    assert_true(str_ends(project.services[2].spec.image, "-my.app"));
+    assert_string_equal(build->context, "/src");
+    assert_int_equal(build->order.recipe.args_n, 2);
+    assert_true(build->always && !build->named);
     compose_errors_release(&errors);
 }
 
@@ -784,6 +803,7 @@ int main(void)
         cmocka_unit_test(yaml_is_checked),
         cmocka_unit_test(errors_come_together_sorted_and_capped),
         cmocka_unit_test(warnings_do_not_refuse),
+        cmocka_unit_test(builds_are_merged_and_named),
         cmocka_unit_test(a_schedule_that_never_comes_is_said),
         cmocka_unit_test(surroundings_of_the_file_count),
         cmocka_unit_test(a_variable_that_starts_no_program_is_refused),

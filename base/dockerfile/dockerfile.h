@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * dockerfile - the instructions and stages of a Dockerfile (Dockerfile reference, syntax 1.4).
+ *
+ * buildah runs the instructions. We read them to learn which images a build needs, and on which
+ * line each step is.
+ *
+ *     dockerfile_parse(name, text, &file, err);
+ *     dockerfile_resolve(&file, recipe, "linux/amd64", err);
+ *
+ * Pure; any thread.
+ */
+#ifndef WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
+#define WHERRY_BASE_DOCKERFILE_DOCKERFILE_H
+
+#include "base/dockerfile/recipe.h"
+
+enum {
+    DOCKERFILE_BYTES_MAX = 512 << 10,
+    DOCKERFILE_STEPS_MAX = 2000,
+    DOCKERFILE_STAGES_MAX = 128,
+    DOCKERFILE_PARTS_MAX = 64,       /* flags, or here-documents, of one instruction */
+    DOCKERFILE_VARIABLES_MAX = 1000, /* of a stage */
+    DOCKERFILE_VALUE_MAX = 32 << 10, /* bytes that variables may add to a text */
+};
+
+struct heredoc {
+    char *name;
+    char *text;
+    bool quoted; /* <<'EOF': variables stay as they are */
+    bool strip;  /* <<-EOF: leading tabs are not part of the text */
+} RECORD(heredoc);
+
+struct instruction {
+    int64_t line;
+    char *keyword; /* in upper case */
+    char **flags;  /* "--from=build" */
+    size_t flags_n;
+    char *rest; /* continuation lines joined */
+    struct heredoc *heredocs;
+    size_t heredocs_n;
+} RECORD(instruction);
+
+struct build_stage {
+    char *name; /* in lower case; NULL: it has none */
+    char *base;
+    char *platform;
+    int64_t first; /* its FROM among the steps */
+    int64_t end;
+    bool needed; /* by the target */
+} RECORD(build_stage);
+
+/* A name that is no stage: an image, or an additional context. */
+struct build_input {
+    char *name;
+    int64_t line;
+} RECORD(build_input);
+
+/* Variables, sorted by name. */
+struct build_scope {
+    struct pair *pairs;
+    size_t pairs_n;
+} RECORD(build_scope);
+
+struct dockerfile {
+    char *name;
+    bool backtick; /* is its escape character */
+    struct instruction *steps;
+    size_t steps_n;
+    /* The rest is filled in by dockerfile_resolve(). */
+    struct build_scope globals;
+    struct build_stage *stages;
+    size_t stages_n;
+    struct build_input *inputs; /* of the needed stages, each once */
+    size_t inputs_n;
+} RECORD(dockerfile);
+
+/* Split @text into instructions. ERR_INVALID begins with "NAME:LINE". */
+int dockerfile_parse(const char *name, const char *text, struct dockerfile *ret, struct err *err);
+
+/* Set @err to ERR_INVALID with "NAME:LINE: " before the message, and return that code. */
+int dockerfile_error(const struct dockerfile *file, int64_t line, struct err *err, const char *fmt,
+                     ...) __attribute__((format(printf, 4, 5)));
+
+/* --- dockerfile_stages.c --- */
+
+/* Find the stages and inputs that the target of @recipe needs, with its arguments, on @platform. */
+int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, const char *platform,
+                       struct err *err);
+
+/* The index of the stage before stage @before that is called or numbered @name, or -1. */
+int dockerfile_stage(const struct dockerfile *file, const char *name, size_t before);
+
+/* The value of option @key in a "--mount=type=bind,from=x", or NULL. The caller frees it. */
+char *dockerfile_mount_option(const char *flag, const char *key);
+
+/* --- dockerfile_words.c --- */
+
+/* The next word of *@text with its quotes, or NULL at the end. The caller frees it. */
+char *dockerfile_word(const char **text);
+
+/* @text with $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME#glob} and ${NAME%glob} replaced.
+ * With @unquote quotes work as in a shell, else as in a here-document. The caller frees it. */
+char *dockerfile_expand(const char *text, const struct build_scope *scope, bool unquote);
+
+/* Add the variables of @step, an ARG or an ENV, to @scope. */
+void dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
+                        const struct instruction *step, struct build_scope *scope);
+
+#endif

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The stages of a Dockerfile, and what the target needs. */
+#include "base/dockerfile/dockerfile.h"
+
+#include "base/base.h"
+
+#include <ctype.h>
+
+int dockerfile_stage(const struct dockerfile *file, const char *name, size_t before)
+{
+    char *end;
+    unsigned long number = strtoul(name, &end, 10);
+    if (end > name && !*end)
+        return number < before ? (int)number : -1;
+    while (before-- > 0)
+        if (file->stages[before].name && strcasecmp(file->stages[before].name, name) == 0)
+            return (int)before;
+    return -1;
+}
+
+char *dockerfile_mount_option(const char *flag, const char *key)
+{
+    size_t len = strlen(key);
+    if (!str_starts(flag, "--mount="))
+        return NULL;
+    for (const char *at = strchr(flag, '='); at; at = strchr(at + 1, ',')) {
+        if (strncasecmp(at + 1, key, len) != 0 || at[1 + len] != '=')
+            continue;
+        const char *value = at + len + 2;
+        return str_printf("%.*s", (int)strcspn(value, ","), value);
+    }
+    return NULL;
+}
+
+/* BUILDPLATFORM, TARGETARCH and their like. A build is for the machine that it runs on. */
+static void declare_platform(struct build_scope *scope, const char *platform)
+{
+    static const char *const names[] = {"PLATFORM", "OS", "ARCH", "VARIANT"};
+    cleanup_free char *copy = str_copy(platform);
+    char *rest = copy;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        const char *value = i == 0 ? platform : strsep(&rest, "/");
+        cleanup_free char *build = str_printf("BUILD%s", names[i]);
+        cleanup_free char *target = str_printf("TARGET%s", names[i]);
+        recipe_set(&scope->pairs, &scope->pairs_n, build, value);
+        recipe_set(&scope->pairs, &scope->pairs_n, target, value);
+    }
+}
+
+static int add_stage(struct dockerfile *file, size_t first, struct err *err)
+{
+    const struct instruction *from = &file->steps[first];
+    const char *rest = from->rest;
+    if (file->stages_n == DOCKERFILE_STAGES_MAX)
+        return dockerfile_error(file, from->line, err, "more than %d stages",
+                                DOCKERFILE_STAGES_MAX);
+    cleanup_free char *base = dockerfile_word(&rest);
+    cleanup_free char *as = dockerfile_word(&rest);
+    file->stages = mem_resize(file->stages, file->stages_n + 1, sizeof(*file->stages));
+    struct build_stage *stage = &file->stages[file->stages_n++];
+    *stage = (struct build_stage){.name = dockerfile_word(&rest),
+                                  .base = dockerfile_expand(base, &file->globals, true),
+                                  .first = (int64_t)first,
+                                  .end = (int64_t)first + 1};
+    for (char *c = stage->name; c && *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    if (from->flags_n == 1 && str_starts(from->flags[0], "--platform="))
+        stage->platform =
+            dockerfile_expand(from->flags[0] + strlen("--platform="), &file->globals, true);
+    if (*rest || (as && (strcasecmp(as, "as") != 0 || !stage->name)) ||
+        (from->flags_n > 0 && !stage->platform))
+        return dockerfile_error(file, from->line, err,
+                                "write FROM [--platform=PLATFORM] IMAGE [AS NAME]");
+    return 0;
+}
+
+/* Stage @user names @name on @line. */
+static int need(struct dockerfile *file, size_t user, const char *name, int64_t line,
+                struct err *err)
+{
+    int stage = dockerfile_stage(file, name, user);
+    if (!*name)
+        return dockerfile_error(file, line, err,
+                                "the image's name is empty; set its variable under build.args");
+    if (stage >= 0)
+        file->stages[stage].needed = true;
+    if (stage >= 0 || str_equal(name, "scratch"))
+        return 0;
+    for (size_t i = 0; i < file->inputs_n; i++)
+        if (str_equal(file->inputs[i].name, name))
+            return 0;
+    if (file->inputs_n == DOCKERFILE_PARTS_MAX)
+        return dockerfile_error(file, line, err, "more than %d images", DOCKERFILE_PARTS_MAX);
+    file->inputs = mem_resize(file->inputs, file->inputs_n + 1, sizeof(*file->inputs));
+    file->inputs[file->inputs_n++] = (struct build_input){.name = str_copy(name), .line = line};
+    return 0;
+}
+
+static int need_flags(struct dockerfile *file, size_t user, const struct instruction *step,
+                      struct err *err)
+{
+    for (size_t i = 0; i < step->flags_n; i++) {
+        cleanup_free char *flag = dockerfile_expand(step->flags[i], &file->globals, true);
+        cleanup_free char *from = str_starts(flag, "--from=")
+                                      ? str_copy(flag + strlen("--from="))
+                                      : dockerfile_mount_option(flag, "from");
+        if (!from)
+            continue;
+        if (dockerfile_stage(file, from, user) < 0 &&
+            dockerfile_stage(file, from, file->stages_n) > (int)user)
+            return dockerfile_error(file, step->line, err,
+                                    "stage '%.60s' comes later; move it before this one", from);
+        if (need(file, user, from, step->line, err) < 0)
+            return ERR_INVALID;
+    }
+    return 0;
+}
+
+static int find_stages(struct dockerfile *file, const struct recipe *recipe, struct err *err)
+{
+    int rv = 0;
+    for (size_t i = 0; i < file->steps_n && rv == 0; i++) {
+        const struct instruction *step = &file->steps[i];
+        if (str_equal(step->keyword, "FROM"))
+            rv = add_stage(file, i, err);
+        else if (file->stages_n > 0)
+            file->stages[file->stages_n - 1].end++;
+        else if (str_equal(step->keyword, "ARG"))
+            dockerfile_declare(file, recipe, step, &file->globals);
+        else
+            rv = dockerfile_error(file, step->line, err, "only ARG may come before FROM");
+    }
+    return rv == 0 && file->stages_n == 0 ? dockerfile_error(file, 1, err, "there is no FROM") : rv;
+}
+
+int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, const char *platform,
+                       struct err *err)
+{
+    declare_platform(&file->globals, platform);
+    int rv = find_stages(file, recipe, err);
+    if (rv < 0)
+        return rv;
+    int target = *str_or_empty(recipe->target)
+                     ? dockerfile_stage(file, recipe->target, file->stages_n)
+                     : (int)file->stages_n - 1;
+    if (target < 0)
+        return err_set(err, ERR_INVALID, "%s has no stage '%.60s', which build.target names",
+                       file->name, recipe->target);
+    file->stages[target].needed = true;
+    for (size_t i = file->stages_n; i-- > 0 && rv == 0;) {
+        const struct build_stage *stage = &file->stages[i];
+        if (!stage->needed)
+            continue;
+        rv = need(file, i, stage->base, file->steps[stage->first].line, err);
+        for (int64_t k = stage->first + 1; k < stage->end && rv == 0; k++)
+            rv = need_flags(file, i, &file->steps[k], err);
+    }
+    return rv;
+}

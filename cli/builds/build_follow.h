@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * build_follow - have a member build an image, and show its output on stderr.
+ */
+#ifndef WHERRY_CLI_BUILDS_BUILD_FOLLOW_H
+#define WHERRY_CLI_BUILDS_BUILD_FOLLOW_H
+
+#include "cli/call/cli.h"
+
+/* Start @request and wait for its end. Lines begin with @label. The build may list the keys of the
+ * SSH agent at @agent (NULL: none) and sign with them. SIGINT, SIGTERM and SIGHUP cancel it. */
+int build_follow(struct cli *cli, const struct build_start_request *request, const char *label,
+                 const char *agent, struct build_result *ret, struct err *err);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * build_source - the files of this machine that an image is built from.
+ *
+ *     struct build_source source = {.build = build};
+ *     build_source_open(&source, platform, err);     reads the Dockerfile
+ *     build_source_scan(&source, err);               completes the recipe in build->order
+ *     build_source_send(cli, &source, label, err);   only if it has to be built
+ *     build_source_release(&source);
+ */
+#ifndef WHERRY_CLI_BUILDS_BUILD_SOURCE_H
+#define WHERRY_CLI_BUILDS_BUILD_SOURCE_H
+
+#include "base/dockerfile/dockerfile.h"
+#include "cli/call/files_scan.h"
+#include "cli/compose/compose_build.h"
+
+struct cli;
+
+struct build_source {
+    struct compose_build *build;
+    struct dockerfile file;
+    char *folder;    /* of the context */
+    char *path;      /* of the Dockerfile; NULL: it is in the Compose file */
+    char *checkouts; /* a temporary folder for Git repositories, or NULL */
+    size_t checkouts_n;
+    struct files_scan *scans; /* the context first */
+    size_t scans_n;
+    const char *agent; /* the socket of the SSH agent that the build may use, or NULL */
+};
+
+/* True when there is a Dockerfile to build @build from, as far as this machine can tell. */
+bool build_source_exists(const struct compose_build *build);
+
+/* Find the context, and read the Dockerfile as a member of @platform will. */
+int build_source_open(struct build_source *source, const char *platform, struct err *err);
+
+/* Put the digests of the contexts into the recipe. May be called again. */
+int build_source_scan(struct build_source *source, struct err *err);
+
+/* Add secrets and keys to the order, and send what the cluster lacks of the contexts. */
+int build_source_send(struct cli *cli, struct build_source *source, const char *label,
+                      struct err *err);
+
+/* Free what @source owns, and remove its checkouts. */
+void build_source_release(struct build_source *source);
+
+#endif

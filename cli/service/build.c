@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* build: the images of a Compose file, without a deploy. */
+#include "base/base.h"
+#include "cli/builds/project_build.h"
+#include "cli/call/commands.h"
+#include "cli/service/plan.h"
+#include "cli/service/project.h"
+
+struct options {
+    struct arg_texts files;
+    struct arg_texts profiles;
+    const char *stack;
+    struct build_options builds;
+};
+
+static int run_build(struct cli *cli, const void *options, int words_n, char **words,
+                     struct err *err)
+{
+    const struct options *o = options;
+    struct build_options builds = o->builds;
+    cleanup_of(compose_project) struct compose_project project = {0};
+    cleanup_of(plan_reply) struct plan_reply report = {0};
+    if (words_n > 0 && (*words[0] == '.' || strchr(words[0], '/')))
+        return err_set(err, ERR_INVALID,
+                       "this builds the services of a Compose file: give one 'build: %.60s', and "
+                       "run 'wherry build'",
+                       words[0]);
+    builds.build = true;
+    builds.services = words;
+    builds.services_n = (size_t)words_n;
+    if (project_load(&o->files, o->stack, &o->profiles, &project, err) < 0 ||
+        project_build(cli, &project, &builds, &report, err) < 0)
+        return err->code;
+    report.changes = report.items_n > 0;
+    if (cli->json)
+        cli_print_json(cli, &plan_item_type, report.items, report.items_n);
+    else
+        plan_print(&report, "Nothing to build: no service has a build: section.");
+    return 0;
+}
+
+const struct command command_build = {
+    .name = "build",
+    .usage = "[-f FILE]... [--pull] [--no-cache] [--node NAME] [--json] [SERVICE...]",
+    .summary = "build the images of a Compose file",
+    .details =
+        "Build the services that have a build: section, unless their source is unchanged. A\n"
+        "member with buildah does the work: this machine if it is one, else the one that has\n"
+        "the cache or the most memory. The next 'wherry deploy' runs the new images; it also\n"
+        "builds by itself when a source has changed.",
+    .examples = "  wherry build\n"
+                "  wherry build --pull web\n"
+                "  wherry build --no-cache --node n2 && wherry deploy\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct options, ARG_TEXTS, files, 'f', "file", "FILE",
+                       "a Compose file (default: compose.yaml); several are merged"),
+            ARG_OPTION(struct options, ARG_TEXTS, profiles, 0, "profile", "NAME",
+                       "with the services of this profile too; several"),
+            ARG_OPTION(struct options, ARG_TEXT, stack, 0, "stack", "STACK",
+                       "for this stack (default: the file's name:, or the folder's name)"),
+            ARG_OPTION(struct options, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",
+                       "set an ARG of the Dockerfiles; give a deploy the same"),
+            ARG_OPTION(struct options, ARG_FLAG, builds.pull, 0, "pull", NULL,
+                       "build again, on the newest base images"),
+            ARG_OPTION(struct options, ARG_FLAG, builds.no_cache, 0, "no-cache", NULL,
+                       "run every step again"),
+            ARG_OPTION(struct options, ARG_TEXT, builds.node, 0, "node", "NAME",
+                       "build on this member"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct options),
+    .words_max = -1,
+    .json = true,
+    .run = run_build,
+};

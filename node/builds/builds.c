@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/builds/builds.h"
+
+#include "base/base.h"
+#include "node/base/daemon.h"
+#include "node/base/job.h"
+#include "node/builds/build_job.h"
+#include "node/call/call.h"
+#include "node/call/elsewhere.h"
+#include "runtime/builder/builder.h"
+#include "store/level.h"
+
+enum {
+    LOOK_MS = 25,
+    BUILD_LEVEL = 9,
+    LIST_MAX = 256,
+};
+
+bool builds_admit(struct api_call *c, const char *stack)
+{
+    if (!name_is_valid(str_or_empty(stack)))
+        api_fail_with(c, ERR_INVALID, "a build needs the name of its stack");
+    else if (!caller_sees(&c->caller, stack))
+        api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%s'", stack);
+    else if (c->daemon->stopping)
+        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+    else if (!c->daemon->runtime)
+        api_fail_with(c, ERR_UNSUPPORTED,
+                      "%s is a witness and has no images: call another member (-H ADDRESS)",
+                      c->daemon->name);
+    else if (store_level(c->daemon->store) < BUILD_LEVEL)
+        api_fail_with(c, ERR_UNSUPPORTED, "builds need release 0.9 on all members");
+    else
+        return true;
+    return false;
+}
+
+static bool has_keys(const struct pair *pairs, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (!pairs[i].key)
+            return false;
+    return true;
+}
+
+static int check_order(const struct caller *caller, const struct build_order *order,
+                       struct err *err)
+{
+    const struct recipe *recipe = &order->recipe;
+    struct build_limits usual = builder_defaults();
+    if (!order->image || !has_keys(recipe->folders, recipe->folders_n) ||
+        !has_keys(recipe->images, recipe->images_n))
+        return err_set(err, ERR_INVALID, "a build's image and its contexts need names");
+    if (order->tags_n + order->secrets_n + order->ssh_n + order->cache_from_n > LIST_MAX)
+        return err_set(err, ERR_TOOBIG, "a build has at most %d tags, secrets, keys and caches",
+                       LIST_MAX);
+    if (caller->trusted || caller->token.role == TOKEN_ADMIN)
+        return 0;
+    if (order->limits.memory_bytes > usual.memory_bytes ||
+        order->limits.disk_bytes > usual.disk_bytes || order->limits.time_ms > usual.time_ms)
+        return err_set(err, ERR_DENIED, "only an admin may raise the limits of a build");
+    return 0;
+}
+
+/* Names of images are common to all stacks. With a token for some stacks the result gets a name
+ * that no registry has (RFC 2606), or it could take the place of an image that others deploy. */
+static char *confine_names(struct build_order *order)
+{
+    unsigned char raw[DIGEST_BYTES];
+    char hex[17];
+    digest_of(order->image, strlen(order->image), raw);
+    hex_encode(raw, 8, hex);
+    order->tags_n = 0;
+    return str_printf("wherry.invalid/built:%s.%s", order->stack, hex);
+}
+
+void builds_start(struct api_call *c, const void *request)
+{
+    const struct build_start_request *r = request;
+    struct build_order order = r->order;
+    struct err err;
+    if (call_elsewhere(c, r->node, r, 0) || !builds_admit(c, order.stack))
+        return;
+    if (check_order(&c->caller, &order, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    bool scoped = !c->caller.trusted && c->caller.token.stacks_n > 0;
+    cleanup_free char *name = scoped ? confine_names(&order) : str_copy(order.image);
+    cleanup_free char *id = str_copy(build_job_start(c->daemon, &order, name));
+    if (id)
+        api_reply(c, &(struct build_start_reply){.id = id});
+    else
+        api_fail_with(c, ERR_BUSY, "too many builds wait on %s; try again", c->daemon->name);
+}
+
+struct reading {
+    uv_timer_t timer;
+    struct api_call *call;
+    struct build_read_request request;
+    int64_t until_ms;
+};
+
+static void on_look(uv_timer_t *timer)
+{
+    struct reading *r = timer->data;
+    struct api_call *c = r->call;
+    cleanup_of(build_read_reply) struct build_read_reply reply = {0};
+    struct build_job *job = build_job_find(r->request.id);
+    if (!job || !caller_sees(&c->caller, build_job_stack(job)))
+        api_fail_with(c, ERR_NOTFOUND, "%s has lost the build, perhaps in a restart; try again",
+                      c->daemon->name);
+    else if (build_job_read(job, &r->request, &reply) || clock_boot_ms() >= r->until_ms ||
+             c->daemon->stopping)
+        api_reply(c, &reply);
+    else
+        return;
+    build_read_request_cleanup(&r->request);
+    uv_close((uv_handle_t *)timer, free_closed);
+}
+
+void builds_read(struct api_call *c, const void *request)
+{
+    const struct build_read_request *asked = request;
+    if (call_elsewhere(c, asked->node, asked, BUILD_WAIT_MS))
+        return;
+    struct reading *r = mem_alloc(1, sizeof(*r));
+    *r = (struct reading){.call = c, .until_ms = clock_boot_ms() + BUILD_WAIT_MS};
+    record_copy(&build_read_request_type, asked, &r->request);
+    uv_timer_init(&c->daemon->loop, &r->timer);
+    r->timer.data = r;
+    uv_timer_start(&r->timer, on_look, 0, LOOK_MS);
+}
+
+static void sweep(void *runtime)
+{
+    builder_sweep(runtime);
+}
+
+static void on_swept(void *runtime)
+{
+    (void)runtime;
+}
+
+void builds_sweep(struct daemon *d)
+{
+    jobs_run(d->image_jobs, sweep, on_swept, d->runtime);
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/builder/build.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "runtime/builder/sandbox_net.h"
+#include "runtime/image/image_name.h"
+#include "runtime/image/platform.h"
+#include "runtime/net/network.h"
+
+#include <errno.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#define RESULT "localhost/wherry"
+
+static bool is_installed(const char *name)
+{
+    char *path = sandbox_program(name);
+    bool found = path != NULL;
+    free(path);
+    return found;
+}
+
+const char *builder_lacks(void)
+{
+    if (!is_installed("buildah"))
+        return "buildah";
+    if (!is_installed("slirp4netns"))
+        return "slirp4netns";
+    return is_installed("crun") || is_installed("runc") ? NULL : "crun";
+}
+
+char *builder_platform(char *const *platforms, size_t n)
+{
+    struct image_platform host, wanted;
+    bool fits = n == 0;
+    image_platform_host(&host);
+    for (size_t i = 0; i < n; i++)
+        fits |= image_platform_parse(platforms[i], &wanted, NULL) == 0 &&
+                str_equal(wanted.architecture, host.architecture);
+    return fits ? str_printf("%s/%s", host.os, host.architecture) : NULL;
+}
+
+static void add_options(const struct build *b, struct build_words *words)
+{
+    /* Docker's format keeps HEALTHCHECK and SHELL. The "host" is the sandbox, and the caller has
+     * applied .dockerignore. */
+    static const char *const always[] = {"build",
+                                         "--layers",
+                                         "--format=docker",
+                                         "--isolation=rootless",
+                                         "--network=host",
+                                         "--uts=host",
+                                         "--pull=never",
+                                         "--force-rm",
+                                         "--identity-label=false",
+                                         "--ignorefile=/dev/null",
+                                         "--file=/work/Dockerfile",
+                                         "--tag",
+                                         RESULT};
+    const struct build_order *order = b->order;
+    const struct recipe *recipe = &order->recipe;
+    struct rlimit files;
+    for (size_t i = 0; i < ARRAY_SIZE(always); i++)
+        build_word(words, "%s", always[i]);
+    build_word(words, "--runtime=%s", is_installed("crun") ? "crun" : "runc");
+    if (is_installed("crun"))
+        build_word(words, "--runtime-flag=cgroup-manager=disabled");
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+        build_word(words, "--ulimit=nofile=%llu", (unsigned long long)files.rlim_max);
+    /* A salt (build_script.c) sees to all steps but those of ONBUILD. */
+    if (order->no_cache && recipe->whole_context)
+        build_word(words, "--no-cache");
+    if (order->shm_bytes > 0)
+        build_word(words, "--shm-size=%lld", (long long)order->shm_bytes);
+    for (size_t i = 0; i < recipe->args_n; i++)
+        build_word(words, "--build-arg=%s=%s", str_or_empty(recipe->args[i].key),
+                   str_or_empty(recipe->args[i].value));
+    for (size_t i = 0; i < recipe->extra_hosts_n; i++)
+        build_word(words, "--add-host=%s", str_or_empty(recipe->extra_hosts[i]));
+    for (size_t i = 0; i < b->file.inputs_n; i++)
+        if (b->bases[i].folder)
+            build_word(words, "--build-context=%s=/work/%s", b->bases[i].id, b->bases[i].id);
+    build_word(words, "--build-context=" BUILD_HEREDOCS "=/work/" BUILD_HEREDOCS);
+}
+
+/* Everything that we write for the sandbox, before anything runs in it and could plant a link. */
+static int prepare(struct build *b, struct build_words *command, struct err *err)
+{
+    if (build_limit(b, err) < 0 || sandbox_prepare(b->root, err) < 0 || build_gather(b, err) < 0 ||
+        build_script(b, err) < 0)
+        return err->code;
+    add_options(b, command);
+    if (build_secrets(b, command, err) < 0 || sandbox_open(b->root, err) < 0)
+        return err->code;
+    build_word(command, "/work/context");
+    return network_netns_create(b->netns, err);
+}
+
+static int load_result(struct build *b, const char *name, char ret_digest[DIGEST_TEXT],
+                       struct err *err)
+{
+    cleanup_free char *archive = str_printf("%s/work/image.tar", b->root);
+    char *push[] = {"push", "--quiet", RESULT, "docker-archive:/work/image.tar", NULL};
+    struct image image = {0};
+    char **names = NULL;
+    struct stat st;
+    build_say(b, "saving the image");
+    if (build_command(b, push, false, err) < 0)
+        return err->code;
+    if (lstat(archive, &st) < 0 || !S_ISREG(st.st_mode))
+        return err_set(err, ERR_CORRUPT, "buildah left no archive of the image");
+    b->told_ms = 0;
+    if (image_load(b->rt, archive, name, &names, build_on_progress, b, err) < 0)
+        return err->code;
+    image_strings_free(names);
+    if (image_find(b->rt, name, &image, err) < 0)
+        return err->code;
+    str_fill(ret_digest, DIGEST_TEXT, image.digest);
+    image_release(&image);
+    return 0;
+}
+
+static int publish(struct build *b, struct image_ref *ref, struct build_result *ret,
+                   struct err *err)
+{
+    cleanup_free char *name = image_ref_format(ref);
+    char source[DIGEST_HEX + 1];
+    int rv = load_result(b, name, ref->digest, err);
+    for (size_t i = 0; i < b->order->tags_n && rv == 0; i++) {
+        cleanup_free char *tagged = NULL;
+        rv = image_tag(b->rt, name, str_or_empty(b->order->tags[i]), &tagged, err);
+    }
+    if (rv < 0)
+        return rv;
+    ref->tag[0] = '\0';
+    recipe_digest(&b->order->recipe, source);
+    cleanup_free char *bound = image_ref_format(ref);
+    struct build_result result = {source, bound, b->platform, b->host->now_ms,
+                                  b->order->recipe.whole_context};
+    if (build_remember(b, &result, err) < 0)
+        return err->code;
+    record_copy(&build_result_type, &result, ret);
+    return 0;
+}
+
+static int run_steps(struct build *b, char *const *command, struct err *err)
+{
+    cleanup_close int link = -1;
+    if (build_import(b, err) < 0 ||
+        (!b->order->recipe.no_network &&
+         sandbox_net_connect(b->rt, &b->box, b->host->closed, b->host->closed_n, &link, err) < 0))
+        return err->code;
+    return build_command(b, command, false, err);
+}
+
+static int run_with_cache(struct build *b, struct image_ref *ref, struct build_result *ret,
+                          struct err *err)
+{
+    struct build_words command = {0};
+    struct err ignored;
+    bool sound = true;
+    int rv = prepare(b, &command, err);
+    if (rv == 0) {
+        rv = run_steps(b, command.items, err);
+        if (rv == 0)
+            rv = publish(b, ref, ret, err);
+        /* The steps that were done stay for the next try, unless they fill the disk. */
+        if (rv < 0)
+            sound = rv != ERR_NOSPACE &&
+                    build_command(b, (char *[]){"rm", "--all", NULL}, true, &ignored) == 0;
+    }
+    build_cache_close(b, sound);
+    image_strings_free(command.items);
+    return rv;
+}
+
+static int run(struct build *b, struct build_result *ret, struct err *err)
+{
+    const struct build_order *order = b->order;
+    const struct recipe *recipe = &order->recipe;
+    struct image_ref ref;
+    b->platform = builder_platform(recipe->platforms, recipe->platforms_n);
+    if (!b->platform)
+        return err_set(err, ERR_UNSUPPORTED, "this member cannot build for %.60s",
+                       str_or_empty(recipe->platforms[0]));
+    if (builder_lacks())
+        return err_set(err, ERR_UNSUPPORTED, "this member lacks %s", builder_lacks());
+    if (image_ref_parse(b->host->name, &ref, err) < 0 ||
+        dockerfile_parse(str_or_empty(order->dockerfile_name), str_or_empty(recipe->dockerfile),
+                         &b->file, err) < 0 ||
+        dockerfile_resolve(&b->file, recipe, b->platform, err) < 0)
+        return err->code;
+    if (*ref.digest)
+        return err_set(err, ERR_INVALID, "a built image cannot be named by a digest");
+    return build_cache_open(b, err) < 0 ? err->code : run_with_cache(b, &ref, ret, err);
+}
+
+int builder_run(struct runtime *rt, const struct build_order *order, const struct build_host *host,
+                struct build_result *ret, struct err *err)
+{
+    struct build b;
+    build_init(&b, rt, order->stack);
+    b.order = order;
+    b.host = host;
+    int rv = run(&b, ret, err);
+    build_release(&b);
+    return rv;
+}

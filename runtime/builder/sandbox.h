@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sandbox - run a program of this machine where it can reach nothing else of it.
+ *
+ * buildah confines RUN steps, but it follows a stranger's paths and URLs itself, as root. So all of
+ * it runs in here: as root of a user namespace, who is nobody outside, in namespaces of its own,
+ * with the machine's programs read-only and folders of its own. It is process 1 there, and
+ * dies with the thread that started it, so no process and no mount outlives a build.
+ */
+#ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_H
+#define WHERRY_RUNTIME_BUILDER_SANDBOX_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+struct err;
+struct runtime;
+
+/* User and group 0 of the sandbox on this machine. The upper half of all ids is wide enough for the
+ * owners that archives bring along, and distributions leave it unused. */
+#define SANDBOX_ROOT 0x80000000U
+
+struct sandbox {
+    const char *root;    /* a folder that sandbox_prepare() filled */
+    const char *cache;   /* a folder that becomes /cache */
+    const char *secrets; /* … and one that becomes /secrets */
+    const char *netns;   /* the path of its network namespace */
+    const char *group;   /* its control group, which exists */
+    int64_t file_bytes;  /* the most that one file may have */
+};
+
+/* The path of the program @name among those that a sandbox has, or NULL. The caller frees it. */
+char *sandbox_program(const char *name);
+
+/* Make the folder @root with an /etc, and an empty /work. */
+int sandbox_prepare(const char *root, struct err *err);
+
+/* Give /work and the temporary folders of @root to the sandbox; from now on their content is a
+ * stranger's. The rest stays ours, so that no mount point can become a link. */
+int sandbox_open(const char *root, struct err *err);
+
+/* Give @path, and all below it, to the sandbox's root. No sandbox may run on it meanwhile. */
+int sandbox_give(const char *path, struct err *err);
+
+/* Start @argv with its output going to @out_fd, and return its pid; the caller waits for it. If the
+ * sandbox cannot be set up, it prints "Error: …" and fails. */
+pid_t sandbox_start(const struct runtime *rt, const struct sandbox *box, char *const *argv,
+                    int out_fd, struct err *err);
+
+#endif
