@@ -109,6 +109,7 @@
     X("issuer.set", issuer_request, empty)                                                         \
     X("issuer.key", empty, site_key_reply)                                                         \
     X("issuer.rotate", empty, empty)                                                               \
+    X("ingress.address", addresses_request, empty)                                                 \
     X("site.inspect", name_request, site_reply)                                                    \
     X("site.renew", name_request, empty)                                                           \
     FILES_VERBS(X)                                                                                 \

@@ -50,7 +50,8 @@ enum bus_kind {
     BUS_REPLY = 4,
     BUS_BOOK = 5,
     BUS_CLOCK = 6,
-    BUS_KIND_LAST = BUS_CLOCK,
+    BUS_FLOATING = 7, /* since level 9 */
+    BUS_KIND_LAST = BUS_FLOATING,
 };
 
 struct bus_peer {

@@ -38,6 +38,7 @@
 #include "node/http/web.h"
 #include "node/images/blobs.h"
 #include "node/images/imagecare.h"
+#include "node/ingress/floating.h"
 #include "node/ingress/haproxy.h"
 #include "node/ingress/ingress.h"
 #include "node/join/join.h"
@@ -143,6 +144,7 @@ static void on_watch(void *arg, unsigned tables)
         reconcile_on_change(d->task->reconcile, tables);
         netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
+        floating_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
         imagecare_on_change(d->images->imagecare, tables);
@@ -209,6 +211,9 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
         break;
     case BUS_BOOK:
         addresses_on_message(d->reach->addresses, from, data, len);
+        break;
+    case BUS_FLOATING:
+        floating_on_message(d->floating, from, data, len);
         break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);
@@ -282,6 +287,7 @@ static void start_machine(struct daemon *d)
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
+    d->floating = floating_new(d);
     d->task->reconcile = reconcile_new(d);
     d->task->lease = lease_new(d);
 }
@@ -446,6 +452,7 @@ static void stop_parts(struct daemon *d)
         netsync_stop(d->task->netsync);
         imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));
+        floating_free(steal(&d->floating));
         ingress_free(steal(&d->ingress));
     }
     if (d->task->standalone) {

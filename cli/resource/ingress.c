@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "cli/call/commands.h"
+#include "cli/resource/ingress_certificates.h"
 #include "cli/text/table.h"
 
 #include <ctype.h>
@@ -241,5 +242,7 @@ const struct command command_ingress = {
                 "  wherry ingress log -f shop.example.com\n",
     .subcommands =
         (const struct command *const[]){&ingress_ls, &ingress_log_command, &ingress_set_command,
-                                        &ingress_pause, &ingress_resume, &ingress_weight, NULL},
+                                        &ingress_pause, &ingress_resume, &ingress_weight,
+                                        &ingress_check, &ingress_address, &ingress_renew,
+                                        &ingress_ca, &ingress_key, NULL},
 };

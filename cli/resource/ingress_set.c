@@ -3,11 +3,13 @@
 #include "cli/resource/ingress.h"
 
 #include "base/base.h"
+#include "cli/resource/ingress_certificates.h"
 
 struct set_options {
     struct arg_texts trust;
     struct arg_texts proxy_protocol;
     const char *access_log;
+    struct issuer_options issuer;
 };
 
 /* Lists with commas; "none" adds nothing. */
@@ -54,24 +56,28 @@ static void print_ranges(const char *name, char *const *ranges, size_t n)
 
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
+    const struct set_options *o = options;
     cleanup_of(ingress_settings) struct ingress_settings now = {0};
     (void)words_n;
     (void)words;
-    if (set_proxy(cli, options, err) < 0 ||
+    if (set_proxy(cli, o, err) < 0 || issuer_options_send(cli, &o->issuer, err) < 0 ||
         cli_call(cli, "ingress.inspect", &(struct empty){0}, &now, err) < 0)
         return err->code;
     print_ranges("trust", now.trust, now.trust_n);
     print_ranges("proxy-protocol", now.proxy_protocol, now.proxy_protocol_n);
     printf("%-16s%s\n", "access-log", now.syslog ? "syslog" : "memory");
-    return 0;
+    return issuer_options_print(cli, err);
 }
 
 const struct command ingress_set_command = {
     .name = "set",
     .usage = "[OPTION...]",
     .summary = "change and show the settings for all sites",
-    .details = "Change the given settings, and show all. RANGES are addresses and ranges with\n"
-               "commas, or none; they replace the earlier ones.",
+    .details =
+        "Change the given settings, and show all. RANGES are addresses and ranges with\n"
+        "commas, or none; they replace the earlier ones. An empty value resets a setting\n"
+        "of certificates. Another CA resets --acme-ca, --acme-profile and --eab, and issues\n"
+        "every certificate again.",
     .examples = "  wherry ingress set --trust 10.0.0.0/8,192.0.2.7\n"
                 "  wherry ingress set --access-log syslog\n",
     .options =
@@ -82,6 +88,7 @@ const struct command ingress_set_command = {
                        "load balancers that speak the PROXY protocol"),
             ARG_OPTION(struct set_options, ARG_TEXT, access_log, 0, "access-log", "WHERE",
                        "memory (default), or syslog: each machine's system log too"),
+            ISSUER_OPTIONS(struct set_options),
             ARG_END,
         },
     .options_size = sizeof(struct set_options),

@@ -15,6 +15,7 @@ enum {
     MEMBERS_POLL_MS = 200,
     HOOK_MS = 300000, /* for the hook, and again for its record to show */
     HOOK_POLL_MS = 2000,
+    RESOLVER_PAUSE_MS = 60000,
     HOOK_WORDS_MAX = 160,
 };
 
@@ -192,8 +193,8 @@ static int run_hook(const struct order *o, const char *action, const char *name,
                    "the DNS hook ended with status %d; its output is in the leader's log", rv);
 }
 
-/* Returns the first of @servers that still lacks the proof in the end, or NULL. One that does not
- * answer at all is not waited for. */
+/* Returns the first of @servers that still lacks the proof in the end, or NULL. A member that does
+ * not answer at all is not waited for. */
 static const char *await_proof(const struct order *o, const struct lookup *servers,
                                const char *name, int64_t patience_ms, int64_t poll_ms)
 {
@@ -204,7 +205,7 @@ static const char *await_proof(const struct order *o, const struct lookup *serve
         enum sight sight = o->row.thumbprint
                                ? look_http(o, server, "acme-challenge/wherry-check", expected)
                                : look_dns(server, name, "TXT", o->row.txt);
-        if (sight != SIGHT_WRONG)
+        if (sight == SIGHT_RIGHT || (sight == SIGHT_NONE && !o->row.by_hook))
             i++;
         else if (clock_boot_ms() > end_ms || !order_sleep(o, poll_ms))
             return server;
@@ -216,17 +217,23 @@ static int present_by_hook(const struct order *o, struct err *err)
 {
     const struct acme_settings *s = &o->keys.issuer.acme;
     cleanup_free char *name = record_name(o);
-    struct lookup servers = {0};
+    struct lookup all = {0}, servers = {0};
     int rv = run_hook(o, "present", name, err);
     if (rv < 0 || s->no_check)
         return rv;
-    /* Not the resolver: asked too early, it would remember that there is no such record. */
-    lookup_authorities(s->resolver, name, &servers);
+    lookup_authorities(s->resolver, name, &all);
+    for (size_t i = 0; i < all.n && !o->cancel; i++)
+        if (look_dns(all.values[i], name, "TXT", o->row.txt) != SIGHT_NONE)
+            str_fill(servers.values[servers.n++], sizeof(servers.values[0]), all.values[i]);
+    /* A firewall may leave only the resolver. Asked too early, that remembers the record as
+     * missing. */
+    if (servers.n == 0 && order_sleep(o, RESOLVER_PAUSE_MS))
+        str_fill(servers.values[servers.n++], sizeof(servers.values[0]), str_or_empty(s->resolver));
     const char *late = await_proof(o, &servers, name, HOOK_MS, HOOK_POLL_MS);
     if (late)
         return err_set(err, ERR_FAILED,
-                       "%d minutes after the DNS hook ran, name server %s lacks the TXT record %s",
-                       HOOK_MS / 60000, late, name);
+                       "%d minutes after the DNS hook ran, %s lacks the TXT record %s",
+                       HOOK_MS / 60000, *late ? late : "the resolver", name);
     return 0;
 }
 

@@ -53,10 +53,13 @@ static int parse(const char *pem, struct bundle *b, struct err *err)
     static char no_phrase[] = ""; /* or OpenSSL asks for one at the terminal */
     cleanup_secret struct buf text = BUF_INIT;
     tidy(pem, &text);
-    if (!strstr(text.data, "BEGIN CERTIFICATE-"))
+    int begun = 0;
+    for (const char *at = text.data; (at = strstr(at, "BEGIN CERTIFICATE-")); at++)
+        begun++;
+    if (begun == 0)
         return err_set(err, ERR_INVALID, "it holds no certificate in PEM");
     b->n = cert_list_from_pem(text.data, b->certs, CHAIN_MAX, NULL);
-    if (b->n <= 0)
+    if (b->n != begun)
         return err_set(err, ERR_INVALID, "a certificate is damaged, or there are more than %d",
                        CHAIN_MAX);
     BIO *bio = BIO_new_mem_buf(text.data, -1);

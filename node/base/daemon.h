@@ -81,7 +81,8 @@ struct daemon {
     struct page_parts *page;
     struct verbs_parts *verbs;
     struct ingress *ingress; /* NULL of a witness */
-    struct dns *dns;         /* NULL of a witness */
+    struct floating *floating;
+    struct dns *dns; /* NULL of a witness */
     struct leader *leader;
     struct notify *notify;     /* NULL of a witness */
     struct updater *updater;   /* NULL of a witness */

@@ -140,6 +140,7 @@ static const struct verb verbs[] = {
     VERB("issuer.set", issuer_request, empty, api_issuer_set, VERB_FRESH),
     VERB("issuer.key", empty, site_key_reply, api_issuer_key, VERB_READ),
     VERB("issuer.rotate", empty, empty, api_issuer_rotate, VERB_FRESH),
+    VERB("ingress.address", addresses_request, empty, api_ingress_address, VERB_FRESH),
     VERB("site.inspect", name_request, site_reply, api_site_inspect, VERB_READ | VERB_SEE),
     VERB("site.renew", name_request, empty, api_site_renew, VERB_FRESH),
     VERB("build.find", build_find_request, build_find_reply, builds_find, VERB_MEMBERS | VERB_SEE),

@@ -91,6 +91,7 @@ void api_clean_uploads(struct daemon *d);
     X(image_list) X(image_remove) X(image_tag) X(image_inspect)  \
     X(image_save) X(image_prune) X(image_check)                  \
     X(issuer_inspect) X(issuer_set) X(issuer_key)                \
+    X(ingress_address)                                           \
     X(issuer_rotate) X(site_inspect) X(site_renew)               \
     X(registry_set) X(registry_list) X(registry_remove)          \
     X(content_set) X(content_list) X(content_remove)             \

@@ -15,6 +15,7 @@
 #include "node/disk/copy.h"
 #include "node/images/imagecare.h"
 #include "node/images/parts.h"
+#include "node/ingress/floating.h"
 #include "node/ingress/route_report.h"
 #include "node/join/repair.h"
 #include "node/leader/leader.h"
@@ -119,6 +120,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.ways_n = net.ways_n;
         route_report_health(d, caller, reply);
     }
+    floating_diagnose(d->floating, reply);
     if (sites_zone_problem(d->trust->sites))
         diagnose_add(reply, FINDING_WARNING, "member", d->name, "free that port", "%s",
                      sites_zone_problem(d->trust->sites));

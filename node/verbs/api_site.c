@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* issuer.* and site.*: where certificates come from, and how one host is served. */
 #include "base/base.h"
+#include "base/netip.h"
 #include "cluster/identity.h"
 #include "node/acme/acme.h"
 #include "node/acme/settings.h"
 #include "node/acme/sites.h"
 #include "node/base/daemon.h"
+#include "node/base/job.h"
+#include "node/ingress/floating.h"
 #include "node/verbs/api.h"
+#include "runtime/net/netclaim.h"
 #include "store/route.h"
 
 void api_issuer_inspect(struct api_call *c, const void *request)
@@ -20,6 +24,10 @@ void api_issuer_inspect(struct api_call *c, const void *request)
                                  .addresses = issuer.addresses,
                                  .addresses_n = issuer.addresses_n};
     reply.acme.url = url;
+    char holder[80] = "";
+    if (floating_holder(c->daemon->floating))
+        daemon_node_name(c->daemon, floating_holder(c->daemon->floating), holder, sizeof(holder));
+    reply.holder = holder;
     api_reply(c, &reply);
 }
 
@@ -78,6 +86,65 @@ void api_issuer_key(struct api_call *c, const void *request)
     api_reply(c, &reply);
     explicit_bzero(reply.key, strlen(reply.key));
 }
+
+/* --- addresses that move ---------------------------------------------------------------------- */
+
+struct addressing {
+    struct api_call *call;
+    struct in6_addr list[ISSUER_ADDRESSES_MAX];
+    bool moves_already[ISSUER_ADDRESSES_MAX];
+    size_t n;
+    struct err err;
+};
+
+static void check_addresses(void *arg)
+{
+    struct addressing *a = arg;
+    for (size_t i = 0; i < a->n && a->err.code == 0; i++)
+        if (!a->moves_already[i])
+            netclaim_check(&a->list[i], &a->err);
+}
+
+static void store_addresses(void *arg)
+{
+    cleanup_free struct addressing *a = arg;
+    cleanup_site_keys struct site_keys keys = {0};
+    struct issuer *issuer = &keys.issuer;
+    char text[INET6_ADDRSTRLEN];
+    int rv = a->err.code ? a->err.code : open_or_make(a->call->daemon, &keys, &a->err);
+    while (issuer->addresses_n > 0)
+        free(issuer->addresses[--issuer->addresses_n]);
+    issuer->addresses = mem_resize(issuer->addresses, a->n + 1, sizeof(char *));
+    for (size_t i = 0; i < a->n; i++)
+        issuer->addresses[issuer->addresses_n++] = str_copy(netip_text(&a->list[i], text));
+    store_or_fail(a->call, rv, &keys, &a->err);
+}
+
+void api_ingress_address(struct api_call *c, const void *request)
+{
+    const struct addresses_request *r = request;
+    cleanup_of(issuer) struct issuer issuer = {0};
+    struct addressing a = {.call = c};
+    char text[INET6_ADDRSTRLEN];
+    store_get(c->daemon->store, TABLE_ISSUER, 1, &issuer);
+    for (; a.n < r->addresses_n; a.n++) {
+        const char *given = str_or_empty(r->addresses[a.n]);
+        if (a.n == ISSUER_ADDRESSES_MAX || !netip_parse(given, &a.list[a.n])) {
+            api_fail_with(c, ERR_INVALID,
+                          "'%.60s': give up to %d IP addresses like 192.0.2.10, or 'off'", given,
+                          ISSUER_ADDRESSES_MAX);
+            return;
+        }
+        for (size_t i = 0; i < issuer.addresses_n; i++)
+            a.moves_already[a.n] |= str_equal(issuer.addresses[i], netip_text(&a.list[a.n], text));
+    }
+    if (c->daemon->stopping)
+        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+    else
+        jobs_run(c->daemon->call_jobs, check_addresses, store_addresses, mem_copy(&a, sizeof(a)));
+}
+
+/* --- one host --------------------------------------------------------------------------------- */
 
 void api_site_renew(struct api_call *c, const void *request)
 {

@@ -162,6 +162,7 @@ static const struct {
     {"issuer.set", "nnnn"},
     {"issuer.key", "nnnn"},
     {"issuer.rotate", "nnnn"},
+    {"ingress.address", "nnnn"},
     {"site.inspect", "yyyy"},
     {"site.renew", "nnnn"},
     {"registry.set", "nnnn"},

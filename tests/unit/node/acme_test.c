@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Certificates as users have them, the rules of renewal, settings, and the zone of DNS-01. */
+#include "../store/world.h"
+
+#include "base/base.h"
+#include "node/acme/jws.h"
+#include "node/acme/renewal.h"
+#include "node/acme/settings.h"
+#include "node/acme/site_cert.h"
+#include "node/acme/wants.h"
+#include "node/acme/zone.h"
+
+#include <ldns/ldns.h>
+
+static const int64_t now = 1798761600000; /* 2027-01-01 */
+static const int64_t minute = 60000;
+static const int64_t day = 86400000;
+
+static char *issue(const char *host, struct site_cert *ret)
+{
+    cleanup_free char *key = site_cert_new_key();
+    char *ca = site_cert_new_ca(key, now);
+    assert_int_equal(site_cert_issue(ca, key, host, now, ret, NULL), 0);
+    return ca;
+}
+
+static char *with_line_ends(const char *text, const char *end)
+{
+    struct buf out = BUF_INIT;
+    for (; *text; text++)
+        buf_append(&out, *text == '\n' ? end : text, *text == '\n' ? strlen(end) : 1);
+    return buf_take(&out);
+}
+
+static void files_read_the_same_however_they_were_joined(void **state)
+{
+    cleanup_site_cert struct site_cert made = {0};
+    cleanup_free char *ca = issue("*.shop.org", &made);
+    cleanup_free char *chain = str_printf("%s%s", made.chain, ca);
+    cleanup_free char *plain = str_printf("%s%s", chain, made.key);
+    char *forms[] = {
+        with_line_ends(plain, "\r\n"),
+        with_line_ends(plain, " \n\n    "),
+        str_printf("\xef\xbb\xbf%s\xef\xbb\xbf%s", made.key, chain),
+        str_printf("Bag Attributes\n%s%ssubject=x\n%s", ca, made.key, made.chain),
+        str_printf("%.*s%s", (int)strlen(chain) - 1, chain, made.key),
+        str_printf("%s%s", made.chain, plain),
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+        cleanup_site_cert struct site_cert cert = {0};
+        const char *host = i % 2 ? "www.shop.org" : "*.shop.org";
+        assert_int_equal(site_cert_read(forms[i], host, now, &cert, NULL), 0);
+        assert_string_equal(cert.chain, chain);
+        assert_string_equal(cert.key, made.key);
+        assert_int_equal(cert.until_ms, now + 90 * day);
+        free(forms[i]);
+    }
+}
+
+static void unusable(const char *first, const char *second, const char *host, int64_t at_ms,
+                     const char *words)
+{
+    cleanup_free char *pem = str_printf("%s%s", first, second);
+    struct site_cert cert;
+    struct err err;
+    assert_int_equal(site_cert_read(pem, host, at_ms, &cert, &err), ERR_INVALID);
+    if (!strstr(err.msg, words))
+        fail_msg("%s", err.msg);
+}
+
+static void unusable_certificates_say_why(void **state)
+{
+    cleanup_site_cert struct site_cert a = {0};
+    cleanup_site_cert struct site_cert b = {0};
+    cleanup_free char *ca = issue("a.shop.org", &a);
+    cleanup_free char *other_ca = issue("*.shop.org", &b);
+    cleanup_free char *both = str_printf("%s%s", a.key, a.chain);
+    (void)state;
+    unusable(a.key, "", "a.shop.org", now, "no certificate");
+    unusable(a.chain, "", "a.shop.org", now, "no private key");
+    unusable(a.chain, b.key, "a.shop.org", now, "does not belong");
+    unusable(both, other_ca, "a.shop.org", now, "did not sign");
+    unusable(both, "", "*.shop.org", now, "not among");
+    unusable(b.chain, b.key, "shop.org", now, "not among");
+    unusable(both, "", "a.shop.org", now + 91 * day, "expired on 2027-04-01");
+    unusable(both, "", "a.shop.org", now - 2 * day, "not valid before");
+    ca[strlen(ca) / 2] = '\0';
+    unusable(both, ca, "a.shop.org", now, "damaged");
+}
+
+static void renewal_follows_the_ca_within_reason(void **state)
+{
+    struct certificate c = {.chain = "x", .got_ms = now, .until_ms = now + 90 * day, .renew_ms = 7};
+    (void)state;
+    assert_int_equal(renewal_by_lifetime(now, now + 90 * day, now), now + 60 * day);
+    assert_int_equal(renewal_by_lifetime(now - 87 * day, now + 3 * day, now), now + day);
+    assert_in_range(renewal_in_window(&c, "2027-01-11T02:00:00.5+02:00", "2027-01-11T00:01:00Z"),
+                    now + 10 * day, now + 10 * day + minute);
+    assert_int_equal(renewal_in_window(&c, "2001-01-01T00:00:00Z", "2001-01-02T00:00:00Z"),
+                     now + 60 * minute);
+    assert_int_equal(renewal_in_window(&c, "2030-01-01T00:00:00Z", "2030-01-02T00:00:00Z"),
+                     now + 81 * day);
+    assert_int_equal(renewal_in_window(&c, "2027-01-11T00:00:00Z", "2027-01-11T00:00:00Z"), 7);
+    assert_int_equal(renewal_in_window(&c, "soon", "2027-01-11T00:00:00Z"), 7);
+}
+
+static void failures_stay_below_five_an_hour(void **state)
+{
+    int64_t failures = 0;
+    (void)state;
+    for (int64_t ms = 0; ms <= 60 * minute;)
+        ms += renewal_backoff_ms(++failures);
+    assert_int_equal(failures, 4);
+    assert_int_equal(renewal_backoff_ms(INT64_MAX), day / 4);
+    assert_int_equal(renewal_retry_after_ms("120", now), 2 * minute);
+    assert_int_equal(renewal_retry_after_ms("Fri, 01 Jan 2027 00:03:00 GMT", now), 3 * minute);
+    assert_int_equal(renewal_retry_after_ms("99999999999999999999999", now), day);
+    assert_int_equal(renewal_retry_after_ms("-5", now), 0);
+}
+
+static void chores_follow_from_route_and_row(void **state)
+{
+    struct want want = {.origin = ORIGIN_ACME, .source = "ca"};
+    struct certificate row = {0};
+    int64_t next;
+    (void)state;
+    assert_int_equal(want_chore(&want, &row, 1, 10, &next), CHORE_STAND_IN);
+    row = (struct certificate){
+        .origin = ORIGIN_ACME, .source = "ca", .key.generation = 1, .renew_ms = 60, .until_ms = 90};
+    assert_int_equal(want_chore(&want, &row, 1, 10, &next), CHORE_ASK);
+    assert_int_equal(next, 60);
+    assert_int_equal(want_chore(&want, &row, 1, 60, &next), CHORE_ORDER);
+    assert_int_equal(want_chore(&want, &row, 2, 10, &next), CHORE_ORDER);
+    assert_int_equal(want_chore(NULL, &row, 1, 70, &next), CHORE_NONE);
+    assert_int_equal(want_chore(NULL, &row, 1, 90, &next), CHORE_REMOVE);
+    want.source = "another CA";
+    assert_int_equal(want_chore(&want, &row, 1, 10, &next), CHORE_ORDER);
+    row.retry_ms = 20;
+    assert_int_equal(want_chore(&want, &row, 1, 10, &next), CHORE_NONE);
+    assert_int_equal(next, 20);
+}
+
+static void private_names_never_go_to_the_public_ca(void **state)
+{
+    struct acme_settings settings = {0};
+    struct route_spec route = {.host = "myexample.com"};
+    char *const hosts[] = {"nas", "*.lan", "a.home.arpa", "example.com", "shop.test"};
+    (void)state;
+    assert_int_equal(want_origin(&route, &settings), ORIGIN_ACME);
+    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
+        route.host = hosts[i];
+        assert_int_equal(want_origin(&route, &settings), ORIGIN_CLUSTER);
+    }
+    settings.url = "https://ca.lan/";
+    assert_int_equal(want_origin(&route, &settings), ORIGIN_ACME);
+}
+
+static void settings_are_checked(void **state)
+{
+    static const char *const bad[][2] = {{"acme", "http://ca.lan"},
+                                         {"email", "a@b.org,c@d.org"},
+                                         {"email", "a@b.org\nx"},
+                                         {"eab", "id:c2hvcnQ"},
+                                         {"eab", "id:!!!!!!!!!!!!!!!!!!!!!!!!"},
+                                         {"dns-zone", "*.a.org"},
+                                         {"dns-resolver", "dns.lan"},
+                                         {"dns-hook", "echo"},
+                                         {"acme-ca", "x"},
+                                         {"dns-check", "maybe"}};
+    cleanup_site_keys struct site_keys keys = {0};
+    struct err err;
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+        assert_int_equal(acme_setting_put(&keys, bad[i][0], bad[i][1], &err), ERR_INVALID);
+    assert_int_equal(acme_setting_put(&keys, "eab", "id:+/+/AAAAAAAAAAAAAAAAAQ==", &err), 0);
+    cleanup_free char *key = base64url(keys.secrets.eab_key.data, keys.secrets.eab_key.len);
+    assert_string_equal(key, "-_-_AAAAAAAAAAAAAAAAAQ");
+    assert_int_equal(acme_setting_put(&keys, "acme", "https://ca.lan/", &err), 0);
+    assert_null(keys.issuer.acme.eab_id);
+}
+
+static void a_new_cluster_key_must_bring_the_site_key(void **state)
+{
+    struct world *w = *state;
+    struct sealed sealed = {.generation = 1, .data = BYTES("sealed")};
+    struct change_key_set rotation = {.keys = {.generation = 1, .check = HASH_A, .ca_key = sealed}};
+    struct change_issuer_set first = {.issuer.key.data = BYTES("old")};
+    init_cluster(w);
+    must(w, CHANGE_ISSUER_SET, &first);
+    rotation.issuer_index = store_index(w->store);
+    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "meanwhile");
+    refused(w, CHANGE_KEY_SET, &rotation, ERR_CONFLICT, "meanwhile");
+    rotation.site_key = sealed;
+    must(w, CHANGE_KEY_SET, &rotation);
+    first.issuer.modified_index = store_index(w->store);
+    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "meanwhile");
+}
+
+static void answers(struct world *w, const char *name, const char *words)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    cleanup_free uint8_t *wire = NULL;
+    ldns_pkt *packet;
+    size_t len;
+    ldns_pkt_query_new_frm_str(&packet, name, LDNS_RR_TYPE_TXT, LDNS_RR_CLASS_IN, 0);
+    ldns_pkt2wire(&wire, packet, &len);
+    ldns_pkt_free(packet);
+    acme_zone_answer(w->store, "acme.test", "c1", wire, len, &out);
+    assert_int_equal(ldns_wire2pkt(&packet, (uint8_t *)out.data, out.len), LDNS_STATUS_OK);
+    cleanup_free char *text = ldns_pkt2str(packet);
+    ldns_pkt_free(packet);
+    if (!strstr(text, words) || !strstr(text, name))
+        fail_msg("%s", text);
+    cleanup_buf struct buf echo = BUF_INIT; /* two servers must not keep each other busy */
+    acme_zone_answer(w->store, "acme.test", "c1", out.data, out.len, &echo);
+    assert_int_equal(echo.len, 0);
+}
+
+static void the_zone_has_proofs_and_nothing_else(void **state)
+{
+    struct world *w = *state;
+    struct change_certificate_set set = {
+        .certificate = {.host = "a.org", .chain = "x", .txt = "p"}};
+    init_cluster(w);
+    must(w, CHANGE_ISSUER_SET, &(struct change_issuer_set){0});
+    must(w, CHANGE_CERTIFICATE_SET, &set);
+    set.certificate.host = "*.a.org";
+    must(w, CHANGE_CERTIFICATE_SET, &set);
+    answers(w, "A.oRg.ACme.test", "ANSWER: 2");
+    answers(w, "org.acme.test", "ANSWER: 0, AUTHORITY: 1");
+    answers(w, "acme.test", "\"c1\"");
+    answers(w, "notacme.test", "REFUSED");
+    answers(w, ".", "REFUSED");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(files_read_the_same_however_they_were_joined),
+        cmocka_unit_test(unusable_certificates_say_why),
+        cmocka_unit_test(renewal_follows_the_ca_within_reason),
+        cmocka_unit_test(failures_stay_below_five_an_hour),
+        cmocka_unit_test(chores_follow_from_route_and_row),
+        cmocka_unit_test(private_names_never_go_to_the_public_ca),
+        cmocka_unit_test(settings_are_checked),
+        cmocka_unit_test_setup_teardown(a_new_cluster_key_must_bring_the_site_key, world_setup,
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(the_zone_has_proofs_and_nothing_else, world_setup,
+                                        world_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
