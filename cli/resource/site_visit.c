@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/file.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -51,6 +52,11 @@ static int shake_hands(struct site_visit *v, BIO **stream, struct err *err)
     X509 *expected = first_of(v->chain);
     SSL *ssl = NULL;
     SSL_CTX_set_default_verify_paths(ctx);
+    /* The static program knows only Debian's folder. */
+    if (!file_exists(X509_get_default_cert_dir()) &&
+        !SSL_CTX_load_verify_file(ctx, "/etc/ssl/cert.pem") &&
+        !SSL_CTX_load_verify_file(ctx, "/etc/pki/tls/certs/ca-bundle.crt"))
+        SSL_CTX_load_verify_dir(ctx, "/etc/ssl/certs");
     if (ca)
         X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), ca);
     *stream = BIO_push(BIO_new_ssl(ctx, 1), *stream);

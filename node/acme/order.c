@@ -185,7 +185,13 @@ static int download(struct order *o, struct acme *acme, struct buf *pem, struct 
     buf_puts(pem, str_or_empty(acme->answer.body.data));
     if (site_cert_read(pem->data, o->row.host, order_now_ms(o), &cert, err) < 0)
         return err_wrap(err, "the CA's answer is unusable");
-    order_install(o, &cert, ORIGIN_ACME, acme_url(&o->keys.issuer.acme));
+    const char *source = acme_url(&o->keys.issuer.acme);
+    if (str_equal(o->row.source, source) &&
+        site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
+        return err_set(err, ERR_DENIED,
+                       "the leader trusts the old certificate but not the CA's new one; is its "
+                       "ca-certificates up to date?");
+    order_install(o, &cert, ORIGIN_ACME, source);
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #ifndef WHERRY_NODE_ACME_SITE_CERT_H
 #define WHERRY_NODE_ACME_SITE_CERT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct buf;
@@ -28,6 +29,10 @@ void site_cert_release(struct site_cert *cert);
  * cannot be served for @host at @now_ms. */
 int site_cert_read(const char *pem, const char *host, int64_t now_ms, struct site_cert *ret,
                    struct err *err);
+
+/* True when this machine's roots will trust the chain @old a day after @now_ms, but not @fresh.
+ * Reads files. */
+bool site_cert_loses_trust(const char *old, const char *fresh, int64_t now_ms);
 
 /* A new key, ECDSA P-256. */
 char *site_cert_new_key(void);

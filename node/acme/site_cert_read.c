@@ -14,6 +14,7 @@
 
 enum {
     CHAIN_MAX = 8,
+    DAY_MS = 86400000,
     SKEW_MS = 5 * 60000,     /* that the issuer's clock may be ahead */
     SECURITY_BITS_MIN = 112, /* RSA 2048 */
 };
@@ -163,4 +164,33 @@ int site_cert_read(const char *pem, const char *host, int64_t now_ms, struct sit
     else
         *ret = cert;
     return rv;
+}
+
+static bool is_trusted(X509_STORE *roots, const char *chain, int64_t at_ms)
+{
+    X509 *certs[CHAIN_MAX];
+    int n = cert_list_from_pem(chain, certs, CHAIN_MAX, NULL);
+    if (n <= 0)
+        return false;
+    STACK_OF(X509) *all = sk_X509_new_null();
+    X509_STORE_CTX *ctx = X509_STORE_CTX_new();
+    for (int i = 0; i < n; i++)
+        check(sk_X509_push(all, certs[i]) > 0);
+    check(ctx && X509_STORE_CTX_init(ctx, roots, certs[0], all));
+    X509_STORE_CTX_set_time(ctx, 0, (time_t)(at_ms / 1000));
+    bool trusted = X509_verify_cert(ctx) == 1;
+    X509_STORE_CTX_free(ctx);
+    sk_X509_pop_free(all, X509_free);
+    return trusted;
+}
+
+bool site_cert_loses_trust(const char *old, const char *fresh, int64_t now_ms)
+{
+    X509_STORE *roots = X509_STORE_new();
+    check(roots && X509_STORE_set_default_paths(roots));
+    bool loses =
+        is_trusted(roots, old, now_ms + DAY_MS) && !is_trusted(roots, fresh, now_ms + DAY_MS);
+    X509_STORE_free(roots);
+    ERR_clear_error();
+    return loses;
 }

@@ -10,9 +10,12 @@
 #include "node/base/job.h"
 #include "node/ingress/ingress.h"
 #include "node/status/diagnose.h"
+#include "node/trust/keys.h"
+#include "node/trust/parts.h"
 #include "runtime/net/netclaim.h"
 
 #include <endian.h>
+#include <sys/param.h>
 
 /* Time is counted in ticks, so that a loop that stood still does not take that for silence. */
 enum {
@@ -30,8 +33,8 @@ enum {
 };
 
 /* A claim is the holder's since_ms, or one of these. The lowest wins. */
-#define CLAIM_LEADERLESS (INT64_MAX - 1)
-#define CLAIM_DRAINED    INT64_MAX
+#define CLAIM_LEADERLESS  (INT64_MAX - 1)
+#define CLAIM_LAST_RESORT INT64_MAX
 
 struct address_set {
     struct in6_addr list[ISSUER_ADDRESSES_MAX];
@@ -126,9 +129,12 @@ static int64_t count_others(const struct floating *f, int64_t limit)
     return n;
 }
 
-/* A member that is drained is about to go: it holds them only while nobody else does. */
-static bool is_drained(const struct floating *f)
+/* A drained member is about to go, and a locked one may lack certificates. They hold the addresses
+ * only while nobody else does. */
+static bool is_last_resort(const struct floating *f)
 {
+    if (str_equal(keys_state(f->daemon->trust->keys), "locked"))
+        return true;
     for (size_t i = 0; i < f->nodes_n; i++)
         if (f->nodes[i].id == f->daemon->id)
             return f->nodes[i].availability == AVAILABLE_DRAIN;
@@ -154,8 +160,8 @@ static void keep(struct floating *f)
         f->since_ms = CLAIM_LEADERLESS;
     else if (f->since_ms >= CLAIM_LEADERLESS)
         f->since_ms = daemon_now_ms(f->daemon);
-    if (is_drained(f))
-        f->since_ms = CLAIM_DRAINED;
+    if (is_last_resort(f))
+        f->since_ms = CLAIM_LAST_RESORT;
     for (size_t i = 0; i < f->nodes_n; i++)
         if (is_other(f, &f->nodes[i]))
             claim(f, f->nodes[i].id);
@@ -169,14 +175,18 @@ static bool is_fit(const struct floating *f)
     return ingress_serves(d->ingress) && !d->removed && !d->is_copy && f->problem.code == 0;
 }
 
+static int64_t patience_ticks(const struct floating *f)
+{
+    int64_t before_us = count_others(f, f->daemon->id);
+    return SILENT_TICKS + RANK_TICKS * (is_last_resort(f) ? RANKS : MIN(before_us, RANKS - 1));
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct floating *f = timer->data;
-    int64_t rank = count_others(f, f->daemon->id);
     if (holds(f) && !is_fit(f))
         give_up(f, f->problem.code ? f->problem.msg : "this member does not serve the sites");
-    if (!holds(f) && is_fit(f) &&
-        f->ticks >= SILENT_TICKS + RANK_TICKS * (rank < RANKS ? rank : RANKS - 1)) {
+    if (!holds(f) && is_fit(f) && f->ticks >= SILENT_TICKS && f->ticks >= patience_ticks(f)) {
         log_info("ingress", "taking the moving address");
         f->holder = f->daemon->id;
         f->since_ms = CLAIM_LEADERLESS;
@@ -202,7 +212,7 @@ void floating_on_message(struct floating *f, int64_t from, const void *data, siz
         claim(f, from); /* so that it tells the neighbours again */
         give_up(f, "another member holds it");
     }
-    if (holds(f) || since_ms != CLAIM_DRAINED || is_drained(f) || !is_fit(f))
+    if (holds(f) || since_ms != CLAIM_LAST_RESORT || is_last_resort(f) || !is_fit(f))
         f->ticks = 0;
     if (!holds(f))
         f->holder = from;

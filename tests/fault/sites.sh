@@ -12,6 +12,7 @@ for n in 1 2 3 9; do give_ipv6 $n; done
 others() { tr ' ' '\n' <<<"1 2 3" | grep -vx "$1"; }
 holders() { for n in 1 2 3; do ! ip -n "$LAB-$n" addr | grep -qF " $PREFIX.$moving/" || echo $n; done; }
 one_holder() { [[ $(holders) == [123] && $(holders) != "${1:-}" ]]; } # one_holder [BUT]
+is_holder() { [ "$(holders)" = "$1" ]; }
 no_holder() { [ -z "$(holders)" ]; }
 visit6() { in_host 9 curl -fsS -m 1 --cacert "$world/roots" --connect-to "::[fd00:5::100]:" https://shop.test/.well-known/wherry; }
 revive() { host_boot "$1" && give_ipv6 "$1" && wait_for 30 "all members" members_up "$1" 3; }
@@ -50,6 +51,19 @@ for victim in $(holders | head -1) ${LONG:+1 2 3}; do
     test_case "member $victim dies under load: the address answers, and only requests in flight fail" dies "$victim"
     revive "$victim"
 done
+
+locked() {
+    local n key other
+    served shop.test 1 2 3 && wait_for 10 "one holder" one_holder && n=$(holders | head -1) &&
+        key=$(w 1 lock on | grep -o 'WHRU-[0-9a-fA-F-]*') || return 1
+    for other in $(others "$n"); do daemon_stop "$other" && daemon_start "$other" || return 1; done
+    daemon_stop "$n" && daemon_start "$n" && wait_for 30 "all members" members_up 1 3 &&
+        wait_for 10 "one holder" one_holder || return 1
+    n=$(others "$(holders)" | head -1)
+    w "$n" unlock <<<"$key" && wait_for 10 "the open member to hold it" is_holder "$n" &&
+        for other in $(others "$n"); do w "$other" unlock <<<"$key"; done
+}
+[ -z "${LONG:-}" ] || test_case "a locked member holds the address only while all are locked" locked
 
 drained() {
     local n

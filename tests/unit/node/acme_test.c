@@ -3,6 +3,7 @@
 #include "../store/world.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "node/acme/jws.h"
 #include "node/acme/renewal.h"
 #include "node/acme/settings.h"
@@ -11,6 +12,7 @@
 #include "node/acme/zone.h"
 
 #include <ldns/ldns.h>
+#include <sys/mman.h>
 
 static const int64_t now = 1798761600000; /* 2027-01-01 */
 static const int64_t minute = 60000;
@@ -87,6 +89,23 @@ static void unusable_certificates_say_why(void **state)
     unusable(both, "", "a.shop.org", now - 2 * day, "not valid before");
     ca[strlen(ca) / 2] = '\0';
     unusable(both, ca, "a.shop.org", now, "damaged");
+}
+
+static void a_trusted_certificate_is_kept_until_its_last_day(void **state)
+{
+    cleanup_site_cert struct site_cert good = {0};
+    cleanup_site_cert struct site_cert bad = {0};
+    cleanup_free char *ca = issue("shop.org", &good);
+    cleanup_close int fd = memfd_create("roots", 0);
+    cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
+    (void)state;
+    free(issue("shop.org", &bad));
+    assert_int_equal(fd_write_all(fd, ca, strlen(ca)), 0);
+    setenv("SSL_CERT_FILE", path, 1);
+    assert_true(site_cert_loses_trust(good.chain, bad.chain, now));
+    assert_false(site_cert_loses_trust(good.chain, bad.chain, now + 89 * day + minute));
+    assert_false(site_cert_loses_trust(good.chain, good.chain, now));
+    assert_false(site_cert_loses_trust(bad.chain, bad.chain, now));
 }
 
 static void renewal_follows_the_ca_within_reason(void **state)
@@ -239,6 +258,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_read_the_same_however_they_were_joined),
         cmocka_unit_test(unusable_certificates_say_why),
+        cmocka_unit_test(a_trusted_certificate_is_kept_until_its_last_day),
         cmocka_unit_test(renewal_follows_the_ca_within_reason),
         cmocka_unit_test(failures_stay_below_five_an_hour),
         cmocka_unit_test(chores_follow_from_route_and_row),
