@@ -16,7 +16,8 @@ int auto_update_validate(const struct spec *spec, const char *object, struct err
         return err_set(err, ERR_INVALID, "%s: x-wherry.update: bad schedule or time zone", object);
     if (cron_parse(schedule, &cron, err) < 0)
         return err_wrap(err, "%s: x-wherry.update", object);
-    if (spec->pull_policy == PULL_NEVER || strchr(str_or_empty(spec->image), '@'))
+    if (spec->pull_policy == PULL_NEVER || *str_or_empty(spec->built.source) ||
+        strchr(str_or_empty(spec->image), '@'))
         return err_set(err, ERR_INVALID,
                        "%s: x-wherry.update follows a tag in a registry, so it does not go with "
                        "build, a digest or pull_policy: never",

@@ -52,6 +52,8 @@ int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err
     const char *running = strchr(str_or_empty(spec->image_digest), '@');
     if (image_ref_parse(image, ret, err) < 0)
         return err->code;
+    if (*str_or_empty(spec->built.source))
+        return err_set(err, ERR_UNSUPPORTED, "the cluster built it");
     if (spec->pull_policy == PULL_NEVER)
         return err_set(err, ERR_UNSUPPORTED, "its pull_policy is never");
     if (!*ret->tag || image_digest_valid(image))
