@@ -174,6 +174,10 @@ int network_attach_check(const struct network *network, int64_t stack_id, const 
  * others; its row is written again when that changed something. */
 int service_settle_addresses(struct apply *apply, struct service *service, struct err *err);
 
+/* Claim the addresses that @service asks for by number, where they are free, so that no other
+ * service is given them. service_settle_addresses() must follow, and says what is wrong. */
+void service_claim_addresses(struct apply *apply, const struct service *service);
+
 /* Take back all of them: the service is about to go. */
 void service_drop_addresses(struct apply *apply, const struct service *service);
 

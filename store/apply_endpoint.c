@@ -140,6 +140,24 @@ static bool same_addresses(const struct task_address *a, size_t a_n, const struc
     return same;
 }
 
+void service_claim_addresses(struct apply *apply, const struct service *service)
+{
+    for (size_t i = 0; i < service->spec.networks_n; i++) {
+        const struct attachment *a = &service->spec.networks[i];
+        if (!*str_or_empty(a->address) && !*str_or_empty(a->address6))
+            continue;
+        cleanup_free char *name = attachment_network(service->stack, a);
+        cleanup_of(network) struct network network = {0};
+        struct err later;
+        if (store_find(apply->store, TABLE_NETWORK, name, &network) < 0)
+            continue;
+        if (*str_or_empty(a->address) && network.own_range)
+            address_claim(apply->store, &network, a->address, service->id, &later);
+        if (*str_or_empty(a->address6))
+            address6_claim(apply->store, &network, a->address6, service->id, &later);
+    }
+}
+
 int service_settle_addresses(struct apply *apply, struct service *service, struct err *err)
 {
     struct service to = {0}; /* only its addresses are used */

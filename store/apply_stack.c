@@ -8,6 +8,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
 
@@ -20,6 +21,8 @@ struct deploy {
     size_t services_n;
     bool *touched; /* written by this deploy */
     bool *renewed; /* gets new tasks */
+    bool
+        fixed_first; /* from level 9: all fixed addresses are claimed before others are given out */
 };
 
 /* --- the change itself --------------------------------------------------------------------- */
@@ -224,7 +227,10 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
         if (service_revise(deploy->apply, service, &spec, "deployed"))
             deploy->touched[service - deploy->services] = true;
     }
-    return service_settle_addresses(deploy->apply, service, err);
+    if (!deploy->fixed_first)
+        return service_settle_addresses(deploy->apply, service, err);
+    service_claim_addresses(deploy->apply, service);
+    return 0;
 }
 
 static bool is_named(const struct change_stack_deploy *change, const char *name)
@@ -268,11 +274,16 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     deploy->services = mem_resize(existing, most, sizeof(*existing));
     deploy->touched = mem_alloc(most, sizeof(bool));
     deploy->renewed = mem_alloc(most, sizeof(bool));
+    deploy->fixed_first = store_level(deploy->apply->store) > LEVEL_FIRST;
     for (size_t i = 0; i < change->services_n; i++) {
         int rv = deploy_service(deploy, &change->services[i], err);
         if (rv < 0)
             return rv;
     }
+    for (size_t i = 0; i < change->services_n && deploy->fixed_first; i++)
+        if (service_settle_addresses(deploy->apply, find_service(deploy, change->services[i].name),
+                                     err) < 0)
+            return err->code;
     if (change->prune)
         prune(deploy);
     depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed);

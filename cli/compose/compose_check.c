@@ -248,6 +248,8 @@ void compose_check(struct reader *r)
     check_uses(r, &r->volume_uses, r->volumes, "volumes", "volume", NULL);
     check_uses(r, &r->config_uses, r->configs, "configs", "config", NULL);
     check_uses(r, &r->secret_uses, r->secrets, "secrets", "secret", NULL);
+    compose_settle_subnets(r);
+    compose_settle_volumes_from(r);
     check_depends(r);
     check_shared_networks(r);
     for (size_t i = 0; i < p->services_n; i++)

@@ -14,7 +14,7 @@
 #include "cli/compose/compose_reader.h"
 
 enum {
-    COMPOSE_FILES_MAX = 64,          /* beside the first, all in all */
+    COMPOSE_FILES_MAX = 256,         /* beside the first, all in all */
     COMPOSE_CHAIN_MAX = 32,          /* files that include, or services that extend, each other */
     COMPOSE_MERGE_WORK_MAX = 1 << 22 /* comparisons and copies that extends may ask for */
 };

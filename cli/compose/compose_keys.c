@@ -67,10 +67,6 @@ static void read_extension(struct reader *r, const struct yaml_pair *pair)
 static void refuse_later(struct reader *r, const struct yaml_pair *pair,
                          const struct compose_key *key)
 {
-    const struct yaml *value = pair->value;
-    if (key->state == KEY_LATER_IF_SET && value->kind == YAML_SCALAR &&
-        strcmp(value->text, "false") == 0)
-        return;
     compose_error(r, pair->key, "'%s' is not supported yet%s%s", key->name, key->advice ? "; " : "",
                   str_or_empty(key->advice));
 }
@@ -196,7 +192,6 @@ static void read_key(struct reader *r, const struct yaml_pair *pair, const struc
             warn_ignored(r, pair, &keys[i]);
             return;
         case KEY_LATER:
-        case KEY_LATER_IF_SET:
             refuse_later(r, pair, &keys[i]);
             return;
         case KEY_REFUSED: {

@@ -391,3 +391,43 @@ void compose_settle_lans(struct reader *r)
             attach(r, draft, "default", draft->key);
     }
 }
+
+static bool is_in(const struct spec *spec, const char *network)
+{
+    for (size_t i = 0; i < spec->networks_n; i++)
+        if (str_equal(spec->networks[i].network, network))
+            return true;
+    return false;
+}
+
+static void settle_subnet(struct reader *r, const struct compose_network *def)
+{
+    const int64_t unusable = 3; /* the first two and the last */
+    struct network_prefix range;
+    int64_t needed = unusable;
+    if (def->external || def->network.lan.on ||
+        !netprefix_parse(str_or_empty(def->network.prefix), &range))
+        return;
+    for (size_t i = 0; i < r->drafts_n; i++) {
+        const struct spec *spec = &r->drafts[i].service->spec;
+        if (is_in(spec, def->key) && !mode_is_job(spec->mode))
+            needed += spec->replicas + (spec->endpoint_mode != ENDPOINT_DNSRR);
+    }
+    if (needed <= INT64_C(1) << (NETIP_BITS - range.length))
+        return;
+    compose_warn(
+        r, yaml_get(r->networks, def->key),
+        "subnet %s has no room for an address of each service; they get 'endpoint_mode: dnsrr'",
+        def->network.prefix);
+    for (size_t i = 0; i < r->drafts_n; i++) {
+        struct spec *spec = &r->drafts[i].service->spec;
+        if (is_in(spec, def->key) && spec->endpoint_mode == ENDPOINT_DEFAULT)
+            spec->endpoint_mode = ENDPOINT_DNSRR;
+    }
+}
+
+void compose_settle_subnets(struct reader *r)
+{
+    for (size_t i = 0; i < r->network_defs_n; i++)
+        settle_subnet(r, &r->network_defs[i]);
+}

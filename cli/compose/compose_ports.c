@@ -85,6 +85,16 @@ static bool take_address(struct reader *r, const struct yaml *at, char *text, st
 
 /* --- into the spec ------------------------------------------------------------------------- */
 
+/* True when the entry @at is one of @draft too: by an anchor, or by extends. */
+static bool has_entry(const struct compose_draft *draft, const struct yaml *at)
+{
+    const struct yaml *ports = yaml_get(draft->node, "ports");
+    for (size_t i = 0; ports && ports->kind == YAML_LIST && i < ports->n; i++)
+        if (ports->items[i] == at)
+            return true;
+    return false;
+}
+
 /* True when @port is there already; @ret_clash: for something else, which is reported. */
 static bool is_published(struct reader *r, const struct compose_draft *draft, const struct yaml *at,
                          const struct port_spec *port, bool *ret_clash)
@@ -95,6 +105,14 @@ static bool is_published(struct reader *r, const struct compose_draft *draft, co
             struct port_spec *other = &service->spec.ports[k];
             if (!ports_collide(other, port))
                 continue;
+            if (i != draft->index && has_entry(&r->drafts[i], at)) {
+                compose_warn(
+                    r, at,
+                    "service '%s' inherits port %lld/%s too, and keeps it; this one goes without",
+                    service->name, (long long)port->published, protocol_names[port->protocol]);
+                *ret_clash = false;
+                return true;
+            }
             /* Files name a port for IPv4 and again for IPv6. */
             *ret_clash = i != draft->index || !record_equal(&port_spec_type, other, port);
             if (*ret_clash)

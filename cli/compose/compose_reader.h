@@ -278,8 +278,7 @@ enum compose_key_state {
     KEY_NOTED,   /* asks for nothing that differs: accepted */
     KEY_LATER,   /* valid, but not honoured now */
     KEY_IGNORED, /* valid, without meaning here: a warning with its advice, unless it is false */
-    KEY_LATER_IF_SET, /* the same, but false asks for nothing */
-    KEY_REFUSED,      /* valid, but not for us: advice says why and what to do */
+    KEY_REFUSED, /* valid, but not for us: advice says why and what to do */
 };
 
 /* What a value becomes that goes into a member as it is. */
@@ -374,6 +373,9 @@ void compose_read_ports(struct reader *r, const struct yaml *value, void *object
 void compose_read_mounts(struct reader *r, const struct yaml *value, void *object);
 void compose_read_volumes(struct reader *r, const struct yaml *value); /* of the top level */
 
+/* compose_volumes_from.c: when all services are read */
+void compose_settle_volumes_from(struct reader *r);
+
 /* compose_networks.c */
 void compose_read_attachments(struct reader *r, const struct yaml *value, void *object);
 /* "none", "host", "bridge", "service:NAME" or "container:NAME" (Compose, services, network_mode);
@@ -381,6 +383,8 @@ void compose_read_attachments(struct reader *r, const struct yaml *value, void *
 void compose_read_network_mode(struct reader *r, const struct yaml *value, void *object);
 /* Services that are on the machines' own link alone are in the default network, too. */
 void compose_settle_lans(struct reader *r);
+/* Services in a subnet that has no room for their own addresses go by those of their tasks. */
+void compose_settle_subnets(struct reader *r);
 void compose_read_networks(struct reader *r, const struct yaml *value); /* of the top level */
 /* Attach to "default" what names no network, and add the container's name as an alias. */
 void compose_settle_networks(struct reader *r, struct compose_draft *draft);

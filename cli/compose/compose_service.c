@@ -273,6 +273,8 @@ static const struct compose_key service_keys[] = {
     {"models", KEY_IGNORED,
      .advice = "run the model as a service, and set its URL in environment:"},
     {"post_start", .read = compose_read_post_start},
+    {"pre_start", KEY_LATER,
+     .advice = "make it a service, and depend on that with service_completed_successfully"},
     {"pre_stop", .read = compose_read_pre_stop},
     {"profiles", .state = KEY_NOTED}, /* see compose_profiles.c */
     {"provider", KEY_REFUSED,
@@ -280,7 +282,7 @@ static const struct compose_key service_keys[] = {
     {"pull_refresh_after", KEY_IGNORED, .advice = "'wherry deploy --pull' looks for newer images"},
     {"secrets", .read = compose_read_secrets},
     {"use_api_socket", KEY_IGNORED, .advice = "Wherry has no Docker API"},
-    {"volumes_from", KEY_LATER, .advice = "name the volume in both services"},
+    {"volumes_from", .state = KEY_NOTED}, /* compose_settle_volumes_from */
 };
 
 void compose_read_service_key(struct reader *r, const char *name, const struct yaml *value,

@@ -38,6 +38,9 @@ static bool take_mode(struct reader *r, const struct yaml *at, const char *text,
 {
     if (octal(text, ret) && *ret != 0)
         return true;
+    /* Programs write 0444 as 292. */
+    if (*text != '0' && compose_number(text, 1, 0777, ret))
+        return true;
     compose_error(r, at, "'%.64s' must be permission bits in octal, such as 1777 or 0700", text);
     return false;
 }

@@ -386,6 +386,13 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
         volume->options = mem_resize(volume->options, volume->options_n + 1, sizeof(struct pair));
         volume->options[volume->options_n++] = (struct pair){.key = str_copy(key), .value = text};
     }
+    size_t empty = 0; /* as of variables that are not set */
+    while (empty < volume->options_n && !*volume->options[empty].value)
+        empty++;
+    if (empty == volume->options_n) {
+        record_free_list(&pair_type, steal(&volume->options), volume->options_n);
+        volume->options_n = 0;
+    }
     settle_bind(r, value, object);
     if (volume_options_check(volume->options, volume->options_n, &err) < 0)
         compose_error(r, value, "%s", err.msg);

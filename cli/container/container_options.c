@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/signals.h"
 #include "base/file.h"
+#include "cli/call/cli.h"
 #include "cli/compose/compose_container.h"
 
 #include <unistd.h>
@@ -213,6 +214,8 @@ static int read_keys(const struct run_options *o, struct spec *spec, struct err 
     int rv = 0;
     if (errs.n > 0)
         rv = err_set(err, ERR_INVALID, "%.230s", errs.items[0].text);
+    for (size_t i = 0; i < errs.warnings_n; i++)
+        cli_warn("%s", errs.warnings[i].text);
     compose_errors_release(&errs);
     release_reader(&r);
     return rv;

@@ -281,13 +281,26 @@ struct serving {
     size_t n;
 };
 
+enum rank {
+    RANK_HEALTHY,
+    RANK_STARTING,
+    RANK_UNHEALTHY,
+};
+
+static enum rank rank_of(const struct task *task)
+{
+    return task_is_healthy(task)             ? RANK_HEALTHY
+           : task->health == HEALTH_STARTING ? RANK_STARTING
+                                             : RANK_UNHEALTHY;
+}
+
 static int compare_serving(const void *a, const void *b)
 {
     const struct task *const *x = a, *const *y = b;
     if ((*x)->service_id != (*y)->service_id)
         return (*x)->service_id < (*y)->service_id ? -1 : 1;
-    if (task_is_healthy(*x) != task_is_healthy(*y))
-        return task_is_healthy(*x) ? -1 : 1;
+    if (rank_of(*x) != rank_of(*y))
+        return rank_of(*x) < rank_of(*y) ? -1 : 1;
     return (*x)->id < (*y)->id ? -1 : (*x)->id > (*y)->id;
 }
 
@@ -302,11 +315,11 @@ static struct serving find_serving(const struct netstate *net, const struct task
     return serving;
 }
 
-/* Those that serve for one service: *@ret_n of them from here on. Docker connects to a container
- * whatever its check says, and files rely on that: the check of an image only decides which tasks
- * are preferred. */
+/* The best tasks of one service, down to @worst: *@ret_n of them from here on. Docker connects to a
+ * container whatever its check says, so the check of an image excludes none. */
 static const struct task *const *serving_of(const struct serving *serving,
-                                            const struct service *service, size_t *ret_n)
+                                            const struct service *service, enum rank worst,
+                                            size_t *ret_n)
 {
     const int64_t service_id = service->id;
     size_t low = 0, high = serving->n;
@@ -317,13 +330,13 @@ static const struct task *const *serving_of(const struct serving *serving,
         else
             high = middle;
     }
-    for (high = low; high < serving->n && serving->tasks[high]->service_id == service_id;)
-        high++;
-    size_t healthy = 0;
-    while (low + healthy < high && task_is_healthy(serving->tasks[low + healthy]))
-        healthy++;
-    *ret_n =
-        healthy == 0 && service->spec.health.image_check == IMAGE_CHECK_ON ? high - low : healthy;
+    if (service->spec.health.image_check == IMAGE_CHECK_ON)
+        worst = RANK_UNHEALTHY;
+    for (high = low; high < serving->n && serving->tasks[high]->service_id == service_id &&
+                     rank_of(serving->tasks[high]) <= worst;
+         high++)
+        worst = rank_of(serving->tasks[high]);
+    *ret_n = high - low;
     return serving->tasks + low;
 }
 
@@ -351,7 +364,7 @@ static void add_publish(struct netstate *net, const struct service *service,
                         const struct port_spec *port, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service, &n);
+    const struct task *const *tasks = serving_of(serving, service, RANK_HEALTHY, &n);
     struct network_publish *p = &net->publishes[net->state.publishes_n];
     struct network_backend *backends = mem_alloc(2 * n, sizeof(*backends));
     *p = (struct network_publish){.protocol =
@@ -378,12 +391,13 @@ static void add_publish(struct netstate *net, const struct service *service,
         net->state.publishes_n++;
 }
 
-/* The address of a service in one network stands for its tasks' there. */
+/* The address of a service in one network stands for its tasks' there. Many become healthy only
+ * once they are reached: their check names the service, or they form a quorum with others. */
 static void add_service(struct netstate *net, const struct service *service,
                         const struct task_address *address, bool six, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service, &n);
+    const struct task *const *tasks = serving_of(serving, service, RANK_STARTING, &n);
     struct network_service *s = &net->services[net->state.services_n];
     if (!read_address(net, address, six, &s->address))
         return;

@@ -229,6 +229,11 @@ static void put_devconf(struct netlink *nl, const char *name, uint32_t rp_filter
     mnl_attr_nest_end(msg, spec);
 }
 
+void netdev_route_loopback(struct netlink *nl, const char *name)
+{
+    put_devconf(nl, name, 0);
+}
+
 void netdev_no_ipv6(struct netlink *nl, const char *name)
 {
     struct nlmsghdr *msg = link_request(nl, 0, false, name);

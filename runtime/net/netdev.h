@@ -105,6 +105,9 @@ int netdev_allow_ipv6(const char *name, struct err *err);
 /* Ask for link @name to be brought up with @mtu. */
 void netdev_up(struct netlink *nl, const char *name, uint32_t mtu);
 
+/* Ask that packets of 127.0.0.0/8 may be routed over link @name. */
+void netdev_route_loopback(struct netlink *nl, const char *name);
+
 /* Ask for link @index to be deleted. */
 void netdev_delete(struct netlink *nl, const struct netdev *dev);
 

@@ -19,6 +19,11 @@ struct in_addr netname_gateway(void)
     return (struct in_addr){htonl(GATEWAY)};
 }
 
+struct in_addr netname_docker_resolver(void)
+{
+    return (struct in_addr){htonl(127U << 24 | 11)};
+}
+
 struct in6_addr netname_gateway6(void)
 {
     return (struct in6_addr){.s6_addr = {0xfe, 0x80, [15] = 1}};

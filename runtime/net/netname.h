@@ -54,6 +54,10 @@ extern const uint8_t netname_gateway_mac[NETNAME_MAC];
 struct in_addr netname_gateway(void);
 struct in6_addr netname_gateway6(void);
 
+/* 127.0.0.11, Docker's name server. Configurations of nginx and HAProxy name it, so a container
+ * routes it to its machine, which translates it to the gateway. */
+struct in_addr netname_docker_resolver(void);
+
 /* The MAC of a container's end. */
 void netname_inner_mac(const char *id, uint8_t out[NETNAME_MAC]);
 

@@ -17,7 +17,7 @@
 
 enum {
     ALIAS_BYTES = 160, /* as in struct netdev */
-    INNER_ROUTES = NETWORK_ENDPOINT_ADDRESSES + 3 + NETWORK_ENDPOINT_LANS,
+    INNER_ROUTES = NETWORK_ENDPOINT_ADDRESSES + 4 + NETWORK_ENDPOINT_LANS,
 };
 
 /* The hash of what is set inside: addresses, their networks, MAC and MTU. */
@@ -68,6 +68,12 @@ static size_t inner_routes(const struct network_endpoint *endpoint,
         all->prefix = netprefix_all(six);
         all->via = gateways[six];
         all->source = *first;
+        if (!six) { /* in the table of 127.0.0.0/8, which comes before all others */
+            const struct in6_addr resolver = netip_from4(netname_docker_resolver());
+            routes[n] = *all;
+            routes[n].table = RT_TABLE_LOCAL;
+            routes[n++].prefix = netprefix_of(&resolver);
+        }
     }
     for (size_t i = 0; i < endpoint->addresses_n; i++) {
         struct net_route route = base;
@@ -127,6 +133,7 @@ static int inner_setup(const struct net_port *port, const struct netdev *link, u
         netdev_up(nl, "lo", lo->mtu);
     if (!dev->up)
         netdev_no_ipv6(nl, NETNAME_INNER);
+    netdev_route_loopback(nl, NETNAME_INNER);
     netdev_up(nl, NETNAME_INNER, mtu);
     const struct in6_addr gateway = netip_from4(netname_gateway()), gateway6 = netname_gateway6();
     netroute_put_neighbor(nl, dev->index, &gateway, netname_gateway_mac);

@@ -63,14 +63,15 @@ static void build_link_guard(struct nft_batch *b, const struct netplan *plan)
         end_for_strangers(b, rule);
 }
 
-/* What comes from a container has its own address, and does not go to 127.0.0.0/8. Each packet
- * meets these rules: the one that most pass is the second. */
+/* What comes from a container has its own address, and does not go to 127.0.0.0/8 but for Docker's
+ * resolver. Each packet meets these rules: the one that most pass is the second. */
 static void build_container_guard(struct nft_batch *b, const struct netplan *plan)
 {
     struct nftnl_rule *rule = nft_rule(b, "raw");
     match_from_port(rule);
     match_ipv4(rule);
     match_loopback(rule, match_ip4.destination);
+    match_address(rule, match_ip4.destination, NFT_CMP_NEQ, netname_docker_resolver());
     rule_end_verdict(b, rule, NF_DROP);
     for (size_t i = 0; i < families_n(plan); i++) {
         rule = nft_rule(b, "raw");
@@ -211,6 +212,20 @@ static void build_loopback_guard(struct nft_batch *b)
     rule_end_verdict(b, rule, NF_ACCEPT);
 }
 
+/* All that a container sends there goes to the gateway, where only DNS is let in: nothing reaches a
+ * program on the machine's loopback. */
+static void build_docker_resolver(struct nft_batch *b)
+{
+    const struct in_addr gateway = netname_gateway();
+    struct nftnl_rule *rule = nft_rule(b, "dnat");
+    match_from_port(rule);
+    match_ipv4(rule);
+    match_loopback(rule, match_ip4.destination);
+    nft_immediate(rule, NFT_REG_1, &gateway, sizeof(gateway));
+    nft_nat(rule, NFPROTO_IPV4, NFT_NAT_DNAT, NFT_REG_1, 0);
+    nft_rule_end(b, rule);
+}
+
 static void build_dnat(struct nft_batch *b, const struct netplan *plan)
 {
     const struct {
@@ -219,6 +234,8 @@ static void build_dnat(struct nft_batch *b, const struct netplan *plan)
     } chains[] = {{"dnat", NF_INET_PRE_ROUTING}, {"local", NF_INET_LOCAL_OUT}};
     for (size_t i = 0; i < ARRAY_SIZE(chains); i++) {
         nft_base_chain(b, chains[i].name, "nat", chains[i].hook, PRIORITY_DSTNAT);
+        if (chains[i].hook == NF_INET_PRE_ROUTING)
+            build_docker_resolver(b);
         for (size_t k = 0; k < families_n(plan); k++)
             build_dnat_rules(b, chains[i].name, families[k]);
         if (plan->bound && chains[i].hook == NF_INET_PRE_ROUTING)
@@ -348,6 +365,12 @@ static void build_gateway(struct nft_batch *b)
     match_ipv4(rule);
     match_address(rule, match_ip4.destination, NFT_CMP_EQ, netname_gateway());
     rule_end_refuse(b, rule);
+    /* Packets that conntrack does not follow were not translated. */
+    rule = nft_rule(b, "input");
+    match_from_port(rule);
+    match_ipv4(rule);
+    match_loopback(rule, match_ip4.destination);
+    rule_end_verdict(b, rule, NF_DROP);
     /* Nobody else has business there. */
     rule = nft_rule(b, "input");
     match_device(rule, NFT_META_IIFNAME, NFT_CMP_NEQ, "lo");

@@ -76,7 +76,24 @@ for alias in My.App db first_one; do
     test_case "a service is found as $alias" wait_for 20 "the name" finds app.my-app $alias first_one
 done
 test_case "and by Docker's name for its container" wait_for 20 "the name" finds app.my-app app-my-app-1 my-app-1
+test_case "Docker's resolver answers" prints 'Address: 10\.' w 1 exec app.my-app nslookup -type=a db 127.0.0.11
+test_case "and leads to no port of the machine" says 'No route to host' w 1 exec app.my-app nc -w 20 127.0.0.11 7400
 w 1 rm app >/dev/null
+
+test_case "fixed addresses follow each other in a small subnet" w 1 deploy -f "$(compose fixed <<YAML
+$serve
+services:
+  a: {<<: *serve, networks: [small, large]}
+  b: {<<: *serve, networks: {small: {ipv4_address: 172.29.0.2}}}
+  c: {<<: *serve, networks: {small: {ipv4_address: 172.29.0.3}}}
+  d: {<<: *serve, networks: {large: {ipv4_address: 172.29.1.2}}}
+  e: {<<: *serve, networks: {large: {ipv4_address: 172.29.1.3}}}
+networks:
+  small: {ipam: {config: [{subnet: 172.29.0.0/29}]}}
+  large: {ipam: {config: [{subnet: 172.29.1.0/24}]}}
+YAML
+)"
+w 1 rm fixed >/dev/null
 
 # --- health ---------------------------------------------------------------------------------------
 
@@ -91,6 +108,7 @@ services:
   off: {<<: *serve, image: "demo/checked:1", healthcheck: {disable: true}}
   web: {<<: *serve, depends_on: {db: {condition: service_healthy, restart: true}}}
   easy: {<<: *serve, depends_on: {db: {condition: service_healthy, required: false}}}
+  own: {<<: *serve, healthcheck: {test: "wget -qO- http://own/", interval: 1h}}
   slow:
     <<: *serve
     healthcheck: {test: "echo >>/asked; test \$(wc -l </asked) -gt 3", interval: 1h, retries: 1}
@@ -105,6 +123,7 @@ test_case "a required one is" running_is 1 care.web 0
 wait_for 30 "its start" running_is 1 care.off 1
 test_case "disable turns the check off" is care.off health "$(task care.easy health)"
 test_case "early checks do not use up the retries" wait_for 30 "health" is care.slow health healthy
+test_case "a check reaches its task by the name of the service" wait_for 30 "health" is care.own health healthy
 test_case "nothing was restarted" [ "$(task care.db restarts) $(task care.slow restarts)" = "0 0" ]
 daemon_stop 2
 daemon_start 2

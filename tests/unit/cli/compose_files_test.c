@@ -428,14 +428,14 @@ static void files_and_chains_are_bounded(void **state)
 
     buf_reset(&text);
     buf_puts(&text, "include:\n");
-    for (int i = 0; i < 70; i++) {
+    for (int i = 0; i < 260; i++) {
         cleanup_free char *name = str_printf("f%d.yaml", i);
         write_text(name, "services: {}\n");
         buf_printf(&text, "  - %s\n", name);
     }
     write_text("c.yaml", text.data);
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "c.yaml:66:5: include: more than 64 files"));
+    assert_non_null(strstr(errors.items[0].text, "c.yaml:258:5: include: more than 256 files"));
     compose_errors_release(&errors);
 }
 

@@ -25,6 +25,9 @@ static void values_are_read_as_docker_compose_does(void **state)
         {"network_mode: $EMPTY\n    dns: $EMPTY\n    platform: $EMPTY", "\"network\": \"default\""},
         {"read_only: Y", "\"read_only\": true"},
         {"cpus: 0.3333", "\"cpu_milli\": 334"},
+        {"tmpfs: /x:mode=292", "\"mode\": 292"},
+        {"volumes: ['v:/x']\nvolumes: {v: {driver_opts: {type: $EMPTY}}}",
+         "\"volumes\": [\"app_v\"]"},
         {"scale: 1_0", "\"replicas\": 10"},
         {"pids_limit: -1", "\"pids\": 4194304"},
         {"platform: arm64", "\"linux/arm64\""},
@@ -69,6 +72,11 @@ static void names_keep_their_meaning(void **state)
          "\"network_of\": \"v\""},
         {"networks: [A.b]\nnetworks: {A.b: }", "\"own_networks\": [{\"name\": \"A.b\""},
         {"volumes: ['A.b:/x']\nvolumes: {A.b: }", "\"app_A.b\""},
+        {"services: {a: {image: i, volumes_from: ['b:ro']}, b: {image: i, volumes_from: [c]}, c: "
+         "{image: i, volumes: [/x]}}",
+         "\"target\": \"/x\", \"read_only\": true"},
+        {"services: {a: {image: i, volumes_from: [b]}, b: {image: i, volumes: [/x]}}",
+         "\"volumes\": [\"app_b-"},
         {"external_links: ['a:b']", "\"links\": [{\"key\": \"b\", \"value\": \"a\"}]"},
     };
     check_forms(rows, ARRAY_SIZE(rows));
@@ -78,6 +86,7 @@ static void what_has_no_meaning_here_is_a_warning(void **state)
 {
     (void)state;
     static const struct form rows[] = {
+        {"services: {a: &a {image: i, ports: [1:1]}, b: *a}", "'a' inherits port 1/tcp too"},
         {"gpus: all", "c.yaml:4:5: services.web: 'gpus' has no effect"},
         {"cgroup_parent: x", "'cgroup_parent' has no effect"},
         {"cpu_period: 20000", "without cpu_quota"},

@@ -208,7 +208,7 @@ static void devices_and_memory_file_systems_are_read(void **state)
         {"volumes: ['/a:rshared']", "c.yaml:4:15: services.web.volumes: the place in the cont"},
         {"volumes: ['v:/a:rshared']",
          "c.yaml:4:15: services.web.volumes: propagation 'rshared' is for bind mounts"},
-        {"volumes_from: [a]", "c.yaml:4:5: services.web: 'volumes_from' is not supported yet; na"},
+        {"volumes_from: [a]", "c.yaml:4:20: volumes_from: no active service"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
