@@ -15,6 +15,7 @@ struct health_finding {
     char *about;  /* "n3", "shop.web"; "": the cluster */
     char *text;   /* what is, and why */
     char *advice; /* what to do; "": nothing, or @text says it */
+    char *stack;  /* of a certificate: whose host it is for */
 } RECORD(health_finding);
 
 struct health_member {

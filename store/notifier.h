@@ -27,7 +27,7 @@ enum notifier_kind {
 
 /* What is sent, and when. */
 struct notifier_rules {
-    char **stacks; /* only about their services; none: about everything */
+    char **stacks; /* only about their services and certificates; none: about everything */
     size_t stacks_n;
     int64_t after_ms; /* a problem must last so long, and be gone so long */
     char *quiet;      /* "22:00-07:00"; "": never */
@@ -43,6 +43,7 @@ struct alert {
     char *text;
     char *advice;
     int64_t since_ms;
+    char *stack; /* as in the finding */
 } RECORD(alert);
 
 enum delivery_state {

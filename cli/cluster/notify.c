@@ -156,7 +156,7 @@ static const struct command notify_add = {
                    "read an access token from standard input"),
             OPTION(ARG_TEXT, ca, 0, "ca", "FILE", "also trust this CA (PEM)"),
             OPTION(ARG_TEXTS, stacks, 0, "stack", "STACK",
-                   "only about its services; may be given several times"),
+                   "only about its services and certificates; may be given several times"),
             OPTION(ARG_DURATION, after_ms, 0, "after", "DURATION",
                    "how long a problem must last, and be gone (default 1m)"),
             OPTION(ARG_TEXT, quiet, 0, "quiet-hours", "FROM-TO",

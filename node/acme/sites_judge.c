@@ -83,11 +83,14 @@ void sites_diagnose(struct daemon *d, const struct caller *caller, struct health
             continue;
         cleanup_free char *advice = advice_for(want, &row, now_ms);
         put_state(&row, now_ms, &state);
+        size_t at = to->findings_n;
         diagnose_add(to, level, "certificate", want->host, advice, "its certificate %s%s",
                      row.origin == ORIGIN_STAND_IN ? "is "
                      : row.until_ms > now_ms       ? "is valid "
                                                    : "",
                      state.data);
+        if (at < to->findings_n)
+            to->findings[at].stack = str_copy(want->stack);
     }
 }
 

@@ -42,7 +42,8 @@ static bool concerns(const struct notifier *notifier, const struct alert *a)
         return false;
     for (size_t i = 0; i < notifier->rules.stacks_n; i++) {
         cleanup_free char *prefix = str_printf("%s.", notifier->rules.stacks[i]);
-        if (str_equal(a->kind, "service") && str_starts(str_or_empty(a->about), prefix))
+        if (str_equal(a->kind, "service") ? str_starts(str_or_empty(a->about), prefix)
+                                          : str_equal(a->stack, notifier->rules.stacks[i]))
             return true;
     }
     return notifier->rules.stacks_n == 0;
@@ -125,7 +126,7 @@ void alerts_judge(const struct notifier *notifier, const struct health_reply *he
         const struct health_finding *f = &health->findings[i];
         char text[TEXT_MAX];
         str_shorten(text, sizeof(text), str_or_empty(f->text));
-        struct alert a = {f->level, f->kind, f->about, text, f->advice, 0};
+        struct alert a = {f->level, f->kind, f->about, text, f->advice, 0, f->stack};
         if (!concerns(notifier, &a))
             continue;
         cleanup_free char *key = key_of(&a);

@@ -80,10 +80,27 @@ static void test_quiet_hours(void **state)
     assert_int_equal(alerts_is_quiet("10-7am", &east, 0), ERR_INVALID);
 }
 
+static void test_a_stack_hears_of_its_own_certificates(void **state)
+{
+    struct notifier notifier = {.rules = {.stacks = (char *[]){"shop"}, .stacks_n = 1}};
+    struct health_finding findings[] = {
+        {"warning", "certificate", "shop.test", .stack = "blog"},
+        {"warning", "certificate", "www.test", .stack = "shop"},
+    };
+    struct health_reply health = {.findings = findings, .findings_n = ARRAY_SIZE(findings)};
+    cleanup_of(sightings) struct sightings sightings = {0};
+    cleanup_of(notice) struct notice notice = {0};
+    cleanup_of(delivery) struct delivery open = {0};
+    (void)state;
+    alerts_judge(&notifier, &health, 1, false, &sightings, &notice, &open);
+    assert_int_equal(notice.problems_n, 1);
+    assert_string_equal(notice.problems[0].about, "www.test");
+}
+
 static void test_many_problems_fit_one_chat_message(void **state)
 {
     cleanup_of(notice) struct notice notice = {0};
-    struct alert alert = {"broken", "service", "a\r\nBcc: x", "no task runs", "look", 0};
+    struct alert alert = {"broken", "service", "a\r\nBcc: x", "no task runs", "look", 0, NULL};
     (void)state;
     for (int i = 0; i < NOTIFIER_ALERTS_MAX; i++)
         alerts_add(&notice.problems, &notice.problems_n, &alert);
@@ -98,6 +115,7 @@ int main(void)
         cmocka_unit_test(test_a_problem_is_told_once_and_its_end_once),
         cmocka_unit_test(test_no_good_news_too_soon),
         cmocka_unit_test(test_quiet_hours),
+        cmocka_unit_test(test_a_stack_hears_of_its_own_certificates),
         cmocka_unit_test(test_many_problems_fit_one_chat_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
