@@ -88,7 +88,13 @@ test_without_npm() {
 }
 test_case "without npm the build goes on and says so; lock files name no registry" test_without_npm
 
+registry=$PREFIX.254:5000
+trap 'registry_stop; finish' EXIT
+registry_start "$registry" && noise_push "$registry" news &&
+    skopeo copy -q --{src,dest}-tls-verify=false "docker://$registry/news:"{1,2}
+
 in_browser cases.js | tee "$LAB_RUN/cases"
 [ "${PIPESTATUS[0]}" = 0 ] || failed=$((failed + 1))
 passed=$((passed + $(grep -c '^ok ' "$LAB_RUN/cases"))) failed=$((failed + $(grep -c '^FAIL ' "$LAB_RUN/cases")))
+registry_stop
 finish

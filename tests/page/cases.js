@@ -276,6 +276,13 @@ await test("a service that fails says why, with its last lines, which stay when 
   await see("no database at db:5432", ".log");
 });
 
+await test("a service is marked when its registry has a newer image", async () => {
+  await go("stacks");
+  await lab(`w 1 deploy -d -f "$(compose news <<<"services: {app: {image: '$PREFIX.254:5000/news:1'}}")"`);
+  await see("newer image: 2");
+  await audit("newer");
+});
+
 await test("1,000 tasks scroll, with only the visible rows drawn", async () => {
   await deploy("crowd", "deploy: {replicas: 1000, placement: {constraints: [node.labels.none == x]}}");
   await go("stacks/crowd/tasks");

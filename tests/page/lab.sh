@@ -12,7 +12,7 @@ page_lab() { # page_lab NAME
         host_net "$n"
         ip -n "$LAB-$n" route del default
     done
-    for n in 1 2 3; do OF_THE_MEMBER=private daemon_start $n --http 0.0.0.0:7480; done
+    for n in 1 2 3; do OF_THE_MEMBER=private daemon_start $n --http 0.0.0.0:7480 --plain-http "$PREFIX.254:5000"; done
     test_case "three members run a stack" page_cluster
     [ "$failed" = 0 ] || finish
 }
