@@ -53,9 +53,13 @@ async function findNewer() {
   if (newer.busy || !may("image.outdated") || (revisions === newer.revisions && Date.now() - newer.at < 3600000))
     return;
   newer.busy = true;
-  const { images = [] } = await call("image.outdated", { cached: true }).catch(() => ({}));
-  Object.assign(newer, { revisions, busy: false, at: images.some((i) => i.state === "pending") ? 0 : Date.now() });
-  update({ outdated: images });
+  const { images } = await call("image.outdated", { cached: true }).catch(() => ({}));
+  Object.assign(newer, {
+    revisions,
+    busy: false,
+    at: !images || images.some((i) => i.state === "pending") ? 0 : Date.now(),
+  });
+  if (images) update({ outdated: images });
 }
 
 async function waitForChange() {

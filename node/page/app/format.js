@@ -49,7 +49,20 @@ const TONES = {
   ],
   busy: [],
   good: ["running", "healthy", "up", "well", "succeeded", "done", "create", "serving"],
-  idle: ["complete", "scheduled", "stopped", "ended", "canceled", "skipped", "note", "keep", "leave", "mount", "serve"],
+  idle: [
+    "complete",
+    "scheduled",
+    "stopped",
+    "ended",
+    "canceled",
+    "skipped",
+    "note",
+    "keep",
+    "leave",
+    "mount",
+    "serve",
+    "reuse",
+  ],
 };
 export const tone = (state) => Object.keys(TONES).find((t) => TONES[t].includes(state)) ?? "busy";
 export const rank = (state) => Object.keys(TONES).indexOf(tone(state));

@@ -2,6 +2,7 @@
 // A service's spec as lines of `{field, key, value}`, to read and to compare.
 import { bytes } from "./format.js";
 
+// JSON names the value of an enum even where the file gave none.
 const DEFAULTS = new Set([
   "restart.condition any",
   "health.probe command",
@@ -14,6 +15,9 @@ const DEFAULTS = new Set([
   "pull_policy missing",
   "job.concurrency forbid",
   "endpoint_mode default",
+  "auto_update.only digest",
+  "health.image_check unset",
+  "init default",
 ]);
 const COMMANDS = new Set(["command", "entrypoint", "health.test"]);
 

@@ -16,7 +16,7 @@ export const lineOf = (message) => +message.match(/(?:^|\s)compose\.yaml:(\d+)/)
 function comparable(spec) {
   if (!spec) return {};
   const unversioned = (refs) => refs.map((ref) => ({ ...ref, source: ref.source.replace(/@\d+$/, "") }));
-  const mounts = spec.mounts.filter((m) => m.kind !== "files" && !/_(dir|file)\./.test(m.source));
+  const mounts = spec.mounts.filter((m) => m.kind !== "files" && !/^[\w-]+_(dir|file)\./.test(m.source));
   return {
     ...spec,
     image_digest: "",
