@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A service's spec as lines of `{field, key, value}`, to read and to compare.
-import { bytes } from "./format.js";
+import { bytes, moment } from "./format.js";
 
 // JSON names the value of an enum even where the file gave none.
 const DEFAULTS = new Set([
@@ -26,6 +26,7 @@ function pairs(key, value) {
   if (COMMANDS.has(key)) return [[key, JSON.stringify(value)]];
   if (Array.isArray(value)) return value.map((item) => [key, inOneLine(item)]);
   if (typeof value === "object") return Object.entries(value).flatMap(([k, v]) => pairs(key ? `${key}.${k}` : k, v));
+  if (key.endsWith(".at_ms")) return [[key.slice(0, -3), moment(value)]];
   if (key.endsWith("_ms") && value > 0) return [[key.slice(0, -3), `${value / 1000} s`]];
   if (key.endsWith("_bytes") && value > 0) return [[key.slice(0, -6), bytes(value)]];
   return [[key, String(value)]];
