@@ -3,6 +3,7 @@
  * api_files - the verbs that bring the files beside a Compose file into the cluster; part of api.h.
  *
  *     files.look       what did earlier deploys make of the stack's mounts?
+ *     files.path       does a member lack this absolute path?
  *     files.offer      which blobs of this file set (base/fileset.h) does the member lack?
  *     files.upload     those blobs, end to end, in pieces as with image.upload
  *     files.put        verify them and list the set
@@ -17,6 +18,7 @@
 /* name, request, reply */
 #define FILES_VERBS(X)                                                                             \
     X("files.look", files_look_request, files_look_reply)                                          \
+    X("files.path", files_path_request, files_path_reply)                                          \
     X("files.offer", files_request, files_offer_reply)                                             \
     X("files.upload", upload_request, upload_reply)                                                \
     X("files.put", files_request, empty)                                                           \
@@ -37,6 +39,7 @@ struct files_look_request {
     int64_t device;
     int64_t inode;
     int64_t born_ms;
+    bool sends; /* files will follow, which a witness does not take */
 } RECORD(files_look_request);
 
 struct files_volume {
@@ -55,14 +58,23 @@ struct files_service {
 struct files_look_reply {
     char *node;     /* the member that answers */
     bool here;      /* the caller is on its machine, and both see the same folder */
-    bool alone;     /* no other member could run tasks */
     char **members; /* that are up and no witnesses, the keepers first */
     size_t members_n;
+    int64_t members_all;          /* with those that are down */
     struct files_volume *volumes; /* of the stack */
     size_t volumes_n;
     struct files_service *services;
     size_t services_n;
 } RECORD(files_look_reply);
+
+struct files_path_request {
+    char *node;
+    char *path;
+} RECORD(files_path_request);
+
+struct files_path_reply {
+    bool missing;
+} RECORD(files_path_reply);
 
 struct files_blob {
     char *digest;

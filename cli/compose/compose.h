@@ -59,6 +59,9 @@ struct compose_project {
     size_t own_networks_n;
     struct deploy_volume *own_volumes; /* likewise */
     size_t own_volumes_n;
+    char **
+        host_folders; /* writable absolute mounts that Docker Compose creates if they are missing */
+    size_t host_folders_n;
     /* Configs and secrets that the services have and that are not external: kind, base, data and
      * labels. In specs they go by "base". */
     struct content *contents;

@@ -57,7 +57,7 @@ char *compose_source_name(struct reader *r, const struct yaml *at, const char *p
 
 char *compose_source_path(const char *folder, const char *name)
 {
-    const char *base = *name == '~' ? getenv("HOME") : folder;
+    const char *base = *name == '~' ? getenv("HOME") : *name == '/' ? "/" : folder;
     if (!*str_or_empty(base))
         return NULL;
     cleanup_free char *path = join(base, name + (*name == '~'));

@@ -90,6 +90,9 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
     if (!*str_or_empty(e->source)) {
         compose_error(r, e->at, "a bind mount needs a source:");
     } else if (e->source[0] == '/') {
+        if (r->project.file && e->at->kind != YAML_MAP && !e->read_only)
+            compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
+                                str_copy(e->source));
         add_mount(r, draft, e, MOUNT_BIND);
     } else if (!r->project.file) { /* an option of 'wherry run' */
         compose_error(r, e->at, "'%.100s': a path on the machine must be absolute", e->source);

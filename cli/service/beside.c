@@ -16,16 +16,21 @@
 
 #define cleanup_beside __attribute__((cleanup(beside_release)))
 
-static bool has_sources(const struct compose_project *project)
+static bool is_relative(const struct mount_spec *mount)
+{
+    return mount->kind == MOUNT_FILES;
+}
+
+static bool has_mount(const struct compose_project *project, bool (*is)(const struct mount_spec *))
 {
     for (size_t i = 0; i < project->services_n; i++)
         for (size_t k = 0; k < project->services[i].spec.mounts_n; k++)
-            if (project->services[i].spec.mounts[k].kind == MOUNT_FILES)
+            if (is(&project->services[i].spec.mounts[k]))
                 return true;
     return false;
 }
 
-static int look(struct beside *b, struct err *err)
+static int look(struct beside *b, bool sends, struct err *err)
 {
     struct stat st;
     b->folder = compose_source_path(b->project->file, "..");
@@ -33,6 +38,7 @@ static int look(struct beside *b, struct err *err)
         return err_errno(err, errno, "%.150s", b->folder);
     const struct files_look_request request = {.stack = b->project->name,
                                                .folder = b->folder,
+                                               .sends = sends,
                                                .device = (int64_t)st.st_dev,
                                                .inode = (int64_t)st.st_ino,
                                                .born_ms = file_born_ms(AT_FDCWD, b->folder)};
@@ -47,10 +53,18 @@ static int look(struct beside *b, struct err *err)
 /* Find out all there is to know before anything changes. */
 static int survey(struct beside *b, struct err *err)
 {
-    if (!has_sources(b->project))
+    bool relative = has_mount(b->project, is_relative);
+    if (!relative && !has_mount(b->project, beside_may_claim))
         return 0;
-    int rv = look(b, err);
-    if (rv == 0 && (rv = beside_find(b, err)) == 0)
+    int rv = look(b, relative, err);
+    if (rv == ERR_UNSUPPORTED && !relative) { /* older members know bind mounts */
+        *err = (struct err){0};
+        return 0;
+    }
+    if (rv < 0)
+        return rv;
+    beside_claim(b);
+    if ((rv = beside_find(b, err)) == 0)
         rv = beside_scan(b, err);
     for (size_t i = 0; i < b->n && rv == 0; i++)
         rv = beside_compare(b, &b->sources[i], err);
@@ -99,7 +113,7 @@ static void spread(struct beside *b, const struct source *s)
         if (!str_equal(b->look.members[i], b->look.node) &&
             files_spread(b->cli, &s->scan, b->look.members[i], &why) == 0)
             return;
-    if (!b->look.alone)
+    if (b->look.members_all > 1)
         cli_warn("only %s has %s for now: %s", b->look.node, s->name, why.msg);
 }
 

@@ -20,7 +20,7 @@ struct beside_options {
 };
 
 /* Send what @project mounts, asking first if that costs data, and make it ready to deploy. Prints a
- * line for each path with news. A project without such mounts makes no call. */
+ * line for each path with news. A project that mounts no paths makes no call. */
 int beside_prepare(struct cli *cli, struct compose_project *project,
                    const struct beside_options *options, struct err *err);
 

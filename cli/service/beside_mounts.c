@@ -22,17 +22,6 @@ bool beside_is_folder(const struct source *root)
     return root->in_place || (known && *str_or_empty(known->folder) && *str_or_empty(known->home));
 }
 
-static const char *running_digest(const struct beside *b, const char *service, const char *target)
-{
-    for (size_t i = 0; i < b->look.services_n; i++) {
-        const struct files_service *s = &b->look.services[i];
-        for (size_t k = 0; k < s->mounts_n && str_equal(s->name, service); k++)
-            if (s->mounts[k].kind == MOUNT_VOLUME && str_equal(s->mounts[k].target, target))
-                return s->mounts[k].digest;
-    }
-    return NULL;
-}
-
 static bool hash_file(const char *path, char out[DIGEST_TEXT])
 {
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -60,6 +49,7 @@ static char *volume_digest(const struct source *s, const char *running)
 static void rewrite(const struct beside *b, const char *service, struct mount_spec *m)
 {
     const struct source *s = beside_source(b, m->source);
+    const struct mount_spec *old = beside_deployed(b, service, m->target);
     check(s);
     free(m->source);
     m->create_source = false;
@@ -74,7 +64,7 @@ static void rewrite(const struct beside *b, const char *service, struct mount_sp
         m->kind = MOUNT_VOLUME;
         m->source = str_copy(s->root->volume);
         m->in_place = beside_is_folder(s->root);
-        m->digest = volume_digest(s, running_digest(b, service, m->target));
+        m->digest = volume_digest(s, old && old->kind == MOUNT_VOLUME ? old->digest : NULL);
     } else {
         m->source = str_copy(s->name);
         m->digest = str_copy(s->scan.digest);

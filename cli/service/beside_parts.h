@@ -25,7 +25,7 @@ enum source_fate {
 
 /* A path that one or more services mount. */
 struct source {
-    char *name; /* as the reader has it: "./html", "../shared", "~/music" */
+    char *name; /* as the reader has it: "./html", "../shared", "~/music"; or see beside_claim() */
     char *path; /* absolute */
     char *real; /* with links resolved, as far as it exists */
     enum source_kind kind;
@@ -58,11 +58,28 @@ struct beside {
     struct buf warnings;  /* lines */
 };
 
+/* beside_absolute.c: turn bind mounts of paths that no member has into MOUNT_FILES. A source whose
+ * name stays absolute is a folder of a member, and is never looked for on this machine. */
+void beside_claim(struct beside *b);
+
+/* True for a mount that beside_claim() looks at. */
+bool beside_may_claim(const struct mount_spec *mount);
+
 /* beside_sources.c: fill b->sources with their fates, from the project, the disk and b->look. */
 int beside_find(struct beside *b, struct err *err);
 
 /* The source of that name, or NULL. */
 struct source *beside_source(const struct beside *b, const char *name);
+
+/* The volume that the cluster has for the folder or @file of that name, or NULL. */
+const struct files_volume *beside_known(const struct beside *b, const char *name, bool file);
+
+/* What @service mounts at @target as it is deployed now, or NULL. */
+const struct mount_spec *beside_deployed(const struct beside *b, const char *service,
+                                         const char *target);
+
+/* True when the absolute @path is named like a file rather than a folder. */
+bool beside_is_like_file(const char *path);
 
 /* The path of @inner in the folder @outer; NULL if it is not in there, or a link leads out. */
 const char *beside_inside(const struct source *inner, const struct source *outer);

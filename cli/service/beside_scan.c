@@ -34,7 +34,7 @@ static enum files_choice on_entry(void *arg, const char *path, bool folder)
 static bool may_stay(const struct beside *b, const struct source *s)
 {
     const struct files_volume *known = s->known;
-    if (!b->look.here)
+    if (!b->look.here && *s->name != '/')
         return false;
     if (known && *str_or_empty(known->home))
         return *str_or_empty(known->folder) && str_equal(known->home, b->look.node);
@@ -71,11 +71,11 @@ static int scan_traveller(const struct beside *b, struct source *s, struct err *
     bool stays = may_stay(b, s);
     struct err why = {0};
     int rv = scan(b, s, stays ? TRAVELS_MAX : 0, &why);
-    if ((rv == ERR_TOOBIG && stays) || (rv == 0 && s->known && s->scan.bytes == 0)) {
+    if ((rv == ERR_TOOBIG && (stays || s->known)) || (rv == 0 && s->known && s->scan.bytes == 0)) {
         files_scan_release(&s->scan);
         s->fate = FATE_VOLUME;
         s->root = s;
-        return scan_volume(b, s, err);
+        return stays ? scan_volume(b, s, err) : 0;
     }
     return rv < 0 ? err_set(err, rv, "%s", why.msg) : 0;
 }
@@ -83,11 +83,8 @@ static int scan_traveller(const struct beside *b, struct source *s, struct err *
 /* A data folder is expected to be missing at first; a file or something to read is not. */
 static void warn_missing(struct beside *b, const struct source *s)
 {
-    const char *name = strrchr(s->path, '/') + 1;
-    bool like_file =
-        (*name && strchr(name + 1, '.') && !str_ends(name, ".d")) || str_ends(name, "file");
     if (s->kind == SOURCE_MISSING && !s->known && s->fate != FATE_PART &&
-        (like_file || !s->writable))
+        (beside_is_like_file(s->path) || !s->writable))
         buf_printf(&b->warnings, "%s does not exist: an empty folder is mounted in its place\n",
                    s->name);
 }

@@ -23,7 +23,8 @@ struct source *beside_source(const struct beside *b, const char *name)
 const char *beside_inside(const struct source *inner, const struct source *outer)
 {
     const char *part = fileset_below(inner->path, outer->path);
-    if (inner == outer || !part || outer->kind == SOURCE_FILE)
+    if (inner == outer || !part || outer->kind == SOURCE_FILE ||
+        (*inner->name == '/') != (*outer->name == '/'))
         return NULL;
     return str_equal(part, fileset_below(inner->real, outer->real)) ? part : NULL;
 }
@@ -48,12 +49,24 @@ static char *volume_name(const char *stack, const char *name, bool file)
     return buf_take(&out);
 }
 
-static const struct files_volume *find_known(const struct beside *b, const char *name, bool file)
+const struct files_volume *beside_known(const struct beside *b, const char *name, bool file)
 {
     cleanup_free char *volume = volume_name(b->project->name, name, file);
     for (size_t i = 0; i < b->look.volumes_n; i++)
         if (str_equal(b->look.volumes[i].name, volume))
             return &b->look.volumes[i];
+    return NULL;
+}
+
+const struct mount_spec *beside_deployed(const struct beside *b, const char *service,
+                                         const char *target)
+{
+    for (size_t i = 0; i < b->look.services_n; i++) {
+        const struct files_service *s = &b->look.services[i];
+        for (size_t k = 0; k < s->mounts_n && str_equal(s->name, service); k++)
+            if (str_equal(s->mounts[k].target, target))
+                return &s->mounts[k];
+    }
     return NULL;
 }
 
@@ -73,6 +86,12 @@ static bool is_written_by_others(const struct beside *b, const char *volume)
 }
 
 /* --- the disk --------------------------------------------------------------------------------- */
+
+bool beside_is_like_file(const char *path)
+{
+    const char *name = strrchr(path, '/') + 1;
+    return (*name && strchr(name + 1, '.') && !str_ends(name, ".d")) || str_ends(name, "file");
+}
 
 static char *resolve(const char *path)
 {
@@ -105,18 +124,21 @@ static int add_source(struct beside *b, const char *name, struct err *err)
         return err_set(err, ERR_INVALID, "%.150s: the variable HOME is not set", name);
     b->sources = mem_resize(b->sources, b->n + 1, sizeof(*b->sources));
     struct source *s = &b->sources[b->n++];
-    *s = (struct source){.name = str_copy(name), .path = path, .real = resolve(path)};
-    if (stat(path, &st) == 0)
+    bool ours = *name != '/';
+    *s = (struct source){
+        .name = str_copy(name), .path = path, .real = ours ? resolve(path) : str_copy(path)};
+    if (ours && stat(path, &st) == 0)
         s->kind = S_ISDIR(st.st_mode)   ? SOURCE_FOLDER
                   : S_ISREG(st.st_mode) ? SOURCE_FILE
                                         : SOURCE_SPECIAL;
-    else if (errno != ENOENT)
+    else if (ours && errno != ENOENT)
         return err_errno(err, errno, "%.150s", path);
-    bool file = s->kind == SOURCE_FILE || (s->kind == SOURCE_MISSING && find_known(b, name, true));
+    bool file =
+        s->kind == SOURCE_FILE || (s->kind == SOURCE_MISSING && beside_known(b, name, true));
     s->is_data = s->kind == SOURCE_FILE && is_data(s, &st);
     s->part = file ? strrchr(path, '/') + 1 : "";
     s->volume = volume_name(b->project->name, name, file);
-    s->known = find_known(b, name, file);
+    s->known = beside_known(b, name, file);
     return 0;
 }
 
@@ -158,7 +180,7 @@ static int add_former_folder(struct beside *b, const struct source *s, struct er
         return 0;
     for (char *slash; (slash = strrchr(name, '/')) && !str_equal(slash, "/..");) {
         *slash = '\0';
-        if (!find_known(b, name, false))
+        if (!beside_known(b, name, false))
             continue;
         int rv = add_source(b, name, err);
         struct source *former = beside_source(b, name);

@@ -109,6 +109,7 @@ static const struct verb verbs[] = {
          VERB_CONTAINER | VERB_DEPLOY),
     VERB("port.end", port_request, empty, api_port_end, VERB_CONTAINER | VERB_DEPLOY),
     VERB("files.look", files_look_request, files_look_reply, api_files_look, VERB_READ | VERB_SEE),
+    VERB("files.path", files_path_request, files_path_reply, api_files_path, VERB_MEMBERS),
     VERB("files.offer", files_request, files_offer_reply, api_files_offer, VERB_SEE),
     VERB("files.upload", upload_request, upload_reply, api_upload, VERB_DEPLOY),
     VERB("files.put", files_request, empty, api_files_put, VERB_DEPLOY),

@@ -85,7 +85,7 @@ void api_clean_uploads(struct daemon *d);
     X(session_read) X(session_write) X(session_end)              \
     X(port_connect) X(port_read) X(port_write) X(port_end)       \
     X(files_look) X(files_offer) X(files_put)                    \
-    X(files_fetch) X(files_compare)                              \
+    X(files_fetch) X(files_compare) X(files_path)                \
     X(upload) X(image_load) X(image_pull) X(image_push)          \
     X(image_progress) X(image_outdated)                          \
     X(image_list) X(image_remove) X(image_tag) X(image_inspect)  \

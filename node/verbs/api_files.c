@@ -13,6 +13,7 @@
 #include "runtime/volume/files_sync.h"
 #include "store/level.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -65,12 +66,12 @@ static bool on_progress(void *arg, const char *text)
 }
 
 /* False after @c was refused. @stack is NULL for calls that are about none. */
-static bool may_serve(struct api_call *c, const char *stack)
+static bool may_serve(struct api_call *c, const char *stack, bool needs_disk)
 {
     struct daemon *d = c->daemon;
     if (stack && !caller_sees(&c->caller, stack))
         api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%.63s'", stack);
-    else if (d->witness) /* "unavailable" makes a context turn to its next member */
+    else if (d->witness && needs_disk) /* "unavailable" makes a context turn to its next member */
         api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and keeps no files: call another member",
                       d->name);
     else if (store_level(d->store) < FILES_LEVEL)
@@ -152,20 +153,37 @@ static void work_here(void *arg)
 
 void api_files_look(struct api_call *c, const void *request)
 {
-    const char *stack = str_or_empty(((const struct files_look_request *)request)->stack);
+    const struct files_look_request *r = request;
+    const char *stack = str_or_empty(r->stack);
     struct daemon *d = c->daemon;
-    if (!may_serve(c, stack))
+    if (!may_serve(c, stack, r->sends))
         return;
     struct work *w = work_new(c, request);
     struct files_look_reply *reply = w->reply;
     reply->node = str_copy(d->name);
-    reply->alone = filecare_members(d->store, &reply->members, &reply->members_n) == 1;
+    reply->members_all = (int64_t)filecare_members(d->store, &reply->members, &reply->members_n);
     list_volumes(d->store, stack, reply);
     list_services(d->store, stack, reply);
     if (c->local && c->caller.trusted)
         jobs_run(d->call_jobs, work_here, on_done, w);
     else
         on_done(w);
+}
+
+static void work_path(void *arg)
+{
+    struct work *w = arg;
+    const struct files_path_request *r = w->request;
+    struct files_path_reply *reply = w->reply;
+    struct stat st;
+    reply->missing = lstat(str_or_empty(r->path), &st) < 0 && errno == ENOENT;
+}
+
+void api_files_path(struct api_call *c, const void *request)
+{
+    const struct files_path_request *r = request;
+    if (!call_elsewhere(c, r->node, r, 0))
+        jobs_run(c->daemon->call_jobs, work_path, on_done, work_new(c, r));
 }
 
 /* --- offer, put, fetch ------------------------------------------------------------------------ */
@@ -179,7 +197,7 @@ static void begin_set(struct api_call *c, const struct files_request *r, struct 
                 r->blobs[i].size <= FILESET_BYTES_MAX;
     if (!valid)
         api_fail_with(c, ERR_INVALID, "not a set of files");
-    else if (may_serve(c, NULL))
+    else if (may_serve(c, NULL, true))
         jobs_run(jobs, work, on_done, work_new(c, r));
 }
 
@@ -304,7 +322,7 @@ void api_files_compare(struct api_call *c, const void *request)
     const struct files_compare_request *r = request;
     const char *stack = str_or_empty(r->stack), *volume = str_or_empty(r->volume);
     struct daemon *d = c->daemon;
-    if (!may_serve(c, stack) || call_elsewhere(c, r->node, r, wait_ms(r->bytes)))
+    if (!may_serve(c, stack, true) || call_elsewhere(c, r->node, r, wait_ms(r->bytes)))
         return;
     struct work *w = work_new(c, r);
     if (!fileset_is_digest(r->digest) || r->parts_n > FILES_PARTS_MAX)

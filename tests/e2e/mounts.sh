@@ -16,7 +16,7 @@ put() { mkdir -p "${1%/*}" && echo "$2" >"$1.new" && mv "$1.new" "$1"; } # as ed
 project() { # project FOLDER: standard input is its services
     mkdir -p "$1"
     {
-        echo 'x-box: &box {image: "demo/busybox:1", command: [sleep, "100000"], init: true, network_mode: none, deploy: {update_config: &fast {monitor: 1ms, parallelism: 3}, rollback_config: *fast}}'
+        echo 'x-box: &box {image: "demo/busybox:1", command: [sleep, "100000"], pull_policy: never, init: true, network_mode: none, deploy: {update_config: &fast {monitor: 1ms, parallelism: 3}, rollback_config: *fast}}'
         echo 'services:'
         cat
     } >"$1/compose.yaml"
@@ -148,6 +148,21 @@ w 1 rm shop >/dev/null && w 1 rm blog >/dev/null
 test_case "its volume can be removed" w 1 volume rm shop_dir.data
 test_case "and the folder stays whole" is "$(cat "$server"/data/{settings,out/sum,out/live} | xargs)" "ours 1 2"
 test_case "copies go with their tasks, unless they were written to" is "$(cat "$LAB_DATA"/?/files/*/data/*)" written
+
+# --- absolute paths -------------------------------------------------------------------------------
+paths=$LAB_DATA/server/paths
+mkdir "$LAB_DATA/bound"
+project "$paths" <<YAML
+  writer: {<<: *box, volumes: ["$LAB_DATA/nowhere/data:/data", "bound:/etc"]}
+  reader: {<<: *box, volumes: ["$LAB_DATA/nowhere/data/:/data:ro", "./photos:/photos:ro"]}
+volumes: {bound: {driver_opts: {type: none, o: bind, device: $LAB_DATA/bound}}}
+YAML
+mkdir "$paths/photos" && truncate -s 500G "$paths/photos/all"
+test_case "a folder that no member has is made" w 3 deploy -f "$paths/compose.yaml"
+test_case "and its services stay with it" is "$(tasks 2 paths | jq -r '.[].node' | xargs)" "n3 n3"
+test_case "500 GB to read stay where they are" prints 'photos, which is .* on n3; nothing to send' w 3 plan -f "$paths/compose.yaml"
+test_case "whichever member is called next" prints 'Nothing to do' w 2 deploy -f "$paths/compose.yaml"
+test_case "a volume that binds an empty folder is filled from the image" test -s "$LAB_DATA/bound/passwd"
 
 # --- the member that got the files is lost --------------------------------------------------------
 site=$LAB_DATA/server/site

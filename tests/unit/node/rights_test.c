@@ -119,6 +119,7 @@ static const struct {
     {"logs.read", "yyyy"},
     {"logs.kept", "yyyy"},
     {"files.look", "yyyy"},
+    {"files.path", "nnnn"},
     {"files.offer", "yyyy"},
     {"files.upload", "yynn"},
     {"files.put", "yynn"},
