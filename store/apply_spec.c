@@ -4,7 +4,6 @@
 
 #include "base/base.h"
 #include "base/cron.h"
-#include "base/fileset.h"
 #include "base/netip.h"
 #include "store/options.h"
 #include "store/route.h"
@@ -59,11 +58,11 @@ static int check_mounts(const struct spec *spec, const char *object, struct err 
             return err_set(err, ERR_INVALID,
                            "%s: mount target \"%.100s\" is not an absolute path below /", object,
                            target);
-        if (mount->kind == MOUNT_BIND && !is_absolute(mount->source))
+        if (mount->kind == MOUNT_BIND && !is_absolute(mount->source) && !mount_travels(mount))
             return err_set(err, ERR_INVALID,
                            "%s: bind mount source \"%.100s\" is not an absolute path", object,
                            str_or_empty(mount->source));
-        if (mount->kind == MOUNT_FILES && !fileset_is_digest(mount->digest))
+        if (mount->kind == MOUNT_FILES)
             return err_set(err, ERR_INVALID, "%s: the files of \"%.100s\" were not sent", object,
                            str_or_empty(mount->source));
         for (size_t k = 0; k < i; k++)

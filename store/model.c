@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/model.h"
 
+#include "base/fileset.h"
 #include "base/mem.h"
 
 #include <string.h>
@@ -37,6 +38,12 @@ bool ports_collide(const struct port_spec *a, const struct port_spec *b)
     return a->published == b->published && a->protocol == b->protocol &&
            (!*str_or_empty(a->host_ip) || !*str_or_empty(b->host_ip) ||
             str_equal(a->host_ip, b->host_ip));
+}
+
+bool mount_travels(const struct mount_spec *mount)
+{
+    return mount->kind == MOUNT_BIND && *str_or_empty(mount->source) != '/' &&
+           fileset_is_digest(mount->digest);
 }
 
 int64_t spec_lease_ms(const struct spec *spec)

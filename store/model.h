@@ -55,8 +55,8 @@ struct attachment {
 
 enum mount_kind {
     MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
-    MOUNT_BIND,   /* an absolute path on the task's own node */
-    MOUNT_FILES,  /* files that came with the deploy; source is their path there, "./html" */
+    MOUNT_BIND,   /* an absolute path on the task's own node, unless mount_travels() */
+    MOUNT_FILES,  /* a relative path, as the Compose reader leaves it; never stored */
 } WORDS(mount_kind);
 
 struct mount_spec {
@@ -822,6 +822,10 @@ bool health_is_checked(const struct health_spec *health);
 
 /* True when both need the same port of a member: number, protocol, and an address in common. */
 bool ports_collide(const struct port_spec *a, const struct port_spec *b);
+
+/* True for files that came with the deploy: a bind mount with a relative source, "./html", and a
+ * digest. They have no kind of their own, since the command line of 0.8.0 could not list it. */
+bool mount_travels(const struct mount_spec *mount);
 
 /* How long a lease of a single service is good. */
 int64_t spec_lease_ms(const struct spec *spec);

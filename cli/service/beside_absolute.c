@@ -27,11 +27,12 @@ bool beside_may_claim(const struct mount_spec *mount)
 }
 
 /* In doubt it is not: an empty folder must not stand in for data on a member that is down. */
-static bool is_nowhere(const struct beside *b, char *path)
+static bool is_nowhere(const struct beside *b, const char *path)
 {
     bool nowhere = (int64_t)b->look.members_n == b->look.members_all;
     for (size_t i = 0; i < b->look.members_n && nowhere; i++) {
-        const struct files_path_request request = {.node = b->look.members[i], .path = path};
+        const struct files_path_request request = {.node = b->look.members[i],
+                                                   .path = (char *)(uintptr_t)path};
         struct files_path_reply reply;
         struct err why;
         nowhere = cli_call(b->cli, "files.path", &request, &reply, &why) == 0 && reply.missing;

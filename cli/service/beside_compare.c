@@ -132,8 +132,7 @@ static const struct mount_spec *deployed_mount(const struct beside *b, const str
     for (size_t i = 0; i < b->look.services_n; i++)
         for (size_t k = 0; k < b->look.services[i].mounts_n; k++) {
             const struct mount_spec *m = &b->look.services[i].mounts[k];
-            if (m->kind == MOUNT_FILES && str_equal(m->source, s->name) &&
-                (!found || !m->read_only))
+            if (mount_travels(m) && str_equal(m->source, s->name) && (!found || !m->read_only))
                 found = m;
         }
     return found;

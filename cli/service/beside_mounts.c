@@ -66,6 +66,7 @@ static void rewrite(const struct beside *b, const char *service, struct mount_sp
         m->in_place = beside_is_folder(s->root);
         m->digest = volume_digest(s, old && old->kind == MOUNT_VOLUME ? old->digest : NULL);
     } else {
+        m->kind = MOUNT_BIND;
         m->source = str_copy(s->name);
         m->digest = str_copy(s->scan.digest);
     }
@@ -136,7 +137,7 @@ int beside_rewrite(struct beside *b, struct err *err)
             rewrite(b, service->name, &service->spec.mounts[k]);
             /* What it writes to its copy of a file would stay behind. */
             service->spec.no_rebalance |=
-                service->spec.mounts[k].kind == MOUNT_FILES && !service->spec.mounts[k].read_only;
+                mount_travels(&service->spec.mounts[k]) && !service->spec.mounts[k].read_only;
         }
     }
     for (size_t i = 0; i < b->n && rv == 0; i++)

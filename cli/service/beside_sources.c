@@ -116,7 +116,7 @@ static bool is_data(const struct source *s, const struct stat *st)
 
 static int add_source(struct beside *b, const char *name, struct err *err)
 {
-    struct stat st;
+    struct stat st = {0};
     if (beside_source(b, name))
         return 0;
     char *path = compose_source_path(b->folder, name);
@@ -195,6 +195,8 @@ static bool needs_volume(const struct beside *b, const struct source *s)
 {
     if (s->known)
         return s->writable || s->kind == SOURCE_MISSING || is_written_by_others(b, s->volume);
+    if (*s->name == '/')
+        return true;
     return s->writable && (s->kind != SOURCE_FILE || (s->is_data && !s->replicated));
 }
 

@@ -200,13 +200,18 @@ static int check_volume(struct store *store, const struct caller *caller, const 
                           name);
 }
 
+static bool is_of_machine(const struct mount_spec *mount)
+{
+    return mount->in_place || (mount->kind == MOUNT_BIND && !mount_travels(mount));
+}
+
 static int check_mounts(struct store *store, const struct caller *caller, const char *stack,
                         const struct deploy_service *service, struct err *err)
 {
     int rv = 0;
     for (size_t i = 0; i < service->spec.mounts_n && rv == 0; i++) {
         const struct mount_spec *mount = &service->spec.mounts[i];
-        if (mount->kind == MOUNT_BIND || mount->in_place)
+        if (is_of_machine(mount))
             rv = err_set(err, ERR_DENIED,
                          "service %.63s mounts %.80s of its machine, and with that anything on it: "
                          "only an admin may deploy this; use a volume",
@@ -472,7 +477,7 @@ int rights_check_enter(const struct caller *caller, const struct spec *spec, boo
     if (privileged)
         return err_set(err, ERR_DENIED, "only an admin may run a command with all capabilities");
     for (size_t i = 0; i < spec->mounts_n; i++)
-        if (spec->mounts[i].kind == MOUNT_BIND || spec->mounts[i].in_place)
+        if (is_of_machine(&spec->mounts[i]))
             return err_set(err, ERR_DENIED,
                            "this container mounts %.80s of its machine, and with that anything on "
                            "it: only an admin may go into it",

@@ -22,7 +22,7 @@ static void add_digest(struct filecare *care, const char *digest)
 void filecare_add_spec(struct filecare *care, const struct spec *spec)
 {
     for (size_t i = 0; i < spec->mounts_n; i++)
-        if (spec->mounts[i].kind == MOUNT_FILES)
+        if (mount_travels(&spec->mounts[i]))
             add_digest(care, spec->mounts[i].digest);
 }
 

@@ -10,7 +10,7 @@
 bool task_files_has(const struct task_files *task, size_t i)
 {
     const struct volume *v = &task->volumes[i];
-    return task->spec->mounts[i].kind == MOUNT_FILES || *str_or_empty(v->folder) ||
+    return mount_travels(&task->spec->mounts[i]) || *str_or_empty(v->folder) ||
            *str_or_empty(v->files);
 }
 
@@ -63,8 +63,8 @@ int task_files_mount(const struct task_files *task, size_t i, char **ret_path, s
 {
     const struct mount_spec *m = &task->spec->mounts[i];
     cleanup_free char *folder = NULL;
-    int rv = m->kind == MOUNT_FILES ? take_copy(task, m, &folder, err)
-                                    : take_volume(task, m, &task->volumes[i], &folder, err);
+    int rv = mount_travels(m) ? take_copy(task, m, &folder, err)
+                              : take_volume(task, m, &task->volumes[i], &folder, err);
     if (rv < 0)
         return rv;
     if (*str_or_empty(m->subpath))
