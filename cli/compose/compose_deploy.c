@@ -336,7 +336,7 @@ static void settle_replicas(struct reader *r, struct compose_draft *d)
     const struct yaml *given = d->replicas ? d->replicas : d->scale;
     if (d->replicas && d->scale && d->replicas_n != d->scale_n)
         compose_error(r, d->scale, "scale and deploy.replicas differ; keep one of them");
-    if (given && mode_is_global(spec->mode)) {
+    if (given && mode_is_global(spec->mode) && (d->replicas ? d->replicas_n : d->scale_n) != 1) {
         compose_error(r, given, "a global service runs once on every node and takes no replicas");
         return;
     }
@@ -365,6 +365,8 @@ static void settle_resources(struct reader *r, struct compose_draft *d)
     settle_amount(r, d, "pids_limit", d->plain_limits.pids, &spec->limits.pids);
     settle_amount(r, d, "mem_reservation", d->plain_reservations.memory_bytes,
                   &spec->reservations.memory_bytes);
+    if (spec->limits.memory_bytes == 0 && spec->options.memswap_bytes < 0)
+        spec->options.memswap_bytes = 0; /* nothing is limited anyway */
     if (spec->limits.memory_bytes && spec->reservations.memory_bytes > spec->limits.memory_bytes)
         compose_error(r, d->key, "reserves more memory than its limit allows");
     if (spec->limits.cpu_milli && spec->reservations.cpu_milli > spec->limits.cpu_milli)

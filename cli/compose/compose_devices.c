@@ -19,10 +19,12 @@ static void add_device(struct reader *r, const struct yaml *at, struct container
     if (!option_ok(OPTION_PATH, str_or_empty(d->source))) {
         const char *source = str_or_empty(d->source);
         bool cdi = strchr(source, '=') && source[0] != '/';
-        compose_error(r, at,
-                      cdi ? "'%.64s': CDI devices are not supported yet; name %s"
-                          : "'%.64s' must be %s",
-                      source, option_meant(OPTION_PATH));
+        if (cdi)
+            compose_warn(r, at,
+                         "'%.64s' has no effect here: name the device files instead of CDI names",
+                         source);
+        else
+            compose_error(r, at, "'%.64s' must be %s", source, option_meant(OPTION_PATH));
         ok = false;
     }
     if (d->target && *d->target && !option_ok(OPTION_PATH, d->target)) {

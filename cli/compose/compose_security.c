@@ -21,6 +21,8 @@ static void read_capabilities(struct reader *r, const struct yaml *value, char *
         cleanup_free char *text = compose_text(r, node);
         if (!text || !compose_has_room(r, node, *n, OPTIONS_CAPABILITIES_MAX))
             return;
+        if (!*text)
+            continue;
         for (char *c = text; *c; c++)
             if (*c >= 'a' && *c <= 'z')
                 *c = (char)(*c - 'a' + 'A');

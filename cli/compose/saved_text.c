@@ -2,6 +2,7 @@
 #include "cli/compose/saved_text.h"
 
 #include "base/base.h"
+#include "cli/compose/yaml.h"
 
 /* RFC 3629. Not by iconv(3), which a static program cannot load. */
 static void put_utf8(struct buf *out, uint32_t c)
@@ -72,4 +73,35 @@ const char *saved_text_lookalike(const char *text)
             if (str_starts(text, known[i][0]))
                 return known[i][1];
     return NULL;
+}
+
+static size_t offset_of(const struct buf *text, int line, int column)
+{
+    size_t i = 0;
+    for (; i < text->len && line > 1; i++)
+        line -= text->data[i] == '\n';
+    while (i < text->len && column > 1)
+        column -= (text->data[++i] & 0xc0) != 0x80;
+    return i;
+}
+
+bool saved_text_mend(struct buf *text, const struct yaml_error *error)
+{
+    static const struct {
+        const char *said, *from, *to;
+    } habits[] = {
+        {"invalid comment", "#", " #"},
+        {"cannot start with '-'", "-", "'-'"},
+        {"invalid escape", "\\'", "'"},
+    };
+    const size_t at = offset_of(text, error->line, error->column);
+    for (size_t i = 0; i < ARRAY_SIZE(habits) && at < text->len; i++) {
+        if (!strstr(error->msg, habits[i].said) || !str_starts(text->data + at, habits[i].from))
+            continue;
+        cleanup_free char *rest = str_copy(text->data + at + strlen(habits[i].from));
+        text->len = at;
+        buf_printf(text, "%s%s", habits[i].to, rest);
+        return true;
+    }
+    return false;
 }

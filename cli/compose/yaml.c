@@ -8,6 +8,10 @@
 #include <libfyaml.h>
 #include <stdarg.h>
 
+enum {
+    MENDED_MAX = 32, /* each costs another pass */
+};
+
 struct anchor {
     char *name;
     struct yaml *node;
@@ -598,6 +602,8 @@ int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct y
     cleanup_buf struct buf plain = BUF_INIT;
     saved_text_decode(text, len, &plain);
     int rc = parse_plain(str_or_empty(plain.data), plain.len, ret, error);
+    for (int i = 0; rc < 0 && i < MENDED_MAX && saved_text_mend(&plain, error); i++)
+        rc = parse_plain(plain.data, plain.len, ret, error);
     if (rc < 0)
         name_lookalike(plain.data, error);
     return rc;

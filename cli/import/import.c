@@ -16,6 +16,7 @@
 struct import_options {
     struct arg_texts files;
     struct arg_texts profiles;
+    struct arg_texts env_files;
     bool dry_run;
     bool yes;
     bool force;
@@ -204,6 +205,8 @@ static int carry_out(struct import *im, const struct import_options *o,
         step_add(&deploy, STEP("-f", files->items[i]));
     for (size_t i = 0; i < o->profiles.n; i++)
         step_add(&deploy, STEP("--profile", o->profiles.items[i]));
+    for (size_t i = 0; i < o->env_files.n; i++)
+        step_add(&deploy, STEP("--env-file", o->env_files.items[i]));
     int rv = import_switch(im, deploy.words, err);
     free(deploy.words);
     return rv;
@@ -219,7 +222,7 @@ static int import_one(struct import *im, const struct import_options *o, struct 
     struct arg_texts files = {items, 0};
     for (size_t at = 0; at < paths.len; at += strlen(paths.data + at) + 1)
         items[files.n++] = paths.data + at;
-    if (project_load(&files, im->name, &o->profiles, &im->project, err) < 0 ||
+    if (project_load(&files, im->name, &o->profiles, &o->env_files, &im->project, err) < 0 ||
         import_survey(im, err) < 0)
         return err->code;
     if (im->cli->json)
@@ -275,6 +278,8 @@ const struct command command_import = {
                    "use this Compose file; several are merged"),
             OPTION(ARG_TEXTS, profiles, 0, "profile", "NAME",
                    "with the services of this profile too; several"),
+            OPTION(ARG_TEXTS, env_files, 0, "env-file", "FILE",
+                   "variables for the Compose file, in place of .env"),
             OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only show the plan"),
             OPTION(ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
             OPTION(ARG_FLAG, force, 0, "force", NULL, "go on although something is not kept"),

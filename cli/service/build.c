@@ -9,6 +9,7 @@
 struct options {
     struct arg_texts files;
     struct arg_texts profiles;
+    struct arg_texts env_files;
     const char *stack;
     struct build_options builds;
 };
@@ -28,7 +29,7 @@ static int run_build(struct cli *cli, const void *options, int words_n, char **w
     builds.build = true;
     builds.services = words;
     builds.services_n = (size_t)words_n;
-    if (project_load(&o->files, o->stack, &o->profiles, &project, err) < 0 ||
+    if (project_load(&o->files, o->stack, &o->profiles, &o->env_files, &project, err) < 0 ||
         project_build(cli, &project, &builds, &report, err) < 0)
         return err->code;
     report.changes = report.items_n > 0;
@@ -57,6 +58,8 @@ const struct command command_build = {
                        "a Compose file (default: compose.yaml); several are merged"),
             ARG_OPTION(struct options, ARG_TEXTS, profiles, 0, "profile", "NAME",
                        "with the services of this profile too; several"),
+            ARG_OPTION(struct options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
+                       "variables for the Compose file, in place of .env"),
             ARG_OPTION(struct options, ARG_TEXT, stack, 0, "stack", "STACK",
                        "for this stack (default: the file's name:, or the folder's name)"),
             ARG_OPTION(struct options, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",

@@ -24,6 +24,7 @@ enum {
 struct plan_options {
     struct arg_texts files;
     struct arg_texts profiles;
+    struct arg_texts env_files;
     bool prune;
     bool adopt;
     bool pull;
@@ -45,7 +46,8 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     struct compose_project project;
     struct deploy_request request;
     struct plan_reply plan;
-    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
+    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &o->env_files, &project,
+                     err) < 0)
         return err->code;
     cleanup_of(plan_reply) struct plan_reply mounts = {0};
     cleanup_of(plan_reply) struct plan_reply images = {0};
@@ -61,7 +63,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     request.prune = o->prune;
     request.adopt = o->adopt;
     request.pull = o->pull;
-    int rv = cli_call(cli, "stack.plan", &request, &plan, err);
+    int rv = project_call(cli, "stack.plan", &request, &plan, err);
     project_request_release(&request);
     compose_project_release(&project);
     if (rv < 0)
@@ -94,6 +96,8 @@ const struct command command_plan = {
                        "a Compose file (default: compose.yaml); several are merged"),
             ARG_OPTION(struct plan_options, ARG_TEXTS, profiles, 0, "profile", "NAME",
                        "with the services of this profile too; several"),
+            ARG_OPTION(struct plan_options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
+                       "variables for the Compose file, in place of .env"),
             ARG_OPTION(struct plan_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "as a deploy with --prune"),
             ARG_OPTION(struct plan_options, ARG_FLAG, adopt, 0, "adopt", NULL,
@@ -120,6 +124,7 @@ const struct command command_plan = {
 struct deploy_options {
     struct arg_texts files;
     struct arg_texts profiles;
+    struct arg_texts env_files;
     bool prune;
     bool adopt;
     bool pull;
@@ -140,7 +145,7 @@ static void announce(struct cli *cli, const struct deploy_request *request)
     struct err err;
     struct deploy_request brief = *request;
     brief.brief = true;
-    if (cli_call(cli, "stack.plan", &brief, &plan, &err) < 0)
+    if (project_call(cli, "stack.plan", &brief, &plan, &err) < 0)
         return;
     table_init(&table, (const char *[]){"", "", "", NULL});
     for (size_t i = 0; i < plan.items_n; i++) {
@@ -169,7 +174,7 @@ static int send(struct cli *cli, const struct deploy_request *request, struct de
     for (int i = 0; i < CONFLICTS_MAX && rv == ERR_CONFLICT; i++) {
         if (i > 0)
             nanosleep(&(struct timespec){.tv_nsec = CONFLICT_PAUSE_NS}, NULL);
-        rv = cli_call(cli, "stack.deploy", request, ret, err);
+        rv = project_call(cli, "stack.deploy", request, ret, err);
     }
     return rv;
 }
@@ -236,13 +241,15 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         return run_plan(cli,
                         &(struct plan_options){.files = o->files,
                                                .profiles = o->profiles,
+                                               .env_files = o->env_files,
                                                .beside = o->beside,
                                                .builds = o->builds,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
                                                .pull = o->pull},
                         words_n, words, err);
-    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &project, err) < 0)
+    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &o->env_files, &project,
+                     err) < 0)
         return err->code;
     struct build_options builds = o->builds;
     builds.pull = o->pull;
@@ -296,6 +303,8 @@ const struct command command_deploy = {
                        "a Compose file (default: compose.yaml); several are merged"),
             ARG_OPTION(struct deploy_options, ARG_TEXTS, profiles, 0, "profile", "NAME",
                        "with the services of this profile too; several"),
+            ARG_OPTION(struct deploy_options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
+                       "variables for the Compose file, in place of .env"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "remove services of the stack that are not in the file"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, adopt, 0, "adopt", NULL,

@@ -4,6 +4,7 @@
 #include "cli/call/args.h"
 
 #include "base/base.h"
+#include "cli/call/cli.h"
 #include "cli/text/table.h"
 
 #include <limits.h>
@@ -36,7 +37,7 @@ static bool is_file(const char *word)
 }
 
 int project_load(const struct arg_texts *files, const char *stack, const struct arg_texts *profiles,
-                 struct compose_project *ret, struct err *err)
+                 const struct arg_texts *env_files, struct compose_project *ret, struct err *err)
 {
     struct compose_errors errors = {0};
     if (is_file(stack))
@@ -48,7 +49,9 @@ int project_load(const struct arg_texts *files, const char *stack, const struct 
                                                     .over_n = files->n ? files->n - 1 : 0,
                                                     .stack = stack,
                                                     .profiles = profiles->items,
-                                                    .profiles_n = profiles->n},
+                                                    .profiles_n = profiles->n,
+                                                    .env_files = env_files->items,
+                                                    .env_files_n = env_files->n},
                           ret, &errors);
     size_t n = errors.n + errors.more;
     if (rv < 0 && n == 1) {
@@ -110,4 +113,22 @@ void project_request_release(struct deploy_request *request)
     free(request->project);
     free(request->services);
     *request = (struct deploy_request){0};
+}
+
+int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
+                 void *ret_reply, struct err *err)
+{
+    int rv = cli_call(cli, verb, request, ret_reply, err);
+    if (rv == 0 || !strstr(err->msg, "has an unknown field"))
+        return rv;
+    /* Release 0.8.0 runs no check of an image, and need not be told not to. */
+    cleanup_of(deploy_request) struct deploy_request older;
+    record_copy(&deploy_request_type, request, &older);
+    for (size_t i = 0; i < older.services_n; i++)
+        if (older.services[i].spec.health.image_check == IMAGE_CHECK_OFF)
+            older.services[i].spec.health.image_check = IMAGE_CHECK_UNSET;
+    rv = cli_call(cli, verb, &older, ret_reply, err);
+    return rv < 0 && strstr(err->msg, "has an unknown field")
+               ? err_wrap(err, "the member is too old for this file; upgrade it")
+               : rv;
 }

@@ -37,6 +37,17 @@ task() { tasks 1 "$1" | jq -r "[.[] | select(.desired == \"run\")][0].$2"; }
 is() { [[ $(task "$1" "$2") == $3 ]]; }
 prints() { "${@:2}" 2>&1 | tee /dev/stderr | grep -E -- "$1" >/dev/null; }
 
+# --- which files are read -------------------------------------------------------------------------
+
+mkdir "$LAB_RUN/files" && cd "$LAB_RUN/files" || exit 1
+echo 'services: {a: {image: "demo/busybox:1"}}' | iconv -t UTF-16 >a.yaml
+echo 'services: {b: {image: "demo/busybox:1", profiles: [more]}}' >b.yaml
+printf '%s\r\n' COMPOSE_FILE=a.yaml:b.yaml COMPOSE_PROFILES=more COMPOSE_PROJECT_NAME=one | iconv -t UTF-16 >.env
+printf '%s\r' COMPOSE_FILE=a.yaml COMPOSE_PROJECT_NAME=two >other.env
+test_case ".env names files, profiles and the stack" prints 'create +one\.b' w 1 plan
+test_case "--env-file takes its place" prints 'create +two\.a' w 1 plan --env-file other.env
+cd "$top" || exit 1
+
 # --- ports and names ------------------------------------------------------------------------------
 
 in_host 2 ip address add fd00:19::2/128 dev lo

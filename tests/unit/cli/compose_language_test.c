@@ -28,6 +28,7 @@ static void values_are_read_as_docker_compose_does(void **state)
         {"tmpfs: /x:mode=292", "\"mode\": 292"},
         {"volumes: ['v:/x']\nvolumes: {v: {driver_opts: {type: $EMPTY}}}",
          "\"volumes\": [\"app_v\"]"},
+        {"command: [\u00e9, -, \"a\\'\"]#c", "\"-\", \"a'\"]"},
         {"scale: 1_0", "\"replicas\": 10"},
         {"pids_limit: -1", "\"pids\": 4194304"},
         {"platform: arm64", "\"linux/arm64\""},
@@ -87,6 +88,7 @@ static void what_has_no_meaning_here_is_a_warning(void **state)
     (void)state;
     static const struct form rows[] = {
         {"services: {a: &a {image: i, ports: [1:1]}, b: *a}", "'a' inherits port 1/tcp too"},
+        {"devices: [vendor.example/gpu=all]", "instead of CDI names"},
         {"gpus: all", "c.yaml:4:5: services.web: 'gpus' has no effect"},
         {"cgroup_parent: x", "'cgroup_parent' has no effect"},
         {"cpu_period: 20000", "without cpu_quota"},

@@ -182,8 +182,6 @@ static void devices_and_memory_file_systems_are_read(void **state)
     check_forms(forms, ARRAY_SIZE(forms));
     static const struct form faults[] = {
         {"devices: [dev/a]", "c.yaml:4:15: services.web.devices: 'dev/a' must be an absolute path"},
-        {"devices: ['vendor.com/gpu=0']",
-         "c.yaml:4:15: services.web.devices: 'vendor.com/gpu=0': CDI devices are not supported"},
         {"devices: ['/dev/../etc:/b']", "c.yaml:4:15: services.web.devices: '/dev/../etc' must"},
         {"devices: ['/a:/b:rr']", "c.yaml:4:15: services.web.devices: 'rr' must be of the let"},
         {"devices: ['/a:/b:/c']", "c.yaml:4:15: services.web.devices: '/c' must be of the let"},
