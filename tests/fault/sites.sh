@@ -63,7 +63,7 @@ locked() {
     w "$n" unlock <<<"$key" && wait_for 10 "the open member to hold it" is_holder "$n" &&
         for other in $(others "$n"); do w "$other" unlock <<<"$key"; done
 }
-[ -z "${LONG:-}" ] || test_case "a locked member holds the address only while all are locked" locked
+long_case "a locked member holds the address only while all are locked" locked
 
 drained() {
     local n

@@ -8,6 +8,11 @@
 unset http_proxy https_proxy all_proxy HTTPS_PROXY ALL_PROXY
 eab_key=c2VjcmV0LW9mLXRoZS1leHRlcm5hbC1hY2NvdW50LTAx
 
+long_case() { [ -z "${LONG:-}" ] || test_case "$@"; }
+
+# For wait_for, when each look costs much.
+gently() { "$@" || ! sleep 0.4; }
+
 world_run() { # world_run NAME COMMAND...: in the background, until the test ends
     local name=$1
     shift
@@ -71,7 +76,7 @@ pebble_start() { # pebble_start SECONDS-OF-CERTIFICATES WANTS-EXTERNAL-ACCOUNT
 END
     PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=15 \
         world_run pebble pebble -config "$world/pebble.json" -dnsserver "$PREFIX.9:53"
-    wait_for 30 "pebble" "${ask[@]}" "https://$PREFIX.9/dir" &&
+    wait_for 30 "pebble" gently "${ask[@]}" "https://$PREFIX.9/dir" &&
         wait_for 10 "its root" "${ask[@]}" -o "$world/root" "https://$PREFIX.9:15000/roots/0" &&
         cat "$world/root" >>"$world/roots"
 }
@@ -116,7 +121,7 @@ served() { # served HOST N...
     local host=$1 n
     shift
     for n; do
-        wait_for 30 "https://$host at $n" visit "$host" "$n" || { visit "$host" "$n"; w 1 ingress ls; return 1; }
+        wait_for 30 "https://$host at $n" gently visit "$host" "$n" || { visit "$host" "$n"; w 1 ingress ls; return 1; }
     done
 }
 
@@ -130,14 +135,14 @@ renewed() { # renewed HOST COMMAND...: the command leads to another certificate
     local host=$1 before
     shift
     before=$(serial "$host" 1) && "$@" || return 1
-    wait_for 30 "another certificate" serial_differs "$host" 1 "$before" || { w 1 ingress ls; return 1; }
+    wait_for 30 "another certificate" gently serial_differs "$host" 1 "$before" || { w 1 ingress ls; return 1; }
 }
 
 findings() { w 1 status --json | jq -r '.. | objects | select(.kind == "certificate") | [.level, .about, .text, .advice] | join(" ")'; }
 
 has_finding() { findings | grep -qE -- "$1"; }
 
-complains() { wait_for 30 "the status to say '$1'" has_finding "$1" || { findings; return 1; }; }
+complains() { wait_for 30 "the status to say '$1'" gently has_finding "$1" || { findings; return 1; }; }
 
 # Four connections that ask member N for HOST, until load_end N prints how many requests failed.
 load_begin() { # load_begin HOST N

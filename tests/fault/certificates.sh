@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Certificates of sites: from a real CA that also misbehaves, from a secret, from the site CA.
-. "$(dirname "$0")/acme/lib.sh"
+# LONG adds the rarer cases.
+. "$(dirname "$0")/../e2e/acme/lib.sh"
 begin certificates 3
 load nginx 1 && world_up || exit 1
 
@@ -62,7 +63,7 @@ misbehaves() { # misbehaves FAULT WORDS
         served shop.test 1 2 3 && [ "$(serial shop.test 1)" = "$before" ]
 }
 test_case "a CA that lies leaves the old certificate" misbehaves lie "key does not belong.*next try is at"
-test_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next try is at"
+long_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next try is at"
 test_case "... and a CA that is down" misbehaves down "HTTP status 503"
 test_case "... until it is back" renewed shop.test fault
 
@@ -116,7 +117,6 @@ broken_secret() {
 test_case "a secret that breaks later leaves the old certificate" broken_secret
 
 host_up 4
-host_up 5
 restored() {
     local before
     before=$(orders)
@@ -131,10 +131,11 @@ restored() {
 test_case "a backup that is restored with the site key orders nothing" restored
 host_down 4
 
+[ -z "${LONG:-}" ] || host_up 5
 restored_without() {
     dns shop.test A "$PREFIX.5" && w 5 restore "$world/backup" | grep "issued again" && served shop.test 5
 }
-test_case "... and without it, certificates are ordered again" restored_without
+long_case "... and without it, certificates are ordered again" restored_without
 host_down 5
 dns shop.test A "$PREFIX".{1,2,3}
 for stack in zone hook own; do w 1 rm $stack >/dev/null; done
@@ -151,7 +152,7 @@ rotated() {
     renewed shop.test w 1 ingress key --rotate && ! w 1 ingress key | cmp - "$world/key" &&
         w 1 ingress ca >"$world/new.crt" && ! cmp "$world"/{site,new}.crt && roots=$world/new.crt served nas.test 1 2 3
 }
-test_case "a new site key replaces every certificate" rotated
+long_case "a new site key replaces every certificate" rotated
 
 has_orders() { [ "$(orders "$1")" -ge "$2" ]; }
 
