@@ -163,12 +163,13 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
     r->services = value;
     p->services = mem_alloc(value->n, sizeof(*p->services));
     r->drafts = mem_alloc(value->n, sizeof(*r->drafts));
+    cleanup_free bool *chosen = compose_choose_services(r);
     for (size_t i = 0; i < value->n; i++) {
         const struct yaml_pair *pair = &value->pairs[i];
         size_t at = p->services_n;
         compose_check_name(r, pair->key, pair->key->text);
         size_t before = compose_enter(r, pair->key->text);
-        if (compose_profile_is_active(r, pair->value)) {
+        if (chosen ? chosen[i] : compose_profile_is_active(r, pair->value)) {
             p->services[at].name = str_copy(pair->key->text);
             r->drafts[at] = (struct compose_draft){&p->services[at], .index = at, .key = pair->key};
             p->services_n++;
@@ -177,7 +178,7 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
         }
         compose_leave(r, before);
     }
-    if (p->services_n == 0)
+    if (p->services_n == 0 && !chosen)
         compose_error(r, value, "no service is in an active profile; name one with --profile");
 }
 

@@ -40,6 +40,7 @@ enum {
 
 struct compose_service {
     char *name;
+    char *written; /* its name in the file, where that is another */
     struct spec spec;
 } RECORD_AS(compose_service, "service");
 
@@ -59,8 +60,8 @@ struct compose_project {
     size_t own_networks_n;
     struct deploy_volume *own_volumes; /* likewise */
     size_t own_volumes_n;
-    char **
-        host_folders; /* writable absolute mounts that Docker Compose creates if they are missing */
+    /* Writable absolute mounts, which Docker Compose creates if they are missing. */
+    char **host_folders;
     size_t host_folders_n;
     /* Configs and secrets that the services have and that are not external: kind, base, data and
      * labels. In specs they go by "base". */
@@ -72,10 +73,10 @@ struct compose_project {
 typedef const char *(*compose_lookup_cb)(void *data, const char *name);
 
 struct compose_options {
-    const char
-        *file;               /* NULL: those of $COMPOSE_FILE, else compose.yaml, compose.yml,
-                                docker-compose.yaml or        docker-compose.yml of the working directory, the
-                                first there is;        compose.override.yml or its like goes over it, if there */
+    /* NULL: those of $COMPOSE_FILE, else the first of compose.yaml, compose.yml,
+     * docker-compose.yaml and docker-compose.yml in the working directory, with
+     * compose.override.yml or its like. */
+    const char *file;
     const char *const *over; /* more files, each merged over those before it; their relative paths
                                 start at the folder of @file */
     size_t over_n;
@@ -84,6 +85,8 @@ struct compose_options {
     size_t profiles_n;            /* 0: those of $COMPOSE_PROFILES */
     const char *const *env_files; /* read in place of .env; none: those of $COMPOSE_ENV_FILES */
     size_t env_files_n;
+    const char *const *services; /* only these and what they need; none: all */
+    size_t services_n;
     compose_lookup_cb lookup; /* NULL: getenv(3), then the file .env beside the Compose file */
     void *lookup_data;
 };

@@ -105,7 +105,7 @@ static void replace(char **name, const char *from, const char *to)
 static void rename_service(struct reader *r, const struct compose_draft *draft)
 {
     struct compose_service *service = draft->service;
-    cleanup_free char *written = service->name;
+    char *written = service->written = service->name;
     service->name = cluster_name(r, written);
     compose_warn(r, draft->key,
                  "service '%.64s' is called '%s' in commands; other services find it by both names",

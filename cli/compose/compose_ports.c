@@ -116,7 +116,9 @@ static bool is_published(struct reader *r, const struct compose_draft *draft, co
             /* Files name a port for IPv4 and again for IPv6. */
             *ret_clash = i != draft->index || !record_equal(&port_spec_type, other, port);
             if (*ret_clash)
-                compose_error(r, at, "port %lld/%s is published by service '%s' already",
+                compose_error(r, at,
+                              "port %lld/%s is published by service '%s' already; --service "
+                              "deploys only some",
                               (long long)port->published, protocol_names[port->protocol],
                               service->name);
             return true;

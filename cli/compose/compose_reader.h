@@ -421,6 +421,10 @@ void compose_settle_deploy(struct reader *r, struct compose_draft *draft);
 /* compose_profiles.c: true when the service of @service is in an active profile or in none */
 bool compose_profile_is_active(struct reader *r, const struct yaml *service);
 
+/* compose_choice.c: for each of r->services, whether options->services asks for it; NULL when that
+ * is empty. The caller frees. */
+bool *compose_choose_services(struct reader *r);
+
 /* compose_rollout.c: deploy.update_config and deploy.rollback_config */
 void compose_read_update(struct reader *r, const struct yaml *value, void *object);
 void compose_read_rollback(struct reader *r, const struct yaml *value, void *object);

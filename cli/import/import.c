@@ -14,9 +14,7 @@
 #include "cli/text/units.h"
 
 struct import_options {
-    struct arg_texts files;
-    struct arg_texts profiles;
-    struct arg_texts env_files;
+    struct project_options project;
     bool dry_run;
     bool yes;
     bool force;
@@ -130,9 +128,9 @@ static int choose_files(struct import *im, const struct import_options *o, struc
                        im->name);
     if (!im->swarm && docker_get(container, "Config/Labels/" LABEL_STACK))
         return err_set(err, ERR_INVALID, "%s is a Swarm's stack: import it on a manager", im->name);
-    for (size_t i = 0; i < o->files.n; i++)
-        buf_append(paths, o->files.items[i], strlen(o->files.items[i]) + 1);
-    if (o->files.n > 0)
+    for (size_t i = 0; i < o->project.files.n; i++)
+        buf_append(paths, o->project.files.items[i], strlen(o->project.files.items[i]) + 1);
+    if (o->project.files.n > 0)
         return 0;
     return im->swarm ? write_file(im, paths, err) : find_files(container, paths, err);
 }
@@ -203,10 +201,12 @@ static int carry_out(struct import *im, const struct import_options *o,
     step_add(&deploy, STEP("wherry", "deploy", im->project.name, o->timeout_ms ? timeout : NULL));
     for (size_t i = 0; i < files->n; i++)
         step_add(&deploy, STEP("-f", files->items[i]));
-    for (size_t i = 0; i < o->profiles.n; i++)
-        step_add(&deploy, STEP("--profile", o->profiles.items[i]));
-    for (size_t i = 0; i < o->env_files.n; i++)
-        step_add(&deploy, STEP("--env-file", o->env_files.items[i]));
+    for (size_t i = 0; i < o->project.profiles.n; i++)
+        step_add(&deploy, STEP("--profile", o->project.profiles.items[i]));
+    for (size_t i = 0; i < o->project.env_files.n; i++)
+        step_add(&deploy, STEP("--env-file", o->project.env_files.items[i]));
+    for (size_t i = 0; i < o->project.services.n; i++)
+        step_add(&deploy, STEP("--service", o->project.services.items[i]));
     int rv = import_switch(im, deploy.words, err);
     free(deploy.words);
     return rv;
@@ -222,8 +222,9 @@ static int import_one(struct import *im, const struct import_options *o, struct 
     struct arg_texts files = {items, 0};
     for (size_t at = 0; at < paths.len; at += strlen(paths.data + at) + 1)
         items[files.n++] = paths.data + at;
-    if (project_load(&files, im->name, &o->profiles, &o->env_files, &im->project, err) < 0 ||
-        import_survey(im, err) < 0)
+    struct project_options found = o->project;
+    found.files = files;
+    if (project_load(&found, im->name, &im->project, err) < 0 || import_survey(im, err) < 0)
         return err->code;
     if (im->cli->json)
         cli_print_json_one(im->cli, &import_plan_type, &im->plan);
@@ -274,12 +275,7 @@ const struct command command_import = {
                 "  wherry import --yes shop\n",
     .options =
         (const struct arg_option[]){
-            OPTION(ARG_TEXTS, files, 'f', "file", "FILE",
-                   "use this Compose file; several are merged"),
-            OPTION(ARG_TEXTS, profiles, 0, "profile", "NAME",
-                   "with the services of this profile too; several"),
-            OPTION(ARG_TEXTS, env_files, 0, "env-file", "FILE",
-                   "variables for the Compose file, in place of .env"),
+            PROJECT_OPTIONS(struct import_options),
             OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only show the plan"),
             OPTION(ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
             OPTION(ARG_FLAG, force, 0, "force", NULL, "go on although something is not kept"),

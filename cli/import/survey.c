@@ -170,7 +170,7 @@ static int add_container(struct import *im, const json_t *container, struct err 
     const struct compose_service *service = NULL;
     json_t *mount;
     for (size_t i = 0; i < im->project.services_n; i++)
-        if (str_equal(im->project.services[i].name, name))
+        if (str_equal(im->project.services[i].written ?: im->project.services[i].name, name))
             service = &im->project.services[i];
     if (!service) {
         if (docker_runs(container))

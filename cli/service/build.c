@@ -7,9 +7,7 @@
 #include "cli/service/project.h"
 
 struct options {
-    struct arg_texts files;
-    struct arg_texts profiles;
-    struct arg_texts env_files;
+    struct project_options project;
     const char *stack;
     struct build_options builds;
 };
@@ -29,7 +27,7 @@ static int run_build(struct cli *cli, const void *options, int words_n, char **w
     builds.build = true;
     builds.services = words;
     builds.services_n = (size_t)words_n;
-    if (project_load(&o->files, o->stack, &o->profiles, &o->env_files, &project, err) < 0 ||
+    if (project_load(&o->project, o->stack, &project, err) < 0 ||
         project_build(cli, &project, &builds, &report, err) < 0)
         return err->code;
     report.changes = report.items_n > 0;
@@ -54,12 +52,7 @@ const struct command command_build = {
                 "  wherry build --no-cache --node n2 && wherry deploy\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct options, ARG_TEXTS, files, 'f', "file", "FILE",
-                       "a Compose file (default: compose.yaml); several are merged"),
-            ARG_OPTION(struct options, ARG_TEXTS, profiles, 0, "profile", "NAME",
-                       "with the services of this profile too; several"),
-            ARG_OPTION(struct options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
-                       "variables for the Compose file, in place of .env"),
+            PROJECT_OPTIONS(struct options),
             ARG_OPTION(struct options, ARG_TEXT, stack, 0, "stack", "STACK",
                        "for this stack (default: the file's name:, or the folder's name)"),
             ARG_OPTION(struct options, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",

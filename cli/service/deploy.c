@@ -22,9 +22,7 @@ enum {
  */
 
 struct plan_options {
-    struct arg_texts files;
-    struct arg_texts profiles;
-    struct arg_texts env_files;
+    struct project_options project;
     bool prune;
     bool adopt;
     bool pull;
@@ -46,8 +44,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     struct compose_project project;
     struct deploy_request request;
     struct plan_reply plan;
-    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &o->env_files, &project,
-                     err) < 0)
+    if (project_load(&o->project, words_n ? words[0] : NULL, &project, err) < 0)
         return err->code;
     cleanup_of(plan_reply) struct plan_reply mounts = {0};
     cleanup_of(plan_reply) struct plan_reply images = {0};
@@ -92,12 +89,7 @@ const struct command command_plan = {
                 "  wherry plan -f shop/compose.yaml --json\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct plan_options, ARG_TEXTS, files, 'f', "file", "FILE",
-                       "a Compose file (default: compose.yaml); several are merged"),
-            ARG_OPTION(struct plan_options, ARG_TEXTS, profiles, 0, "profile", "NAME",
-                       "with the services of this profile too; several"),
-            ARG_OPTION(struct plan_options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
-                       "variables for the Compose file, in place of .env"),
+            PROJECT_OPTIONS(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "as a deploy with --prune"),
             ARG_OPTION(struct plan_options, ARG_FLAG, adopt, 0, "adopt", NULL,
@@ -122,9 +114,7 @@ const struct command command_plan = {
  */
 
 struct deploy_options {
-    struct arg_texts files;
-    struct arg_texts profiles;
-    struct arg_texts env_files;
+    struct project_options project;
     bool prune;
     bool adopt;
     bool pull;
@@ -237,19 +227,19 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     struct compose_project project;
     struct deploy_request request;
     struct deploy_reply reply;
+    if (o->prune && o->project.services.n > 0)
+        return err_set(err, ERR_INVALID,
+                       "--prune with --service would remove all other services: leave one out");
     if (o->dry_run)
         return run_plan(cli,
-                        &(struct plan_options){.files = o->files,
-                                               .profiles = o->profiles,
-                                               .env_files = o->env_files,
+                        &(struct plan_options){.project = o->project,
                                                .beside = o->beside,
                                                .builds = o->builds,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
                                                .pull = o->pull},
                         words_n, words, err);
-    if (project_load(&o->files, words_n ? words[0] : NULL, &o->profiles, &o->env_files, &project,
-                     err) < 0)
+    if (project_load(&o->project, words_n ? words[0] : NULL, &project, err) < 0)
         return err->code;
     struct build_options builds = o->builds;
     builds.pull = o->pull;
@@ -299,12 +289,7 @@ const struct command command_deploy = {
                 "  wherry deploy --detach && wherry ps\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct deploy_options, ARG_TEXTS, files, 'f', "file", "FILE",
-                       "a Compose file (default: compose.yaml); several are merged"),
-            ARG_OPTION(struct deploy_options, ARG_TEXTS, profiles, 0, "profile", "NAME",
-                       "with the services of this profile too; several"),
-            ARG_OPTION(struct deploy_options, ARG_TEXTS, env_files, 0, "env-file", "FILE",
-                       "variables for the Compose file, in place of .env"),
+            PROJECT_OPTIONS(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "remove services of the stack that are not in the file"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, adopt, 0, "adopt", NULL,

@@ -36,9 +36,10 @@ static bool is_file(const char *word)
     return word && (strchr(word, '/') || str_ends(word, ".yaml") || str_ends(word, ".yml"));
 }
 
-int project_load(const struct arg_texts *files, const char *stack, const struct arg_texts *profiles,
-                 const struct arg_texts *env_files, struct compose_project *ret, struct err *err)
+int project_load(const struct project_options *o, const char *stack, struct compose_project *ret,
+                 struct err *err)
 {
+    const struct arg_texts *files = &o->files;
     struct compose_errors errors = {0};
     if (is_file(stack))
         return err_set(err, ERR_INVALID,
@@ -48,10 +49,12 @@ int project_load(const struct arg_texts *files, const char *stack, const struct 
                                                     .over = files->n ? files->items + 1 : NULL,
                                                     .over_n = files->n ? files->n - 1 : 0,
                                                     .stack = stack,
-                                                    .profiles = profiles->items,
-                                                    .profiles_n = profiles->n,
-                                                    .env_files = env_files->items,
-                                                    .env_files_n = env_files->n},
+                                                    .profiles = o->profiles.items,
+                                                    .profiles_n = o->profiles.n,
+                                                    .env_files = o->env_files.items,
+                                                    .env_files_n = o->env_files.n,
+                                                    .services = o->services.items,
+                                                    .services_n = o->services.n},
                           ret, &errors);
     size_t n = errors.n + errors.more;
     if (rv < 0 && n == 1) {

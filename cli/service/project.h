@@ -5,21 +5,37 @@
 #ifndef WHERRY_CLI_SERVICE_PROJECT_H
 #define WHERRY_CLI_SERVICE_PROJECT_H
 
+#include "cli/call/args.h"
 #include "cli/compose/compose.h"
 #include "cluster/api.h"
 
+struct cli;
 struct err;
 
-struct arg_texts;
-struct cli;
+/* What the command line says about the Compose files; see struct compose_options. */
+struct project_options {
+    struct arg_texts files;
+    struct arg_texts profiles;
+    struct arg_texts env_files;
+    struct arg_texts services;
+};
 
-/* Read the Compose files @files, each merged over those before it (none: the usual names), for the
- * stack @stack (NULL: the file's), with the services of @profiles and the variables of @env_files
- * (none: .env). Warnings and errors are printed to stderr, one a line, and a file that was found
- * beside the usual one; then *err sums up. On success release *@ret with compose_project_release().
- */
-int project_load(const struct arg_texts *files, const char *stack, const struct arg_texts *profiles,
-                 const struct arg_texts *env_files, struct compose_project *ret, struct err *err);
+/* Their rows, for options of @type with a member `project`. */
+#define PROJECT_OPTIONS(type)                                                                      \
+    ARG_OPTION(type, ARG_TEXTS, project.files, 'f', "file", "FILE",                                \
+               "a Compose file (default: compose.yaml); several are merged"),                      \
+        ARG_OPTION(type, ARG_TEXTS, project.profiles, 0, "profile", "NAME",                        \
+                   "with the services of this profile too; several"),                              \
+        ARG_OPTION(type, ARG_TEXTS, project.env_files, 0, "env-file", "FILE",                      \
+                   "variables for the Compose file, in place of .env"),                            \
+        ARG_OPTION(type, ARG_TEXTS, project.services, 0, "service", "NAME",                        \
+                   "only this service and those it depends on; several")
+
+/* Read the Compose files for the stack @stack (NULL: the file's). Warnings and errors are printed
+ * to stderr, one a line, and a file that was found beside the usual one; then *err sums up. On
+ * success release *@ret with compose_project_release(). */
+int project_load(const struct project_options *options, const char *stack,
+                 struct compose_project *ret, struct err *err);
 
 /* What asks a member to deploy @project. Borrows from it, but for what project_request_release()
  * frees. Its identity is the host and the folder of the first file. */

@@ -297,6 +297,10 @@ static int prepare_mounts(struct agent_job *job, char **paths)
         } else if (m->kind == MOUNT_VOLUME) {
             cleanup_free char *name = volume_name(job, m, i);
             rv = prepare_volume(job, i, name, &paths[i]);
+        } else if (str_ends(m->source, "/docker.sock") && !file_exists(m->source)) {
+            /* Published files take Docker for granted, mostly for an extra. */
+            log_warn("node", "%s runs without %s: there is no Docker here", job->id, m->source);
+            paths[i] = str_copy("");
         } else if (m->create_source) {
             rv = make_source(m->source, &job->err);
         }

@@ -95,23 +95,26 @@ static struct container_mount *mounts_of(const struct container_of *from, size_t
     const struct spec *s = from->spec;
     size_t files = from->file_sources ? s->configs_n + s->secrets_n : 0;
     struct container_mount *mounts = mem_alloc(s->mounts_n + files, sizeof(*mounts));
+    size_t n = 0;
     for (size_t i = 0; i < s->mounts_n; i++) {
         const struct mount_spec *m = &s->mounts[i];
         char *here = from->mount_sources ? from->mount_sources[i] : NULL;
-        mounts[i] = (struct container_mount){.source = here ? here : m->source,
-                                             .target = m->target,
-                                             .read_only = m->read_only,
-                                             .fill = m->kind == MOUNT_VOLUME && !m->no_copy &&
-                                                     !*str_or_empty(m->subpath),
-                                             .propagation = m->propagation};
+        if (here && !*here)
+            continue;
+        mounts[n++] = (struct container_mount){.source = here ? here : m->source,
+                                               .target = m->target,
+                                               .read_only = m->read_only,
+                                               .fill = m->kind == MOUNT_VOLUME && !m->no_copy &&
+                                                       !*str_or_empty(m->subpath),
+                                               .propagation = m->propagation};
     }
     for (size_t i = 0; i < files; i++) {
         const struct content_ref *ref =
             i < s->configs_n ? &s->configs[i] : &s->secrets[i - s->configs_n];
-        mounts[s->mounts_n + i] = (struct container_mount){
+        mounts[n++] = (struct container_mount){
             .source = from->file_sources[i], .target = ref->target, .read_only = true};
     }
-    *ret_n = s->mounts_n + files;
+    *ret_n = n;
     return mounts;
 }
 

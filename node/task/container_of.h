@@ -23,7 +23,7 @@ struct container_of {
     const char *node_address;   /* what "host-gateway" means; NULL: nothing */
     const char *netns;          /* path of its network namespace */
     const char *resolv_conf;    /* NULL: what asks our resolver */
-    char *const *mount_sources; /* of each mount: its folder here; NULL: as the spec says */
+    char *const *mount_sources; /* each mount's folder here; NULL: the spec's; "": left out */
     char *const *file_sources;  /* of each config, then of each secret: its file here */
 };
 

@@ -120,7 +120,11 @@ static json_t *limits_json(const struct bundle *b)
         cleanup_free char *type = str_printf("RLIMIT_%s", u->name);
         for (char *c = type; *c; c++)
             *c = (char)toupper((unsigned char)*c);
-        add_limit(limits, type, u->soft, u->hard);
+        if (strcmp(u->name, "nofile") == 0)
+            add_limit(limits, type, machine_nofile(b->machine, u->soft),
+                      machine_nofile(b->machine, u->hard));
+        else
+            add_limit(limits, type, u->soft, u->hard);
     }
     int64_t own = b->machine->hard[RLIMIT_NOFILE];
     int64_t hard = own >= 0 && own < NOFILE_HARD ? own : NOFILE_HARD;

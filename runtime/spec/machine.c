@@ -131,13 +131,19 @@ static int check_controllers(const struct machine *m, const struct container_spe
     return 0;
 }
 
+int64_t machine_nofile(const struct machine *m, int64_t wanted)
+{
+    int64_t own = m->hard[RLIMIT_NOFILE];
+    return !may_raise(m) && own >= 0 && (wanted < 0 || wanted > own) ? own : wanted;
+}
+
 static int check_ulimits(const struct machine *m, const struct container_spec *spec,
                          struct err *err)
 {
     for (size_t i = 0; i < spec->options.ulimits_n && !may_raise(m); i++) {
         const struct ulimit_spec *u = &spec->options.ulimits[i];
         int64_t own = m->hard[ulimit_number(u->name)];
-        if (own >= 0 && (u->hard < 0 || u->hard > own))
+        if (own >= 0 && (u->hard < 0 || u->hard > own) && !str_equal(u->name, "nofile"))
             return err_set(err, ERR_UNSUPPORTED,
                            "ulimits: %s above %lld, the daemon's own hard limit, which it cannot "
                            "raise without CAP_SYS_RESOURCE; raise it where the daemon is started",

@@ -44,6 +44,10 @@ struct machine {
 /* Look. Cannot fail: what cannot be read is not there. */
 void machine_read(const struct runtime *rt, struct machine *ret);
 
+/* The limit of open files that a container gets for @wanted (-1: none). Published files ask for a
+ * million to be safe, so a daemon that may not raise its own limit, as in LXC, gives that. */
+int64_t machine_nofile(const struct machine *machine, int64_t wanted);
+
 /* ERR_UNSUPPORTED with the field's name for what @spec asks of a machine and this one has not,
  * ERR_INVALID for values it cannot have. Pure. */
 int machine_check(const struct machine *machine, const struct container_spec *spec,

@@ -7,7 +7,7 @@ screen() { tmux -L "$LAB" "$@"; }
 trap 'screen kill-server 2>/dev/null; finish' EXIT
 file=$(compose app <<'YAML'
 name: shop
-services: {website: {image: "demo/none:1", deploy: {replicas: 0}}}
+services: {website: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}}
 YAML
 )
 w 1 deploy -d -f "$file" >/dev/null || exit 1

@@ -50,7 +50,7 @@ services:
     stop_signal: SIGKILL
     ports: ["8080:80"]
     networks: [default, proxy]
-    volumes: ["data:/data", /cache]
+    volumes: ["data:/data", "./uploads:/uploads", /cache]
 volumes: {data: {}}
 networks: {proxy: {external: true}}
 YAML
@@ -59,7 +59,7 @@ cd "$(dirname "$file")" || exit
 docker network create proxy >/dev/null
 test_case "Docker runs a project" env PASSWORD=sesame $(command -v docker-compose || echo docker compose) -f compose.yaml up -d
 web=$(docker ps -q)
-docker exec "$web" sh -c 'echo sold >/data/page; echo warm >/cache/file; chown 70:71 /data /data/page; chmod 750 /data'
+docker exec "$web" sh -c 'echo sold >/data/page; echo warm >/cache/file; echo photo >/uploads/file; chown 70:71 /data /data/page; chmod 750 /data'
 cd "$LAB_RUN" || exit
 
 test_case "it is listed" has '^shop +compose +1' w 1 import
@@ -90,8 +90,8 @@ test_case "an interrupted import goes back" interrupted
 docker exec "$web" sh -c 'echo more >/data/page'
 test_case "the import" w 1 import --yes --replace-volumes shop
 test_case "another member serves the last write" wait_for 20 "the page" serves 2 8080 more
-test_case "owners and modes are kept" has '^70:71:750 70:71:644 warm$' \
-    w 1 exec shop.web sh -c 'echo $(stat -c %u:%g:%a /data /data/page) $(cat /cache/file)'
+test_case "owners and modes are kept" has '^70:71:750 70:71:644 warm photo$' \
+    w 1 exec shop.web sh -c 'echo $(stat -c %u:%g:%a /data /data/page) $(cat /cache/file /uploads/file)'
 test_case "Docker keeps container and data" has '^more$' eval 'in_docker 0 && docker cp $web:/data/page - | tar -xO'
 test_case "the file deploys as unchanged" has 'Nothing to do' w 1 deploy -f "$file"
 test_case "a second import is refused" says 'has a stack shop already' w 1 import --yes shop

@@ -150,6 +150,26 @@ w 1 restart care.db >/dev/null
 test_case "it follows a restart too" wait_for 30 "its restart" is care.web revision 3
 w 1 rm care >/dev/null
 
+# --- a part of a file -----------------------------------------------------------------------------
+
+file=$(compose part <<YAML
+$serve
+services:
+  db: {<<: *serve, volumes: ["$LAB_RUN/docker.sock:/var/run/docker.sock"]}
+  cache: {<<: *serve, depends_on: {db: {condition: service_started}}}
+  app: {<<: *serve, ports: ["9000:80"], links: ["cache:redis"]}
+  demo: {<<: *serve, ports: ["9000:80"]}
+YAML
+)
+test_case "two services with one port: the way out is named" says 'already; --service' w 1 deploy -f "$file"
+test_case "an unknown service" says "no service 'ap' in" w 1 deploy -f "$file" --service ap
+test_case "--service does not prune" says 'would remove all other' w 1 deploy -f "$file" --service app --prune
+test_case "one service is deployed" w 1 deploy -f "$file" --service app
+test_case "with what it needs" [ "$(w 1 ls -q | grep ^part | sort | xargs)" = "part.app part.cache part.db" ]
+test_case "a missing socket of Docker is left out" w 1 exec part.db test ! -e /var/run/docker.sock
+test_case "and not created" [ ! -e "$LAB_RUN/docker.sock" ]
+w 1 rm part >/dev/null
+
 # --- hooks ----------------------------------------------------------------------------------------
 
 mkdir -m 777 "$LAB_RUN/out"

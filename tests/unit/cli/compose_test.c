@@ -417,9 +417,10 @@ static void ports_and_mounts_are_checked(void **state)
          "c.yaml:4:45: services.web.ports.mode: 'lan' must be"},
         {"ports: ['1-2000:1-2000']", "c.yaml:4:13: services.web.ports: more than 1024 ports"},
         {"ports: [1:1, 1:2]", "c.yaml:4:18: services.web.ports: port 1/tcp is published by "
-                              "service 'web' already"},
+                              "service 'web' already; --service deploys only some"},
         {"services: {a: {image: i, ports: [1:1]}, b: {image: i, ports: [1:1]}}",
-         "c.yaml:1:63: services.b.ports: port 1/tcp is published by service 'a' already"},
+         "c.yaml:1:63: services.b.ports: port 1/tcp is published by service 'a' already; --service "
+         "deploys only some"},
         {"volumes: ['d:/b']", "c.yaml:4:15: services.web.volumes: no volume 'd'; declare it"},
         {"volumes: ['/d:/']", "c.yaml:4:15: services.web.volumes: nothing can be mounted over"},
         {"volumes: ['/d:b']", "c.yaml:4:15: services.web.volumes: the place in the container"},

@@ -29,6 +29,7 @@ static struct tmpfs_spec scratch[] = {{.target = "/scratch",
                                        .mode = 0750,
                                        TEXTS(options, "uid=1000", "exec")}};
 static struct ulimit_spec limits[] = {{"nofile", 100, 200}, {"core", 0, 0}};
+static struct ulimit_spec plenty[] = {{"nofile", 1000000, 1000000}};
 static struct ulimit_spec endless[] = {{"fsize", -1, -1}};
 static struct device_spec fuse[] = {{.source = "/dev/zero", .target = "/dev/nothing"}};
 static struct device_spec only_read[] = {
@@ -95,6 +96,10 @@ static const struct option_case cases[] = {
      "ulimit -n; ulimit -Hn; ulimit -c",
      {"100\n200\n0\n"}},
     {"endless", {.options = {.ulimits = endless, .ulimits_n = 1}}, "ulimit -Hf", {"unlimited\n"}},
+    {"plenty",
+     {.options = {.ulimits = plenty, .ulimits_n = 1}},
+     "[ $(ulimit -n) -gt 1024 ] && echo raised",
+     {"raised\n"}},
     {"nofile", {0}, "ulimit -n", {"1024\n"}},
     {"pid-host", {.options = {.pid = "host"}}, "ls -d /proc/$PPID; echo $$", {"!\n1\n", "/proc/"}},
     {"pid-own", {0}, "echo pid $$", {"pid 1\n"}},
@@ -279,7 +284,7 @@ static void test_shared_mounts(void **unused)
 static void test_refused(void **unused)
 {
     (void)unused;
-    static struct ulimit_spec high[] = {{"nofile", 1, 1 << 30}}, odd[] = {{"x", 1, 1}};
+    static struct ulimit_spec high[] = {{"msgqueue", 1, 1 << 30}}, odd[] = {{"x", 1, 1}};
     static struct device_spec gone[] = {{.source = "/dev/no-such"}},
                               file[] = {{.source = "/etc/passwd"}};
     struct io_spec no_disk[] = {{"/dev/null", 1}};
@@ -291,7 +296,7 @@ static void test_refused(void **unused)
     } refused[] = {
         {{.options = {TEXTS(cap_add, "NOPE")}}, ERR_INVALID, "cap_add"},
         {{.options = {TEXTS(cap_drop, "CAP_NOPE")}}, ERR_INVALID, "cap_drop"},
-        {{.options = {.ulimits = high, .ulimits_n = 1}}, ERR_UNSUPPORTED, "ulimits: nofile"},
+        {{.options = {.ulimits = high, .ulimits_n = 1}}, ERR_UNSUPPORTED, "ulimits: msgqueue"},
         {{.options = {.ulimits = odd, .ulimits_n = 1}}, ERR_INVALID, "ulimits"},
         {{.options = {.devices = gone, .devices_n = 1}}, ERR_NOTFOUND, "/dev/no-such"},
         {{.options = {.devices = file, .devices_n = 1}}, ERR_INVALID, "no device"},
