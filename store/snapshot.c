@@ -209,9 +209,12 @@ void store_digest(struct store *store, unsigned char out[32])
     for (size_t i = 0; i < ARRAY_SIZE(queries); i++)
         digest_query(store, digest, queries[i]);
     /* Not there in earlier releases: a state without any is the same as theirs. */
-    if (store_count(store, TABLE_REGISTRY) > 0)
-        digest_query(store, digest, "SELECT * FROM registry ORDER BY id");
-    if (store_count(store, TABLE_JOB_RUN) > 0)
-        digest_query(store, digest, "SELECT * FROM job_run ORDER BY id");
+    for (enum table t = TABLE_REGISTRY; t < TABLE_MAX; t++) {
+        /* Release 0.8.0 leaves these two out, and our digests are compared with its own. */
+        if (t == TABLE_CONTENT || t == TABLE_DNS_RECORD || store_count(store, t) == 0)
+            continue;
+        cleanup_free char *query = str_printf("SELECT * FROM %s ORDER BY id", table_info(t)->name);
+        digest_query(store, digest, query);
+    }
     digest_final(digest, out);
 }
