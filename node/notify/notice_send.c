@@ -82,6 +82,8 @@ static void form_discord(struct form *f)
     for (char *c = text; (c = strchr(c, '`'));)
         *c = '\'';
     cleanup_free char *all = str_printf("%s\n```\n%s\n```", f->notice->title, text);
+    if (!strstr(f->url.data, "wait=")) /* or Discord reports success for a message that it drops */
+        buf_puts(&f->url, strchr(f->url.data, '?') ? "&wait=true" : "?wait=true");
     put_string(f, "{\"allowed_mentions\": {\"parse\": []}, \"content\": ", all, "}");
 }
 
@@ -177,7 +179,8 @@ static void fill(struct form *f, enum notifier_kind kind, const char **to)
         break;
     case NOTIFIER_TELEGRAM:
         end_path(f, "/sendMessage");
-        put_string(f, "{\"chat_id\": ", a->to[0], ", \"disable_web_page_preview\": true");
+        put_string(f, "{\"chat_id\": ", a->to[0],
+                   ", \"link_preview_options\": {\"is_disabled\": true}");
         put_string(f, ", \"text\": ", all, "}");
         break;
     case NOTIFIER_MAIL:

@@ -17,7 +17,6 @@ told() { # told PATH problems|resolved TEXT [MOST]: at least once, about or with
         "[.[] | select(.path == \$path) | .body.$2[] | select(.about + \": \" + .text | contains(\$text))] | length >= 1 and length <= ${4:-infinite}" "$inbox"
 }
 notifier() { w 1 notify ls --json | jq -e ".[] | select(.name == \"$1\") | $2"; } # notifier NAME CONDITION
-settled() { w "$1" notify ls --json | jq -e 'all(.state != "sending")'; }
 add() { w 1 notify add --after 1s "$@" >/dev/null; }
 
 test_case "no URL" says "must begin with https://HOST" add file:///x
@@ -65,15 +64,17 @@ form "a webhook gets the problem and its remedy" '.path == "/all" and .body.leve
 form ntfy '.path == "/topic" and .headers.Title == "Wherry: blog.web is broken" and .headers.Authorization == "Bearer tk_1" and (.body | test("é"))'
 form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.message | test("no task runs"))'
 form Slack '.path == "/slack" and (.body.text | test("&lt;!here&gt;"))'
-form Discord '.path == "/discord" and .body.allowed_mentions.parse == [] and (.body.content | test("```[^`]*here[^`]*```"))'
+form Discord '.path == "/discord?wait=true" and .body.allowed_mentions.parse == [] and (.body.content | test("```[^`]*here[^`]*```"))'
 form Matrix '.method == "PUT" and (.path | test("^/_matrix/client/v3/rooms/%21room%3Ax.test/send/m.room.message/.")) and .body.msgtype == "m.text"'
-form Telegram '.path == "/bot1:key/sendMessage" and .body.chat_id == "-42"'
+form Telegram '.path == "/bot1:key/sendMessage" and .body.chat_id == "-42" and .body.link_preview_options.is_disabled'
 form mail '.to == ["a@x.test", "b@x.test"] and .login and .subject == "Wherry: blog.web is broken" and (.body | test("<!here>`é"))'
 test_case "a message that may have arrived is not tried again" wait_for 20 "that" notifier mute '.state == "failed"'
 w 1 notify rm ntfy gotify slack discord matrix telegram mail
+wait_for 20 "word of blog" told /all problems blog.web
 w 1 rm blog >/dev/null
 
-wait_for 20 "no message under way" settled 1
+# A leader that dies while it sends holds the notifier up for a minute.
+test_case "the end of a problem is told" wait_for 30 "it" notifier all '.state == "ok" and all(.alerts[]; .about != "blog.web")'
 lost=$(leader 1)
 daemon_kill "$lost"
 test_case "the loss of the leader is told" wait_for 30 "it" told /all problems "n$lost: down for"
