@@ -88,6 +88,8 @@ const struct command command_image_outdated = {
         "Ask the registries whether each service's tag has moved, and for newer versions of the\n"
         "same form: 1.27.3-alpine is followed by 1.27.4-alpine, not by 1.28 or 1.28.0-rc1.\n"
         "No layer is downloaded. -q prints only the names of outdated services.\n\n"
+        "The name of a loaded image stays private: unless its deploy found an image in a\n"
+        "registry, it is looked up only when you name its stack or service.\n\n"
         "'wherry deploy --pull' follows a moved tag; for a newer version, change the Compose\n"
         "file. 'x-wherry: {update: {only: patch}}' does both every day.",
     .examples = "  wherry image outdated\n"

@@ -137,12 +137,14 @@ static bool is_same(const struct image_ref *a, const struct image_ref *b)
            str_equal(a->repository, b->repository) && str_equal(a->registry, b->registry);
 }
 
-static struct survey *survey_of(struct daemon *d, const struct image_ref *ref, bool cached)
+/* NULL: there is none yet, and we may not ask. */
+static struct survey *survey_of(struct daemon *d, const struct image_ref *ref, bool cached,
+                                bool may_ask)
 {
     struct survey **link = &d->outdated->surveys;
     while (*link && !is_same(&(*link)->ref, ref))
         link = &(*link)->next;
-    if (*link && (cached || (*link)->pending))
+    if (!may_ask || (*link && (cached || (*link)->pending)))
         return *link;
     if (!*link)
         *link = mem_alloc(1, sizeof(**link));
@@ -163,18 +165,32 @@ static void forget_until(struct outdated *o, int64_t now_ms)
     }
 }
 
-static void add_service(struct inquiry *q, const struct service *s, bool cached)
+/* Any other image may have come from an archive: its name is private, and a stranger may own it in
+ * the registry. A deploy learns the architectures only from a registry that has the image. */
+static bool is_from_registry(const struct spec *spec)
+{
+    return *str_or_empty(spec->image_architectures) || spec->pull_policy == PULL_ALWAYS ||
+           *str_or_empty(spec->auto_update.schedule);
+}
+
+static void add_service(struct inquiry *q, const struct service *s, bool cached, bool named)
 {
     struct image_ref ref;
     struct err err;
-    bool asks = outdated_ref(&s->spec, &ref, &err) == 0;
-    q->awaited[q->reply.images_n] = asks ? survey_of(q->call->daemon, &ref, cached) : NULL;
+    struct survey *survey = NULL;
+    bool may_ask = is_from_registry(&s->spec) || (named && !cached);
+    if (outdated_ref(&s->spec, &ref, &err) == 0 &&
+        !(survey = survey_of(q->call->daemon, &ref, cached, may_ask)))
+        err_set(&err, ERR_UNSUPPORTED,
+                "it may be a loaded image; 'wherry image outdated %s.%s' asks %.100s", s->stack,
+                s->name, ref.registry);
+    q->awaited[q->reply.images_n] = survey;
     q->reply.images[q->reply.images_n++] =
         (struct outdated_image){.stack = str_copy(s->stack),
                                 .service = str_copy(s->name),
                                 .image = str_copy(s->spec.image),
-                                .state = asks ? FRESHNESS_PENDING : FRESHNESS_UNKNOWN,
-                                .reason = asks ? NULL : str_copy(err.msg)};
+                                .state = survey ? FRESHNESS_PENDING : FRESHNESS_UNKNOWN,
+                                .reason = survey ? NULL : str_copy(err.msg)};
 }
 
 void outdated_serve(struct api_call *c, const struct outdated_request *request)
@@ -204,7 +220,7 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request)
         cleanup_free char *title = str_printf("%s.%s", s->stack, s->name);
         if (!s->removed && caller_sees(&c->caller, s->stack) &&
             (!*name || str_equal(name, s->stack) || str_equal(name, title)))
-            add_service(q, s, cached);
+            add_service(q, s, cached, *name != '\0');
     }
     record_free_list(&service_type, services, n);
     uv_timer_init(&d->loop, &q->timer);

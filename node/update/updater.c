@@ -114,6 +114,8 @@ static int64_t due_ms(const struct service *s, int64_t now_ms)
         return INT64_MAX;
     /* The state's time may be ahead, if a clock was wrong once. */
     int64_t last_ms = s->auto_update.looked_ms;
+    if (last_ms > now_ms + RETRY_MS)
+        return now_ms;
     if (s->revision_ms <= now_ms + RETRY_MS)
         last_ms = MAX(last_ms, s->revision_ms);
     bool known = zone_load(str_or_empty(update->time_zone), &zone, &err) == 0;

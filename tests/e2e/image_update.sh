@@ -47,7 +47,14 @@ YAML
 outdated() { w 1 image outdated --json "shop.$1" | tee /dev/stderr | jq -e ".[0] | $2"; }
 service() { w 1 inspect "shop.$1" | jq -e ".[0] | $2"; }
 test_case "a stack" w 1 deploy -f "$(stack false false)"
-test_case "is current at first" outdated web '.state == "current"'
+test_case "is current at first" eval 'w 1 image outdated | grep "shop.web .* current"'
+
+load busybox 1
+w 1 image tag demo/busybox:1 "$registry/private:1" >/dev/null
+w 1 deploy -d -f "$(compose home <<<"{name: home, services: {app: {image: '$registry/private:1', deploy: {replicas: 0}}}}")" >/dev/null 2>&1
+asked() { grep -q /v2/private/ "$LAB_RUN/registry.log"; }
+test_case "no registry learns the name of a loaded image" eval 'w 1 image outdated | grep "home.app .* loaded image" && not asked'
+test_case "until its service is named" eval 'w 1 image outdated home.app && wait_for 20 "the question" asked'
 
 tag new 1.2.9 1.2.10 1.3.0 2.0.0 2.1.0-rc1 stable
 jq -n --arg d "$(digest old)" --argjson s "$(stat -c %s "$LAB_RUN/old")" --arg o $oci \
