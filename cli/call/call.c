@@ -50,19 +50,49 @@ int cli_call_client(struct client *client, const char *verb, const void *request
     return client_call(client, verb, v->request, request, v->reply, ret_reply, timeout_ms, err);
 }
 
-int cli_call_within(struct cli *cli, const char *verb, const void *request, void *ret_reply,
-                    int64_t timeout_ms, struct err *err)
+static int call_in_turn(struct cli *cli, const struct verb *v, const void *request, void *ret_reply,
+                        int64_t timeout_ms, struct err *err)
 {
-    const struct verb *v = verb_find(verb);
     int rv;
     do /* What is unavailable was surely not done; another member may be able to. */
-        rv = retry_call(cli, verb, v->request, request, v->reply, ret_reply, timeout_ms, err);
+        rv = retry_call(cli, v->name, v->request, request, v->reply, ret_reply, timeout_ms, err);
     while (rv == ERR_UNAVAILABLE && target_turn(cli));
     if (rv == 0) {
         cli->turns = 0;
         target_note_members(cli);
     }
     return rv;
+}
+
+/* Fields that a request can do without. A member refuses those that are newer than itself. */
+static struct hint {
+    const struct record_type *type;
+    size_t offset, size;
+    bool refused; /* so that not every piece of an upload is sent twice */
+} hints[] = {
+    {&upload_request_type, offsetof(struct upload_request, beats), sizeof(bool), false},
+    {&image_load_request_type, offsetof(struct image_load_request, file), sizeof(char *), false},
+};
+
+int cli_call_within(struct cli *cli, const char *verb, const void *request, void *ret_reply,
+                    int64_t timeout_ms, struct err *err)
+{
+    const struct verb *v = verb_find(verb);
+    struct hint *hint = NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(hints); i++)
+        if (hints[i].type == v->request)
+            hint = &hints[i];
+    if (!hint || !hint->refused) {
+        int rv = call_in_turn(cli, v, request, ret_reply, timeout_ms, err);
+        if (rv == 0 || !hint || !strstr(err->msg, "has an unknown field"))
+            return rv;
+        hint->refused = true;
+        *err = (struct err){0};
+    }
+    cleanup_free char *older = mem_alloc(1, v->request->size);
+    memcpy(older, request, v->request->size);
+    memset(older + hint->offset, 0, hint->size);
+    return call_in_turn(cli, v, older, ret_reply, timeout_ms, err);
 }
 
 int cli_call(struct cli *cli, const char *verb, const void *request, void *ret_reply,

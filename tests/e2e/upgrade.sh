@@ -29,7 +29,9 @@ becomes() { # becomes FOLDER N: the programs are replaced, the daemon is restart
 begin upgrade 0
 for n in 1 2 3; do install_from "$previous" $n; host_net $n; start $n; done
 cluster_form 1 2 3 || { echo "FAIL $name: no cluster"; exit 1; }
-for image in busybox web redis; do load $image 1 2 3; done
+for image in busybox web; do load $image 1 2 3; done
+load redis 1 2
+test_case "the new command loads an image into an old daemon" "$WHERRY" -H "unix://$LAB_RUN/3/wherry.sock" image load "$images/redis.tar"
 
 # --- what goes on all the time --------------------------------------------------------------------
 
