@@ -123,6 +123,13 @@ int file_mkdirs(const char *path, mode_t mode, struct err *err)
     return 0;
 }
 
+/* A bind mount has the device number of its source, which may be that of the tree around it. */
+static bool is_mount(int fd)
+{
+    struct statx st;
+    return statx(fd, "", AT_EMPTY_PATH, 0, &st) == 0 && (st.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
 static int remove_at(int dirfd, const char *name, dev_t dev, int depth)
 {
     if (unlinkat(dirfd, name, 0) == 0 || errno == ENOENT)
@@ -139,7 +146,7 @@ static int remove_at(int dirfd, const char *name, dev_t dev, int depth)
     int rv = 0;
     if (fstat(fd, &st) < 0)
         rv = -errno;
-    else if (dev && st.st_dev != dev)
+    else if (dev && (st.st_dev != dev || is_mount(fd)))
         rv = -EXDEV;
     else if (!(dir = fdopendir(fd)))
         rv = -errno;

@@ -12,15 +12,13 @@
 #include "runtime/runtime.h"
 
 #include <dirent.h>
+#include <errno.h>
+#include <mntent.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
-
-enum {
-    MOUNTS_MAX = 16 << 20, /* of the text that lists them */
-};
 
 struct undoing {
     const struct uninstall_options *options;
@@ -74,22 +72,22 @@ static bool is_below(const char *path, const char *folder)
 /* Unmount what is mounted below our folders, the last first: volumes, layers, files in memory. */
 static void unmount_all(struct undoing *u)
 {
-    cleanup_buf struct buf text = BUF_INIT;
-    char **points = NULL, *save = NULL;
+    char **points = NULL;
     size_t n = 0;
     struct err err;
-    if (file_read("/proc/self/mountinfo", MOUNTS_MAX, &text, &err) < 0) {
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    if (!mounts) {
+        err_errno(&err, errno, "open /proc/self/mounts");
         note(u, &err);
         return;
     }
-    for (char *line = strtok_r(text.data, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
-        char point[4096];
-        if (sscanf(line, "%*s %*s %*s %*s %4095s", point) != 1 ||
-            (!is_below(point, u->data_dir) && !is_below(point, u->run_dir)))
+    for (struct mntent *m; (m = getmntent(mounts));) {
+        if (!is_below(m->mnt_dir, u->data_dir) && !is_below(m->mnt_dir, u->run_dir))
             continue;
         points = mem_resize(points, n + 1, sizeof(*points));
-        points[n++] = str_copy(point);
+        points[n++] = str_copy(m->mnt_dir);
     }
+    endmntent(mounts);
     while (n > 0) {
         umount2(points[--n], MNT_DETACH | UMOUNT_NOFOLLOW);
         free(points[n]);
@@ -97,14 +95,16 @@ static void unmount_all(struct undoing *u)
     free(points);
 }
 
-/* Delete all in the data folder but the volumes, and the backups that say what belongs to them. */
+/* Delete all in the data folder but the volumes, deployed files (programs may have written to
+ * them), and the backups that say what belongs to them. */
 static void remove_but_volumes(struct undoing *u)
 {
     DIR *dir = opendir(u->data_dir);
     for (struct dirent *e; dir && (e = readdir(dir));) {
         struct err err;
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-            strcmp(e->d_name, "volumes") == 0 || strcmp(e->d_name, "backups") == 0)
+            strcmp(e->d_name, "volumes") == 0 || strcmp(e->d_name, "files") == 0 ||
+            strcmp(e->d_name, "backups") == 0)
             continue;
         if (file_remove_at(dirfd(dir), e->d_name, &err) < 0)
             note(u, &err);

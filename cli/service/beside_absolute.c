@@ -3,8 +3,7 @@
  * Absolute paths that no member has. As bind mounts their tasks would wait for ever, so:
  *
  *     in the project's folder ("${PWD}/conf")    is taken as the relative path
- *     one that Docker Compose would create       is made on the called member, and is a volume
- * there
+ *     one that Docker Compose would create       becomes a volume on the called member
  *
  * A path that any member has, or that is deployed as a bind mount, stays a bind mount.
  */
@@ -51,7 +50,26 @@ static bool may_create(const struct beside *b, const struct spec *spec, const st
            !beside_is_like_file(m->source);
 }
 
-/* Make every bind mount of @path, or of something in it, a mount of the source @name. */
+/* Is the @path of @m deployed as a bind mount? Its service, target or spelling may be new. */
+static bool stays_bound(const struct beside *b, const char *service, const struct mount_spec *m,
+                        const char *path)
+{
+    const struct mount_spec *own = beside_deployed(b, service, m->target);
+    if (own && (own->kind != MOUNT_BIND || mount_travels(own)))
+        return false;
+    for (size_t i = 0; i < b->look.services_n; i++)
+        for (size_t k = 0; k < b->look.services[i].mounts_n; k++) {
+            const struct mount_spec *old = &b->look.services[i].mounts[k];
+            if (old->kind != MOUNT_BIND || mount_travels(old))
+                continue;
+            cleanup_free char *bound = compose_source_path("/", str_or_empty(old->source));
+            if (str_equal(bound, path))
+                return true;
+        }
+    return false;
+}
+
+/* Make every new bind mount of @path, or of something in it, a mount of the source @name. */
 static void claim(struct beside *b, const char *path, const char *name)
 {
     for (size_t i = 0; i < b->project->services_n; i++) {
@@ -61,7 +79,8 @@ static void claim(struct beside *b, const char *path, const char *name)
             if (!beside_may_claim(m))
                 continue;
             cleanup_free char *clean = compose_source_path("/", m->source);
-            if (!fileset_below(clean, path))
+            if (!fileset_below(clean, path) ||
+                stays_bound(b, b->project->services[i].name, m, clean))
                 continue;
             free(m->source);
             m->source = str_printf("%s%s", name, clean + strlen(path));
@@ -78,7 +97,7 @@ static void consider(struct beside *b, const struct compose_service *service,
     cleanup_free char *path = compose_source_path("/", m->source);
     bool inside = fileset_below(path, b->folder) != NULL;
     cleanup_free char *name = inside ? str_printf(".%s", path + strlen(b->folder)) : str_copy(path);
-    if (old && old->kind == MOUNT_BIND && str_equal(old->source, m->source))
+    if (stays_bound(b, service->name, m, path))
         return;
     bool before = (old && str_equal(old->source, name)) || beside_known(b, name, false) ||
                   beside_known(b, name, true);

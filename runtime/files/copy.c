@@ -332,13 +332,13 @@ int volume_copy_in(struct runtime *rt, const char *name, int fd, bool replace,
         return err_set(err, ERR_NOSPACE, "there is no room left at %s", rt->data_dir);
     int rv = check_target(rt, name, replace, err);
     if (rv == 0 && replace)
-        rv = volume_remove(rt, name, err);
+        rv = volume_remove_content(rt, name, err);
     if (rv == 0)
         rv = volume_ensure(rt, name, &path, err);
     if (rv < 0)
         return rv;
     rv = fill(rt, path, &job, room, err);
-    if (rv < 0 && volume_remove(rt, name, &later) == 0) {
+    if (rv < 0 && volume_remove_content(rt, name, &later) == 0) {
         free(steal(&path));
         volume_ensure(rt, name, &path, &later);
     }

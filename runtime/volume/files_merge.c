@@ -80,10 +80,15 @@ bool files_has(int root_fd, const struct fileset_entry *entry)
     return false;
 }
 
+static bool is_same(const struct fileset_entry *a, const struct fileset_entry *b)
+{
+    return a && a->kind == b->kind && strcmp(a->content, b->content) == 0;
+}
+
+/* PART_NAME is in a set that was made from the folder of an interrupted merge. */
 static bool is_due(int root, const struct fileset_entry *old, const struct fileset_entry *new)
 {
-    bool same = old && old->kind == new->kind &&strcmp(old->content, new->content) == 0;
-    return !same && !files_has(root, new);
+    return !is_same(old, new) && strcmp(name_of(new), PART_NAME) != 0 && !files_has(root, new);
 }
 
 static bool is_conflict(int root, const struct fileset_entry *old, const struct fileset_entry *new)
@@ -203,6 +208,14 @@ static int make_part(struct merge *m, int dir, const struct fileset_entry *e, st
     return rv < 0 ? rv : sync_one(m, fd, err);
 }
 
+/* A power cut leaves such files behind when they were renamed but not synced yet. */
+static bool is_empty_file(int dir, const char *name)
+{
+    struct stat st;
+    return fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
+           st.st_size == 0;
+}
+
 static int write_entry(struct merge *m, const struct fileset_entry *e, struct err *err)
 {
     const struct fileset_entry *parent = fileset_parent(&m->new->set, e);
@@ -222,7 +235,8 @@ static int write_entry(struct merge *m, const struct fileset_entry *e, struct er
     if (fd >= 0)
         return rewrite(m, dir, fd, e, is_conflict(m->root, old, e), err);
     rv = make_part(m, dir, e, err);
-    if (rv == 0 && is_conflict(m->root, old, e))
+    bool torn = m->old->n == 0 && e->kind == FILESET_FILE && is_empty_file(dir, name_of(e));
+    if (rv == 0 && !torn && is_conflict(m->root, old, e))
         rv = keep_aside(dir, name_of(e), e, err);
     if (rv == 0 && renameat(dir, PART_NAME, dir, name_of(e)) < 0)
         rv = err_errno(err, errno, "rename");
@@ -256,6 +270,7 @@ int files_merge(int root_fd, const struct fileset *old, const struct image_files
                 image_progress_cb progress, void *arg, struct err *err)
 {
     struct merge m = {.root = root_fd, .old = old, .new = new};
+    bool found = false; /* something that an interrupted merge may have left unsynced */
     int rv = 0;
     for (size_t i = old->n; i > 1 && rv == 0; i--)
         if (is_deleted(root_fd, &old->entries[i - 1], &new->set))
@@ -266,12 +281,14 @@ int files_merge(int root_fd, const struct fileset *old, const struct image_files
             return err_set(err, ERR_CANCELED, "canceled");
         if (is_due(root_fd, before, e))
             rv = write_entry(&m, e, err);
+        else
+            found |= !is_same(before, e);
         if (rv == 0 && is_chmod(before, e))
             rv = change_mode(&m, e, err);
         if (rv < 0)
             err_wrap(err, "%.100s", e->path);
     }
-    if (rv == 0 && m.changes > SYNCED_EACH_MAX && syncfs(root_fd) < 0)
+    if (rv == 0 && (found || m.changes > SYNCED_EACH_MAX) && syncfs(root_fd) < 0)
         rv = err_errno(err, errno, "sync");
     return rv;
 }

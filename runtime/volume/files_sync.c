@@ -8,8 +8,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum {
@@ -25,7 +27,10 @@ char *files_volume_stamp(const struct runtime *rt, const char *name)
 int files_volume_forget(const struct runtime *rt, const char *name, struct err *err)
 {
     cleanup_free char *dir = str_printf("%s/volumes/.files/%s", rt->data_dir, name);
-    return file_exists(dir) ? file_remove_tree(dir, err) : 0;
+    if (!file_exists(dir))
+        return 0;
+    int rv = file_remove_tree(dir, err);
+    return rv < 0 ? rv : file_sync_parent(dir, err);
 }
 
 static bool is_outdated(const struct files_sync *sync)
@@ -71,11 +76,25 @@ size_t files_count(const char *path, size_t max)
     return n;
 }
 
+/* A user's folder was deployed by its real path. A link in that path is newer, and a container that
+ * mounts a folder around it may have made it. */
+static int open_folder(const struct files_sync *sync)
+{
+    struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
+                           .resolve = sync->users_folder && sync->stamp ? RESOLVE_NO_SYMLINKS : 0};
+    return (int)syscall(SYS_openat2, AT_FDCWD, sync->folder, &how, sizeof(how));
+}
+
 static int merge(const struct files_sync *sync, const struct image_files *files, struct err *err)
 {
     cleanup_fileset struct fileset old = {0};
-    cleanup_close int fd = open(sync->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int fd = open_folder(sync);
     const struct fileset_entry *top = &files->set.entries[0];
+    if (fd < 0 && errno == ELOOP)
+        return err_set(
+            err, ERR_DENIED,
+            "%.100s now leads through a link; if that is yours, deploy once on its member",
+            sync->folder);
     if (fd < 0)
         return err_errno(err, errno, "open %s", sync->folder);
     if (sync->stamp)

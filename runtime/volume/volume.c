@@ -65,7 +65,7 @@ int volume_limit(struct runtime *rt, const char *name, int64_t bytes, struct err
     return rv < 0 ? err_wrap(err, "volume %.100s", name) : 0;
 }
 
-int volume_remove(struct runtime *rt, const char *name, struct err *err)
+int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
 {
     int rv = check_name(name, err);
     if (rv < 0)
@@ -79,7 +79,17 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err)
         ;
     if (errno == EBUSY)
         return err_set(err, ERR_BUSY, "volume %s is mounted and in use", name);
-    if ((rv = files_volume_forget(rt, name, err)) < 0 || (rv = file_remove_tree(path, err)) < 0)
+    if (volume_is_mounted(path))
+        return err_set(err, ERR_BUSY, "volume %s cannot be unmounted; nothing was deleted", name);
+    if ((rv = file_remove_tree(path, err)) < 0)
         return rv;
     return file_sync_dir(parent, err);
+}
+
+int volume_remove(struct runtime *rt, const char *name, struct err *err)
+{
+    int rv = check_name(name, err);
+    if (rv == 0)
+        rv = files_volume_forget(rt, name, err);
+    return rv < 0 ? rv : volume_remove_content(rt, name, err);
 }

@@ -50,6 +50,13 @@ int volume_subpath(const char *path, const char *subpath, char **ret_path, struc
  * what is left of it. */
 int volume_remove(struct runtime *rt, const char *name, struct err *err);
 
+/* The same before a restore. The stamp (files_sync.h) stays, or the files of the last deploy would
+ * be written over the restored ones. */
+int volume_remove_content(struct runtime *rt, const char *name, struct err *err);
+
+/* True when something is mounted on the folder @path. */
+bool volume_is_mounted(const char *path);
+
 /* True for a name that a volume may have. */
 bool volume_name_ok(const char *name);
 

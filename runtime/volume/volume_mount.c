@@ -83,7 +83,7 @@ static int take_options(const char *text, unsigned long *ret_flags, struct buf *
     return rv;
 }
 
-static bool is_mounted(const char *path)
+bool volume_is_mounted(const char *path)
 {
     cleanup_free char *parent = str_printf("%s/..", path);
     struct statx here, above;
@@ -98,7 +98,7 @@ int volume_mount(const char *path, const struct volume_mount *m, struct err *err
     unsigned long bits = MS_NODEV | MS_NOSUID;
     bool bind = strcmp(m->type, "none") == 0 || strcmp(m->type, "bind") == 0;
     const char *device = *str_or_empty(m->device) ? m->device : m->type;
-    if (is_mounted(path))
+    if (volume_is_mounted(path))
         return 0;
     int rv = take_options(m->options, &bits, &data, err);
     if (rv < 0)

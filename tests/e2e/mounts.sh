@@ -141,6 +141,14 @@ away=n2
 [ "$(tasks 2 blog.app | jq -r '.[0].node')" != n2 ] || away=n3
 test_case "the volume moves" w 2 volume move blog_dir.uploads $away
 test_case "with the program's changes" wait_for 20 "its task" reads blog.app /uploads/logo square
+w 2 volume backup --node $away blog_dir.uploads "$LAB_RUN/uploads.tar" >/dev/null
+put "$blog/uploads/more" files
+from_ci deploy >/dev/null
+wait_for 20 "the deployed file" grep -q more "$LAB_DATA/${away#n}/volumes/.files/blog_dir.uploads/stamp"
+w 2 stop blog.app blog.front >/dev/null
+test_case "a backup is restored after a later deploy" w 2 volume restore --force --node $away blog_dir.uploads "$LAB_RUN/uploads.tar"
+w 2 start blog.app >/dev/null
+test_case "whose files do not replace the restored ones" reads blog.app /uploads/logo square
 
 # --- removal --------------------------------------------------------------------------------------
 test_case "a backup of a user's folder is not silently empty" says 'is your folder' w 1 volume backup shop_dir.data "$LAB_RUN/data.tar"
@@ -163,6 +171,12 @@ test_case "and its services stay with it" is "$(tasks 2 paths | jq -r '.[].node'
 test_case "500 GB to read stay where they are" prints 'photos, which is .* on n3; nothing to send' w 3 plan -f "$paths/compose.yaml"
 test_case "whichever member is called next" prints 'Nothing to do' w 2 deploy -f "$paths/compose.yaml"
 test_case "a volume that binds an empty folder is filled from the image" test -s "$LAB_DATA/bound/passwd"
+mkdir -p "$LAB_DATA/disk/db"
+project "$paths/../kept" <<<"  db: {<<: *box, scale: 0, volumes: [\"$LAB_DATA/disk/db:/db\"]}"
+w 3 deploy -f "$paths/../kept/compose.yaml" >/dev/null
+rm -r "$LAB_DATA/disk"
+echo "  dump: {<<: *box, scale: 0, volumes: [\"$LAB_DATA/disk:/all\"]}" >>"$paths/../kept/compose.yaml"
+test_case "a deployed bind mount stays one while its disk is away" prints 'keep +kept.db' w 3 plan -f "$paths/../kept/compose.yaml"
 
 # --- the member that got the files is lost --------------------------------------------------------
 site=$LAB_DATA/server/site

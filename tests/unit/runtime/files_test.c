@@ -103,11 +103,35 @@ static void links_in_the_folder_are_not_followed(void **state)
     shell("[ \"$(cat outside/* theirs/f theirs/d/f | xargs)\" = '1 1 2 2' ]");
 }
 
+static void a_users_folder_is_not_reached_through_a_link(void **state)
+{
+    (void)state;
+    cleanup_free char *folder = str_printf("%s/work/link", lab_root);
+    cleanup_free char *stamp = str_printf("%s/work/stamp", lab_root);
+    const struct files_sync sync = {
+        .digest = stored, .folder = folder, .stamp = stamp, .users_folder = true};
+    shell("echo 1 >ours/f; ln -s theirs link");
+    assert_ok(store("true"));
+    assert_int_equal(files_sync(lab_rt, &sync, &err), ERR_DENIED);
+    shell("[ ! -e theirs/f ]");
+}
+
+static void removal_stops_at_a_bound_folder(void **state)
+{
+    (void)state;
+    cleanup_free char *folder = str_printf("%s/work/theirs", lab_root);
+    shell("echo 1 >ours/f; mkdir theirs/bound; mount --bind ours theirs/bound");
+    int rv = file_remove_tree(folder, &err);
+    shell("umount -l theirs/bound; [ -e ours/f ]");
+    assert_true(rv < 0);
+}
+
 static void a_merge_that_was_cut_off_is_finished(void **state)
 {
     (void)state;
     shell("echo 1 >ours/a; echo 2 >ours/b; cp ours/a theirs; echo half >theirs/.wherry-part; : "
           ">stamp");
+    shell(": >theirs/b");
     assert_ok(store("true"));
     assert_ok(bring(0));
     shell("diff -r ours theirs");
@@ -180,6 +204,8 @@ int main(void)
         cmocka_unit_test_setup(a_tree_arrives_and_follows_changes_of_kind, fresh_folders),
         cmocka_unit_test_setup(nothing_that_a_program_wrote_is_lost, fresh_folders),
         cmocka_unit_test_setup(links_in_the_folder_are_not_followed, fresh_folders),
+        cmocka_unit_test_setup(a_users_folder_is_not_reached_through_a_link, fresh_folders),
+        cmocka_unit_test_setup(removal_stops_at_a_bound_folder, fresh_folders),
         cmocka_unit_test_setup(a_merge_that_was_cut_off_is_finished, fresh_folders),
         cmocka_unit_test_setup(late_and_moved_sets_change_nothing, fresh_folders),
         cmocka_unit_test_setup(wrong_content_is_noticed, fresh_folders),
