@@ -195,12 +195,13 @@ await test("deployed: roll back, restart once though the answer is lost, scale b
   await lab("wait_for 30 'its end' not w 1 ps blog");
 });
 
-await test("a dropped folder names the stack, and its files are mounted", async () => {
+await test("a dropped folder names the stack, and its files are mounted; the tab keeps a text too large for the cluster", async () => {
   const file = await lab(
     `compose wiki <<<'${BLOG.replace("${COLOUR}", "red")}    volumes: [./conf/a.txt:/a:ro, ./data:/data]'`,
   );
   const folder = file.replace(/\/[^/]+$/, "");
-  await lab(`mkdir ${folder}/conf && echo hello >${folder}/conf/a.txt`);
+  await lab(`cd ${folder} && mkdir conf && echo hello >conf/a.txt && echo old >docker-compose.yml`);
+  await lab(`printf '#%070000d\\n' 0 >>${file}`);
   await go("deploy");
   const { x, y } = await editor.boundingBox();
   const devtools = await context.newCDPSession(page);
@@ -212,12 +213,17 @@ await test("a dropped folder names the stack, and its files are mounted", async 
       data: { items: [], files: [folder], dragOperationsMask: 1 },
     });
   await see("conf/a.txt ×");
+  await see("docker-compose.yml ×");
   await button("Show plan").click();
   await see("./data", ".pad");
   await audit("deploy-folder");
   await button("Deploy wiki").click();
   await see("1/1 ready");
   assert.equal(await lab("w 1 exec wiki.app sh -c 'cp /a /data/b && cat /data/b' </dev/null"), "hello");
+  await see("keep your own copy of the Compose file");
+  await go("deploy/wiki");
+  await see("Update wiki");
+  assert.match(await editor.inputValue(), /^services:/m);
 });
 
 await test("upkeep on a phone: remove a volume, pause a member, run a job, save a log", async () => {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Compose file with what belongs beside it, and its way to the member (node/page/pasted.h).
-import { call, fromHex, toHex } from "./api.js";
+import { call, fromHex, post, toHex } from "./api.js";
 
 const BODY_MAX = 1 << 20; // of a request; files travel in hexadecimal
 const TOO_LARGE = "The page takes files of up to 500 kB together. Use 'wherry deploy' for more.";
-const COMPOSE = /^(docker-)?compose\.ya?ml$/;
+// The first of these that is there counts, as in cli/compose/compose.c.
+const COMPOSE = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
+const mainOf = (files) => COMPOSE.find((name) => files.some(([path]) => path === name));
 
 /**
  * What the cluster has kept of `stack`, unless this tab has a draft that began from that same text (`base`).
@@ -28,6 +30,13 @@ export function saveDraft(stack = "", { text, env, files, base, stack: named }) 
 }
 
 export const dropDraft = (stack = "") => sessionStorage.removeItem(`draft ${stack}`);
+
+/** After a deploy. The tab holds on to whatever the cluster has not kept: variables, files, or a text too large. */
+export async function keepRest(stack, draft) {
+  const kept = await post("v1/compose.inspect", { name: stack }).catch(() => null);
+  if (kept?.text === draft.text && !kept.missing.length) dropDraft(stack);
+  else saveDraft(stack, { ...draft, stack, base: kept?.text ?? draft.text });
+}
 
 async function walk(entry, path, found) {
   if (found.length > 1000) throw new Error(TOO_LARGE);
@@ -57,10 +66,11 @@ export async function withFiles(draft, found) {
   if (found.reduce((n, [, file]) => n + file.size, 0) > BODY_MAX / 2) throw new Error(TOO_LARGE);
   const top = found[0]?.[0].split("/")[0];
   const inside = found.map(([path, file]) => [path.slice(top.length + 1), file]);
-  const isProject = found.every(([path]) => path.startsWith(`${top}/`)) && inside.some(([path]) => COMPOSE.test(path));
+  const isProject = found.every(([path]) => path.startsWith(`${top}/`)) && mainOf(inside);
+  const main = mainOf(isProject ? inside : found);
   const next = { ...draft, ...(isProject && { files: [], env: "" }) };
   for (const [name, file] of isProject ? inside : found) {
-    if (COMPOSE.test(name) || (found.length === 1 && !draft.text && /\.ya?ml$/.test(name)))
+    if (name === main || (found.length === 1 && !draft.text && /\.ya?ml$/.test(name)))
       next.text = await textOf(file);
     else if (name === ".env") next.env = await textOf(file);
     else

@@ -2,7 +2,7 @@
 // Paste or drop a Compose file, see the plan, deploy it.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { cluster, useLoad } from "../cluster.js";
-import { dropDraft, droppedFiles, loadDraft, saveDraft, send, withFiles } from "../draft.js";
+import { dropDraft, droppedFiles, keepRest, loadDraft, saveDraft, send, withFiles } from "../draft.js";
 import { Editor } from "../editor.jsx";
 import { Card, Check, Empty, Head, Loaded, Problem } from "../widgets.jsx";
 import { lineOf, Output, Plan, readPlan, Rollout } from "./plan.jsx";
@@ -30,7 +30,8 @@ function Form({ name, first }) {
 
   // Only what was planned can be deployed. Mistakes stay in sight while they are corrected.
   function change(fields) {
-    setDraft((before) => ({ ...before, ...fields }));
+    // Consent to lose data holds for one plan only.
+    setDraft(({ yes, ...before }) => ({ ...before, ...fields }));
     setResult(failed ? { failed, text } : {});
   }
 
@@ -43,9 +44,7 @@ function Form({ name, first }) {
       if (!result.failed && deploy) {
         result.deployed = plan.stack;
         dropDraft(name);
-        // Variables and files that the cluster does not keep are still at hand in this tab.
-        if (draft.store_files) dropDraft(plan.stack);
-        else saveDraft(plan.stack, { ...draft, stack: plan.stack, base: draft.text });
+        await keepRest(plan.stack, draft);
       }
       setResult(result);
     } catch (failure) {
@@ -58,7 +57,8 @@ function Form({ name, first }) {
   const add = (found) =>
     Promise.resolve(found)
       .then((files) => withFiles(draft, files))
-      .then(change, (failure) => setResult({ error: failure }));
+      .then(({ yes, ...fields }) => change(fields))
+      .catch((failure) => setResult({ error: failure }));
   function onDrop(event) {
     if (!event.dataTransfer.files.length) return;
     event.preventDefault();
@@ -83,7 +83,7 @@ function Form({ name, first }) {
 
   return (
     <>
-      {name && !first.base && !deployed && (
+      {name && !first.text && !deployed && (
         <p class="notice busy">
           The cluster does not have the file of {name}, which was deployed from {first.project}. Paste it here, or
           deploy from there.
