@@ -127,7 +127,8 @@ as-root:
 	@[ "$$(id -u)" = 0 ] || { echo "this must run as root: sudo make $(MAKECMDGOALS)" >&2; exit 1; }
 
 deps: as-root
-	$(call install,$(PACKAGES) $(PAGE_PACKAGES))
+	$(call install,$(PACKAGES))
+	$(call install,$(PAGE_PACKAGES))
 
 deps-test: deps
 	$(call install,$(TEST_PACKAGES) $(STATIC_PACKAGES))

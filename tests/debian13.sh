@@ -40,11 +40,13 @@ mkdir -p "$root/src"
 find "$root/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
 git -c safe.directory='*' ls-files -co --exclude-standard | while read -r f; do [ ! -e "$f" ] || echo "$f"; done |
     tar -cf - -T - | tar -xf - -C "$root/src"
+# The web page is the same everywhere, and this machine's npm settings are not in there.
+make -s page-copy TO="$root/src"
 
 status=0
 inside apt-get update -q >"$root.log"
 inside apt-get install -qy --no-install-recommends make pkg-config >>"$root.log"
-build deps-static >>"$root.log"
+build deps-static PAGE_PACKAGES= >>"$root.log"
 inside apt-get install -qy --no-install-recommends libcmocka-dev dpkg-dev attr libcap2-bin openssl xz-utils >>"$root.log"
 if [ $# -gt 1 ]; then
     inside "${@:2}"

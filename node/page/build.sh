@@ -43,9 +43,8 @@ without() {
 [ "${2:-}" != no ] || without "PAGE=no"
 sources=$(cd "$here" && find app build.sh package-lock.json -type f | sort | xargs sha256sum)
 [ ! -e assets.c ] || [ "$sources" != "$(cat sources 2>/dev/null)" ] || exit 0
-for tool in npm esbuild; do
-    command -v $tool >/dev/null || without "$tool is missing ('sudo make deps' installs it)"
-done
+command -v npm >/dev/null || command -v corepack >/dev/null || without "npm is missing ('sudo make deps' installs it)"
+command -v esbuild >/dev/null || without "esbuild is missing ('sudo make deps' installs it)"
 "$here/fetch.sh" "$here" . || without "npm could not fetch its libraries"
 
 rm -rf out

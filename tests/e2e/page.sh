@@ -88,6 +88,13 @@ test_without_npm() {
 }
 test_case "without npm the build goes on and says so; lock files name no registry" test_without_npm
 
+test_copy() {
+    local copy=$LAB_RUN/copy/build/page
+    make -s -C "$top" page-copy TO="$LAB_RUN/copy" && env PATH="$LAB_RUN/bin" "$top/node/page/build.sh" "$copy" &&
+        grep -q /page/main.js "$copy/assets.c"
+}
+test_case "a page that was built elsewhere needs no npm" test_copy
+
 registry=$PREFIX.254:5000
 trap 'registry_stop; finish' EXIT
 registry_start "$registry" && noise_push "$registry" news &&

@@ -26,7 +26,8 @@ mkdir -p "$root/src"
 find "$root/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
 (cd "$top" && git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -T - -cf - 2>>"$log") |
     tar -C "$root/src" -xf -
-in_release make -C /src deps
+make -s -C "$top" page-copy TO="$root/src"
+in_release make -C /src deps PAGE_PACKAGES=
 in_release make -C /src -j"$(nproc)" all
 in_release make -C /src deb
 cp "$(ls -t "$root"/src/build/wherry_*.deb | head -1)" "$out"
