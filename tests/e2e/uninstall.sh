@@ -47,7 +47,8 @@ YAML
 TOKEN=x test_case "a stack with all that leaves traces" w 1 deploy -f "$file"
 test_case "and a container of no stack" w 2 container run -d --name alone demo/busybox:1 sleep 100000
 test_case "a running daemon is not taken away" says "a daemon runs on" uninstall 1
-test_case "a folder of somebody else's" says "no data folder" in_host 1 "$WHERRY" uninstall --data /etc --yes
+mkdir "$LAB_DATA/other"
+test_case "a folder of somebody else's" says "no data folder" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/other" --run "$LAB_RUN/other" --yes
 test_case "nobody is there to be asked" says "yes" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/1" --run "$LAB_RUN/1"
 
 # A daemon that was killed, with its containers running.
