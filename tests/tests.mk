@@ -71,7 +71,7 @@ DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fau
   fault/rundriver fault/rulechurn unit/runtime/container_test)
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/ways e2e/upgrade e2e/package fault/single e2e/docker_rules fault/kills \
-  e2e/rollout e2e/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
+  e2e/page e2e/rollout e2e/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm check-long
 
@@ -114,4 +114,5 @@ check-long: all sim $(DRIVERS)
 	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
 	$(MAKE) fuzz FUZZ_SECONDS=60
 	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress_load.sh
+	LONG=1 tests/e2e/page.sh
 	tests/debian13.sh
