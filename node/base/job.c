@@ -8,7 +8,7 @@
 #include <uv.h>
 
 enum {
-    JOB_STACK_BYTES = 256 << 10,
+    JOB_STACK_BYTES = 1536 << 10, /* file_remove_tree() goes 4,096 folders deep */
 };
 
 struct job {

@@ -133,6 +133,8 @@ test_case "the limit of memory" fails 'ran out of its 150 MiB' '{x-wherry: {memo
 test_case "the limit of time" fails 'more than 3 s' '{x-wherry: {timeout: 3s}}' 'RUN sleep 100000'
 test_case "the limit of disk" fails 'more than 20 MiB' '{x-wherry: {disk: 20m}}' \
     'RUN for i in $(seq 100); do head -c 10000000 /dev/zero >/$i; sleep 0.2; done'
+test_case "a step leaves deep folders for the next daemon to remove" fails 'exit status 1' . \
+    'RUN --mount=type=cache,target=/c mkdir -p /c/$(yes a/ | head -1900 | tr -d "\n"); false'
 echo private >"$LAB_DATA/1/private"
 ln -s "$LAB_DATA/1" "$LAB_RUN/projects/bad/link"
 test_case "a link in the context leads to no file of the member" fails 'Dockerfile:2' . \
