@@ -198,7 +198,8 @@ static int carry_out(struct import *im, const struct import_options *o,
         else if (!str_equal(target[i][0], "WHERRY_TOKEN") && (im->cli->host || im->cli->context))
             unsetenv(target[i][0]);
     }
-    step_add(&deploy, STEP("wherry", "deploy", im->project.name, o->timeout_ms ? timeout : NULL));
+    step_add(&deploy, STEP("wherry", "deploy", "--no-build", im->project.name,
+                           o->timeout_ms ? timeout : NULL));
     for (size_t i = 0; i < files->n; i++)
         step_add(&deploy, STEP("-f", files->items[i]));
     for (size_t i = 0; i < o->project.profiles.n; i++)

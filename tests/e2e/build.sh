@@ -28,6 +28,7 @@ test_case "a deploy builds on another member's image" shows 'web \| \[4/4\] COPY
 test_case "another member runs the result" holds shop.web /greeting "hello world"
 test_case ".dockerignore leaves files out" w 1 exec shop.web test ! -e /src/debug.log
 test_case "the image is named as Docker Compose names it" w 1 image inspect shop-web
+test_case "no registry is asked for a newer one" shows 'reason.*built' w 1 image outdated --json
 before=$(task_of shop.web)
 touch src/page
 echo two | tee src/debug.log data/rows >/dev/null
@@ -47,6 +48,10 @@ test_case "nor does it build for another stack" says 'for other stacks' laptop b
 project old '{context: ., nonsense: 1}' 'image: demo/busybox:1' <<<'FROM scratch'
 test_case "an image that exists is deployed, whatever build: says" w 1 deploy -d
 test_case "--build reads it" says "compose.yaml:1:[0-9]+: .*unknown key 'nonsense'" w 1 deploy --build
+
+project loaded . </dev/null
+w 1 image tag demo/busybox:1 loaded-web >/dev/null
+test_case "--no-build takes an image that Docker built" w 1 deploy -d --no-build
 
 # Host 3 is no member. The same server answers on all three.
 host_net 3
