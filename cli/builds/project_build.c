@@ -266,6 +266,8 @@ static int find(struct run *run, struct build_find_reply *ret, struct err *err)
         run->n = 0;
         return 0;
     }
+    if (rv == ERR_UNSUPPORTED)
+        return err_set(err, rv, "builds need release 0.9 on all members; upgrade them first");
     if (rv < 0)
         return rv;
     if (ret->found_n != run->n)
