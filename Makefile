@@ -130,7 +130,9 @@ deps: as-root
 	$(call install,$(PACKAGES))
 	$(call install,$(PAGE_PACKAGES))
 
+# The services of a newly installed unbound would take port 53 and become the machine's resolver.
 deps-test: deps
+	@[ -e /usr/sbin/unbound ] || [ ! -d /run/systemd/system ] || systemctl mask unbound.service unbound-resolvconf.service
 	$(call install,$(TEST_PACKAGES) $(STATIC_PACKAGES))
 
 # One command: what it needs, three hosts, an app, the loss of a host.

@@ -180,6 +180,8 @@ int apply_certificate_renew(struct apply *apply, const struct change_certificate
     if (store_find(apply->store, TABLE_CERTIFICATE, host, &row) < 0)
         return err_set(err, ERR_NOTFOUND, "%.100s has no certificate; see 'wherry ingress ls'",
                        host);
+    if (row.failures > 0)
+        certificate_drop_order(&row); /* it may be stuck at the CA */
     certificate_drop_problem(&row);
     row.renew_ms = 0;
     apply_put(apply, TABLE_CERTIFICATE, &row);

@@ -25,7 +25,7 @@ node           | the daemon itself: it wires the others                    | nod
 node/http      | the HTTP API and the metrics                              | node
 node/verbs     | one file for each noun that can be called                 | node
 node/ingress   | web sites: routes, and the HAProxy that serves them       | node/acme node/status node/task node/trust node/base
-node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/base
+node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/reach node/base
 node/page      | the web page (app/), its samples, links and pasted files  | node/call node/base
 node/notify    | messages about what is wrong, to chats and mailboxes      | node/status node/trust node/member node/call node/base
 node/update    | newer images of services: found, and rolled out           | node/leader node/member node/call node/base

@@ -62,7 +62,7 @@ static int judge_answer(const struct acme *acme, struct err *err)
     int code = ERR_DENIED;
     if (status / 100 == 2)
         return 0;
-    if (status >= 500 || str_equal(type, "badNonce"))
+    if (status >= 500 || str_equal(type, "badNonce") || str_equal(type, "orderNotReady"))
         code = ERR_UNAVAILABLE;
     else if (status == 429 || str_equal(type, "rateLimited"))
         code = ERR_BUSY;

@@ -21,6 +21,7 @@
 #include <openssl/types.h>
 
 #define ACME_LETS_ENCRYPT "https://acme-v02.api.letsencrypt.org/directory"
+#define ACME_STAGING      "https://acme-staging-v02.api.letsencrypt.org/directory"
 
 struct acme {
     const struct site_keys *keys; /* the caller sets these two, and zeroes the rest */

@@ -118,7 +118,7 @@ static int check_addresses(const struct order *o, const struct lookup *addresses
 }
 
 /* ERR_NOTFOUND: this name does not use the zone. */
-static int check_zone(const struct order *o, struct err *err)
+static int check_zone(const struct order *o, bool no_check, struct err *err)
 {
     const struct acme_settings *s = &o->keys.issuer.acme;
     if (!s->zone)
@@ -129,7 +129,7 @@ static int check_zone(const struct order *o, struct err *err)
     cleanup_free char *target = str_printf("%s.%s", base_name(o), s->zone);
     if (look_dns(s->resolver, name, "CNAME", target) != SIGHT_RIGHT)
         return err_set(err, ERR_NOTFOUND, "add this record to DNS: %s. CNAME %s.", name, target);
-    if (!s->no_check && look_dns(s->resolver, s->zone, "TXT", o->cluster) != SIGHT_RIGHT)
+    if (!no_check && look_dns(s->resolver, s->zone, "TXT", o->cluster) != SIGHT_RIGHT)
         return err_set(err, ERR_UNAVAILABLE,
                        "questions about %.80s do not reach this cluster: give it NS records that "
                        "name members, and open UDP port 53 there",
@@ -137,23 +137,32 @@ static int check_zone(const struct order *o, struct err *err)
     return 0;
 }
 
+/* Our view of DNS may not be the CA's. Rather than let a certificate expire, let the CA judge. */
+static bool is_urgent(const struct order *o)
+{
+    int64_t left_ms = o->row.until_ms - order_now_ms(o);
+    return o->row.origin == ORIGIN_ACME && left_ms > 0 &&
+           left_ms < (o->row.until_ms - o->row.got_ms) / 6;
+}
+
 int challenge_choose(struct order *o, struct err *err)
 {
     const struct acme_settings *s = &o->keys.issuer.acme;
     struct lookup addresses = {0};
     bool wildcard = o->row.host[0] == '*';
-    int rv = check_zone(o, err);
+    bool no_check = s->no_check || is_urgent(o);
+    int rv = check_zone(o, no_check, err);
     if (rv != ERR_NOTFOUND || (wildcard && !s->has_hook))
         return rv;
     rv = wildcard ? 0 : lookup_records(s->resolver, o->row.host, "A", &addresses, err);
     if (rv == 0 && !wildcard)
         rv = lookup_records(s->resolver, o->row.host, "AAAA", &addresses, err);
-    if (rv < 0 && !s->no_check)
+    if (rv < 0 && !no_check)
         return rv;
     o->row.by_hook = s->has_hook && !has_public(&addresses);
     if (o->row.by_hook)
         return 0;
-    rv = s->no_check ? 0 : check_addresses(o, &addresses, err);
+    rv = no_check ? 0 : check_addresses(o, &addresses, err);
     if (rv == 0)
         o->row.thumbprint = acme_thumbprint(&o->keys);
     return rv;

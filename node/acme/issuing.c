@@ -3,14 +3,21 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "cluster/api.h"
 #include "cluster/consensus.h"
 #include "node/acme/chore.h"
 #include "node/acme/renewal.h"
 #include "node/acme/sites.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
+#include "node/member/shape.h"
+#include "node/reach/forward.h"
+#include "node/reach/parts.h"
+#include "node/trust/keys.h"
+#include "node/trust/parts.h"
 
 #include <sys/param.h>
 #include <uthash.h>
@@ -23,6 +30,8 @@ enum {
     SLEEP_MAX_MS = 3600000, /* the clock may be set */
     ASK_MS = 6 * 3600000,   /* RFC 9773, section 4.3 */
     ASK_MIN_MS = 60000,
+    HEIR_MS = 3000,
+    HANDED_MS = 600000, /* an heir with a full disk or a wrong clock hands it back */
 };
 
 /* What a leader remembers of a host. It is not stored, so that waiting writes nothing. */
@@ -51,7 +60,9 @@ struct issuing {
     struct site *sites;
     struct jobs *jobs;
     size_t jobs_n;
-    size_t works_n; /* jobs and proposals */
+    size_t works_n;  /* jobs, proposals and calls */
+    int64_t heir;    /* the voter that was last asked whether it is unlocked */
+    int64_t heir_ms; /* none is asked before then, by the boot clock */
     bool stopped;
     int64_t next_ms; /* during a look: when the next is due; 0: never */
 };
@@ -236,6 +247,46 @@ static void on_founded(void *arg, const struct change_result *result)
         issuing_wake(s);
 }
 
+static bool is_locked(const struct issuing *s)
+{
+    return str_equal(keys_state(s->daemon->trust->keys), "locked");
+}
+
+static void on_heir(void *arg, const struct err *failed, const struct reply *reply)
+{
+    struct issuing *s = arg;
+    struct status_reply status;
+    struct err err;
+    s->works_n--;
+    issuing_wake(s);
+    if (s->stopped || failed->code != 0 || reply_get_err(reply, &err) < 0 ||
+        record_decode(&status_reply_type, reply->body.data, reply->body.len, false, &status, &err) <
+            0)
+        return;
+    if (str_equal(status.key, "held") && is_locked(s) &&
+        consensus_transfer_to(s->daemon->consensus, s->heir) == 0) {
+        log_info("acme", "a locked leader gets no certificates: handing on to n%" PRId64, s->heir);
+        s->heir_ms = clock_boot_ms() + HANDED_MS;
+    }
+    record_release(&status_reply_type, &status);
+}
+
+/* A locked leader would let certificates expire. Look for a voter that is unlocked. */
+static void seek_heir(struct issuing *s)
+{
+    struct daemon *d = s->daemon;
+    struct call call = {.verb = (char[]){"cluster.status"}};
+    struct standings all;
+    standings_read(d, &all);
+    s->heir = shape_heir(all.all, all.n, d->id, s->heir);
+    s->heir_ms = clock_boot_ms() + HEIR_MS;
+    standings_release(&all);
+    if (s->heir == 0)
+        return;
+    s->works_n++;
+    forward_call(d->reach->forward, s->heir, &call, HEIR_MS, on_heir, s);
+}
+
 static void look(struct issuing *s)
 {
     struct daemon *d = s->daemon;
@@ -250,6 +301,8 @@ static void look(struct issuing *s)
         tend_all(s, &wants, keys.key.generation);
     else
         look_again_at(s, daemon_now_ms(d) + AGAIN_MS); /* nothing tells us of an unlock */
+    if (rv < 0 && s->works_n == 0 && clock_boot_ms() >= s->heir_ms && is_locked(s))
+        seek_heir(s);
     if (rv == ERR_NOTFOUND && s->works_n == 0) {
         sites_new_keys(d, &keys);
         struct change_issuer_set change = sites_close(d, &keys);

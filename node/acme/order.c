@@ -16,6 +16,8 @@ enum {
     POLL_FIRST_MS = 250,
     POLL_MAX_MS = 8000,
     PATIENCE_MS = 90000, /* then others get the thread, and this order goes on later */
+    LAG_MAX_MS = 4000,
+    ORDER_TRIES = 4, /* for one that does not advance: 21 minutes of back-off */
 };
 
 int64_t order_now_ms(const struct order *order)
@@ -52,18 +54,30 @@ static bool is_in(const json_t *object, const char *status)
     return str_equal(acme_text(object, "status"), status);
 }
 
-/* Read @url until it is not in @status any more. */
+/* Let's Encrypt reads from replicas that lag: what it has just made may be missing for seconds. */
+static int post(struct order *o, struct acme *acme, const char *url, const json_t *payload,
+                struct err *err)
+{
+    cleanup_free char *to = str_copy(url);
+    for (int64_t pause_ms = POLL_FIRST_MS;; pause_ms *= 2) {
+        int rv = acme_post(acme, to, payload, err);
+        if (rv != ERR_NOTFOUND || pause_ms > LAG_MAX_MS || !order_sleep(o, pause_ms))
+            return rv;
+    }
+}
+
+/* Read @url until it is not in @status any more. ERR_TIMEOUT: it still is. */
 static int await(struct order *o, struct acme *acme, const char *url, const char *status,
                  struct err *err)
 {
     int64_t end_ms = clock_boot_ms() + PATIENCE_MS;
     for (int64_t pause_ms = POLL_FIRST_MS;; pause_ms = MIN(2 * pause_ms, POLL_MAX_MS)) {
-        int rv = acme_post(acme, url, NULL, err);
+        int rv = post(o, acme, url, NULL, err);
         if (rv < 0 || !is_in(acme->json, status))
             return rv;
         int64_t wait_ms = MAX(pause_ms, acme->retry_after_ms);
         if (clock_boot_ms() + wait_ms > end_ms || !order_sleep(o, wait_ms))
-            return err_set(err, ERR_UNAVAILABLE, "the CA is slow: the order is still %s", status);
+            return err_set(err, ERR_TIMEOUT, "the CA is slow: the order is still %s", status);
     }
 }
 
@@ -87,11 +101,11 @@ static int place(struct order *o, struct acme *acme, struct err *err)
     json_auto_t *payload =
         json_pack("{s[{ss ss}] ss* ss*}", "identifiers", "type", "dns", "value", o->row.host,
                   "replaces", replaces, "profile", settings->profile);
-    int rv = acme_post(acme, url, payload, err);
+    int rv = post(o, acme, url, payload, err);
     /* The old one may be another account's, or replaced by an order that we lost. */
-    if (replaces && (rv == ERR_DENIED || rv == ERR_NOTFOUND)) {
+    if (replaces && (rv == ERR_DENIED || rv == ERR_NOTFOUND || acme->answer.status == 500)) {
         json_object_del(payload, "replaces");
-        rv = acme_post(acme, url, payload, err);
+        rv = post(o, acme, url, payload, err);
     }
     if (rv < 0)
         return rv;
@@ -112,6 +126,14 @@ static json_t *find_challenge(const struct order *o, const json_t *authorization
     return NULL;
 }
 
+/* Whether the order is taken up again after the failure @code. Not for ever: ZeroSSL leaves one
+ * pending when its challenge fails. */
+static bool keeps_order(const struct order *o, int code)
+{
+    return o->row.order_url &&
+           (code == ERR_BUSY || (code == ERR_TIMEOUT && (o->row.failures + 1) % ORDER_TRIES != 0));
+}
+
 static int answer(struct order *o, struct acme *acme, const char *authorization,
                   const json_t *challenge, struct err *err)
 {
@@ -120,11 +142,15 @@ static int answer(struct order *o, struct acme *acme, const char *authorization,
     if (is_in(challenge, "pending")) { /* or the leader before us has done this */
         rv = challenge_present(o, err);
         if (rv == 0)
-            rv = acme_post(acme, acme_text(challenge, "url"), go, err);
+            rv = post(o, acme, acme_text(challenge, "url"), go, err);
     }
     if (rv == 0)
         rv = await(o, acme, authorization, "pending", err);
-    if (rv != ERR_UNAVAILABLE) /* else the CA may still come to look */
+    /* A challenge that failed may stay pending (RFC 8555, section 8.2). */
+    json_t *problem = json_object_get(find_challenge(o, acme->json), "error");
+    if (rv == ERR_TIMEOUT && *acme_text(problem, "detail"))
+        rv = acme_problem(problem, ERR_DENIED, err);
+    if (rv != ERR_UNAVAILABLE && !keeps_order(o, rv)) /* else the CA may still come to look */
         challenge_clean(o);
     return rv;
 }
@@ -134,7 +160,7 @@ static int authorize(struct order *o, struct acme *acme, struct err *err)
 {
     json_t *first = json_array_get(json_object_get(acme->json, "authorizations"), 0);
     cleanup_free char *url = str_copy(str_or_empty(json_string_value(first)));
-    int rv = acme_post(acme, url, NULL, err);
+    int rv = post(o, acme, url, NULL, err);
     if (rv == 0 && is_in(acme->json, "pending")) {
         json_auto_t *challenge = json_incref(find_challenge(o, acme->json));
         if (!challenge)
@@ -167,7 +193,7 @@ static int finalize(struct order *o, struct acme *acme, const char *key, struct 
         return rv;
     cleanup_free char *request = base64url(der.data, der.len);
     json_auto_t *payload = json_pack("{ss}", "csr", request);
-    return acme_post(acme, acme_text(acme->json, "finalize"), payload, err);
+    return post(o, acme, acme_text(acme->json, "finalize"), payload, err);
 }
 
 /* @pem has the key. */
@@ -175,17 +201,26 @@ static int download(struct order *o, struct acme *acme, struct buf *pem, struct 
 {
     cleanup_site_cert struct site_cert cert = {0};
     json_t *problem = json_object_get(acme->json, "error");
+    if (is_in(acme->json, "ready") || is_in(acme->json, "pending")) /* a replica that lags */
+        return err_set(err, ERR_TIMEOUT, "the CA is slow: the order is not finalized yet");
     if (!is_in(acme->json, "valid"))
         return problem ? acme_problem(problem, ERR_DENIED, err)
                        : err_set(err, ERR_DENIED, "the CA calls the order '%.30s'",
                                  acme_text(acme->json, "status"));
-    int rv = acme_post(acme, acme_text(acme->json, "certificate"), NULL, err);
+    int rv = post(o, acme, acme_text(acme->json, "certificate"), NULL, err);
+    if (rv == ERR_NOTFOUND) /* it was issued, and another would count against the limits */
+        return err_set(err, ERR_TIMEOUT, "the CA is slow: it does not find the new certificate");
     if (rv < 0)
         return rv;
     buf_puts(pem, str_or_empty(acme->answer.body.data));
     if (site_cert_read(pem->data, o->row.host, order_now_ms(o), &cert, err) < 0)
         return err_wrap(err, "the CA's answer is unusable");
     const char *source = acme_url(&o->keys.issuer.acme);
+    if (str_equal(source, ACME_STAGING) &&
+        site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
+        return err_set(err, ERR_DENIED,
+                       "staging works, but browsers trust only the old certificate; go back with "
+                       "'wherry ingress set --acme letsencrypt'");
     if (str_equal(o->row.source, source) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
@@ -200,10 +235,10 @@ static int finish(struct order *o, struct acme *acme, struct err *err)
     cleanup_secret struct buf pem = BUF_INIT;
     int rv = site_keys_unseal(&o->keys, o->row.host, &o->row.next_key, &pem, err);
     if (rv == 0)
-        rv = acme_post(acme, o->row.order_url, NULL, err);
+        rv = post(o, acme, o->row.order_url, NULL, err);
     if (rv == 0 && (is_in(acme->json, "pending") || is_in(acme->json, "invalid")))
         rv = authorize(o, acme, err);
-    else if (rv != ERR_UNAVAILABLE)
+    else if (rv != ERR_UNAVAILABLE && !keeps_order(o, rv))
         challenge_clean(o); /* what an interrupted step left */
     if (rv == 0 && is_in(acme->json, "ready"))
         rv = finalize(o, acme, pem.data, err);
@@ -224,14 +259,16 @@ int order_step(struct order *o, struct err *err)
         rv = acme_login(&acme, err);
     if (rv == 0)
         rv = o->row.order_url ? finish(o, &acme, err) : place(o, &acme, err);
-    o->retry_after_ms = acme.retry_after_ms;
+    /* Only that of an error is a pause for the host: ZeroSSL asks to poll once a day. */
+    o->retry_after_ms = acme.answer.status >= 400 ? acme.retry_after_ms : 0;
     if (rv == 0 || rv == ERR_UNAVAILABLE)
         return rv;
-    if (rv != ERR_BUSY || !o->row.order_url)
+    if (!keeps_order(o, rv))
         certificate_drop_order(&o->row);
-    if (rv != ERR_NOTFOUND) {
-        int64_t pause_ms = renewal_backoff_ms(++o->row.failures);
-        o->row.retry_ms = order_now_ms(o) + MAX(pause_ms, acme.retry_after_ms);
+    /* An order that has expired is replaced at once, but not again and again. */
+    if (++o->row.failures > 1 || rv != ERR_NOTFOUND) {
+        int64_t pause_ms = renewal_backoff_ms(o->row.failures);
+        o->row.retry_ms = order_now_ms(o) + MAX(pause_ms, o->retry_after_ms);
     }
     return rv;
 }

@@ -27,7 +27,7 @@ static int put_url(struct acme_settings *s, const char *value, struct err *err)
     if (str_equal(value, "letsencrypt") || str_equal(value, ACME_LETS_ENCRYPT))
         value = "";
     else if (str_equal(value, "letsencrypt-staging"))
-        value = "https://acme-staging-v02.api.letsencrypt.org/directory";
+        value = ACME_STAGING;
     if (*value && (!str_starts(value, "https://") || strchr(value, '@')))
         return err_set(err, ERR_INVALID,
                        "give the https URL of a CA's directory, 'letsencrypt' or "

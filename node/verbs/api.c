@@ -40,7 +40,7 @@
 static const struct verb verbs[] = {
     VERB("cluster.init", init_request, init_reply, api_init, VERB_ANYTIME | VERB_LOCAL),
     VERB("cluster.join", join_request, join_reply, api_join, VERB_ANYTIME | VERB_LOCAL),
-    VERB("cluster.status", empty, status_reply, api_status, VERB_ANYTIME | VERB_SEE),
+    VERB("cluster.status", empty, status_reply, api_status, VERB_ANYTIME | VERB_MEMBERS | VERB_SEE),
     VERB("cluster.health", empty, health_reply, api_health, VERB_ANYTIME | VERB_MEMBERS | VERB_SEE),
     VERB("cluster.wait", wait_request, wait_reply, api_wait, VERB_SEE),
     VERB("cluster.session", empty, session_reply, api_session, VERB_SEE),

@@ -49,7 +49,7 @@ test_case "a removal, ten deploys and a new cluster key order nothing" redeploys
 
 under_load() {
     local serial
-    serial=$(serial shop.test 1 | cut -d= -f2)
+    serial=$(serial shop.test 1 | cut -d= -f2 | sed 's/^[89A-F]/00&/') # as in DER
     wait_for 10 "the page" visit shop.test 1 / && load_begin shop.test 1 &&
         renewed shop.test w 1 ingress renew shop.test && [ "$(load_end 1)" = 0 ] &&
         tail -1 "$world/orders" | grep "\.$(basenc -d --base16 <<<"$serial" | basenc --base64url | tr -d =)$"
@@ -66,6 +66,21 @@ test_case "a CA that lies leaves the old certificate" misbehaves lie "key does n
 long_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next try is at"
 test_case "... and a CA that is down" misbehaves down "HTTP status 503"
 test_case "... until it is back" renewed shop.test fault
+
+lags() {
+    local before
+    before=$(issued)
+    fault lag && renewed shop.test w 1 ingress renew shop.test && [ "$(issued)" = $((before + 1)) ]
+}
+long_case "a CA whose replicas lag issues only one certificate" lags
+
+stuck() {
+    fault stuck && dns stuck.test A "$PREFIX.1" && site 1 stuck stuck.test:80 &&
+        complains "stuck.test .*still pending.*next try is at" && fault && w 1 ingress renew stuck.test &&
+        served stuck.test 1 && [ "$(orders stuck.test)" -ge 2 ] && w 1 rm stuck
+}
+long_case "an order that stays pending is shown, and a renewal replaces it" stuck
+fault
 
 refused() {
     dns blocked.test A "$PREFIX.2" && site 1 blocked blocked.test:80 &&
@@ -161,4 +176,13 @@ by_ari() {
         wait_for 30 "the renewal" has_orders early.test 2 && served early.test 1
 }
 test_case "a certificate is renewed early when the CA asks for that (ARI)" by_ari
+
+locked_leader() {
+    local n key
+    key=$(w 1 lock on | grep -o 'WHRU-[0-9a-fA-F-]*') || return 1
+    for n in 1 2 3; do daemon_stop $n && daemon_start $n && wait_for 30 "all members" members_up $n 3 || return 1; done
+    n=$(($(leader 1) % 3 + 1))
+    w $n unlock <<<"$key" && dns late.test A "$PREFIX.$n" && site $n late late.test:80 && served late.test $n
+}
+long_case "a locked leader hands on to a member that can get certificates" locked_leader
 finish

@@ -3,7 +3,7 @@
 """front.py ADDRESS FOLDER: stands before pebble, and adds what pebble 2.4 lacks: faults and ARI.
 
 FOLDER/fault    down, limit (429 for orders), lie (another certificate), hang (after finalize),
-                plain (no ARI)
+                plain (no ARI), lag (404 at the first read of anything), stuck (challenges stay pending)
 FOLDER/revoked  ARI wants the next certificate that is issued replaced at once
 FOLDER/orders   gets a line for each order: the host, and what it replaces
 """
@@ -18,7 +18,7 @@ import time
 
 address, folder = sys.argv[1], pathlib.Path(sys.argv[2])
 client = ssl.create_default_context(cafile=folder / "ca.crt")
-revoked = set()
+revoked, seen = set(), set()
 
 
 def fault():
@@ -50,10 +50,17 @@ class Front(http.server.BaseHTTPRequestHandler):
         if self.path == "/order-plz" and fault() == "limit":
             problem = {"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too\x1bmany"}
             return self.answer(429, json.dumps(problem).encode(), [("Retry-After", "7200")])
+        if fault() == "lag" and self.path.count("/") == 2 and self.path not in seen:
+            seen.add(self.path)
+            return self.answer(404, b"")
+        if fault() == "stuck" and self.path.startswith("/chalZ/"):
+            return self.answer(200, b"{}")
         pebble = http.client.HTTPSConnection(address, 14000, context=client)
         pebble.request(self.command, self.path, request, dict(self.headers))
         reply = pebble.getresponse()
         body = reply.read()
+        if fault() == "stuck" and self.path.startswith("/authZ/") and reply.status == 200:
+            return self.answer(200, body, [("Retry-After", "86400")])
         if self.path == "/dir" and fault() != "plain":
             body = json.dumps(json.loads(body) | {"renewalInfo": f"https://{address}/ari/"}).encode()
         if self.path == "/order-plz" and reply.status == 201:
