@@ -242,7 +242,14 @@ static void read_long(struct reader *r, const struct compose_draft *draft, const
 
 /* --- all services -------------------------------------------------------------------------- */
 
-/* uncloud's key. Release 0.8.0 skipped it, so an entry that is no site stops no deploy. */
+/* Which syntaxes of other systems the file asks for. Release 0.8.0 skipped them: read unasked, they
+ * could stop a deploy that worked, or put a private service on the internet. */
+struct foreign {
+    bool labels, x_ports;
+    bool x_ports_known; /* the file says true or false, or was told about it */
+};
+
+/* uncloud's key. */
 static void read_x_ports(struct reader *r, const struct compose_draft *draft,
                          const struct yaml *value)
 {
@@ -261,7 +268,8 @@ static void read_x_ports(struct reader *r, const struct compose_draft *draft,
     }
 }
 
-static void read_service(struct reader *r, const struct compose_draft *draft)
+static void read_service(struct reader *r, const struct compose_draft *draft,
+                         struct foreign *foreign)
 {
     const struct yaml *service = yaml_get(r->services, draft->key->text);
     const struct yaml *ingress = yaml_get(yaml_get(service, "x-wherry"), "ingress");
@@ -275,26 +283,37 @@ static void read_service(struct reader *r, const struct compose_draft *draft)
     }
     compose_leave(r, before);
     compose_enter(r, "x-ports");
-    read_x_ports(r, draft, yaml_get(service, "x-ports"));
+    const struct yaml *x_ports = yaml_get(service, "x-ports");
+    if (foreign->x_ports) {
+        read_x_ports(r, draft, x_ports);
+    } else if (x_ports && !foreign->x_ports_known) {
+        compose_warn(r, x_ports,
+                     "to have Wherry serve these, add 'x-wherry: {uncloud-ports: true}' at the "
+                     "top level; false hides this note");
+        foreign->x_ports_known = true;
+    }
     compose_leave(r, before);
 }
 
 void compose_read_ingress(struct reader *r, const struct yaml *root)
 {
-    static const struct compose_key keys[] = {{"traefik-labels", .value = VALUE_BOOL}};
+    static const struct compose_key keys[] = {
+        {"traefik-labels", IN(struct foreign, labels, VALUE_BOOL)},
+        {"uncloud-ports", IN(struct foreign, x_ports, VALUE_BOOL)},
+    };
     const struct yaml *ours = yaml_get(root, "x-wherry");
-    bool labels = false;
+    struct foreign foreign = {.x_ports_known = yaml_get(ours, keys[1].name) != NULL};
     size_t top = compose_enter(r, "x-wherry");
     if (ours)
-        compose_section(r, ours, keys, ARRAY_SIZE(keys), &labels);
+        compose_section(r, ours, keys, ARRAY_SIZE(keys), &foreign);
     compose_leave(r, top);
     for (size_t i = 0; i < r->drafts_n; i++) {
         size_t before = compose_enter(r, "services");
         compose_enter(r, r->drafts[i].key->text);
-        read_service(r, &r->drafts[i]);
+        read_service(r, &r->drafts[i], &foreign);
         compose_leave(r, before);
     }
-    if (labels)
+    if (foreign.labels)
         traefik_read(r);
     else if (!yaml_get(ours, keys[0].name))
         traefik_mention(r);

@@ -65,7 +65,10 @@ static void addresses_are_read(void **state)
         {INGRESS("$EMPTY"), ""},
         {INGRESS("{hosts: [a.test, b.test], port: 1, redirect-from: www.a.test}"),
          "https://a.test:1 https://b.test:1 https://www.a.test>a.test"},
-        {"x-ports: ['a.test:1/https', '5432:5432/tcp@host', 8000/http]", "https://a.test:1"},
+        {"x-ports: ['a.test:1/https', '5432:5432/tcp@host', 8000/http]\n"
+         "x-wherry: {uncloud-ports: true}",
+         "https://a.test:1"},
+        {"x-ports: ['a.test:1/https', 'a.test:2/http', 'my_app:web', '${UNSET:?}']", ""},
         {"x-ports: {mine: 1}", ""},
     };
     check_outcomes(forms, ARRAY_SIZE(forms), false);

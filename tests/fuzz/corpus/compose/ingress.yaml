@@ -1,4 +1,4 @@
-x-wherry: {traefik-labels: true}
+x-wherry: {traefik-labels: true, uncloud-ports: true}
 services:
   a:
     image: a
