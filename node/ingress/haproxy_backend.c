@@ -47,7 +47,7 @@ static const char guard[] =
     "    http-request deny deny_status 400 if !{ var(txn.clean) -m found }"
     " || { path,url_dec -m reg '[/\\x5c][.][.]?([/\\x5c;]|$)' }\n"
     "    http-request deny deny_status 400 unless"
-    " { var(txn.site),concat(,txn.clean,/?),map_beg(routes.map),strcmp(txn.to) eq 0 }\n";
+    " { capture.req.hdr(1),concat(,txn.clean,/?),map_beg(routes.map),strcmp(txn.to) eq 0 }\n";
 
 /* Append the users that HAProxy checks by itself to @list, and the others to @rules. */
 static void put_users(const struct route *route, struct buf *list, struct buf *rules)
@@ -143,9 +143,10 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
                    spec->host);
     if (*str_or_empty(rules->hsts))
         buf_printf(out,
+                   "    acl secure so_name -m str https\n"
+                   "    acl secure var(txn.scheme) -m str https\n"
                    "    http-response set-header Strict-Transport-Security '%s'"
-                   " if { var(txn.scheme) -m str https }"
-                   " !{ res.hdr(strict-transport-security) -m found }\n",
+                   " if secure !{ res.hdr(strict-transport-security) -m found }\n",
                    rules->hsts);
     if (rules->compress) /* not text/event-stream, which would stall */
         buf_puts(out, "    compression algo gzip\n"
@@ -177,7 +178,7 @@ static void describe_server(const struct route_share *share, const struct route_
     static const char *const protocols[] = {
         [ROUTE_HTTP] = "",
         [ROUTE_H2C] = " proto h2",
-        [ROUTE_HTTPS] = " ssl verify none alpn h2,http/1.1 ws h1 sni var(txn.host)",
+        [ROUTE_HTTPS] = " ssl verify none alpn h2,http/1.1 ws h1 sni capture.req.hdr(2)",
     };
     char mark[HAPROXY_MARK];
     /* Servers that are added at run time have no defaults for idle connections. */

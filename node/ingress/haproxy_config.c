@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What all routes share: the process, the frontend, the maps. */
+/* What all routes share: the process, the frontends, the maps. */
 #include "node/ingress/haproxy_config.h"
 
 #include "base/base.h"
@@ -18,7 +18,7 @@ static const char global[] =
     "\n"
     "ring access\n"
     "    format raw\n"
-    "    maxlen 1024\n"
+    "    maxlen 4096\n"
     "    size 262144\n"
     "\n"
     "defaults\n"
@@ -45,54 +45,62 @@ static const char global[] =
     "backend logins\n"
     "    stick-table type binary len 32 size 10k expire 10m\n"
     "backend failures\n"
-    "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n"
-    "\n"
-    "frontend web\n"
+    "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n";
+
+/* Captures 0 to 2 hold the backend, the declared host and the host that was asked for. They cost a
+ * third of what variables do. */
+static const char frontend[] =
     "    option http-ignore-probes\n"
     "    option idle-close-on-response\n" /* a reload must not race with the next request */
-    "    log ring@access local0\n"
-    /* traffic_log() reads this. No query: it may hold secrets. */
-    "    log-format '%lc %Ts.%ms %ci %ST %B %Ta %s %[var(txn.site)] %HM %HPO %[var(txn.host)]'\n";
+    "    log ring@access len 4096 local0\n"
+    "    declare capture request len 16\n"
+    "    declare capture request len 255\n"
+    "    declare capture request len 255\n";
 
 /* After a reload the old process hears of no changes. When an idle connection of HTTP/1 brings it
  * one more request, it passes that on to the new process. Clients of HTTP/2 were sent away. */
-static const char hand_over[] =
-    "    http-request set-var-fmt(txn.to) next-%[so_name] if { stopping } { fc_http_major 1 }\n"
-    "    http-request allow if { var(txn.to) -m found }\n";
+static const char hand_over[] = "    http-request allow if { stopping } { fc_http_major 1 }"
+                                " { so_name,regsub(^,next-),capture-req(0) -m found }\n";
+
+/* Printing an address is slow, so it is done once for each connection. */
+static const char no_proxies[] = "    http-request del-header x-forwarded- -m beg\n"
+                                 "    http-request add-header X-Forwarded-For %[var(sess.client)]\n"
+                                 "    http-request set-header X-Real-IP %[var(sess.client)]\n";
 
 /* The client is the rightmost address that is not a trusted proxy's, up to three proxies deep. */
 static const char behind_proxies[] =
+    "    http-request set-var(txn.scheme) so_name\n"
     "    http-request set-var(txn.scheme) str(https) if trusted"
     " { req.hdr(x-forwarded-proto) -i https }\n"
     "    http-request del-header x-forwarded- -m beg unless trusted\n"
     "    http-request set-src req.hdr_ip(x-forwarded-for,-1) if trusted\n"
     "    http-request set-src req.hdr_ip(x-forwarded-for,-2) if trusted\n"
-    "    http-request set-src req.hdr_ip(x-forwarded-for,-3) if trusted\n";
+    "    http-request set-src req.hdr_ip(x-forwarded-for,-3) if trusted\n"
+    "    http-request set-header X-Forwarded-For %ci\n"
+    "    http-request set-header X-Real-IP %ci\n"
+    "    http-request set-header X-Forwarded-Proto %[var(txn.scheme)]\n";
 
 static const char find_site[] =
-    "    http-request set-var(txn.site)"
-    " req.fhdr(host),field(1,:),rtrim(.),lower,set-var(txn.host),map(hosts.map)\n"
-    "    acl declared var(txn.site) -m found\n"
-    "    http-request set-var(txn.site) 'var(txn.host),regsub(\"^[a-z0-9_-]+\",*),map(hosts.map)'"
+    "    http-request capture req.fhdr(host),field(1,:),rtrim(.),lower,capture-req(2),"
+    "map(hosts.map) id 1\n"
+    "    acl declared capture.req.hdr(1) -m found\n"
+    "    http-request capture 'capture.req.hdr(2),regsub(\"^[a-z0-9_-]+\",*),map(hosts.map)' id 1"
     " unless declared\n"
     "    http-request set-var(txn.path) path\n"
     "    http-request return status 200 content-type text/plain"
-    " lf-string %[path,field(4,/)].%[var(txn.host),map(acme.map)]"
-    " if { var(txn.host),map(acme.map) -m found }"
+    " lf-string %[path,field(4,/)].%[capture.req.hdr(2),map(acme.map)]"
+    " if { capture.req.hdr(2),map(acme.map) -m found }"
     " { path -m reg '^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$' }\n";
 
 static const char find_route[] =
-    "    http-request set-var(txn.to) var(txn.site),concat(,txn.path,/?),map_beg(routes.map)\n"
     "    http-request return status 404 content-type text/plain"
-    " string \"There is no site at this address.\\n\" unless { var(txn.to) -m found }\n"
+    " string \"There is no site at this address.\\n\" unless"
+    " { capture.req.hdr(1),concat(,txn.path,/?),map_beg(routes.map),set-var(txn.to),"
+    "field(1,|),capture-req(0) -m found }\n";
+
+static const char to_https[] =
     "    http-request redirect scheme https code 308"
-    " if { var(txn.scheme) -m len 4 } { var(txn.to),field(2,|) -m str https }\n"
-    "    http-request del-header Forwarded\n"
-    "    http-request set-header X-Forwarded-For %ci\n"
-    "    http-request set-header X-Real-IP %ci\n"
-    "    http-request set-header X-Forwarded-Proto %[var(txn.scheme)]\n"
-    "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
-    "    use_backend %[var(txn.to),field(1,|)]\n";
+    " if !{ var(txn.scheme) -m str https } { var(txn.to),field(2,|) -m str https }\n";
 
 void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK])
 {
@@ -109,7 +117,8 @@ static bool needs_apr1(const struct routes *routes)
     return false;
 }
 
-static void put_clients(const struct ingress_settings *settings, struct buf *out)
+static void put_clients(const struct ingress_settings *settings, const char *scheme,
+                        struct buf *out)
 {
     for (size_t i = 0; i < settings->proxy_protocol_n; i++)
         buf_printf(out, "    acl balancer src %s\n", settings->proxy_protocol[i]);
@@ -117,10 +126,17 @@ static void put_clients(const struct ingress_settings *settings, struct buf *out
         buf_puts(out, "    tcp-request connection expect-proxy layer4 if balancer\n");
     for (size_t i = 0; i < settings->trust_n; i++)
         buf_printf(out, "    acl trusted src %s\n", settings->trust[i]);
-    buf_puts(out, hand_over);
-    buf_puts(out, "    http-request set-var(txn.scheme) so_name\n");
-    buf_puts(out, settings->trust_n ? behind_proxies
-                                    : "    http-request del-header x-forwarded- -m beg\n");
+    if (settings->trust_n > 0)
+        buf_printf(out, "%s%s", hand_over, behind_proxies);
+    else
+        buf_printf(out,
+                   "    tcp-request session set-var-fmt(sess.client) %%ci\n"
+                   "%s%s    http-request add-header X-Forwarded-Proto %s\n",
+                   hand_over, no_proxies, scheme);
+    buf_puts(out, "    http-request del-header Forwarded\n");
+    /* traffic_log() reads this. No query: it may hold secrets. */
+    buf_printf(out, "    log-format '%%lc %%Ts.%%ms %s %%ST %%B %%Ta %%s %%HM %%HPO %%hrl'\n",
+               settings->trust_n ? "%ci" : "%[var(sess.client)]");
 }
 
 /* A socket's name is the scheme of its requests. */
@@ -144,10 +160,37 @@ static void put_next(const char *scheme, bool jailed, struct buf *out)
                scheme, jailed ? "" : "jail", scheme);
 }
 
+static void put_frontend(const struct routes *routes, const struct haproxy_machine *machine,
+                         bool secure, struct buf *out)
+{
+    static const char tls[] = "ssl crt-list certs.list strict-sni alpn h2,http/1.1";
+    const struct ingress_settings *settings = &routes->cluster.ingress;
+    const char *scheme = secure ? "https" : "http";
+    buf_printf(out, "\nfrontend %s\n%s", scheme, frontend);
+    if (settings->syslog)
+        buf_puts(out, "    log /dev/log len 4096 daemon\n    log-tag wherry-ingress\n");
+    put_binds(machine, scheme, secure ? 443 : 80, secure ? tls : "", out);
+    put_clients(settings, scheme, out);
+    buf_printf(out,
+               "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
+               "    http-request allow if !{ path_beg /.well-known/ }"
+               " { req.fhdr(host),capture-req(2),map(%s.map),capture-req(0) -m found }\n",
+               scheme);
+    buf_puts(out, find_site);
+    buf_printf(out,
+               "    http-request return status 200 content-type text/plain string %.16s"
+               " if { var(txn.path) -m str /.well-known/wherry } declared\n",
+               routes->cluster.uuid);
+    buf_puts(out, find_route);
+    if (!secure)
+        buf_puts(out, to_https);
+    buf_puts(out, "    use_backend %[capture.req.hdr(0)]\n");
+    put_next(scheme, !settings->syslog, out);
+}
+
 void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
                        struct buf *out)
 {
-    static const char tls[] = "ssl crt-list certs.list strict-sni alpn h2,http/1.1";
     const struct ingress_settings *settings = &routes->cluster.ingress;
     buf_printf(out,
                "# Written by wherry, which sends later changes to the socket 'control'.\n"
@@ -158,19 +201,8 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
     if (needs_apr1(routes))
         buf_puts(out, "    lua-load-per-thread apr1.lua\n");
     buf_puts(out, global);
-    if (settings->syslog)
-        buf_puts(out, "    log /dev/log daemon\n    log-tag wherry-ingress\n");
-    put_binds(machine, "http", 80, "", out);
-    put_binds(machine, "https", 443, tls, out);
-    put_clients(settings, out);
-    buf_puts(out, find_site);
-    buf_printf(out,
-               "    http-request return status 200 content-type text/plain string %.16s"
-               " if { var(txn.path) -m str /.well-known/wherry } declared\n",
-               routes->cluster.uuid);
-    buf_puts(out, find_route);
-    put_next("http", !settings->syslog, out);
-    put_next("https", !settings->syslog, out);
+    put_frontend(routes, machine, false, out);
+    put_frontend(routes, machine, true, out);
 }
 
 static char *target_of(const struct route *route, size_t number)
@@ -200,4 +232,12 @@ void haproxy_put_route(const struct route *route, size_t number, struct buf *out
         buf_printf(out, "%s%s/? %s\n%s%s//? %s\n", host, path, target, host, path, target);
     else
         buf_printf(out, "%s%s/ %s\n", host, path, target);
+}
+
+void haproxy_put_shortcut(const struct route *route, size_t number, bool secure, struct buf *out)
+{
+    const struct route_spec *spec = route->spec;
+    if (route->whole_host && !route->paused && !*str_or_empty(spec->redirect) &&
+        (secure || spec->tls == ROUTE_TLS_NONE || spec->rules.allow_http))
+        buf_printf(out, "%s r%zu\n", spec->host, number);
 }

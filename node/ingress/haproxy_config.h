@@ -3,6 +3,7 @@
  * haproxy_config - routes as the text that HAProxy 2.6 and later reads.
  *
  *     Host header ─ hosts.map ─► declared host ─ routes.map ─► BACKEND|SCHEME|TEXT
+ *          └─ http.map, https.map ─► BACKEND     a shortcut for hosts with only one route
  *
  * Each route has a backend "rN" whose servers are its tasks. Redirects and paused sites share the
  * backends "redirect" and "paused", which take target and message from TEXT. Users' texts were
@@ -51,5 +52,9 @@ struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n)
 
 /* Append the lines of routes.map that lead to @route in backend @number. */
 void haproxy_put_route(const struct route *route, size_t number, struct buf *out);
+
+/* Append its line of https.map if @secure, else of http.map; nothing if the host alone does not
+ * decide where a request goes. */
+void haproxy_put_shortcut(const struct route *route, size_t number, bool secure, struct buf *out);
 
 #endif

@@ -9,7 +9,8 @@ enum {
     PAYLOAD_MAX = 8192, /* bytes of a map in one command */
 };
 
-static const char *const map_names[HAPROXY_MAPS] = {"routes.map", "hosts.map", "acme.map"};
+static const char *const map_names[HAPROXY_MAPS] = {"routes.map", "hosts.map", "acme.map",
+                                                    "http.map", "https.map"};
 
 /* One sync. */
 struct sync {
@@ -117,12 +118,15 @@ static void put_map(const struct sync *s, const struct haproxy_backends *backend
         const char *host = route->spec->host;
         if (map == HAPROXY_HOSTS && (i == 0 || !str_equal(route[-1].spec->host, host)))
             buf_printf(out, "%s %s\n", host, host);
-        if (map != HAPROXY_ROUTES)
+        if (map == HAPROXY_HOSTS || map == HAPROXY_ACME)
             continue;
         size_t number = 0; /* past the last after a failed reload: HAProxy answers 503 */
         while (number < backends->n && backends->items[number].route != route)
             number++;
-        haproxy_put_route(route, number, out);
+        if (map == HAPROXY_ROUTES)
+            haproxy_put_route(route, number, out);
+        else
+            haproxy_put_shortcut(route, number, map == HAPROXY_HTTPS, out);
     }
 }
 

@@ -19,6 +19,8 @@ enum haproxy_map {
     HAPROXY_ROUTES,
     HAPROXY_HOSTS,
     HAPROXY_ACME,
+    HAPROXY_HTTP,
+    HAPROXY_HTTPS,
     HAPROXY_MAPS
 };
 

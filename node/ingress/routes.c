@@ -212,6 +212,7 @@ static size_t settle_host(struct route *first, size_t left)
         first[i].paused = paused;
         first[i].guarded = closed && n > 1;
     }
+    first->whole_host = n == 1 && !*str_or_empty(first->spec->path) && !first->spec->exact;
     return n;
 }
 

@@ -41,6 +41,7 @@ struct route {
     struct route_share *shares;
     size_t shares_n;
     const char *paused; /* the message, which may be empty; NULL: it is served */
+    bool whole_host;    /* it has every path of its host */
     bool guarded;       /* another path of its host is closed to some clients */
     struct buf users;   /* valid lines "USER:HASH\n" */
     struct buf page;

@@ -18,15 +18,19 @@ static void add_request(char *line, struct ingress_log_reply *reply)
         BYTES,
         DURATION,
         SERVER,
-        SITE,
         METHOD,
         PATH,
+        BACKEND,
+        SITE,
         HOST,
         FIELDS
     };
-    char *f[FIELDS], *dot;
-    if (haproxy_split(line, " ", f, FIELDS) < FIELDS)
+    char none[] = "-"; /* a request that cannot be parsed has no captures */
+    char *f[FIELDS] = {[BACKEND] = none, none, none}, *dot;
+    if (haproxy_split(line, " ", f, FIELDS) <= PATH)
         return;
+    if (f[BACKEND][0] == 'r' && str_equal(f[SITE], none)) /* it took the shortcut */
+        f[SITE] = f[HOST];
     int64_t seconds = strtoll(f[TIME], &dot, 10);
     if (*dot != '.' || seconds <= 0 || seconds > UINT32_MAX)
         return;

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The ingress beside HAProxy with a static configuration: "bare" only forwards, "static" also chooses
 # by host, sets the same headers, retries and logs. All run on one member, in front of the same nginx,
-# and take turns. Also: what an idle member takes with and without a site.
+# and take turns. The site is a host with one route, which is the cheapest case.
+# Also: what an idle member takes with and without a site.
 . "$(dirname "$0")/../e2e/lib.sh"
 . "$top/tests/e2e/ingress/lib.sh"
 . "$top/tests/bench/lib.sh"
@@ -86,8 +87,9 @@ done
 
 rows() {
     for scheme in http https; do
-        for peer in static bare; do
-            echo "$scheme|$scheme, 32 connections|requests/s|> 0.95 x|${peer}_$scheme|$peer"
+        for peer in bare static; do
+            target=$([ $peer != bare ] || echo "> 0.95 x")
+            echo "$scheme|$scheme, 32 connections|requests/s|$target|${peer}_$scheme|$peer"
             echo "${scheme}_p99|$scheme, p99|ms||${peer}_${scheme}_p99|$peer"
             echo "${scheme}_cpu|$scheme, HAProxy's processor time a request|ns||${peer}_${scheme}_cpu|$peer"
         done

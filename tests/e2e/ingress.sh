@@ -45,7 +45,7 @@ test_case "a new host is served" soon answers "It works" 1 https://news.test/
 test_case "a redirect keeps path and query" soon answers '^location: https://news.test/a\?b$' 1 "https://www.news.test/a?b"
 test_case "the old host is gone" soon status_is 404 1 http://blog.test/
 test_case "all without a reload" test "$(proxy_pid 1)" = "$pid"
-test_case "http leads to https" answers '^location: https://news.test/a\?b$' 1 "http://news.test/a?b"
+test_case "http leads to https" soon answers '^location: https://news.test/a\?b$' 1 "http://news.test/a?b"
 test_case "an unknown name gets no certificate" says "curl: .35." ask 1 https://nobody.test/
 
 # --- rules ----------------------------------------------------------------------------------------
@@ -70,7 +70,7 @@ services:
         - {host: shop.test, path: /rare, rate-limit: 2}
         - {host: shop.test, path: /proxied, port: 81, proxy-protocol: true}
         - {host: shop.test, path: /tls, port: 443, protocol: https}
-        - {host: sticky.test, sticky: true, maintenance-page: page}
+        - {host: sticky.test, sticky: true, hsts: true, maintenance-page: page}
         - http://*.apps.test
   next:
     <<: *echo
@@ -118,6 +118,8 @@ test_case "a wildcard covers one label" answers "by=http " 1 http://A.apps.test.
 test_case "and no more" status_is 404 1 http://a.b.apps.test/
 test_case "nor other paths of a declared host" status_is 404 1 http://own.apps.test/
 test_case "the task sees the client, whatever that claims" answers "for=$client by=https" 1 https://shop.test/ -H "X-Forwarded-For: 192.0.2.1"
+test_case "also where a host has only one route" answers "for=$client by=https " 1 https://sticky.test/ -H "X-Forwarded-For: 192.0.2.1" -H "X-Forwarded-Proto: x"
+test_case "whose rules hold too" answers "^strict-transport-security" 1 https://sticky.test/
 test_case "also by the PROXY protocol" answers "proxied=$client" 1 https://shop.test/proxied
 test_case "a task may speak TLS" answers uri=/tls 1 https://shop.test/tls
 test_case "auth asks for a password" status_is 401 1 https://shop.test/admin
@@ -160,8 +162,8 @@ test_case "a service alone cannot be promoted" says "shares no address" w 1 prom
 w 1 ingress pause shop.test https://Sticky.test -m "Back at 21:00 %[src] 'ü'" >/dev/null
 deploy "$shop" >/dev/null
 test_case "a deploy brings the file's weights back" soon canary_gets 18 22
-test_case "but a pause stays, with its message" answers "^Back at 21:00 %\[src\] 'ü'$" 1 https://shop.test/api/v1
-test_case "or the site's own page" answers "<h1>100% back soon" 1 https://sticky.test/
+test_case "but a pause stays, with its message" soon answers "^Back at 21:00 %\[src\] 'ü'$" 1 https://shop.test/api/v1
+test_case "or the site's own page" soon answers "<h1>100% back soon" 1 https://sticky.test/
 w 1 ingress resume shop.test >/dev/null
 test_case "until it is resumed" soon status_is 200 2 "https://shop.test/one?token=x"
 test_case "the log has who asked what, and the task" soon shows "n2 $client GET shop.test/one 200 [0-9]+B [0-9]+ms shop.next.1$" w 1 ingress log shop.test
@@ -178,23 +180,27 @@ as_blog() { "$WHERRY" -H "$PREFIX.1" --token "$token" "$@"; }
 test_case "a token for one stack sees only its requests" test "$(as_blog ingress log --format '{site}' | sed 's/^www.//' | sort -u)" = news.test
 test_case "and pauses no other" says "no service has the host" as_blog ingress pause shop.test
 metrics() { in_host 2 curl -s http://127.0.0.1:7480/metrics | grep ingress; }
-test_case "metrics count by route and status" shows '^wherry_ingress_requests_total\{route="news.test",code="4xx"\} 2$' metrics
+test_case "metrics count by route and status" soon shows '^wherry_ingress_requests_total\{route="news.test",code="4xx"\} 2$' metrics
+
+ask 2 "https://news.test/$(printf %02000d 0)" >/dev/null
+test_case "a long path does not keep a request out of the log" soon shows "GET news.test/0000" w 1 ingress log news.test
 
 test_case "a wrong range is refused" says "not an address" w 1 ingress set --trust office
+w 1 ingress set --proxy-protocol "$PREFIX.2" >/dev/null
+balanced() {
+    printf 'PROXY TCP4 192.0.2.9 192.0.2.10 1 80\r\nGET / HTTP/1.0\r\nHost: a.apps.test\r\n\r\n' |
+        in_host 2 socat -t 30 - "TCP:$PREFIX.1:80,shut-none"
+}
+test_case "a balancer names the client by the PROXY protocol" soon shows for=192.0.2.9 balanced
 exec {idle}<>"/dev/tcp/$PREFIX.1/80"
 ask_idle() {
     printf 'GET / HTTP/1.1\r\nHost: a.apps.test\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n' >&$idle
     timeout 60 grep -m1 task= <&$idle
 }
 test_case "a client keeps its connection" shows "for=$client" ask_idle
-w 1 ingress set --trust "$client,198.51.100.0/24" --proxy-protocol "$PREFIX.2" >/dev/null
+w 1 ingress set --trust "$client,198.51.100.0/24" >/dev/null
 test_case "a trusted proxy names client and scheme" soon answers "for=192.0.2.1 by=https" 1 http://shop.test/office \
     -H "X-Forwarded-For: 203.0.113.1, 192.0.2.1, 198.51.100.1" -H "X-Forwarded-Proto: https"
-balanced() {
-    printf 'PROXY TCP4 192.0.2.9 192.0.2.10 1 80\r\nGET / HTTP/1.0\r\nHost: a.apps.test\r\n\r\n' |
-        in_host 2 socat -t 30 - "TCP:$PREFIX.1:80,shut-none"
-}
-test_case "a balancer does so by the PROXY protocol" soon shows for=192.0.2.9 balanced
 test_case "a connection from before the reload follows the new rules" shows "for=192.0.2.1 by=http " ask_idle
 exec {idle}>&-
 

@@ -69,7 +69,7 @@ load_start() { # load_start METHOD
     wrk -t1 -c8 -d1h --timeout 60s -s "$LAB_RUN/wrk.lua" https://site.test/host >"$LAB_RUN/wrk" 2>&1 &
     wrk=$!
 }
-answered() { tell_proxy 1 "show stat web 1 -1 typed" | awk -F: '/hrsp_2xx/ {print $4}'; }
+answered() { tell_proxy 1 "show stat https 1 -1 typed" | awk -F: '/hrsp_2xx/ {print $4}'; }
 has_answered() { [ "$(answered)" -ge "$1" ]; }
 load_stop() { # load_stop REQUESTS: when this HAProxy has answered so many
     test_case "requests keep being answered" wait_for 120 "$1 requests" has_answered "$1"
