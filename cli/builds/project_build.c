@@ -222,6 +222,7 @@ static int settle(struct run *run, struct unit *u, struct err *err)
 {
     if (u->begun)
         return 0;
+    check(u->found);
     u->begun = true;
     int rv = decide(run, u, err);
     u->done = true;
@@ -242,6 +243,18 @@ static void add_unit(struct run *run, struct compose_build *build)
                  service->name, build->order.image);
 }
 
+/* It takes no cluster to say that a Dockerfile is missing. */
+static int check_source(const struct run *run, const struct unit *u, struct err *err)
+{
+    struct build_source source = {.build = u->build};
+    if (u->build->named || run->options->no_build || run->options->services_n > 0 ||
+        build_source_exists(u->build))
+        return 0;
+    int rv = build_source_open(&source, "", err);
+    build_source_release(&source);
+    return rv < 0 ? err_wrap(err, "build %s", u->service->name) : 0;
+}
+
 static int find(struct run *run, struct build_find_reply *ret, struct err *err)
 {
     cleanup_free struct build_wish *wishes = mem_alloc(run->n, sizeof(*wishes));
@@ -250,6 +263,8 @@ static int find(struct run *run, struct build_find_reply *ret, struct err *err)
     for (size_t i = 0; i < run->n; i++) {
         const struct unit *u = &run->units[i];
         const struct build_order *order = &u->build->order;
+        if (check_source(run, u, err) < 0)
+            return err->code;
         bool no_source = run->options->no_build || !build_source_exists(u->build);
         wishes[i] = (struct build_wish){
             .image = order->image,
