@@ -57,7 +57,7 @@ runtime_tests() {
     echo "# runtime tests on cgroup2"
     out=$(TMPDIR=/data timeout 1200 /wherry/build/tests/unit/runtime/container_test 2>&1)
     grep -E '^\[ +(OK|FAILED) +\] test_|ERROR|error' <<<"$out" | awk '
-        $2 == "OK" {print "ok   vm: " $4} $2 == "FAILED" {print "FAIL vm: " $4; next} !/^\[/ {print}'
+        $2 == "OK" {print "ok   vm: " $4} $2 == "FAILED" {print "FAIL vm: " $4; next} $2 != "OK" {print}'
     grep -E 'container_start|cgroups' <<<"$out"
 }
 

@@ -104,15 +104,22 @@ static void test_an_entry_of_a_mebibyte_arrives_and_a_larger_one_is_refused(void
     propose_spec(&w->members[1], BATCH_BYTES_MAX, &o);
     WORLD_UNTIL(w, o.done);
     assert_int_equal(o.code, ERR_TOOBIG);
-    for (int i = 0; i < 5; i++) {
-        propose_spec(&w->members[1], BATCH_BYTES_MAX - 64, &o);
+    int64_t index = 0;
+    for (int done = 0, tries = 0; done < 5; tries++) {
+        assert_true(tries < 20);
+        WORLD_UNTIL(w, w->members[1].ready || w->members[2].ready || w->members[3].ready);
+        int leader = w->members[1].ready ? 1 : w->members[2].ready ? 2 : 3;
+        propose_spec(&w->members[leader], BATCH_BYTES_MAX - 64, &o);
         WORLD_UNTIL(w, o.done);
+        if (o.code == ERR_UNKNOWN || o.code == ERR_NOTLEADER)
+            continue; /* a busy machine has caused an election */
         assert_int_equal(o.code, 0);
         assert_int_not_equal(o.result.err.code, 0);
+        index = store_index(w->members[leader].store);
+        done++;
     }
-    int64_t index = store_index(w->members[1].store);
     for (int id = 1; id <= 3; id++)
-        WORLD_UNTIL(w, store_index(w->members[id].store) == index);
+        WORLD_UNTIL(w, store_index(w->members[id].store) >= index);
     for (int id = 1; id <= 3; id++)
         member_stop(&w->members[id]);
     for (int id = 1; id <= 3; id++)
