@@ -156,7 +156,6 @@ static const struct habit {
     {"node promote", "which members vote follows from how many there are"},
     {"node update", "'wherry node drain', 'pause' and 'activate'"},
     {"pause", "'wherry container pause', 'wherry node pause', or 'wherry rollout pause'"},
-    {"promote", "which members vote follows from how many there are"},
     {"prune", "'wherry container prune', 'wherry image prune' and 'wherry volume prune'"},
     {"service", "'wherry ls', 'wherry ps', 'wherry logs' and 'wherry scale' take a service"},
     {"service create", "write a Compose file, then 'wherry deploy'"},

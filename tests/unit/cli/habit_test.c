@@ -72,7 +72,7 @@ static void words_of_other_tools_are_known(void **state)
         {"discover", "'wherry join ADDRESS"},
         {"migrate", "'wherry move'"},
         {"node label", "--label KEY=VALUE"},
-        {"promote", "follows from how many there are"},
+        {"node promote", "follows from how many there are"},
         {"health", "'wherry status'"},
         {"snapshot", "'wherry backup'"},
         {"gc", "'wherry image prune'"},
