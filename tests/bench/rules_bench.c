@@ -65,8 +65,10 @@ static void fill(struct network_state *state)
         services[i] =
             (struct network_service){netip_plus(&network.address, next++), backends[i], EACH};
         if (i % PORTS_EVERY == 0)
-            publishes[i / PORTS_EVERY] = (struct network_publish){
-                IPPROTO_TCP, (uint16_t)(20000 + i), false, port_backends[i], EACH};
+            publishes[i / PORTS_EVERY] = (struct network_publish){.protocol = IPPROTO_TCP,
+                                                                  .port = (uint16_t)(20000 + i),
+                                                                  .backends = port_backends[i],
+                                                                  .backends_n = EACH};
     }
     *state = (struct network_state){.node_id = 1,
                                     .pool = {network.address, NETIP_4_BITS + 10},
