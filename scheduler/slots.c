@@ -110,10 +110,25 @@ void slots_why_leaving(const struct task *task, const struct node *node, char *o
         snprintf(out, size, "moves: %s", str_or_empty(task->move_reason));
 }
 
+/* True when it is reached by a fixed address alone, with none of the service in front: so it is on
+ * a macvlan. Two tasks with one address and MAC leave switches pointing at the one that ends. */
+static bool has_bare_address(const struct service *service)
+{
+    for (size_t i = 0; i < service->reserved_n; i++) {
+        bool bare = *str_or_empty(service->reserved[i].address) != '\0';
+        for (size_t k = 0; k < service->addresses_n; k++)
+            bare &= service->addresses[k].network_id != service->reserved[i].network_id;
+        if (bare)
+            return true;
+    }
+    return false;
+}
+
 bool slots_exclude(const struct slots *slots)
 {
     const struct spec *spec = &slots_service(slots)->spec;
-    return spec->options.network_host || spec->single || service_is_companion(slots_service(slots));
+    return spec->options.network_host || spec->single || has_bare_address(slots_service(slots)) ||
+           service_is_companion(slots_service(slots));
 }
 
 /* True when @task, on @node, is where it may stay, for the revision that is wanted. */

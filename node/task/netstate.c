@@ -140,6 +140,16 @@ static void add_addresses(const struct netstate *net, const struct agent *agents
     }
 }
 
+/* A fixed address, and its MAC, are the predecessor's until the task is released. A link that came
+ * up before would not announce itself again, and switches would keep the old machine's port. */
+static bool awaits_address(const struct agent *a, const char *address)
+{
+    for (size_t i = 0; i < a->spec.networks_n && a->task.desired == DESIRED_READY; i++)
+        if (str_equal(a->spec.networks[i].address, address))
+            return true;
+    return false;
+}
+
 /* What it has on the machine's own links. */
 static void add_lans(const struct netstate *net, const struct agent *agents, const struct agent *a,
                      struct network_endpoint *e)
@@ -149,7 +159,7 @@ static void add_lans(const struct netstate *net, const struct agent *agents, con
         const struct network_lan *lan = lan_of(net, from->network_id);
         struct in6_addr ip;
         if (!lan || e->lans_n == NETWORK_ENDPOINT_LANS || !read_address(net, from, false, &ip) ||
-            gives_way(agents, a, from->address))
+            gives_way(agents, a, from->address) || awaits_address(a, from->address))
             continue;
         e->lans[e->lans_n] = *lan;
         e->lans[e->lans_n++].address = ip;
