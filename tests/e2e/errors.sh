@@ -141,7 +141,6 @@ a size without a unit            | a# wherry deploy -f limit.yaml            | 2
 a duration in words              | a# wherry deploy -f duration.yaml         | 2 | '5 min' must be a duration with its unit, such as 10s
 an undeclared secret             | a# wherry deploy -f secret.yaml           | 2 | no secret 'db'; declare it under the file's own secrets:
 an undeclared volume             | a# wherry deploy -f volume.yaml           | 2 | no volume 'data'; declare it under the file's own volumes:
-a folder that is missing         | a# wherry deploy -f folder.yaml           | 3 | mounts ./nowhere, which does not exist; create it
 a variable that is not set       | a# wherry deploy -f variable.yaml         | 2 | variable 'TAG' is not set*'a:' is no image name
 a constraint that is none        | a# wherry deploy -f constraint.yaml       | 2 | must be such as "node.labels.zone == a"
 a manifest of Kubernetes         | a# wherry deploy -f manifest.yaml         | 2 | a manifest of Kubernetes; a Compose file has services:
@@ -215,6 +214,7 @@ a member that is not there       | a# wherry node drain n9                   | 3
 the last member removed          | a# wherry node rm n1                      | 2 | n1 is the last member of the cluster: with it the cluster ends
 the last member leaves           | a# wherry leave                           | 2 | this is the last member: with it the cluster ends
 a secret that is not there       | a# wherry deploy -f external.yaml         | 3 | there is no secret db: make it first, 'wherry secret create db FILE'
+a folder that is missing         | a# wherry deploy -f folder.yaml           | 3 | mounts ./nowhere, which does not exist; create it
 no filter                        | a# wherry ps --filter colour=red          | 2 | there is no 'colour' here, but id, name
 a volume that is not there       | a# wherry volume rm data                  | 3 | there is no volume 'data' on n1 ('wherry volume ls' lists them)
 an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this machine ('wherry image ls' lists what is)
