@@ -238,11 +238,23 @@ static void add_tasks(const struct names *names, const struct named_task *asker,
     for (size_t i = 0; i < s->tasks_n; i++) {
         const struct named_task *t = &names->tasks[s->first_task + i];
         const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
-        if (!t->serves || !a || (q->slot && t->slot != q->slot))
+        if (!t->runs || !t->healthy || !a || (q->slot && t->slot != q->slot))
             continue;
         if (ports)
             add_ports(names, s, t, q, a, ret);
         else
+            add_task(names, t, a, 0, ret);
+    }
+}
+
+/* While no task is healthy a name leads to others, as the address of a service does. */
+static void add_unhealthy(const struct names *names, const struct named_task *asker,
+                          const struct named_service *s, int64_t slot, struct name_answer *ret)
+{
+    for (size_t i = 0; i < s->tasks_n; i++) {
+        const struct named_task *t = &names->tasks[s->first_task + i];
+        const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
+        if (t->runs && a && (t->starting || s->image_check) && (!slot || t->slot == slot))
             add_task(names, t, a, 0, ret);
     }
 }
@@ -253,7 +265,10 @@ static void add_service(const struct names *names, const struct named_task *aske
 {
     const struct named_address *a = shared(asker, s->addresses, s->addresses_n);
     if (q->slot || q->tasks || !a) {
+        const size_t before = ret->n;
         add_tasks(names, asker, s, q, false, ret);
+        if (ret->n == before && (!q->tasks || s->image_check))
+            add_unhealthy(names, asker, s, q->slot, ret);
     } else if (ret->n < NAMES_MAX) {
         struct name_item *item = &ret->items[ret->n++];
         *item = (struct name_item){.address = a->address, .address6 = a->address6};

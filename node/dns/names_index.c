@@ -228,6 +228,7 @@ static void read_services(struct names *names)
         s->links = steal(&rows[i].spec.links);
         s->links_n = rows[i].spec.links_n;
         rows[i].spec.links_n = 0;
+        s->image_check = rows[i].spec.health.image_check == IMAGE_CHECK_ON;
         s->hostname = steal(&rows[i].spec.hostname);
         s->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &s->addresses_n);
         take_aliases(names, &rows[i], &aliases, &aliases_n);
@@ -239,10 +240,10 @@ static void read_services(struct names *names)
     settle_aliases(names, aliases, aliases_n);
 }
 
-static bool serves(const struct names *names, const struct task *task)
+static bool runs(const struct names *names, const struct task *task)
 {
     const struct named_node *node = names_node(names, task->node_id);
-    return task->desired == DESIRED_RUN && task_is_healthy(task) && node && node->reached;
+    return task->desired == DESIRED_RUN && task->state == TASK_RUNNING && node && node->reached;
 }
 
 static void read_tasks(struct names *names)
@@ -259,7 +260,9 @@ static void read_tasks(struct names *names)
                                  .node_id = rows[i].node_id,
                                  .service = SIZE_MAX,
                                  .stack = steal(&rows[i].stack),
-                                 .serves = serves(names, &rows[i])};
+                                 .runs = runs(names, &rows[i]),
+                                 .healthy = task_is_healthy(&rows[i]),
+                                 .starting = rows[i].health == HEALTH_STARTING};
         t->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &t->addresses_n);
     }
     names->tasks_n = n;

@@ -23,12 +23,14 @@ struct named_service {
     size_t ports_n;
     struct pair *links;
     size_t links_n;
+    bool image_check;           /* its health check, if any, is its image's */
     size_t first_task, tasks_n; /* in names.tasks */
 };
 
 struct named_task {
     int64_t id, service_id, slot, node_id;
-    bool serves;    /* healthy, reached, and meant to run */
+    bool runs; /* and is meant to, on a member that is reached */
+    bool healthy, starting;
     size_t service; /* SIZE_MAX: its service is gone */
     char *stack;
     struct named_address *addresses; /* in the order of its networks */

@@ -132,7 +132,7 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     cleanup_of(task) struct task holder = {0};
     struct route_task *to = &share->tasks[share->tasks_n];
     struct in_addr parsed;
-    if (task->desired != DESIRED_RUN || !task_is_healthy(task) ||
+    if (task->desired != DESIRED_RUN || task->state != TASK_RUNNING ||
         store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 || !reaches(d, &node) ||
         (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
         return;
@@ -152,7 +152,12 @@ static void add_shares(struct routes *routes, struct daemon *d, const struct ser
     store_list(d->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
     struct route_share all = {.service = service, .tasks = mem_alloc(n, sizeof(*all.tasks))};
     for (size_t i = 0; i < n; i++)
-        add_task(d, &tasks[i], &all);
+        if (task_is_healthy(&tasks[i]))
+            add_task(d, &tasks[i], &all);
+    /* The check of an image only says which tasks are preferred, as for published ports. */
+    if (all.tasks_n == 0 && service->spec.health.image_check == IMAGE_CHECK_ON)
+        for (size_t i = 0; i < n; i++)
+            add_task(d, &tasks[i], &all);
     routes->shares =
         mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(all));
     for (size_t i = 0; i < service->spec.routes_n; i++) {
