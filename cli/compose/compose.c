@@ -263,6 +263,27 @@ static int read_document(struct reader *r, const char *text, size_t len)
     return r->errs->n > 0 ? ERR_INVALID : 0;
 }
 
+/* Fill r->project.former. A file with mistakes in that reading was never deployed so. */
+static void read_former(struct reader *r, const char *text, size_t len)
+{
+    struct compose_errors errs = {0};
+    struct reader old = {.options = r->options,
+                         .file = r->options->file,
+                         .errs = &errs,
+                         .text_left = COMPOSE_TEXTS_MAX,
+                         .former = true};
+    for (size_t i = 0; i < r->dotenv.n; i++)
+        compose_env_add(&old.dotenv, r->dotenv.pairs[i].key, r->dotenv.pairs[i].value);
+    if (find_directory(&old) == 0 && read_document(&old, text, len) == 0) {
+        r->project.former = mem_alloc(old.project.services_n, sizeof(*r->project.former));
+        r->project.former_n = old.project.services_n;
+        for (size_t i = 0; i < old.project.services_n; i++)
+            record_copy(&compose_service_type, &old.project.services[i], &r->project.former[i]);
+    }
+    reader_release(&old);
+    compose_errors_release(&errs);
+}
+
 /* @outer: variables that count before those of the file's own .env, or NULL. */
 static int parse_within(const struct compose_options *options, const struct compose_env *outer,
                         const char *text, size_t len, struct compose_project *ret,
@@ -278,6 +299,8 @@ static int parse_within(const struct compose_options *options, const struct comp
         compose_env_add(&r.dotenv, outer->pairs[i].key, outer->pairs[i].value);
     if (rc == 0)
         rc = read_document(&r, text, len);
+    if (rc == 0 && r.name_used)
+        read_former(&r, text, len);
     if (rc == 0) {
         *ret = r.project;
         r.project = (struct compose_project){0};
@@ -353,7 +376,8 @@ static int load_listed(struct reader *here, struct compose_project *ret)
         options.over = files + 1;
         options.over_n = n - 1;
     }
-    return load(&options, n > 0 ? &here->dotenv : NULL, ret, here->errs);
+    /* An env file may be a pipe, which is empty the second time. */
+    return load(&options, n > 0 || options.env_files_n > 0 ? &here->dotenv : NULL, ret, here->errs);
 }
 
 int compose_load(const struct compose_options *options, struct compose_project *ret,

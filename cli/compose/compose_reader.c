@@ -170,8 +170,10 @@ const char *compose_kind(const struct yaml *node)
 static const char *scope_get(void *data, const char *name)
 {
     struct reader *r = data;
-    if (r->project.name && strcmp(name, "COMPOSE_PROJECT_NAME") == 0)
+    if (r->project.name && !r->former && strcmp(name, "COMPOSE_PROJECT_NAME") == 0) {
+        r->name_used = true;
         return r->project.name;
+    }
     if (r->options->lookup)
         return r->options->lookup(r->options->lookup_data, name);
     const char *value = getenv(name);

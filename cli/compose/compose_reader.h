@@ -197,6 +197,8 @@ struct reader {
     size_t text_left; /* of COMPOSE_TEXTS_MAX */
     char **unset;     /* variables already warned of */
     size_t unset_n;
+    bool former;     /* leave COMPOSE_PROJECT_NAME alone, as release 0.8.0 did */
+    bool name_used;  /* that variable was asked for */
     bool *published; /* COMPOSE_PUBLISHED_MAX of them, by protocol and port: some service has it */
     size_t ports_n, port_work; /* of all services so far */
                                /* Of the top level. */

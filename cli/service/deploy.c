@@ -5,6 +5,7 @@
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
 #include "cli/service/beside.h"
+#include "cli/service/former.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
@@ -51,7 +52,8 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     struct build_options builds = o->builds;
     builds.pull = o->pull;
     builds.dry_run = true;
-    if (project_build(cli, &project, &builds, &images, err) < 0 ||
+    if (former_check(cli, &project, err) < 0 ||
+        project_build(cli, &project, &builds, &images, err) < 0 ||
         beside_foresee(cli, &project, &o->beside, &mounts, err) < 0) {
         compose_project_release(&project);
         return err->code;
@@ -243,7 +245,8 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     struct build_options builds = o->builds;
     builds.pull = o->pull;
-    if (project_build(cli, &project, &builds, NULL, err) < 0 ||
+    if (former_check(cli, &project, err) < 0 ||
+        project_build(cli, &project, &builds, NULL, err) < 0 ||
         beside_prepare(cli, &project, &o->beside, err) < 0) {
         compose_project_release(&project);
         return err->code;
@@ -256,7 +259,8 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     announce(cli, &request);
     int rv = send(cli, &request, &reply, err);
     if (rv == 0) {
-        print_left(request.name, &reply);
+        if (o->project.services.n == 0)
+            print_left(request.name, &reply);
         print_warnings(reply.warnings, reply.warnings_n);
         if (!o->detach)
             rv = wait_deployed(cli, o, &request, reply.index, err);

@@ -46,7 +46,26 @@ printf '%s\r\n' COMPOSE_FILE=a.yaml:b.yaml COMPOSE_PROFILES=more COMPOSE_PROJECT
 printf '%s\r' COMPOSE_FILE=a.yaml COMPOSE_PROJECT_NAME=two >other.env
 test_case ".env names files, profiles and the stack" prints 'create +one\.b' w 1 plan
 test_case "--env-file takes its place" prints 'create +two\.a' w 1 plan --env-file other.env
+cp a.yaml compose.yaml
+test_case "also from a pipe" prints 'create +three\.a' w 1 plan --env-file <(echo COMPOSE_PROJECT_NAME=three)
 cd "$top" || exit 1
+
+kept() { # kept VOLUME FOLDER DATABASE
+    compose kept <<YAML
+services: {db: {image: "demo/busybox:1", scale: 0, volumes: ["data:/a", "$LAB_RUN/$2:/b"], environment: {DB: "$3"}}}
+volumes: {data: {name: "$1"}}
+YAML
+}
+variable='${COMPOSE_PROJECT_NAME:-old}'
+mkdir "$LAB_RUN/old"
+test_case "the volume that 0.8.0 read is named" prints "its data is in 'old'" w 1 plan -f "$(kept "$variable" old old)"
+w 1 deploy -d -f "$(kept old old old)" >/dev/null
+test_case "a service does not leave it" says "write 'old' without" w 1 deploy -f "$(kept "$variable" old old)"
+test_case "nor its folder" says "would leave its data" w 1 deploy -f "$(kept old "$variable" old)"
+test_case "a changed environment is named" prints 'DB changes' w 1 plan -f "$(kept old old "$variable")"
+test_case "the new name may be written out" w 1 deploy -d -f "$(kept kept old old)"
+test_case "then the variable changes nothing" w 1 plan --exit-code -f "$(kept "$variable" old old)"
+w 1 rm kept >/dev/null
 
 # --- ports and names ------------------------------------------------------------------------------
 
@@ -57,7 +76,7 @@ services:
   My.App:
     <<: *serve
     hostname: first_one
-    ports: ["127.0.0.1:8001:80", "80", "192.0.2.9:8002:80"]
+    ports: ["127.0.0.1:8001:80", "127.0.0.7:8001:80", "80", "192.0.2.9:8002:80"]
   my-app:
     <<: *serve
     user: "\${NO_UID:-}:\${NO_GID:-}"
@@ -81,6 +100,13 @@ done
 picked=$(w 1 ls --json | jq -r '.[].ports[]' | sed -n 's/^\(3[0-9]*\)->.*/\1/p')
 test_case "a port without a number has one" wait_for 20 "the port" gives first_one 1 "$two:$picked"
 test_case "the same on every member" wait_for 20 "the port" gives first_one 2 "$one:$picked"
+# n2 as a neighbour that routes an address of loopback to n1. The public port shows that it arrives.
+in_host 2 sh -c 'echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet'
+in_host 2 ip route add 127.0.0.7 via "$one" src "$two" table local
+test_case "a neighbour can send to loopback" wait_for 20 "the port" gives first_one 2 "127.0.0.7:$picked"
+test_case "but reaches no port that is only there" not in_host 2 curl -s -m 1 --noproxy '*' http://127.0.0.7:8001/
+in_host 2 ip route del 127.0.0.7 table local
+in_host 2 sh -c 'echo 0 >/proc/sys/net/ipv4/conf/all/route_localnet'
 test_case "a range yields the port that no program holds" wait_for 20 "the port" gives my-app-1 2 "$one:7402"
 test_case "the numbers stay" w 2 plan --exit-code -f "$file"
 for alias in My.App db first_one; do
@@ -115,11 +141,13 @@ services:
     <<: *serve
     image: demo/checked:1
     ports: ["8003:80"]
+    x-wherry: {ingress: "http://db.test:80"}
     deploy: {placement: {constraints: [node.hostname == n2]}}
   off: {<<: *serve, image: "demo/checked:1", healthcheck: {disable: true}}
   web: {<<: *serve, depends_on: {db: {condition: service_healthy, restart: true}}}
   easy: {<<: *serve, depends_on: {db: {condition: service_healthy, required: false}}}
   own: {<<: *serve, healthcheck: {test: "wget -qO- http://own/", interval: 1h}}
+  bare: {<<: *serve, deploy: {endpoint_mode: dnsrr}, healthcheck: {test: "wget -qO- http://bare/", interval: 1h}}
   slow:
     <<: *serve
     healthcheck: {test: "echo >>/asked; test \$(wc -l </asked) -gt 3", interval: 1h, retries: 1}
@@ -129,12 +157,15 @@ w 1 deploy -d -f "$file" >/dev/null
 test_case "the check of an image runs" wait_for 30 "its verdict" is care.db health unhealthy
 test_case "the message says whose it is" is care.db message "the image's health check*"
 test_case "the only task is still reached" wait_for 20 "the port" gives db-1 1 127.0.0.1:8003
+test_case "also through the ingress" wait_for 30 "the site" in_host 1 curl -fs -m 5 --noproxy '*' -H 'Host: db.test' "http://$one/"
 test_case "an optional dependency is not waited for once it fails" wait_for 30 "its start" running_is 1 care.easy 1
 test_case "a required one is" running_is 1 care.web 0
 wait_for 30 "its start" running_is 1 care.off 1
 test_case "disable turns the check off" is care.off health "$(task care.easy health)"
 test_case "early checks do not use up the retries" wait_for 30 "health" is care.slow health healthy
 test_case "a check reaches its task by the name of the service" wait_for 30 "health" is care.own health healthy
+test_case "also without an address of the service" wait_for 30 "health" is care.bare health healthy
+test_case "an image's failing check hides no name" wait_for 20 "the name" finds care.off care-db-1 db-1
 test_case "nothing was restarted" [ "$(task care.db restarts) $(task care.slow restarts)" = "0 0" ]
 daemon_stop 2
 daemon_start 2
