@@ -48,6 +48,8 @@ static int start_afresh(struct apply *apply, const struct issuer *old, const str
                          rows[i].host);
         if (new_key || !is_same_text(old->acme.url, issuer->acme.url))
             certificate_drop_order(&rows[i]);
+        else if (!rows[i].problem && !rows[i].failures && !rows[i].retry_ms)
+            continue;
         certificate_drop_problem(&rows[i]);
         apply_put(apply, TABLE_CERTIFICATE, &rows[i]);
     }

@@ -13,7 +13,7 @@ enum {
     LARGE = 10000,
     MEMBERS = 100, /* in the large one */
     ROUNDS_MAX = 25,
-    KINDS_END = 60,
+    KINDS_END = 100,
     CONTENT = 2000, /* bytes of a config */
     TOKENS_LEFT = 20,
 };
@@ -146,6 +146,8 @@ static void deploy(const char *stack, const char *image, int64_t revision, int p
     char *environment[] = {"ADDRESS=service.example", "LEVEL=information"};
     struct port_spec published = {.published = port, .target = 80};
     char *networks[] = {"default"};
+    cleanup_free char *host = str_printf("%s.example", stack);
+    struct route_spec route = {.host = host, .port = 80};
     struct deploy_service services[] = {
         {.name = "web",
          .spec = {.image = (char *)(uintptr_t)image,
@@ -160,6 +162,8 @@ static void deploy(const char *stack, const char *image, int64_t revision, int p
                   .secrets_n = has_secret(stack),
                   .ports = &published,
                   .ports_n = port > 0,
+                  .routes = &route,
+                  .routes_n = 1,
                   .environment = environment,
                   .environment_n = 2}},
         {.name = "job", .spec = {.image = "job:1", .mode = MODE_REPLICATED_JOB, .replicas = 1}}};
@@ -199,7 +203,7 @@ static int64_t add_node(const char *name, int number, bool measured)
     cleanup_free char *address = str_printf("10.0.%d.%d:7400", number / 200, number % 200 + 1);
     struct change_node_add add = {.node = {.name = (char *)(uintptr_t)name,
                                            .address = address,
-                                           .level = LEVEL_FIRST,
+                                           .level = LEVEL_KNOWN,
                                            .public_key = text(name)},
                                   .token_hash = join_hash()};
     return measured ? measure(CHANGE_NODE_ADD, &add) : fill(CHANGE_NODE_ADD, &add);
@@ -220,10 +224,10 @@ static void make_state(int n)
                                                    .pool = "10.0.0.0/8",
                                                    .vxlan_id = 77,
                                                    .keys = keys_of(1),
-                                                   .level = LEVEL_FIRST},
+                                                   .level = LEVEL_KNOWN},
                                        .node = {.name = "n1",
                                                 .address = "10.0.0.1:7400",
-                                                .level = LEVEL_FIRST,
+                                                .level = LEVEL_KNOWN,
                                                 .public_key = text("key")}};
     struct change_token_add token = {.token = {.kind = TOKEN_JOIN, .hash = join_hash()}};
     store = store_new();
@@ -433,6 +437,54 @@ static void change_keys(void)
     record_release(&cluster_type, &cluster);
 }
 
+static void change_sites(int n)
+{
+    struct route_spec routes[] = {{.host = "site.example", .port = 80},
+                                  {.host = "site.example", .port = 80, .weight = 5}};
+    struct deploy_service services[] = {
+        {.name = "web",
+         .spec =
+             {.image = "web:1", .routes = routes, .routes_n = 1, .auto_update.schedule = "@daily"}},
+        {.name = "next", .spec = {.image = "web:2", .routes = routes + 1, .routes_n = 1}}};
+    for (size_t i = 0; i < ARRAY_SIZE(services); i++)
+        services[i].spec.options.network_host = true;
+    fill(CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){
+             .name = "site", .project = "bench", .services = services, .services_n = 2});
+    measure(CHANGE_INGRESS_SET, &(struct change_ingress_set){.set_syslog = true});
+    measure(CHANGE_INGRESS_PAUSE,
+            &(struct change_ingress_pause){.stack = "site", .host = "site.example"});
+    measure(CHANGE_INGRESS_WEIGHT,
+            &(struct change_ingress_weight){"site", &(struct service_weight){"next", 50}, 1});
+    struct service web = service_named("site.web");
+    measure(CHANGE_AUTO_UPDATE, &(struct change_auto_update){.service_id = web.id,
+                                                             .revision = web.revision,
+                                                             .image = "web:3",
+                                                             .image_digest = "web@sha256:3"});
+
+    cleanup_of(cluster) struct cluster cluster = {0};
+    check(store_get(store, TABLE_CLUSTER, 1, &cluster) == 0);
+    struct sealed sealed = {.generation = cluster.keys.generation, .data = text("sealed")};
+    struct change_issuer_set issuer = {.issuer.key = sealed};
+    fill(CHANGE_ISSUER_SET, &issuer);
+    issuer.issuer.modified_index = (int64_t)store_index(store);
+    cleanup_free char *chain = str_printf("%*s", CONTENT, "PEM");
+    n = n < CERTIFICATES_MAX ? n : CERTIFICATES_MAX;
+    for (int i = 1; i <= n; i++) {
+        cleanup_free char *host = str_printf("h%d.example", i);
+        struct change_certificate_set set = {.certificate = {.host = host, .chain = chain}};
+        (i < n ? fill : measure)(CHANGE_CERTIFICATE_SET, &set);
+    }
+    measure(CHANGE_CERTIFICATE_RENEW, &(struct change_certificate_renew){"h1.example"});
+    measure(CHANGE_ISSUER_SET, &issuer);
+
+    int64_t id =
+        measure(CHANGE_NOTIFIER_ADD,
+                &(struct change_notifier_add){.notifier = {.name = "chat", .address = sealed}});
+    measure(CHANGE_NOTIFIER_MARK, &(struct change_notifier_mark){.notifier_id = id});
+    measure(CHANGE_NOTIFIER_REMOVE, &(struct change_notifier_remove){"chat"});
+}
+
 /* Of the last round: it takes out what the others need. */
 static void change_for_good(void)
 {
@@ -535,6 +587,7 @@ int main(void)
         }
         restored_ms[state_size] = restore();
         round_no = 0;
+        change_sites(sizes[state_size]);
         change_for_good();
         store_free(store);
     }
