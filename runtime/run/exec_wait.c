@@ -15,7 +15,7 @@
 
 enum {
     EXEC_OUTPUT_MAX = 4096,
-    END_MS = 3000, /* for the reaper, which ends a command that takes too long */
+    END_MS = 15000, /* for the OCI runtime to start the reaper, on a slow machine, and to end */
 };
 
 /* The program inside outlives the OCI runtime that waits for it: end all of its session. */

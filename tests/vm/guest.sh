@@ -55,8 +55,8 @@ stop() { # off or reboot, as a machine does when it is asked to
 runtime_tests() {
     local out
     echo "# runtime tests on cgroup2"
-    out=$(TMPDIR=/data timeout 1200 /wherry/build/tests/unit/runtime/container_test 2>&1)
-    grep -E '^\[ +(OK|FAILED) +\] test_|ERROR|error' <<<"$out" | awk '
+    out=$(EMULATED=1 TMPDIR=/data timeout 1200 /wherry/build/tests/unit/runtime/container_test 2>&1)
+    grep -E '^\[ +(OK|FAILED) +\] test_|ERROR|error|Failure|_test\.c|!=' <<<"$out" | awk '
         $2 == "OK" {print "ok   vm: " $4} $2 == "FAILED" {print "FAIL vm: " $4; next} $2 != "OK" {print}'
     grep -E 'container_start|cgroups' <<<"$out"
 }

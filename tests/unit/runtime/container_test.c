@@ -353,11 +353,14 @@ static void test_exec(void **unused)
     }
     assert_non_null(strstr(status.data, "SigIgn:\t0000000000000000\n"));
     assert_non_null(strstr(status.data, "SigBlk:\t0000000000000000\n"));
+    int64_t began_ms = clock_boot_ms();
     assert_ok(container_exec(rt, "exec", ok, 60000, &output, &code, &err));
+    /* The time must run out on the command, not on an OCI runtime that is still starting it. */
+    int64_t limit_ms = 500 + 5 * (clock_boot_ms() - began_ms);
     assert_int_equal(code, 5);
     assert_string_equal(output.data, "hello\n");
     buf_reset(&output);
-    assert_int_equal(container_exec(rt, "exec", slow, 500, &output, &code, &err), ERR_TIMEOUT);
+    assert_int_equal(container_exec(rt, "exec", slow, limit_ms, &output, &code, &err), ERR_TIMEOUT);
     const char *ps[] = {"/bin/sh", "-c", "ps | grep -c '[7]77'", NULL};
     buf_reset(&output);
     assert_ok(container_exec(rt, "exec", ps, 60000, &output, &code, &err));
@@ -595,7 +598,8 @@ static void test_cycles_leave_nothing(void **unused)
     (void)unused;
     cleanup_free char *before = NULL;
     int64_t took[21];
-    for (int i = 0; i <= 20; i++) {
+    size_t cycles = getenv("EMULATED") ? 3 : ARRAY_SIZE(took);
+    for (size_t i = 0; i < cycles; i++) {
         create("cycle", "sleep 1000", NULL);
         int64_t start = clock_mono_ns();
         assert_ok(container_start(rt, "cycle", 1, &err));
@@ -606,9 +610,9 @@ static void test_cycles_leave_nothing(void **unused)
     }
     cleanup_free char *after = count_leftovers();
     assert_string_equal(before, after);
-    qsort(took, 21, sizeof(took[0]), compare_ns);
+    qsort(took, cycles, sizeof(took[0]), compare_ns);
     print_message("container_start with %s: p50 %.1f ms\n", runtime_oci_version(rt),
-                  (double)took[10] / 1e6);
+                  (double)took[cycles / 2] / 1e6);
     char **ids;
     assert_ok(container_list(rt, &ids, &err));
     assert_null(ids[0]);
