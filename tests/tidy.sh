@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # clang-tidy on the source and test files that were added since 0.8.0, as .clang-tidy says; a renamed
 # file is not new. Without the history there is nothing to compare with, and nothing is checked.
+# LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
 cd "$(dirname "$0")/.." || exit 2
 since=22d5497
 history() { git -c safe.directory='*' "$@"; }
@@ -20,7 +21,8 @@ fi
 mapfile -t new < <(history diff --name-only -M -l10000 --diff-filter=A $since -- '*.c')
 run() { # run FILE
     local out
-    if out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -include tests/tidy.h 2>/dev/null); then exit 0; fi
+    if out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -include tests/tidy.h \
+        -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null); then exit 0; fi
     printf 'FAILED tidy %s\n%s\n' "$1" "$out"
     exit 1
 }
