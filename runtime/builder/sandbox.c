@@ -65,6 +65,7 @@ int sandbox_prepare(const char *root, struct err *err)
         {"etc/group", "root:x:0:\n"},
         {"etc/hosts", "127.0.0.1 localhost build\n::1 localhost\n"},
         {"etc/resolv.conf", "nameserver " SANDBOX_RESOLVER "\n"},
+        {"etc/containers/containers.conf", "[engine]\nhelper_binaries_dir = [\"/etc\"]\n"},
         {"etc/containers/policy.json", "{\"default\":[{\"type\":\"insecureAcceptAnything\"}]}\n"},
     };
     int rv = 0;
@@ -75,6 +76,10 @@ int sandbox_prepare(const char *root, struct err *err)
         if (rv == 0 && chmod(path, files[i].text ? 0644 : 0755) < 0) /* whatever the umask */
             rv = err_errno(err, errno, "change the mode of %s", path);
     }
+    /* Newer buildahs refuse to start without netavark, though our builds never run it. */
+    cleanup_free char *helper = str_printf("%s/etc/netavark", root);
+    if (rv == 0 && symlink("/bin/false", helper) < 0)
+        rv = err_errno(err, errno, "make %s", helper);
     return rv;
 }
 
