@@ -126,8 +126,10 @@ static void put_mount(const struct script *s, const char *written, struct buf *o
             buf_printf(out, ",target=%s", path);
         } else if (str_equal(key, "required") && !value) {
             buf_puts(out, ",required=true");
-        } else if (!str_equal(key, "type") && !str_equal(key, "sharing") &&
-                   !str_equal(key, "env")) {
+        } else if (str_equal(key, "env")) {
+            /* The step's own user reads the file into the variable. */
+            buf_puts(out, strstr(written, "mode=") ? "" : ",mode=0444");
+        } else if (!str_equal(key, "type") && !str_equal(key, "sharing")) {
             buf_printf(out, ",%s%s%s", key, value ? "=" : "", str_or_empty(value));
         }
     }

@@ -15,6 +15,8 @@ RUN --mount=type=bind,source=input,target=input --mount=type=cache,target=/c,sha
     --mount=type=secret,id=word,required --mount=type=secret,id=other,env=O \
     mkdir -p /out && echo $O | cat input /run/secrets/word - >/out/all
 RUN grep db.test /etc/hosts && grep -w $(hostname) /etc/hosts
+USER 1000
+RUN --mount=type=secret,id=other,env=O test "$O" = c
 FROM sibling
 ARG V TARGETOS
 ENV SEEN=$V-$TARGETOS
