@@ -113,6 +113,7 @@ check-vm: all $(DRIVERS)
 check-long: all sim $(DRIVERS)
 	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
 	$(MAKE) fuzz FUZZ_SECONDS=60
+	BUILDS=1 tests/vm/check.sh
 	LONG=10 tests/tidy.sh
 	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress_load.sh
 	LONG=1 tests/e2e/page.sh

@@ -140,10 +140,36 @@ images() { # images: every blob is what its name says
     done
 }
 
+build_says() { # build_says PATTERN STEP
+    local out
+    mkdir -p /tmp/app
+    echo 'services: {web: {build: {x-wherry: {memory: 200m}}}}' >/tmp/app/compose.yaml
+    printf 'FROM demo/busybox:1\nRUN %s\n' "$2" >/tmp/app/Dockerfile
+    out=$($w build -f /tmp/app/compose.yaml 2>&1 && echo succeeded)
+    [[ $out =~ $1 ]] || { echo "$out"; return 1; }
+}
+builds() {
+    daemon && $w init >/dev/null && $w image load /wherry/image.tar &>/dev/null
+    mount --make-rshared / # as under systemd
+    mount -o remount,nosuid,nodev,noexec /run
+    test_case "an image is built" build_says 'inet 169.254.*succeeded' 'ip addr && rm -r /etc/passwd /tmp && mkdir /tmp'
+    test_case "a build's memory is limited" build_says 'ran out of its 200 MiB' 'dd if=/dev/zero of=/dev/null bs=300M count=1'
+    rm "$(command -v crun)"
+    test_case "runc builds too" build_says succeeded 'touch /new'
+    test_case "builds leave no cgroup" test ! -e $group/groups/build
+    rm "$(command -v buildah)"
+    test_case "a member without buildah says so" build_says 'vm lacks buildah .apt install' true
+}
+
 echo "# stage $1, kernel $(uname -r), up $(cut -d' ' -f1 /proc/uptime) s"
 delegate
 case $1 in
 first) first ;;
+builds)
+    builds
+    echo "DONE"
+    stop
+    ;;
 cut)
     again "after a power cut" 2
     echo "DONE"

@@ -37,11 +37,11 @@ fetch_kernel() {
 
 modules="virtio_pci virtio_blk overlay loop veth bridge vxlan nf_tables nft_ct nft_nat nft_chain_nat
     nft_masq nft_numgen nft_redir nft_reject_inet nft_fib_inet nft_hash nft_limit nf_conntrack
-    nf_conntrack_netlink quota_v2"
+    nf_conntrack_netlink quota_v2 tun"
 
 make_initrd() {
     local root=$work/initrd version module file
-    [ ! "$out/initrd.gz" -nt "$here/init" ] || return 0
+    [ ! "$out/initrd.gz" -nt "$here/init" ] || [ "$0" -nt "$out/initrd.gz" ] || return 0
     version=$(basename "$out"/kernel/lib/modules/*)
     [ -e "$out/kernel/lib/modules/$version/modules.dep" ] || depmod -b "$out/kernel" "$version"
     mkdir -p "$root"/{bin,dev,proc,sys,root,data,modules}
@@ -85,7 +85,8 @@ make_root() {
     : >"$work/libs"
     # busybox has most of these too, but not as the tests use them.
     tools bash tar mount umount timeout sha256sum find ip nsenter unshare jq crun runc nft mkfs.ext4 \
-        losetup setsid
+        losetup setsid buildah slirp4netns
+    cp -r --parents /usr/share/containers "$root"
     for program in "$build"/bin/wherry "$build"/bin/wherry-shim "$build"/bin/wherry-image \
         "$build/tests/unit/runtime/container_test"; do
         mkdir -p "$root/wherry/build/$(dirname "${program#"$build"/}")"
