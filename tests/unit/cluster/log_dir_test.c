@@ -116,6 +116,20 @@ static bool is_log(const char *name)
     return strncmp(name, "open-", 5) == 0 || (name[0] == '0' && name[16] == '-');
 }
 
+/* Is file @i a segment with entries that no snapshot has? Where snapshots fall depends on timing.
+ */
+static bool is_needed(const struct folder *f, size_t i, int64_t last)
+{
+    long long end = last, snapshot;
+    if (!is_log(f->files[i].name))
+        return false;
+    sscanf(f->files[i].name, "%*d-%lld", &end);
+    for (size_t k = 0; k < f->n; k++)
+        if (sscanf(f->files[k].name, "snapshot-%*d-%lld", &snapshot) == 1 && snapshot >= end)
+            return false;
+    return true;
+}
+
 static bool has_written(const struct buf *b)
 {
     for (size_t i = 0; i < b->len && i < 512; i++)
@@ -216,7 +230,7 @@ static void test_a_bit_anywhere(void **state)
         }
         /* Two snapshots are kept and of the record two copies: damage of the older is none. Of
          * metadata the older of both may have any term and vote. */
-        if (used > 0 && is_log(f.files[i].name) && has_written(b))
+        if (used > 0 && is_needed(&f, i, last) && has_written(b))
             assert_int_equal(tally.fine, 0);
         if (strcmp(f.files[i].name, "progress") == 0)
             assert_int_equal(tally.fine, 0);
@@ -265,7 +279,7 @@ static void test_cut_anywhere(void **state)
             write_file(f.dir, f.files[i].name, b->data, len);
             judge(&f, f.files[i].name, last, &tally, "cut", len);
         }
-        if (used > 0 && is_log(f.files[i].name))
+        if (used > 0 && is_needed(&f, i, last))
             assert_int_equal(tally.fine, 0);
         /* All of its entries are before the end: what was prepared behind them may be short. */
         if (is_log(f.files[i].name) && used < b->len) {
@@ -295,7 +309,7 @@ static void test_zeros_anywhere(void **state)
             judge(&f, f.files[i].name, last, &tally, "zeros", at);
             buf_release(&copy);
         }
-        if (used > 0 && is_log(f.files[i].name))
+        if (used > 0 && is_needed(&f, i, last))
             assert_int_equal(tally.fine, 0);
     }
     folder_release(&f);
@@ -313,7 +327,7 @@ static void test_any_file_missing(void **state)
         assert_int_equal(unlink(path), 0);
         free(path);
         judge(&f, f.files[i].name, last, &tally, "missing", 0);
-        if (is_log(f.files[i].name) && has_written(&f.files[i].data))
+        if (is_needed(&f, i, last) && has_written(&f.files[i].data))
             assert_int_equal(tally.refused, 1);
     }
     folder_release(&f);
