@@ -2,7 +2,7 @@
 /*
  * compose_sources - the relative paths that a Compose file mounts.
  *
- * Each has one spelling, seen from the folder of the first file: ".", "./data", "../shared", or
+ * Each has one spelling, seen from the folder of the first file: ".", "./data", "../common", or
  * "~/music". It is the same wherever the project lies, so the cluster knows a path by it.
  */
 #ifndef WHERRY_CLI_COMPOSE_COMPOSE_SOURCES_H

@@ -214,7 +214,7 @@ static json_t *convert(enum form form, json_t *value)
 /* Returns @to. */
 static json_t *translate(const struct key *keys, const json_t *from, json_t *to)
 {
-    for (const struct key *key = keys; key->from; key++) {
+    for (const struct key *key = keys; key && key->from; key++) {
         json_t *value = docker_get(from, key->from), *item;
         if (!is_set(value))
             continue;

@@ -88,8 +88,8 @@ static void describe(const struct beside *b, const struct source *s, struct buf 
     else
         buf_printf(out, "%svolume %s", s->fate == FATE_PART ? "part of " : "", s->root->volume);
     if (s->fate == FATE_VOLUME && beside_is_folder(s))
-        buf_printf(out, ", which is %s on %s", s->in_place ? s->real : s->known->folder,
-                   home_of(b, s));
+        buf_printf(out, ", which is %s on %s",
+                   s->known && !s->in_place ? s->known->folder : s->real, home_of(b, s));
     else if (s->fate == FATE_VOLUME && !s->known)
         buf_puts(out, s->scan.files > 0 ? ", filled from here" : ", empty at first");
     if (s->scan.files > 0)

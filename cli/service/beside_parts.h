@@ -25,7 +25,7 @@ enum source_fate {
 
 /* A path that one or more services mount. */
 struct source {
-    char *name; /* as the reader has it: "./html", "../shared", "~/music"; or see beside_claim() */
+    char *name; /* as the reader has it: "./html", "../common", "~/music"; or see beside_claim() */
     char *path; /* absolute */
     char *real; /* with links resolved, as far as it exists */
     enum source_kind kind;

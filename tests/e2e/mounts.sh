@@ -42,14 +42,14 @@ project "$server" <<'YAML'
   web:
     <<: *box
     deploy: {mode: global, update_config: *fast}
-    volumes: ["./html:/srv:ro,z", "../shared/motd:/srv/deep/motd:ro"]
+    volumes: ["./html:/srv:ro,z", "../common/motd:/srv/deep/motd:ro"]
   proxy: {<<: *box, volumes: ["./proxy.conf:/etc/proxy.conf"]}
   db: {<<: *box, volumes: ["./data/:/data:Z", "./new/folder:/new", "./state.json:/state.json"]}
   report: {<<: *box, volumes: ["./data/out:/out:ro,cached"]}
 YAML
 put "$server/html/index.html" one
 head -c 3000000 /dev/urandom >"$server/html/film"
-put "$server/../shared/motd" hello
+put "$server/../common/motd" hello
 put "$server/proxy.conf" first
 put "$server/data/settings" plain
 put "$server/data/out/sum" 1
