@@ -3,6 +3,8 @@
 # stays in build/fuzz. `make fuzz-NAME` runs one of them.
 
 FUZZ_SECONDS ?= 20
+# 0: another one each time.
+FUZZ_SEED ?= 0
 FOUND = build/fuzz
 FUZZ = $(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
@@ -23,7 +25,7 @@ FUZZ_FAILED = tail -50 $(FOUND)/$*.log; [ -z "$$WHERRY_COUNTS" ] || echo "0 1 0"
 $(FUZZ:%=fuzz-%): fuzz-%: $(O)/tests/fuzz/fuzz_%
 	@mkdir -p $(FOUND)/found/$* tests/fuzz/corpus/$*
 	@$< -runs=0 tests/fuzz/corpus/$* >$(FOUND)/$*.log 2>&1 || { $(FUZZ_FAILED); }
-	@$< -max_total_time=$(FUZZ_SECONDS) -timeout=20 -rss_limit_mb=1024 \
+	@$< -max_total_time=$(FUZZ_SECONDS) -seed=$(FUZZ_SEED) -timeout=20 -rss_limit_mb=1024 \
 	  -artifact_prefix=$(FOUND)/$*- $(FOUND)/found/$* tests/fuzz/corpus/$* \
 	  >$(FOUND)/$*.log 2>&1 || { $(FUZZ_FAILED); }
 	@echo "ok     fuzz/$* $$(tail -1 $(FOUND)/$*.log)"

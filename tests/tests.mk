@@ -97,7 +97,7 @@ check-tidy:
 	tests/tidy.sh
 
 check-san:
-	$(MAKE) SAN=address,undefined check-unit check-sim fuzz FUZZ_SECONDS=3
+	$(MAKE) SAN=address,undefined check-unit check-sim fuzz FUZZ_SECONDS=3 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
 	tests/run_scripts.sh $(E2E)
