@@ -26,6 +26,9 @@ static void test_run_and_exit_code(void **unused)
     assert_non_null(strstr(text, "err\n"));
     assert_non_null(strstr(text, "unfinished\n"));
     cleanup_free char *note = str_printf("%s/code", container_exits_dir(rt));
+    /* The shim leaves it after the exit status. */
+    for (int i = 0; i < 6000 && !file_exists(note); i++)
+        usleep(10000);
     assert_true(file_exists(note));
     assert_ok(container_remove(rt, "code", &err));
     assert_false(file_exists(note));
