@@ -10,6 +10,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -38,6 +39,15 @@ int clock_gettime(clockid_t id, struct timespec *t)
     t->tv_sec = (time_t)(ms / 1000);
     t->tv_nsec = (long)(ms % 1000) * 1000000;
     return 0;
+}
+
+/* Heartbeats carry the free space, which on the real disk changes from run to run. */
+int statvfs(const char *path, struct statvfs *fs)
+{
+    *fs = (struct statvfs){.f_bsize = 4096, .f_frsize = 4096};
+    fs->f_blocks = fs->f_bfree = fs->f_bavail = 1 << 24;
+    fs->f_files = fs->f_ffree = fs->f_favail = 1 << 24;
+    return access(path, F_OK);
 }
 
 void random_bytes(void *out, size_t len)
