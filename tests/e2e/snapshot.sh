@@ -6,7 +6,7 @@
 begin snapshot 0
 data=$LAB_DATA
 mkdir -p "$data/1"
-truncate -s 600M "$LAB_RUN/xfs"
+truncate -s 1G "$LAB_RUN/xfs"
 mkfs.xfs -q "$LAB_RUN/xfs"
 mount -o loop "$LAB_RUN/xfs" "$data/1"
 away() {
