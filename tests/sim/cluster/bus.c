@@ -239,7 +239,11 @@ static void open_parcel(struct member *m, const struct parcel *p)
         return;
     sim_trace_number(s, (int64_t)s->now);
     sim_trace_number(s, p->from << 16 | p->to << 8 | p->kind);
-    sim_trace(s, p->data, p->len);
+    /* libraft leaves the bytes of a barrier as malloc gave them. Entries count once applied. */
+    if (p->kind == BUS_RAFT)
+        sim_trace_number(s, (int64_t)p->len);
+    else
+        sim_trace(s, p->data, p->len);
     switch ((enum bus_kind)p->kind) {
     case BUS_RAFT:
         consensus_receive(m->d->consensus, p->from, p->data, p->len);
