@@ -35,6 +35,7 @@
 #include "node/core.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
+#include "node/docker/docker.h"
 #include "node/http/web.h"
 #include "node/images/blobs.h"
 #include "node/images/imagecare.h"
@@ -150,6 +151,7 @@ static void on_watch(void *arg, unsigned tables)
         imagecare_on_change(d->images->imagecare, tables);
     }
     callers_on_change(d->verbs->callers, tables);
+    docker_on_change(d->docker, tables);
     waiters_wake(d->waiters);
 }
 
@@ -441,6 +443,7 @@ static void stop_parts(struct daemon *d)
 {
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
+    docker_free(steal(&d->docker));
     notify_stop(d->notify);
     updater_stop(d->updater);
     portcheck_stop(d);
@@ -576,7 +579,7 @@ static int open_parts(struct daemon *d, struct err *err)
         .loop = &d->loop, .socket_path = socket, .on_call = api_on_call, .arg = d};
     if (server_start(&config, &d->server, err) < 0)
         return err->code;
-    if (web_start(d, err) < 0)
+    if (web_start(d, err) < 0 || docker_start(d, err) < 0)
         return err->code;
     api_clean_uploads(d);
     d->jobs = jobs_new(&d->loop, JOB_THREADS);

@@ -22,6 +22,7 @@ cli/call       | whom a command calls, and how                             | cli
 cli/compose    | the Compose reader                                        | cli/text
 cli/text       | what a terminal shows and takes                           |
 node           | the daemon itself: it wires the others                    | node cluster scheduler runtime store base
+node/docker    | Docker's Engine API, translated to the verbs              | node
 node/http      | the HTTP API and the metrics                              | node
 node/verbs     | one file for each noun that can be called                 | node
 node/ingress   | web sites: routes, and the HAProxy that serves them       | node/acme node/status node/task node/trust node/base

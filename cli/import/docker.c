@@ -63,47 +63,47 @@ void docker_release(struct docker *docker)
     *docker = (struct docker){0};
 }
 
-json_t *docker_get(const json_t *object, const char *path)
+json_t *inspected_get(const json_t *object, const char *path)
 {
     size_t len = strcspn(path, "/");
     json_t *value = json_object_getn(object, path, len);
     if (path[len])
-        return docker_get(value, path + len + 1);
+        return inspected_get(value, path + len + 1);
     return json_is_null(value) ? NULL : value;
 }
 
-const char *docker_text(const json_t *object, const char *path)
+const char *inspected_text(const json_t *object, const char *path)
 {
-    return str_or_empty(json_string_value(docker_get(object, path)));
+    return str_or_empty(json_string_value(inspected_get(object, path)));
 }
 
-json_t *docker_find(const json_t *array, const char *path, const char *text)
+json_t *inspected_find(const json_t *array, const char *path, const char *text)
 {
     json_t *object;
     JSON_EACH (object, array)
-        if (str_equal(docker_text(object, path), text))
+        if (str_equal(inspected_text(object, path), text))
             return object;
     return NULL;
 }
 
 bool docker_runs(const json_t *container)
 {
-    return docker_get(container, "State/Running") == json_true();
+    return inspected_get(container, "State/Running") == json_true();
 }
 
 const char *docker_project_of(const json_t *container)
 {
     /* A container inherits labels from an image that Compose built, but never "oneoff". */
-    if (str_equal(docker_text(container, "Config/Labels/com.docker.compose.oneoff"), "False"))
-        return docker_text(container, "Config/Labels/" LABEL_PROJECT);
-    return docker_text(container, "Config/Labels/" LABEL_STACK);
+    if (str_equal(inspected_text(container, "Config/Labels/com.docker.compose.oneoff"), "False"))
+        return inspected_text(container, "Config/Labels/" LABEL_PROJECT);
+    return inspected_text(container, "Config/Labels/" LABEL_STACK);
 }
 
 const char *docker_service_of(const json_t *container)
 {
-    const char *name = docker_text(container, "Config/Labels/com.docker.swarm.service.name");
+    const char *name = inspected_text(container, "Config/Labels/com.docker.swarm.service.name");
     return *name ? docker_short_name(docker_project_of(container), name)
-                 : docker_text(container, "Config/Labels/com.docker.compose.service");
+                 : inspected_text(container, "Config/Labels/com.docker.compose.service");
 }
 
 const char *docker_short_name(const char *stack, const char *name)
@@ -114,7 +114,8 @@ const char *docker_short_name(const char *stack, const char *name)
 
 bool docker_config(const struct docker *docker, const char *name, struct buf *out)
 {
-    const char *text = docker_text(docker_find(docker->configs, "Spec/Name", name), "Spec/Data");
+    const char *text =
+        inspected_text(inspected_find(docker->configs, "Spec/Name", name), "Spec/Data");
     cleanup_free unsigned char *data = mem_alloc(strlen(text) + 1, 1);
     int len = EVP_DecodeBlock(data, (const unsigned char *)text, (int)strlen(text));
     if (len <= 0)
@@ -130,10 +131,10 @@ static bool read_inside(const json_t *container, const char *path, struct buf *o
     struct stat st;
     struct err err;
     /* With a Docker on another machine the number would be some other process's. */
-    if (!docker_runs(container) || !file_exists(docker_text(container, "HostnamePath")))
+    if (!docker_runs(container) || !file_exists(inspected_text(container, "HostnamePath")))
         return false;
     cleanup_free char *root =
-        str_printf("/proc/%lld/root", json_integer_value(docker_get(container, "State/Pid")));
+        str_printf("/proc/%lld/root", json_integer_value(inspected_get(container, "State/Pid")));
     cleanup_close int root_fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC);
     cleanup_close int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
@@ -146,10 +147,10 @@ bool docker_secret(const struct docker *docker, const char *name, struct buf *ou
 {
     json_t *container;
     JSON_EACH (container, docker->containers) {
-        const char *id = docker_text(container, "Config/Labels/com.docker.swarm.service.id");
-        json_t *service = docker_find(docker->services, "ID", id);
-        json_t *secrets = docker_get(service, "Spec/TaskTemplate/ContainerSpec/Secrets");
-        const char *file = docker_text(docker_find(secrets, "SecretName", name), "File/Name");
+        const char *id = inspected_text(container, "Config/Labels/com.docker.swarm.service.id");
+        json_t *service = inspected_find(docker->services, "ID", id);
+        json_t *secrets = inspected_get(service, "Spec/TaskTemplate/ContainerSpec/Secrets");
+        const char *file = inspected_text(inspected_find(secrets, "SecretName", name), "File/Name");
         cleanup_free char *path = str_printf("%s%s", *file == '/' ? "" : "/run/secrets/", file);
         if (*file && read_inside(container, path, out))
             return true;

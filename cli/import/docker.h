@@ -39,13 +39,13 @@ int docker_read(struct docker *docker, struct err *err);
 void docker_release(struct docker *docker);
 
 /* The value at @path ("Config/Labels/a.b") in @object, or NULL. Borrowed. */
-json_t *docker_get(const json_t *object, const char *path);
+json_t *inspected_get(const json_t *object, const char *path);
 
 /* The text at @path, or "". */
-const char *docker_text(const json_t *object, const char *path);
+const char *inspected_text(const json_t *object, const char *path);
 
 /* The first object of @array that has @text at @path, or NULL. */
-json_t *docker_find(const json_t *array, const char *path, const char *text);
+json_t *inspected_find(const json_t *array, const char *path, const char *text);
 
 /* True while @container runs, is paused or restarts. */
 bool docker_runs(const json_t *container);

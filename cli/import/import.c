@@ -33,7 +33,7 @@ static void print_table(struct table *table)
 
 static bool is_stack(const struct docker *docker, const char *name)
 {
-    return *name && docker_find(docker->services, "Spec/Labels/" LABEL_STACK, name);
+    return *name && inspected_find(docker->services, "Spec/Labels/" LABEL_STACK, name);
 }
 
 static void list_offers(struct cli *cli, const struct docker *docker)
@@ -43,12 +43,12 @@ static void list_offers(struct cli *cli, const struct docker *docker)
     struct table table;
     size_t n = 0;
     JSON_EACH (item, docker->services)
-        json_object_set_new(running, docker_text(item, "Spec/Labels/" LABEL_STACK),
+        json_object_set_new(running, inspected_text(item, "Spec/Labels/" LABEL_STACK),
                             json_integer(0));
     JSON_EACH (item, docker->containers) {
         name = docker_project_of(item);
         json_int_t before = json_integer_value(json_object_get(running, name));
-        if (is_stack(docker, name) || !docker_get(item, "Config/Labels/" LABEL_STACK))
+        if (is_stack(docker, name) || !inspected_get(item, "Config/Labels/" LABEL_STACK))
             json_object_set_new(running, name, json_integer(before + docker_runs(item)));
     }
     json_object_del(running, "");
@@ -81,9 +81,9 @@ static void list_offers(struct cli *cli, const struct docker *docker)
 /* Append the files that @container was made from to @paths, each with its 0 byte. */
 static int find_files(const json_t *container, struct buf *paths, struct err *err)
 {
-    const char *folder = docker_text(container, "Config/Labels/" LABEL_PROJECT ".working_dir");
+    const char *folder = inspected_text(container, "Config/Labels/" LABEL_PROJECT ".working_dir");
     cleanup_free char *list =
-        str_copy(docker_text(container, "Config/Labels/" LABEL_PROJECT ".config_files"));
+        str_copy(inspected_text(container, "Config/Labels/" LABEL_PROJECT ".config_files"));
     for (char *rest = list, *file; (file = strsep(&rest, ","));) {
         cleanup_free char *path = *file == '/' ? str_copy(file) : str_printf("%s/%s", folder, file);
         if (!*file || !file_exists(path))
@@ -126,7 +126,7 @@ static int choose_files(struct import *im, const struct import_options *o, struc
         return err_set(err, ERR_NOTFOUND,
                        "Docker has no project or stack '%.80s': 'wherry import' lists them",
                        im->name);
-    if (!im->swarm && docker_get(container, "Config/Labels/" LABEL_STACK))
+    if (!im->swarm && inspected_get(container, "Config/Labels/" LABEL_STACK))
         return err_set(err, ERR_INVALID, "%s is a Swarm's stack: import it on a manager", im->name);
     for (size_t i = 0; i < o->project.files.n; i++)
         buf_append(paths, o->project.files.items[i], strlen(o->project.files.items[i]) + 1);

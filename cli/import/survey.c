@@ -61,7 +61,7 @@ static int on_file(const char *path, const struct stat *st, int type, struct FTW
 
 static int count(const json_t *volume, struct err *err)
 {
-    const char *folder = docker_text(volume, "Mountpoint");
+    const char *folder = inspected_text(volume, "Mountpoint");
     counted.bytes = counted.files = 0;
     if (nftw(folder, on_file, 16, FTW_PHYS) == 0)
         return 0;
@@ -74,12 +74,13 @@ static int add_volume(struct import *im, const json_t *volume, char *name, struc
 {
     cleanup_of(volume_info) struct volume_info home = {0};
     cleanup_of(volume_list_reply) struct volume_list_reply here = {0};
-    const char *source = docker_text(volume, "Name"), *folder = docker_text(volume, "Mountpoint");
+    const char *source = inspected_text(volume, "Name"),
+               *folder = inspected_text(volume, "Mountpoint");
     json_t *other;
     struct err none;
-    if (docker_get(volume, "Options/type")) /* NFS and its like are mounted here too */
+    if (inspected_get(volume, "Options/type")) /* NFS and its like are mounted here too */
         return 0;
-    if (!str_equal(docker_text(volume, "Driver"), "local")) {
+    if (!str_equal(inspected_text(volume, "Driver"), "local")) {
         import_remark(im, true, "volume %s belongs to a plug-in and is not copied", source);
         return 0;
     }
@@ -108,11 +109,11 @@ static int add_volume(struct import *im, const json_t *volume, char *name, struc
                        name, home.node);
     JSON_EACH (other, im->docker.containers)
         if (docker_runs(other) && !str_equal(docker_project_of(other), im->name) &&
-            docker_find(docker_get(other, "Mounts"), "Name", source))
+            inspected_find(inspected_get(other, "Mounts"), "Name", source))
             import_remark(
                 im, true,
                 "container %s goes on using volume %s in Docker: what it writes is not in the copy",
-                docker_text(other, "Name"), source);
+                inspected_text(other, "Name"), source);
     return 0;
 }
 
@@ -125,8 +126,8 @@ static bool is_named(const struct mount_spec *mount)
 static int add_mounted(struct import *im, const struct compose_service *service,
                        const json_t *mount, struct err *err)
 {
-    const char *target = docker_text(mount, "Destination");
-    json_t *volume = docker_find(im->docker.volumes, "Name", docker_text(mount, "Name"));
+    const char *target = inspected_text(mount, "Destination");
+    json_t *volume = inspected_find(im->docker.volumes, "Name", inspected_text(mount, "Name"));
     if (!volume)
         return 0;
     for (size_t i = 0; i < service->spec.mounts_n; i++) {
@@ -153,7 +154,7 @@ static void compare_environment(struct import *im, const struct compose_service 
     for (size_t i = 0; i < service->spec.environment_n; i++) {
         const char *ours = service->spec.environment[i];
         json_t *theirs;
-        JSON_EACH (theirs, docker_get(container, "Config/Env"))
+        JSON_EACH (theirs, inspected_get(container, "Config/Env"))
             if (str_equal(json_string_value(theirs), ours))
                 break;
         if (!theirs)
@@ -180,18 +181,18 @@ static int add_container(struct import *im, const json_t *container, struct err 
         return 0;
     }
     compare_environment(im, service, container);
-    if (str_equal(docker_text(container, "HostConfig/RestartPolicy/Name"), "always"))
+    if (str_equal(inspected_text(container, "HostConfig/RestartPolicy/Name"), "always"))
         import_remark(im, false,
                       "Docker starts containers with 'restart: always' again at the next boot: run "
                       "'docker compose down' before that");
     /* `docker save` changes digests, so an image that is named by one is pulled. */
     struct import_item *image = item_of(&im->plan, IMPORT_IMAGE, service->spec.image);
     if (!image->source && !strchr(image->name, '@')) {
-        image->source = str_copy(docker_text(container, "Image"));
+        image->source = str_copy(inspected_text(container, "Image"));
         image->size_bytes = json_integer_value(
-            docker_get(docker_find(im->docker.images, "Id", image->source), "Size"));
+            inspected_get(inspected_find(im->docker.images, "Id", image->source), "Size"));
     }
-    JSON_EACH (mount, docker_get(container, "Mounts")) {
+    JSON_EACH (mount, inspected_get(container, "Mounts")) {
         if (add_mounted(im, service, mount, err) < 0)
             return err->code;
     }
@@ -235,7 +236,7 @@ static void add_external_networks(struct import *im, const struct spec *spec)
         cleanup_of(network_list_reply) struct network_list_reply there = {0};
         struct name_request request = {.name = spec->networks[i].network};
         struct err none;
-        json_t *network = docker_find(im->docker.networks, "Name", request.name);
+        json_t *network = inspected_find(im->docker.networks, "Name", request.name);
         bool own = !spec->networks[i].full;
         for (size_t k = 0; k < im->project.own_networks_n; k++)
             own |= str_equal(im->project.own_networks[k].name, request.name);
@@ -247,7 +248,7 @@ static void add_external_networks(struct import *im, const struct spec *spec)
         if (cli_call(im->cli, "network.list", &request, &there, &none) == 0 && there.networks_n > 0)
             continue;
         item_of(&im->plan, IMPORT_NETWORK, request.name);
-        if (str_ends(docker_text(network, "Driver"), "vlan"))
+        if (str_ends(inspected_text(network, "Driver"), "vlan"))
             import_remark(im, true,
                           "%s becomes an ordinary network, unless 'wherry network create "
                           "--macvlan' makes it first",
@@ -262,7 +263,7 @@ static int check_other_nodes(struct import *im, const char *service, char *volum
     cleanup_of(volume_info) struct volume_info home = {0};
     cleanup_buf struct buf tasks = BUF_INIT;
     struct err none;
-    if (!docker_find(im->docker.services, "Spec/Name", name) ||
+    if (!inspected_find(im->docker.services, "Spec/Name", name) ||
         volume_find_home(im->cli, volume, &home, &none) == 0)
         return 0;
     if (step_run(STEP("docker", "service", "ps", "-q", "--no-trunc", "-f", "desired-state=running",
@@ -270,7 +271,7 @@ static int check_other_nodes(struct import *im, const char *service, char *volum
                  &tasks, err) < 0)
         return err->code;
     for (char *rest = tasks.data, *id; (id = strsep(&rest, "\n")) && *id;)
-        if (!docker_find(im->docker.containers, "Config/Labels/com.docker.swarm.task.id", id))
+        if (!inspected_find(im->docker.containers, "Config/Labels/com.docker.swarm.task.id", id))
             import_remark(im, true,
                           "%s has a task on another node, whose volume %s is not copied: bring it "
                           "with 'wherry volume restore' first",
@@ -292,7 +293,7 @@ static int add_service(struct import *im, const struct compose_service *service,
                           source);
         if (!is_named(&spec->mounts[i]))
             continue;
-        json_t *volume = docker_find(im->docker.volumes, "Name", source);
+        json_t *volume = inspected_find(im->docker.volumes, "Name", source);
         if ((volume && add_volume(im, volume, source, err) < 0) ||
             check_other_nodes(im, service->name, source, err) < 0)
             return err->code;

@@ -202,9 +202,9 @@ static json_t *convert(enum form form, json_t *value)
     case FORM_ULIMITS:
         result = json_object();
         JSON_EACH (item, value) {
-            json_t *limit = section(result, docker_text(item, "Name"));
-            json_object_set(limit, "soft", docker_get(item, "Soft"));
-            json_object_set(limit, "hard", docker_get(item, "Hard"));
+            json_t *limit = section(result, inspected_text(item, "Name"));
+            json_object_set(limit, "soft", inspected_get(item, "Soft"));
+            json_object_set(limit, "hard", inspected_get(item, "Hard"));
         }
         break;
     }
@@ -215,7 +215,7 @@ static json_t *convert(enum form form, json_t *value)
 static json_t *translate(const struct key *keys, const json_t *from, json_t *to)
 {
     for (const struct key *key = keys; key && key->from; key++) {
-        json_t *value = docker_get(from, key->from), *item;
+        json_t *value = inspected_get(from, key->from), *item;
         if (!is_set(value))
             continue;
         json_t *result = key->items ? json_array() : convert(key->form, value);
@@ -237,8 +237,8 @@ struct writer {
 
 static void lose(struct writer *w, const char *what, const char *which)
 {
-    buf_printf(w->lost, "%s: %s %s has no counterpart here\n", docker_text(w->spec, "Name"), what,
-               which);
+    buf_printf(w->lost, "%s: %s %s has no counterpart here\n", inspected_text(w->spec, "Name"),
+               what, which);
 }
 
 static void add_mode(struct writer *w)
@@ -246,13 +246,13 @@ static void add_mode(struct writer *w)
     static const char *const updates[][2] = {{"UpdateConfig", "update_config"},
                                              {"RollbackConfig", "rollback_config"}};
     json_t *deploy = section(w->service, "deploy");
-    json_object_set(deploy, "replicas", docker_get(w->spec, "Mode/Replicated/Replicas"));
-    if (docker_get(w->spec, "Mode/Global"))
+    json_object_set(deploy, "replicas", inspected_get(w->spec, "Mode/Replicated/Replicas"));
+    if (inspected_get(w->spec, "Mode/Global"))
         put(deploy, "mode", json_string("global"));
     for (size_t i = 0; i < ARRAY_SIZE(updates); i++) {
-        json_t *from = docker_get(w->spec, updates[i][0]);
+        json_t *from = inspected_get(w->spec, updates[i][0]);
         json_t *to = translate(update_keys, from, json_object());
-        json_object_set(to, "parallelism", docker_get(from, "Parallelism")); /* 0 means all */
+        json_object_set(to, "parallelism", inspected_get(from, "Parallelism")); /* 0 means all */
         put(deploy, updates[i][1], to);
     }
 }
@@ -260,7 +260,7 @@ static void add_mode(struct writer *w)
 static void add_constraints(struct writer *w)
 {
     json_t *kept = json_array(), *item;
-    JSON_EACH (item, docker_get(w->spec, "TaskTemplate/Placement/Constraints")) {
+    JSON_EACH (item, inspected_get(w->spec, "TaskTemplate/Placement/Constraints")) {
         const char *text = str_or_empty(json_string_value(item));
         if (str_starts(text, "node.id") || str_starts(text, "engine."))
             lose(w, "the constraint", text);
@@ -273,19 +273,19 @@ static void add_constraints(struct writer *w)
 static void add_networks(struct writer *w)
 {
     json_t *item;
-    JSON_EACH (item, docker_get(w->spec, "TaskTemplate/Networks")) {
-        json_t *network = docker_find(w->docker->networks, "Id", docker_text(item, "Target"));
-        const char *name = docker_text(network, "Name");
+    JSON_EACH (item, inspected_get(w->spec, "TaskTemplate/Networks")) {
+        json_t *network = inspected_find(w->docker->networks, "Id", inspected_text(item, "Target"));
+        const char *name = inspected_text(network, "Name");
         if (!network || str_equal(name, "host")) {
             lose(w, "the network of the node itself (write network_mode: host)",
-                 docker_text(item, "Target"));
+                 inspected_text(item, "Target"));
             continue;
         }
-        if (docker_get(network, "Options/encrypted"))
+        if (inspected_get(network, "Options/encrypted"))
             lose(w, "the encryption of network", name);
-        if (!str_equal(docker_text(network, "Driver"), "overlay"))
+        if (!str_equal(inspected_text(network, "Driver"), "overlay"))
             lose(w, "the driver of network", name);
-        bool own = str_equal(docker_text(network, "Labels/" LABEL_STACK), w->stack);
+        bool own = str_equal(inspected_text(network, "Labels/" LABEL_STACK), w->stack);
         const char *key = own ? docker_short_name(w->stack, name) : name;
         json_t *declared = section(section(w->file, "networks"), key);
         if (own)
@@ -293,8 +293,8 @@ static void add_networks(struct writer *w)
         else
             put(declared, "external", json_true());
         /* In a Swarm others also find it as STACK_SERVICE. */
-        json_t *aliases = json_pack("[s]", docker_text(w->spec, "Name"));
-        json_array_extend(aliases, docker_get(item, "Aliases"));
+        json_t *aliases = json_pack("[s]", inspected_text(w->spec, "Name"));
+        json_array_extend(aliases, inspected_get(item, "Aliases"));
         put(section(section(w->service, "networks"), key), "aliases", aliases);
     }
 }
@@ -302,21 +302,21 @@ static void add_networks(struct writer *w)
 static void add_container(struct writer *w)
 {
     static const char *const kinds[] = {"configs", "secrets"};
-    json_t *container = docker_get(w->spec, "TaskTemplate/ContainerSpec"), *item;
+    json_t *container = inspected_get(w->spec, "TaskTemplate/ContainerSpec"), *item;
     const char *name;
     translate(container_keys, container, w->service);
     /* Swarm has appended the digest to the name that the user wrote. */
-    json_object_set(w->service, "image", docker_get(w->spec, "Labels/com.docker.stack.image"));
-    JSON_EACH (item, docker_get(container, "Mounts")) {
-        name = docker_text(item, "Source");
-        if (*name && str_equal(docker_text(item, "Type"), "volume"))
+    json_object_set(w->service, "image", inspected_get(w->spec, "Labels/com.docker.stack.image"));
+    JSON_EACH (item, inspected_get(container, "Mounts")) {
+        name = inspected_text(item, "Source");
+        if (*name && str_equal(inspected_text(item, "Type"), "volume"))
             translate(volume_keys, item, section(section(w->file, "volumes"), name));
     }
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        JSON_EACH (item, docker_get(w->service, kinds[i]))
-            put(section(section(w->file, kinds[i]), docker_text(item, "source")), "external",
+        JSON_EACH (item, inspected_get(w->service, kinds[i]))
+            put(section(section(w->file, kinds[i]), inspected_text(item, "source")), "external",
                 json_true());
-    json_object_foreach (docker_get(container, "Privileges"), name, item) {
+    json_object_foreach (inspected_get(container, "Privileges"), name, item) {
         if (is_set(item) && str_equal(name, "NoNewPrivileges"))
             put(w->service, "security_opt", json_pack("[s]", "no-new-privileges"));
         else if (is_set(item))
@@ -364,11 +364,12 @@ void swarm_file_write(const struct docker *docker, const char *stack, struct buf
     json_t *service;
     put(w.file, "name", json_string(stack));
     JSON_EACH (service, docker->services) {
-        w.spec = docker_get(service, "Spec");
-        if (!str_equal(docker_text(w.spec, "Labels/" LABEL_STACK), stack))
+        w.spec = inspected_get(service, "Spec");
+        if (!str_equal(inspected_text(w.spec, "Labels/" LABEL_STACK), stack))
             continue;
-        const char *name = docker_text(w.spec, "Name");
-        if (docker_get(w.spec, "Mode/ReplicatedJob") || docker_get(w.spec, "Mode/GlobalJob")) {
+        const char *name = inspected_text(w.spec, "Name");
+        if (inspected_get(w.spec, "Mode/ReplicatedJob") ||
+            inspected_get(w.spec, "Mode/GlobalJob")) {
             buf_printf(lost, "%s is a job and is left out: a deploy would run it again\n", name);
             continue;
         }
@@ -377,7 +378,7 @@ void swarm_file_write(const struct docker *docker, const char *stack, struct buf
         add_networks(&w);
         add_mode(&w);
         translate(service_keys, w.spec, w.service);
-        translate(task_keys, docker_get(w.spec, "TaskTemplate"), w.service);
+        translate(task_keys, inspected_get(w.spec, "TaskTemplate"), w.service);
         add_constraints(&w);
     }
     buf_puts(out, "# Written by 'wherry import' from a Swarm's services.");

@@ -37,11 +37,12 @@ static int run_or_tell(enum turn turn, const char *const *command, struct err *e
 
 static int turn_service(const json_t *service, enum turn turn, struct err *err)
 {
-    const char *name = docker_text(service, "Spec/Name");
-    json_int_t replicas = json_integer_value(docker_get(service, "Spec/Mode/Replicated/Replicas"));
+    const char *name = inspected_text(service, "Spec/Name");
+    json_int_t replicas =
+        json_integer_value(inspected_get(service, "Spec/Mode/Replicated/Replicas"));
     cleanup_free char *scale = str_printf("%s=%lld", name, turn == TURN_OFF ? 0 : replicas);
     const char *option = turn == TURN_OFF ? "--constraint-add" : "--constraint-rm";
-    if (docker_get(service, "Spec/Mode/Global"))
+    if (inspected_get(service, "Spec/Mode/Global"))
         return run_or_tell(turn, STEP("docker", "service", "update", "-d", option, NOWHERE, name),
                            err);
     return replicas ? run_or_tell(turn, STEP("docker", "service", "scale", "-d", scale), err) : 0;
@@ -54,7 +55,7 @@ static int turn_docker(struct import *im, enum turn turn, struct err *err)
     int rv = 0;
     if (im->swarm) {
         JSON_EACH (item, im->docker.services)
-            if (str_equal(docker_text(item, "Spec/Labels/" LABEL_STACK), im->name) &&
+            if (str_equal(inspected_text(item, "Spec/Labels/" LABEL_STACK), im->name) &&
                 turn_service(item, turn, err) < 0)
                 rv = err->code;
         return rv;
@@ -63,7 +64,7 @@ static int turn_docker(struct import *im, enum turn turn, struct err *err)
     /* The oldest first: Compose made them in the order of their dependencies. */
     for (size_t i = json_array_size(im->docker.containers); i-- > 0;) {
         item = json_array_get(im->docker.containers, i);
-        const char *name = docker_text(item, "Name");
+        const char *name = inspected_text(item, "Name");
         if (docker_runs(item) && str_equal(docker_project_of(item), im->name))
             step_add(&step, STEP(name + (*name == '/')));
     }
@@ -120,8 +121,8 @@ static int copy(struct import *im, const struct import_item *item, struct err *e
             STEP("wherry", "volume", "restore", item->name, "-", item->replaces ? "--force" : NULL),
             err);
     case IMPORT_NETWORK:
-        network.internal = docker_get(docker_find(im->docker.networks, "Name", item->name),
-                                      "Internal") == json_true();
+        network.internal = inspected_get(inspected_find(im->docker.networks, "Name", item->name),
+                                         "Internal") == json_true();
         return cli_call(im->cli, "network.create", &network, &(struct empty){0}, err);
     case IMPORT_CONFIG:
     case IMPORT_SECRET:

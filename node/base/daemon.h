@@ -88,6 +88,7 @@ struct daemon {
     struct updater *updater;   /* NULL of a witness */
     struct outdated *outdated; /* NULL until somebody asks */
     struct web *web;           /* the HTTP API; NULL: there is none */
+    struct docker *docker;     /* Docker's API */
 
     /* Only once we are a member. */
     int64_t id;

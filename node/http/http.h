@@ -30,7 +30,7 @@ struct uv_loop_s;
 enum {
     HTTP_CONNECTIONS_MAX = 4096,
     HTTP_BODY_MAX = 1 << 20, /* unless it is an upload */
-    HTTP_QUERY_MAX = 16,     /* parameters of a request that are looked at */
+    HTTP_QUERY_MAX = 48,     /* parameters of a request that are looked at */
 };
 
 struct http_config {
@@ -45,6 +45,7 @@ struct http_config {
     void (*on_request)(void *arg, struct http_request *request);
     void *arg;
     unsigned patience_ms; /* with a client that stalls; 0: a minute */
+    bool flat_errors;     /* http_refuse() writes {"message": …}, as Docker does */
 };
 
 /* What happens to a request that is watched. Only on_close is required. */
@@ -105,6 +106,9 @@ void http_deprecate(struct http_request *r);
 /* Answer with @status and what @body holds, which is taken, of media type @type. @r is gone then.
  */
 void http_answer(struct http_request *r, int status, const char *type, struct buf *body);
+
+/* The status that fits @code (err.h). */
+int http_status_of(int code);
 
 /* Answer with an error as JSON: the name of @code (err.h), and @message. @r is gone then. */
 void http_refuse(struct http_request *r, int status, int code, const char *message);

@@ -81,12 +81,45 @@ void http_answer(struct http_request *r, int status, const char *type, struct bu
     finish(r);
 }
 
+int http_status_of(int code)
+{
+    switch (code) {
+    case ERR_INVALID:
+        return 400;
+    case ERR_DENIED:
+        return 403;
+    case ERR_NOTFOUND:
+        return 404;
+    case ERR_EXISTS:
+    case ERR_CONFLICT:
+        return 409;
+    case ERR_TOOBIG:
+        return 413;
+    case ERR_UNSUPPORTED:
+        return 501;
+    case ERR_BUSY:
+    case ERR_UNAVAILABLE:
+    case ERR_NOTLEADER:
+        return 503;
+    case ERR_TIMEOUT:
+        return 504;
+    case ERR_NOSPACE:
+        return 507;
+    default:
+        return 500;
+    }
+}
+
 void http_refuse(struct http_request *r, int status, int code, const char *message)
 {
     struct buf body = BUF_INIT;
-    buf_printf(&body, "{\"error\": {\"code\": \"%s\", \"message\": ", err_name(code));
+    bool flat = r->connection && r->connection->http->config.flat_errors;
+    if (flat)
+        buf_puts(&body, "{\"message\": ");
+    else
+        buf_printf(&body, "{\"error\": {\"code\": \"%s\", \"message\": ", err_name(code));
     buf_put_json(&body, message);
-    buf_puts(&body, "}}\n");
+    buf_puts(&body, flat ? "}\n" : "}}\n");
     http_answer(r, status, "application/json", &body);
 }
 

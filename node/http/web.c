@@ -32,38 +32,9 @@ struct web {
 
 /* --- answers ------------------------------------------------------------------------------- */
 
-static int status_of(int code)
-{
-    switch (code) {
-    case ERR_INVALID:
-        return 400;
-    case ERR_DENIED:
-        return 403;
-    case ERR_NOTFOUND:
-        return 404;
-    case ERR_EXISTS:
-    case ERR_CONFLICT:
-        return 409;
-    case ERR_TOOBIG:
-        return 413;
-    case ERR_UNSUPPORTED:
-        return 501;
-    case ERR_BUSY:
-    case ERR_UNAVAILABLE:
-    case ERR_NOTLEADER:
-        return 503;
-    case ERR_TIMEOUT:
-        return 504;
-    case ERR_NOSPACE:
-        return 507;
-    default:
-        return 500;
-    }
-}
-
 void web_refuse(struct http_request *r, const struct err *err)
 {
-    http_refuse(r, status_of(err->code), err->code, err->msg);
+    http_refuse(r, http_status_of(err->code), err->code, err->msg);
 }
 
 static void say(struct http_request *r, int status, const char *text)
@@ -104,7 +75,7 @@ static void answer(struct api_call *c, const struct reply *reply)
     if (reply->code != 0) {
         int code = err_from_wire((long)reply->code);
         bool nobody = code == ERR_DENIED && !c->local && !*http_token(r);
-        http_refuse(r, nobody ? 401 : status_of(code), code,
+        http_refuse(r, nobody ? 401 : http_status_of(code), code,
                     *str_or_empty(reply->message) ? reply->message : err_text(code));
         return;
     }

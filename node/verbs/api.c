@@ -277,7 +277,7 @@ static void say(struct api_call *c, struct reply *reply)
         /* It was answered. */
     } else if (c->server) {
         server_reply(c->server, reply);
-    } else if (c->http) {
+    } else if (c->http_reply) {
         c->http_reply(c, reply);
     } else if (d->bus) {
         say_to_member(c, reply);
@@ -311,6 +311,7 @@ void api_cut(struct api_call *c, const struct err *err)
     c->over = true;
     c->server = NULL;
     c->http = NULL;
+    c->http_reply = NULL;
     free(reply.message);
 }
 
@@ -318,7 +319,7 @@ void api_hang_up(struct api_call *c)
 {
     if (c->server)
         server_hang_up(c->server);
-    else if (c->http)
+    else if (c->http_reply)
         c->http_reply(c, &(struct reply){.code = -ERR_DENIED});
     call_free(c);
 }

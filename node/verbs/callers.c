@@ -353,9 +353,9 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
         err->code = ERR_DENIED;
     char source[SOURCE_TEXT];
     str_fill(source, sizeof(source),
-             c->server ? server_source(c->server)
-             : c->http ? c->http_source
-                       : "another member");
+             c->server       ? server_source(c->server)
+             : c->http_reply ? c->http_source
+                             : "another member");
     refuse_later(callers, c, call, source, err);
     return ERR_DENIED;
 }

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * docker - Docker's Engine API for the whole cluster, at docker.sock in the run folder.
+ *
+ * It only translates: it reads the state and calls the verbs with its caller's rights. Each noun
+ * has a file with a table of routes (request.h). Loop thread.
+ */
+#ifndef WHERRY_NODE_DOCKER_DOCKER_H
+#define WHERRY_NODE_DOCKER_DOCKER_H
+
+struct daemon;
+struct docker;
+struct err;
+
+/* Listen, and set d->docker. If the socket cannot be made, that is only logged. */
+int docker_start(struct daemon *d, struct err *err);
+
+/* @tables (1 << enum table) of the state changed. NULL is fine. */
+void docker_on_change(struct docker *docker, unsigned tables);
+
+/* End all requests. Its memory is gone some turns of the loop later. NULL is fine. */
+void docker_free(struct docker *docker);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * internal - what the core of the Engine API shares: listeners, router, requests and their waits.
+ */
+#ifndef WHERRY_NODE_DOCKER_INTERNAL_H
+#define WHERRY_NODE_DOCKER_INTERNAL_H
+
+#include "node/docker/request.h"
+
+struct docker {
+    struct daemon *daemon;
+    struct http *socket;
+    struct docker_request *requests;
+};
+
+/* A request without rights. @r may be NULL. */
+struct docker_request *docker_request_new(struct docker *docker, struct http_request *r);
+
+/* Drop the calls and timers of @q. */
+void docker_waits_cancel(struct docker_request *q);
+
+/* Free q->search and q->container. */
+void docker_find_release(struct docker_request *q);
+
+/* For struct http_config, with a struct docker as @arg. */
+void docker_on_request(void *arg, struct http_request *r);
+bool docker_is_upload(void *arg, const struct http_request *r);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * routes - the tables of routes: docker_NAME_routes is in NAME.c.
+ */
+#ifndef WHERRY_NODE_DOCKER_ROUTES_H
+#define WHERRY_NODE_DOCKER_ROUTES_H
+
+#include "node/docker/request.h"
+
+/* clang-format off */
+#define DOCKER_TABLES(X) \
+    X(version) \
+    /* containers */ \
+    /* what streams, and images */ \
+    /* the cluster */ \
+    /* last, what is not there */ \
+    X(missing)
+/* clang-format on */
+
+#define X(name) extern const struct docker_route docker_##name##_routes[];
+DOCKER_TABLES(X)
+#undef X
+
+#endif
