@@ -80,7 +80,7 @@ static int read_body(struct docker_request *q, struct err *err)
 {
     size_t len;
     const char *text = http_body(q->http, &len);
-    json_error_t why;
+    json_error_t why = {0};
     bool has = len > 0 && !(q->route->flags & DOCKER_UPLOAD);
     q->body = has ? json_loadb(text, len, JSON_DECODE_ANY, &why) : json_null();
     if (!q->body)
