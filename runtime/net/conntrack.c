@@ -22,7 +22,8 @@ struct tuple {
     uint16_t source_port, destination_port; /* host byte order */
 };
 
-/* What names an entry to the kernel: its first direction as it was given, and its zone. */
+/* What names an entry to the kernel: its zone and its reply direction, which has the old backend in
+ * it. By the time we delete it, the client may have used its port again for a new connection. */
 struct stale {
     char tuple[TUPLE_MAX];
     size_t tuple_len;
@@ -98,10 +99,10 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
         !netplan_is_ours(prune->plan, &reply.source) || is_current(prune->plan, &original, &reply))
         return;
     struct stale stale = {.family = netip_is4(&original.source) ? AF_INET : AF_INET6,
-                          .tuple_len = mnl_attr_get_payload_len(attrs[CTA_TUPLE_ORIG])};
+                          .tuple_len = mnl_attr_get_payload_len(attrs[CTA_TUPLE_REPLY])};
     if (stale.tuple_len > sizeof(stale.tuple))
         return;
-    memcpy(stale.tuple, mnl_attr_get_payload(attrs[CTA_TUPLE_ORIG]), stale.tuple_len);
+    memcpy(stale.tuple, mnl_attr_get_payload(attrs[CTA_TUPLE_REPLY]), stale.tuple_len);
     stale.zoned = netlink_bytes(attrs[CTA_ZONE], &stale.zone, sizeof(stale.zone));
     if ((prune->n & (prune->n - 1)) == 0)
         prune->list = mem_resize(prune->list, prune->n ? prune->n * 2 : 1, sizeof(stale));
@@ -123,7 +124,7 @@ int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *
         info.nfgen_family = stale->family;
         msg = netlink_request(nl, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0, &info,
                               sizeof(info), "forget a connection");
-        mnl_attr_put(msg, CTA_TUPLE_ORIG | NLA_F_NESTED, stale->tuple_len, stale->tuple);
+        mnl_attr_put(msg, CTA_TUPLE_REPLY | NLA_F_NESTED, stale->tuple_len, stale->tuple);
         if (stale->zoned)
             mnl_attr_put(msg, CTA_ZONE, sizeof(stale->zone), &stale->zone);
         netlink_optional(nl); /* it may have ended by itself */

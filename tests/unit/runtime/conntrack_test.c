@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Connections to a backend that is gone, in the kernel's table of a network namespace of our own.
+ */
+#include "base/base.h"
+#include "runtime/net/conntrack.h"
+#include "runtime/net/netlink.h"
+#include "runtime/net/netplan.h"
+
+#include <arpa/inet.h>
+#include <libmnl/libmnl.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define CLIENT "192.0.2.9"
+#define MEMBER "192.0.2.1"
+#define GONE   "10.192.0.5"
+#define ALIVE  "10.192.0.6"
+
+enum {
+    PORT = 8080,
+    CLIENT_PORT = 40000,
+};
+
+static bool reconnects;
+
+static void put_tuple(struct nlmsghdr *msg, uint16_t direction, uint16_t client_port)
+{
+    bool back = direction == CTA_TUPLE_REPLY;
+    struct nlattr *tuple = mnl_attr_nest_start(msg, direction);
+    struct nlattr *part = mnl_attr_nest_start(msg, CTA_TUPLE_IP);
+    mnl_attr_put_u32(msg, back ? CTA_IP_V4_DST : CTA_IP_V4_SRC, inet_addr(CLIENT));
+    mnl_attr_put_u32(msg, back ? CTA_IP_V4_SRC : CTA_IP_V4_DST, inet_addr(MEMBER));
+    mnl_attr_nest_end(msg, part);
+    part = mnl_attr_nest_start(msg, CTA_TUPLE_PROTO);
+    mnl_attr_put_u8(msg, CTA_PROTO_NUM, IPPROTO_TCP);
+    mnl_attr_put_u16(msg, back ? CTA_PROTO_DST_PORT : CTA_PROTO_SRC_PORT, htons(client_port));
+    mnl_attr_put_u16(msg, back ? CTA_PROTO_SRC_PORT : CTA_PROTO_DST_PORT, htons(PORT));
+    mnl_attr_nest_end(msg, part);
+    mnl_attr_nest_end(msg, tuple);
+}
+
+static struct nlmsghdr *request(struct netlink *nl, int type, uint16_t flags, uint16_t client_port)
+{
+    struct nfgenmsg info = {.nfgen_family = AF_INET};
+    struct nlmsghdr *msg = netlink_request(nl, (uint16_t)(NFNL_SUBSYS_CTNETLINK << 8 | type), flags,
+                                           &info, sizeof(info), "a connection");
+    put_tuple(msg, CTA_TUPLE_ORIG, client_port);
+    return msg;
+}
+
+/* False when the kernel refuses it, as it does while it knows a connection from that port. */
+static bool add_connection(struct netlink *nl, uint16_t client_port, const char *backend)
+{
+    struct nlmsghdr *msg = request(nl, IPCTNL_MSG_CT_NEW, NLM_F_CREATE | NLM_F_EXCL, client_port);
+    put_tuple(msg, CTA_TUPLE_REPLY, client_port);
+    mnl_attr_put_u32(msg, CTA_TIMEOUT, htonl(3600));
+    struct nlattr *nat = mnl_attr_nest_start(msg, CTA_NAT_DST);
+    mnl_attr_put_u32(msg, CTA_NAT_V4_MINIP, inet_addr(backend));
+    mnl_attr_nest_end(msg, nat);
+    return netlink_flush(nl, &(struct err){0}) == 0;
+}
+
+/* The linker puts this around the dump, so that a client can act before the deletions. */
+int real_dump(struct netlink *nl, netlink_dump_cb cb, void *arg,
+              struct err *err) __asm__("__real_netlink_dump_run");
+int wrapped_dump(struct netlink *nl, netlink_dump_cb cb, void *arg,
+                 struct err *err) __asm__("__wrap_netlink_dump_run");
+
+int wrapped_dump(struct netlink *nl, netlink_dump_cb cb, void *arg, struct err *err)
+{
+    int rv = real_dump(nl, cb, arg, err);
+    if (reconnects) {
+        request(nl, IPCTNL_MSG_CT_DELETE, 0, CLIENT_PORT);
+        assert_true(add_connection(nl, CLIENT_PORT, ALIVE));
+    }
+    return rv;
+}
+
+static struct in6_addr address(const char *text)
+{
+    return netip_from4((struct in_addr){inet_addr(text)});
+}
+
+static void a_new_connection_from_the_same_port_is_kept(void **state)
+{
+    (void)state;
+    struct network_backend backend = {.address = address(ALIVE), .port = PORT};
+    struct network_publish publish = {
+        .protocol = IPPROTO_TCP, .port = PORT, .backends = &backend, .backends_n = 1};
+    struct network_state network = {.node_id = 1,
+                                    .underlay = {inet_addr(MEMBER)},
+                                    .pool = {address("10.192.0.0"), NETIP_4_BITS + 10},
+                                    .vxlan_port = 4789,
+                                    .vxlan_id = 7401,
+                                    .publishes = &publish,
+                                    .publishes_n = 1};
+    cleanup_netlink struct netlink *nl = NULL;
+    struct netplan plan;
+    struct err err;
+    if (unshare(CLONE_NEWNET) < 0)
+        skip();
+    assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
+    assert_int_equal(netplan_init(&plan, &network, NULL, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT, GONE));
+    assert_true(add_connection(nl, CLIENT_PORT + 1, GONE));
+    assert_true(add_connection(nl, CLIENT_PORT + 2, ALIVE));
+    reconnects = true;
+    assert_int_equal(conntrack_prune(nl, &plan, &err), 2);
+    netplan_release(&plan);
+    assert_true(add_connection(nl, CLIENT_PORT + 1, ALIVE));
+    assert_false(add_connection(nl, CLIENT_PORT + 2, ALIVE));
+    assert_false(add_connection(nl, CLIENT_PORT, ALIVE));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_connection_from_the_same_port_is_kept),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
