@@ -15,7 +15,7 @@ PACKAGES = build-essential pkg-config \
   ca-certificates tzdata haproxy
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils pebble unbound \
   buildah slirp4netns openssh-client git python3-grpcio python3-websockets python3-aiosmtpd \
-  docker-registry e2fsprogs xfsprogs iptables ufw socat faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
+  docker-registry e2fsprogs xfsprogs iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Tests build release 0.8.0.

@@ -152,7 +152,9 @@ static int await_task(struct one_off *r, struct task_info *ret, bool *ret_failed
                 continue;
             bool over = str_equal(t->state, "failed") || str_equal(t->state, "complete");
             bool stuck = t->id != 0 && is_stuck(r, t);
-            found = stuck || (t->id != 0 && (t->run > 0 || over));
+            /* While it is starting, its log would count as ended. */
+            bool started = t->run > 0 && !str_equal(t->state, "starting");
+            found = stuck || (t->id != 0 && (started || over));
             *ret_failed = stuck || (over && t->run == 0);
             if (found)
                 record_copy(&task_info_type, t, ret);

@@ -30,6 +30,7 @@ struct log_wait {
     char id[40];
     bool reading;    /* a job is under way */
     bool fresh;      /* a job has read since we last looked */
+    bool ended;      /* the task had ended before that read began */
     bool over;       /* the caller was answered */
     int64_t next_ms; /* boot time of the next read */
     struct log_cursor cursor;
@@ -87,6 +88,7 @@ static void start_read(struct log_wait *w)
     if (kept)
         str_fill(w->id, sizeof(w->id), kept->name);
     w->reading = true;
+    w->ended = task_is_over(w->daemon, w->request.task_id);
     w->next_ms = clock_boot_ms() + LOG_READ_MS;
     w->err = (struct err){0};
     jobs_run(w->daemon->call_jobs, work_read, done_read, w);
@@ -123,10 +125,9 @@ static bool poll_logs(void *arg, bool last)
             start_read(w);
         return false; /* asked again when it has read */
     }
-    bool ended = task_is_over(w->daemon, w->request.task_id);
     bool failed = w->err.code != 0 && w->err.code != ERR_NOTFOUND;
-    if (w->lines.len > 0 || failed || ended || last || w->more) {
-        answer(w, ended && !w->more);
+    if (w->lines.len > 0 || failed || w->ended || last || w->more) {
+        answer(w, w->ended && !w->more);
         free_wait(w);
         return true;
     }

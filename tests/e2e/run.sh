@@ -42,12 +42,24 @@ test_case "its log is kept" grep -q "| behind" <(w 3 logs "$job")
 test_case "until it is removed" w 1 job rm "$job"
 test_case "which it is" wait_for 20 "its end" gone "$job"
 
+# The task is reported as starting before its container runs: make that moment last a second.
+slow_start() {
+    local daemon tracer out
+    daemon=$(daemon_pid 3)
+    strace -qf -b execve -o /dev/null -e trace=mount -e inject=mount:delay_enter=1s -p "$daemon" >/dev/null 2>&1 &
+    tracer=$!
+    wait_for 10 strace grep -q "^TracerPid:.$tracer" "/proc/$daemon/status" && out=$(run --rm --node n3 demo/busybox:1 echo late)
+    kill $tracer
+    wait $tracer
+    [ "$out" = late ]
+}
+test_case "no output is lost when its start is slow" slow_start
+
 # A signal goes to it; what is run on a lost member begins anew on another.
-"$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" run --rm --name trap demo/busybox:1 sh -c 'trap "exit 9" TERM; while :; do sleep 0.1; done' &
+"$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" run --rm --name trap demo/busybox:1 \
+    sh -c 'trap "exit 9" TERM; echo set; while :; do sleep 0.1; done' >"$LAB_RUN/trap.out" &
 pid=$!
-runs() { [ "$(w 1 ps --json run.trap 2>/dev/null | jq -r '.[0].state')" = running ]; }
-wait_for 20 "it to run" runs
-sleep 0.5 # its trap is set
+wait_for 20 "its trap" grep -q set "$LAB_RUN/trap.out"
 kill -TERM $pid
 status=0
 wait $pid || status=$?
