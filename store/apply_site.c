@@ -32,21 +32,26 @@ static int changed_meanwhile(struct err *err)
 
 /* --- the issuer ------------------------------------------------------------------------------- */
 
-static int start_afresh(struct apply *apply, const struct issuer *old, const struct issuer *issuer,
-                        struct err *err)
+/* Only the site key before the newest is kept, so no certificate may need an older one. */
+static int check_all_sealed_by(struct apply *apply, int64_t generation, struct err *err)
 {
-    bool new_key = issuer->secrets.generation != old->secrets.generation;
+    cleanup_of(certificate) struct certificate row = {0};
+    if (!certificate_not_sealed_by(apply->store, generation, &row))
+        return 0;
+    return err_set(err, ERR_BUSY,
+                   "%.100s has had no new certificate since the site key was last replaced; "
+                   "'wherry ingress ls' says why",
+                   row.host);
+}
+
+static void start_afresh(struct apply *apply, bool new_era)
+{
     struct certificate *rows;
     size_t n;
-    int rv = 0;
-    store_list(apply->store, TABLE_CERTIFICATE, BY_NONE, 0, &rows, &n);
-    for (size_t i = 0; i < n && rv == 0; i++) {
-        if (new_key && rows[i].key.generation != old->secrets.generation)
-            rv = err_set(err, ERR_BUSY,
-                         "%.100s has had no new certificate since the site key was last replaced; "
-                         "'wherry ingress ls' says why",
-                         rows[i].host);
-        if (new_key || !is_same_text(old->acme.url, issuer->acme.url))
+    rows_mentioning(apply->store, TABLE_CERTIFICATE, MENTION_UNSETTLED, MENTION_ANY_HOST, &rows,
+                    &n);
+    for (size_t i = 0; i < n; i++) {
+        if (new_era)
             certificate_drop_order(&rows[i]);
         else if (!rows[i].problem && !rows[i].failures && !rows[i].retry_ms)
             continue;
@@ -54,7 +59,6 @@ static int start_afresh(struct apply *apply, const struct issuer *old, const str
         apply_put(apply, TABLE_CERTIFICATE, &rows[i]);
     }
     record_free_list(&certificate_type, rows, n);
-    return rv;
 }
 
 int apply_issuer_set(struct apply *apply, const struct change_issuer_set *change, struct err *err)
@@ -69,10 +73,16 @@ int apply_issuer_set(struct apply *apply, const struct change_issuer_set *change
         return changed_meanwhile(err);
     if (issuer.addresses_n > ISSUER_ADDRESSES_MAX)
         return err_set(err, ERR_TOOBIG, "at most %d addresses can move", ISSUER_ADDRESSES_MAX);
+    bool new_key = issuer.secrets.generation != old.secrets.generation;
+    bool new_era = new_key || !is_same_text(old.acme.url, issuer.acme.url);
+    if (new_key && check_all_sealed_by(apply, old.secrets.generation, err) < 0)
+        return err->code;
     issuer.id = 1;
+    issuer.era = old.era + new_era;
     issuer.created_index = old.created_index;
     apply_put(apply, TABLE_ISSUER, &issuer);
-    return start_afresh(apply, &old, &issuer, err);
+    start_afresh(apply, new_era);
+    return 0;
 }
 
 static void put_key(struct apply *apply, struct issuer *issuer, const struct sealed *key)
@@ -158,7 +168,7 @@ int apply_certificate_set(struct apply *apply, const struct change_certificate_s
         return rv;
     bool is_new = store_find(apply->store, TABLE_CERTIFICATE, row.host, &old) < 0;
     if (row.modified_index != old.modified_index || (is_new && change->remove) ||
-        store_get(apply->store, TABLE_ISSUER, 1, &issuer) < 0 ||
+        store_get(apply->store, TABLE_ISSUER, 1, &issuer) < 0 || change->era != issuer.era ||
         (is_new && row.key.generation != issuer.secrets.generation))
         return changed_meanwhile(err);
     if (change->remove) {

@@ -103,6 +103,8 @@ enum mention {
     MENTION_STACK,      /* configs and secrets */
     MENTION_NAME,       /* DNS records */
     MENTION_HOST,       /* services: the host of a route, and MENTION_ANY_HOST */
+    MENTION_UNSETTLED,  /* certificates with an order or a problem, as MENTION_ANY_HOST */
+    MENTION_SITE_KEY,   /* certificates: the generation that seals their key */
 };
 
 #define MENTION_ANY_HOST "*"
@@ -118,6 +120,9 @@ void tasks_mentioning(struct store *store, enum mention mention, const char *nam
 /* Networks whose range, of IPv4 or IPv6, may meet @range, by id. */
 void networks_near(struct store *store, const struct network_prefix *range, struct network **ret,
                    size_t *ret_n);
+
+/* The first certificate whose key is sealed by another site key than @generation. False: none. */
+bool certificate_not_sealed_by(struct store *store, int64_t generation, struct certificate *ret);
 
 /* As rows_mentioning(), by the word that stands for the name. */
 void rows_of_word(struct store *store, enum table table, int64_t word, void *ret_rows,

@@ -134,10 +134,25 @@ static void put_volume(struct store *store, const struct volume *volume)
     put(store, TABLE_VOLUME, volume->id, MENTION_HOME, volume->home_name);
 }
 
+static int64_t word_of_site_key(int64_t generation)
+{
+    char number[32];
+    snprintf(number, sizeof(number), "%" PRId64, generation);
+    return word_of(TABLE_CERTIFICATE, MENTION_SITE_KEY, number);
+}
+
+static void put_certificate(struct store *store, const struct certificate *c)
+{
+    put_word(store, c->id, word_of_site_key(c->key.generation));
+    if (c->next_key.data.len > 0 || *str_or_empty(c->problem) || c->failures || c->retry_ms)
+        put(store, TABLE_CERTIFICATE, c->id, MENTION_UNSETTLED, MENTION_ANY_HOST);
+}
+
 static bool has_mentions(enum table table)
 {
     return table == TABLE_SERVICE || table == TABLE_REVISION || table == TABLE_NETWORK ||
-           table == TABLE_VOLUME || table == TABLE_CONTENT || table == TABLE_DNS_RECORD;
+           table == TABLE_VOLUME || table == TABLE_CONTENT || table == TABLE_DNS_RECORD ||
+           table == TABLE_CERTIFICATE;
 }
 
 void mentions_drop(struct store *store, enum table table, int64_t id)
@@ -160,6 +175,8 @@ static void add_row(struct store *store, enum table table, const void *row)
         put_revision(store, row);
     } else if (table == TABLE_VOLUME) {
         put_volume(store, row);
+    } else if (table == TABLE_CERTIFICATE) {
+        put_certificate(store, row);
     } else if (table == TABLE_NETWORK) {
         put_ranges(store, row);
     } else if (table == TABLE_CONTENT) {
@@ -243,6 +260,16 @@ void tasks_mentioning(struct store *store, enum mention mention, const char *nam
     sql_int(stmt, 1, word_of(TABLE_SERVICE, mention, name));
     sql_int(stmt, 2, word_of(TABLE_REVISION, mention, name));
     rows_take(TABLE_TASK, stmt, ret, ret_n);
+}
+
+bool certificate_not_sealed_by(struct store *store, int64_t generation, struct certificate *ret)
+{
+    sqlite3_stmt *stmt = sql(&store->sql, SQL_CERTIFICATE_WITHOUT);
+    sql_int(stmt, 1, word_of_site_key(generation));
+    check(sql_step(stmt));
+    int64_t id = sqlite3_column_int64(stmt, 0); /* 0 when there is none */
+    sql_reset(stmt);
+    return store_get(store, TABLE_CERTIFICATE, id, ret) == 0;
 }
 
 static void take_ids(struct store *store, const struct in6_addr *first, const struct in6_addr *last,

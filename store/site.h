@@ -40,6 +40,7 @@ struct issuer {
     struct sealed secrets; /* struct site_secrets; its generation is the site key's */
     char **addresses;      /* that one serving member holds at a time */
     size_t addresses_n;
+    int64_t era; /* counts the changes of the CA and of the site key; set by the store */
     int64_t created_index;
     int64_t modified_index;
 } RECORD(issuer);
@@ -87,6 +88,7 @@ struct change_issuer_set {
 struct change_certificate_set {
     struct certificate certificate;
     bool remove;
+    int64_t era; /* of the issuer that it was planned with; ERR_CONFLICT if that is over */
 } RECORD(change_certificate_set);
 
 /* Get a new certificate now, whatever the dates and the back-off say. */

@@ -55,6 +55,8 @@ enum {
     X(MENTION_PUT, "INSERT OR IGNORE INTO temp.mention(word, id) VALUES(?1, ?2)")                  \
     X(MENTION_DROP, "DELETE FROM temp.mention WHERE id = ?1")                                      \
     X(MENTION_ALL, "SELECT id FROM temp.mention WHERE word = ?1 ORDER BY id")                      \
+    X(CERTIFICATE_WITHOUT, "SELECT min(+id) FROM certificate c WHERE NOT EXISTS "                  \
+                           "(SELECT 1 FROM temp.mention m WHERE word = ?1 AND m.id = c.id)")       \
     X(MENTION_BETWEEN, "SELECT id FROM temp.mention WHERE word BETWEEN ?1 AND ?2")                 \
     X(MENTION_TASKS, "SELECT record FROM task WHERE service_id IN "                                \
                      "(SELECT id FROM temp.mention WHERE word = ?1 UNION SELECT service_id "       \

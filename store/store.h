@@ -135,8 +135,9 @@ int store_restore(struct store *store, const void *data, size_t len, struct err 
  * gave: tables, numbers and level are checked, the rows are not. A tenth of the time. */
 int store_restore_trusted(struct store *store, const void *data, size_t len, struct err *err);
 
-/* SHA-256 over all rows of all tables in order: equal on members at the same index. A table that a
- * later release added counts while it has rows. */
+/* SHA-256 over the rows in order: equal on members at the same index. Like release 0.8.0 it leaves
+ * out configs, secrets and DNS records. A table that a later release added counts while it has
+ * rows. */
 void store_digest(struct store *store, unsigned char out[32]);
 
 #endif

@@ -131,7 +131,8 @@ static void work_store(struct work *w)
         chore_note_problem(&w->order, w->chore, &w->err);
     plan_next(w, !str_equal(old.chain, w->order.row.chain));
     struct change_certificate_set change = {.certificate = w->order.row,
-                                            .remove = w->chore == CHORE_REMOVE};
+                                            .remove = w->chore == CHORE_REMOVE,
+                                            .era = w->order.keys.issuer.era};
     if (!change.remove && record_equal(&certificate_type, &old, &change.certificate))
         work_end(w);
     else

@@ -476,6 +476,7 @@ static void change_sites(int n)
         (i < n ? fill : measure)(CHANGE_CERTIFICATE_SET, &set);
     }
     measure(CHANGE_CERTIFICATE_RENEW, &(struct change_certificate_renew){"h1.example"});
+    issuer.issuer.secrets.generation = 1; /* a new site key costs the most */
     measure(CHANGE_ISSUER_SET, &issuer);
 
     int64_t id =

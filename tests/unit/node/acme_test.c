@@ -216,6 +216,32 @@ static void a_new_cluster_key_must_bring_the_site_key(void **state)
     refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "meanwhile");
 }
 
+static void a_new_site_key_ends_orders_and_leaves_other_rows(void **state)
+{
+    struct world *w = *state;
+    struct change_issuer_set set = {0};
+    struct change_certificate_set settled = {.certificate = {.host = "a.org", .chain = "x"}};
+    struct change_certificate_set ordered = {
+        .certificate = {.host = "b.org", .chain = "x", .next_key.data = BYTES("key")}};
+    cleanup_of(certificate) struct certificate row = {0};
+    init_cluster(w);
+    must(w, CHANGE_ISSUER_SET, &set);
+    set.issuer.modified_index = store_index(w->store);
+    must(w, CHANGE_CERTIFICATE_SET, &ordered);
+    must(w, CHANGE_CERTIFICATE_SET, &settled);
+    settled.certificate.modified_index = store_index(w->store);
+    set.issuer.secrets.generation = 1;
+    must(w, CHANGE_ISSUER_SET, &set);
+    set.issuer.modified_index = store_index(w->store);
+    assert_int_equal(store_find(w->store, TABLE_CERTIFICATE, "b.org", &row), 0);
+    assert_int_equal(row.next_key.data.len, 0);
+    refused(w, CHANGE_CERTIFICATE_SET, &settled, ERR_CONFLICT, "meanwhile");
+    settled.era = settled.certificate.key.generation = 1;
+    must(w, CHANGE_CERTIFICATE_SET, &settled);
+    set.issuer.secrets.generation = 2;
+    refused(w, CHANGE_ISSUER_SET, &set, ERR_BUSY, "b.org has had no new certificate");
+}
+
 static void answers(struct world *w, const char *name, const char *words)
 {
     cleanup_buf struct buf out = BUF_INIT;
@@ -266,6 +292,8 @@ int main(void)
         cmocka_unit_test(settings_are_checked),
         cmocka_unit_test_setup_teardown(a_new_cluster_key_must_bring_the_site_key, world_setup,
                                         world_teardown),
+        cmocka_unit_test_setup_teardown(a_new_site_key_ends_orders_and_leaves_other_rows,
+                                        world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(the_zone_has_proofs_and_nothing_else, world_setup,
                                         world_teardown),
     };
