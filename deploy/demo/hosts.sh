@@ -67,8 +67,9 @@ host_up() { # host_up N [DAEMON-OPTION...]
 }
 
 daemon_start() { # daemon_start N [OPTION...]; the options are remembered
-    local n=$1
+    local n=$1 stale
     shift
+    stale=$(daemon_socket "$n") # a killed daemon leaves its socket behind
     mkdir -p "$LAB_RUN/$n" "$LAB_DATA/$n"
     [ $# -eq 0 ] || printf '%s\n' "$@" >"$LAB_RUN/$n.options"
     # Where the machine has been given another address the daemon finds it by itself.
@@ -80,7 +81,14 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
         "${address[@]}" "${options[@]}" >>"$LAB_RUN/$n.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/$n.pid"
     disown
-    wait_for 20 "daemon of host $n" test -S "$LAB_RUN/$n/wherry.sock"
+    wait_for 20 "daemon of host $n" daemon_listens_or_ended "$n" "$stale" || return 1
+    [ -S "$LAB_RUN/$n/wherry.sock" ] || { echo "the daemon of host $n has ended: see $LAB_RUN/$n.log" >&2; return 1; }
+}
+
+daemon_socket() { stat -c %i "$LAB_RUN/$1/wherry.sock" 2>/dev/null || true; }
+
+daemon_listens_or_ended() { # daemon_listens_or_ended N STALE-SOCKET
+    { [ -S "$LAB_RUN/$1/wherry.sock" ] && [ "$(daemon_socket "$1")" != "$2" ]; } || ! daemon_alive "$1"
 }
 
 daemon_pid() { cat "$LAB_RUN/$1.pid"; }

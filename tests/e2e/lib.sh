@@ -95,6 +95,19 @@ follower() {
     for n; do [ "$n" = "$l" ] || { echo "$n"; return; }; done
 }
 
+# roles N...: sets l to the leader and f to one of N that does not lead; waits out an election
+roles() {
+    local asked=$1
+    wait_for 30 "a leader" eval 'l=$(leader "$asked"); [ -n "$l" ]' || return 1
+    for f; do [ "$f" = "$l" ] || return 0; done
+}
+
+# caught_up N...: these members follow a leader and have applied every acknowledged change
+caught_up() {
+    local n
+    for n; do wait_for 30 "the state on n$n" w "$n" node ls || return 1; done
+}
+
 # pids_in N ID: processes in the cgroup of container ID on host N, the oldest first
 pids_in() { # by the time they began (proc(5), field 22): numbers begin again at pid_max
     local pid
