@@ -10,8 +10,10 @@
  *                                          answer TCP and UDP with "NAME address-of-the-client"
  *     netdriver echo NETNS PORT            send back what comes by TCP
  *     netdriver hold NETNS ADDRESS PORT    connect by the first line of stdin, send each, print
- * what comes back, or closed netdriver ask NETNS PROTO ADDRESS PORT [SOURCE-PORT] print the answer,
- * or refused, timeout, unreachable
+ *                                          what comes back, or closed
+ *     netdriver ask NETNS PROTO ADDRESS PORT [SOURCE-PORT]
+ *                                          print the answer, or refused, timeout, unreachable;
+ *                                          with $BRIEFLY it gives up soon
  *
  * HOST and NETNS are paths. STATE has a line per item:
  *
@@ -44,7 +46,8 @@
 enum {
     ITEMS_MAX = 20000,
     WORDS_MAX = 64,
-    ASK_TIMEOUT_MS = 1500,
+    ASK_TIMEOUT_MS = 20000,
+    ASK_BRIEFLY_MS = 1500,
 };
 
 /* The lists behind a struct network_state. */
@@ -303,8 +306,8 @@ static int ask(const char *netns, const char *protocol, const char *host, int po
     enter(netns);
     bool udp = strcmp(protocol, "udp") == 0;
     cleanup_close int fd = socket(AF_INET6, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0);
-    struct timeval timeout = {.tv_sec = ASK_TIMEOUT_MS / 1000,
-                              .tv_usec = ASK_TIMEOUT_MS % 1000 * 1000};
+    long ms = getenv("BRIEFLY") ? ASK_BRIEFLY_MS : ASK_TIMEOUT_MS;
+    struct timeval timeout = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
     struct sockaddr_in6 there = {.sin6_family = AF_INET6, .sin6_port = htons((uint16_t)port)};
     struct sockaddr_in6 here = {.sin6_family = AF_INET6, .sin6_port = htons((uint16_t)source)};
     there.sin6_addr = address(host);

@@ -89,7 +89,6 @@ for h in A B C; do snapshot $h >"$dir/before.$h"; done
 for b in $boxes; do "$driver" create "$(box $b)" || exit 1; done
 if apply_all; then ok "apply on three machines"; else fail "apply on three machines"; fi
 for b in $boxes; do serve $b; done
-sleep 0.3
 
 is "address of a machine" "$("$driver" address "$(host A)")" 10.66.0.1
 is "create is fine when it is there" "$("$driver" create "$(box a1)" && echo yes)" yes
@@ -138,13 +137,12 @@ in_box c1 ip addr add 10.192.32.77/32 dev eth0
 in_box c1 ip addr add 10.66.0.50/32 dev eth0
 in_box c1 ip route add ${address[b2]} via 169.254.1.1 dev eth0 onlink src 10.192.32.77
 in_box c1 ip route add ${ip[L]} via 169.254.1.1 dev eth0 onlink src 10.66.0.50
-"$driver" serve "$(host L)" lan 7000 & servers+=($!)
-sleep 0.2
+serve_in "$(host L)" lan 7000
 before=$(datagrams in_box b2)
-from c1 udp ${address[b2]} 80 >/dev/null
+briefly c1 udp ${address[b2]} 80 >/dev/null
 is "a foreign source in a foreign network" "$(datagrams in_box b2)" "$before"
 before=$(datagrams in_host L)
-from c1 udp ${ip[L]} 7000 >/dev/null
+briefly c1 udp ${ip[L]} 7000 >/dev/null
 is "a foreign source to the outside" "$(datagrams in_host L)" "$before"
 in_box c1 ip addr del 10.192.32.77/32 dev eth0
 in_box c1 ip addr del 10.66.0.50/32 dev eth0
@@ -152,9 +150,8 @@ in_box c1 ip route del ${address[b2]} 2>/dev/null
 in_box c1 ip route del ${ip[L]} 2>/dev/null
 
 # --- outside, gateway, unpublished ---
-for h in A B C; do "$driver" serve "$(host $h)" host$h 7000 & servers+=($!); done
-"$driver" serve "$(host A)" dns 53 169.254.1.1 & servers+=($!)
-sleep 0.2
+for h in A B C; do serve_in "$(host $h)" host$h 7000; done
+serve_in "$(host A)" dns 53 169.254.1.1
 is "a container reaches the LAN as its machine" "$(from a1 tcp ${ip[L]} 7000)" "lan ${ip[A]}"
 is "a container reaches another machine" "$(from a1 tcp ${ip[B]} 7000)" "hostB ${ip[A]}"
 is "a container reaches its own machine" "$(from a1 tcp ${ip[A]} 7000)" "hostA ${address[a1]}"
@@ -165,9 +162,9 @@ is "names at the gateway, tcp" "$(from a2 tcp 169.254.1.1 53)" "dns ${address[a2
 is "nothing else at the gateway" "$(from a1 tcp 169.254.1.1 7000)" unreachable
 in_host L ip route add 10.192.0.0/12 via ${ip[A]}
 in_host L ip route add 169.254.1.1 via ${ip[A]}
-is "the LAN does not reach a container" "$(from L tcp ${address[a1]} 80)" timeout
-is "the LAN does not reach a remote container" "$(from L tcp ${address[b1]} 80)" timeout
-is "the LAN does not reach the gateway" "$(from L udp 169.254.1.1 53)" timeout
+is "the LAN does not reach a container" "$(briefly L tcp ${address[a1]} 80)" timeout
+is "the LAN does not reach a remote container" "$(briefly L tcp ${address[b1]} 80)" timeout
+is "the LAN does not reach the gateway" "$(briefly L udp 169.254.1.1 53)" timeout
 
 # --- published ports: {client} x {local task, remote task}, by machine A ---
 is "LAN client, local task" "$(from L tcp ${ip[A]} 8080)" "a1 ${ip[L]}"
@@ -213,7 +210,7 @@ is "a service address without backends, tcp" "$(from a1 tcp 10.192.16.202 80)" r
 is "a service address without backends, udp" "$(from c1 udp 10.192.16.202 80)" refused
 is "a service address without backends, no port of others" "$(from a1 tcp 10.192.16.202 8080)" refused
 is "a service address without backends, from a machine" "$(from A tcp 10.192.16.202 7000)" refused
-is "the LAN does not reach a service address" "$(from L tcp 10.192.16.201 80)" timeout
+is "the LAN does not reach a service address" "$(briefly L tcp 10.192.16.201 80)" timeout
 if in_box c1 busybox ping -q -c 1 -W 2 10.192.16.200 >/dev/null; then
     ok "a service address answers a ping"
 else
@@ -228,7 +225,7 @@ is "own range, to the outside" "$(from o1 tcp ${ip[L]} 7000)" "lan ${ip[A]}"
 both=$(for _ in $(seq 30); do from o1 tcp 172.28.0.200 80; done | sort -u | tr '\n' ' ')
 is "own range, service address" "$both" "o1 ${ip[A]} o2 ${address[o1]} "
 in_host L ip route add $N3 via ${ip[A]}
-is "own range, from the LAN" "$(from L tcp ${address[o1]} 80)" timeout
+is "own range, from the LAN" "$(briefly L tcp ${address[o1]} 80)" timeout
 is "internal, across machines" "$(from i1 tcp ${address[i2]} 80)" "i2 ${address[i1]}"
 is "internal, service address" "$(from i1 tcp 10.192.48.200 80)" "i2 ${address[i1]}"
 is "internal, to the outside" "$(from i1 tcp ${ip[L]} 7000)" unreachable
@@ -243,7 +240,7 @@ is "internal, to names" "$(from i1 udp 169.254.1.1 53)" "dns ${address[i1]}"
 in_host L ip addr add ${address[a1]}/32 dev lo
 in_host L ip route replace ${address[c1]} via ${ip[C]} src ${address[a1]}
 before=$(datagrams in_box c1)
-from L udp ${address[c1]} 80 >/dev/null
+briefly L udp ${address[c1]} 80 >/dev/null
 is "the LAN with a container's address" "$(datagrams in_box c1)" "$before"
 in_host L ip addr del ${address[a1]}/32 dev lo
 ip -n ${tag}L link add vx type vxlan id 7401 dstport 4789 local ${ip[L]} nolearning
@@ -253,7 +250,7 @@ ip -n ${tag}L route replace 10.192.0.0/12 via 169.254.0.9 dev vx onlink
 ip -n ${tag}L neigh add 169.254.0.9 lladdr 02:57:48:00:00:01 dev vx nud permanent
 received() { in_host A sed -n 's/^ *wherry0: *[0-9]* *\([0-9]*\) .*/\1/p' /proc/thread-self/net/dev; }
 before=$(received)
-from L tcp ${address[a1]} 80 >/dev/null
+briefly L tcp ${address[a1]} 80 >/dev/null
 is "tunnel packets of a stranger" "$(received)" "$before"
 ip -n ${tag}L link del vx
 
@@ -321,11 +318,11 @@ publish tcp 8084 10.192.16.1:81"
 "$driver" echo "$(box a1)" 81 & servers+=($!)
 "$driver" echo "$(box b1)" 81 & servers+=($!)
 apply A >/dev/null
-sleep 0.2
+for b in a1 b1; do listens "$(box $b)" tcp 81; done
 said() { # what came back for a line sent
     : >"$dir/talked"
     echo "$1" >&7
-    for _ in $(seq 20); do sleep 0.1; [ -s "$dir/talked" ] && break; done
+    for _ in $(seq 200); do sleep 0.1; [ -s "$dir/talked" ] && break; done
     tail -1 "$dir/talked"
 }
 is "tcp before" "$(said one)" one
@@ -350,7 +347,6 @@ is "and comes back" "$(from b1 tcp ${address[a4]} 80)" "a4 ${address[b1]}"
 "$driver" create "$(box b2)"
 apply_all
 serve b2
-sleep 0.2
 is "a new namespace under the old name" "$(from a2 tcp ${address[b2]} 80)" "b2 ${address[a2]}"
 home[c1]=A
 apply C >/dev/null # the namespace is the same: the one host first lets go
@@ -414,7 +410,6 @@ is "hundreds of ports are left alone" "$(in_lone nft -a list table inet wherry |
 
 # --- a machine without a network of its own ---
 serve lonely
-sleep 0.2
 is "a lone machine, localhost" "$(ask "$(box lone)" tcp 127.0.0.1 8080)" "lonely 169.254.1.1"
 is "a lone machine, directly" "$(ask "$(box lone)" tcp 10.192.16.1 80)" "lonely 169.254.1.1"
 

@@ -70,7 +70,6 @@ for b in $boxes; do "$driver" create "$(box $b)" || exit 1; done
 is "without a network of IPv6 there is none" "$(apply_all four; in_box a1 ip -6 -o addr show dev eth0 | wc -l)" 0
 if apply_all; then ok "apply on three machines"; else fail "apply on three machines"; fi
 for b in $boxes; do serve $b; done
-sleep 0.3
 [ -n "$WHERRY_HOLD" ] && { echo "holding $tag $dir"; sleep "$WHERRY_HOLD"; exit; }
 
 # --- containers among themselves ---
@@ -91,21 +90,20 @@ if full; then ok "a full packet across machines"; else fail "a full packet acros
 in_box c1 ip -6 addr add $P::ac0:1016/128 dev eth0 nodad
 before=$(in_box b1 awk '/^Udp6InDatagrams/ {print $2}' /proc/thread-self/net/snmp6)
 in_box c1 ip -6 route replace ${six[b1]} via fe80::1 dev eth0 src $P::ac0:1016
-from c1 udp ${six[b1]} 80 >/dev/null
+briefly c1 udp ${six[b1]} 80 >/dev/null
 is "a foreign source" "$(in_box b1 awk '/^Udp6InDatagrams/ {print $2}' /proc/thread-self/net/snmp6)" "$before"
 in_box c1 ip -6 addr del $P::ac0:1016/128 dev eth0
 
 # --- the outside ---
-for h in A B C L; do "$driver" serve "$(host $h)" host$h 7000 & servers+=($!); done
-sleep 0.2
+for h in A B C L; do serve_in "$(host $h)" host$h 7000; done
 is "a container reaches the LAN as its machine" "$(from a1 tcp ${lan[L]} 7000)" "hostL ${lan[A]}"
 is "a container reaches another machine" "$(from a1 tcp ${lan[B]} 7000)" "hostB ${lan[A]}"
 is "a container reaches its own machine" "$(from a1 tcp ${lan[A]} 7000)" "hostA ${six[a1]}"
 is "a machine reaches its container" "$(from A tcp ${six[a1]} 80)" "a1 $(hop A)"
 is "a machine reaches a remote container" "$(from A tcp ${six[b1]} 80)" "b1 $(hop A)"
 in_host L ip -6 route add $P::/48 via ${lan[A]}
-is "the LAN does not reach a container" "$(from L tcp ${six[a1]} 80)" timeout
-is "the LAN does not reach a remote container" "$(from L tcp ${six[b1]} 80)" timeout
+is "the LAN does not reach a container" "$(briefly L tcp ${six[a1]} 80)" timeout
+is "the LAN does not reach a remote container" "$(briefly L tcp ${six[b1]} 80)" timeout
 
 # --- published ports ---
 is "LAN client, local task" "$(from L tcp ${lan[A]} 8080)" "a1 ${lan[L]}"
@@ -134,7 +132,7 @@ is "a service address, from the backend itself" "$(from b1 tcp $P::ac0:10c9 80)"
 is "a service address, from a machine, remote backend" "$(from A tcp $P::ac0:10c9 80)" "b1 $(hop A)"
 is "a service address, from another network" "$(from a2 tcp $P::ac0:10c9 80)" unreachable
 is "a service address without backends" "$(from a1 tcp $P::ac0:10ca 80)" refused
-is "the LAN does not reach a service address" "$(from L tcp $P::ac0:10c9 80)" timeout
+is "the LAN does not reach a service address" "$(briefly L tcp $P::ac0:10c9 80)" timeout
 
 # --- a network that leads nowhere else ---
 is "internal, across machines" "$(from i1 tcp ${six[i2]} 80)" "i2 ${six[i1]}"

@@ -42,9 +42,23 @@ from() {
     case $1 in [A-Z]) place=$(host "$1") ;; *) place=$(box "$1") ;; esac
     ask "$place" "${@:2}"
 }
-serve() {
-    "$driver" serve "$(box "$1")" "$1" 80 & servers+=($!)
+# The same where no answer is expected.
+briefly() { BRIEFLY=1 from "$@"; }
+
+listens() { # listens NETNS tcp|udp PORT: wait until something does
+    for _ in $(seq 1200); do
+        [ -z "$(nsenter --net="$1" ss -Hln "--$2" "sport = :$3")" ] || return 0
+        sleep 0.05
+    done
+    fail "a server on port $3 of $1"
 }
+
+serve_in() { # serve_in NETNS NAME PORT [ADDRESS]
+    "$driver" serve "$@" & servers+=($!)
+    listens "$1" tcp "$3" && listens "$1" udp "$3"
+}
+
+serve() { serve_in "$(box "$1")" "$1" 80; }
 # The switch, and the machines on it.
 make_lan() {
     ip netns add ${tag}lan
