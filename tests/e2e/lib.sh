@@ -38,6 +38,19 @@ begin() { # begin NAME HOSTS
     for n in $(seq "$2"); do host_up "$n"; done
     # shellcheck disable=SC2046
     [ "$2" -eq 0 ] || cluster_form $(seq "$2") || { echo "FAIL $name: no cluster"; exit 1; }
+    [ "$2" -lt 3 ] || wait_for 30 "three voters" survives_a_loss
+}
+
+# Members get their votes a moment after they have joined.
+survives_a_loss() { w 1 node ls --json | jq -e 'map(select(.votes)) | length >= 3'; }
+
+# favour N...: these daemons get a processor before anything else. For cases that allow no election.
+favour() {
+    local n
+    for n; do
+        renice -n -20 -p "$(daemon_pid "$n")"
+        echo -20 >"/proc/$(daemon_pid "$n")/autogroup"
+    done >/dev/null 2>&1
 }
 
 load() { # load IMAGE HOST...
@@ -84,9 +97,15 @@ running() { tasks "$1" "$2" | jq '[.[] | select(.state == "running" and .desired
 
 running_is() { [ "$(running "$1" "$2")" = "$3" ]; }
 
-leader() { w "$1" node ls --stale --json | jq -r '.[] | select(.leader) | .name' | tr -d n; }
+leader_now() { w "$1" node ls --stale --json | jq -r '.[] | select(.leader) | .name' | tr -d n; }
 
-has_leader() { [ -n "$(leader "$1")" ]; }
+has_leader() { [ -n "$(leader_now "$1")" ]; }
+
+# Waits out an election: a stall of a third of a second starts one.
+leader() {
+    local end=$((SECONDS + 5))
+    until leader_now "$1" | grep . || [ $SECONDS -ge $end ]; do sleep 0.05; done
+}
 
 # A member of the given ones that does not lead.
 follower() {

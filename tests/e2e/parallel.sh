@@ -5,6 +5,7 @@
 
 begin parallel 3
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null # a task that moves to a new member would count twice
 host_up 4
 host_up 5
 

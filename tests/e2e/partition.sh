@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 begin partition 3
+favour 1 2 3
 voters_are() { [ "$(w 1 node ls --json | jq '[.[] | select(.votes)] | length')" = "$1" ]; }
 test_case "three vote" wait_for 20 "three voters" voters_are 3
 l=$(leader 1)

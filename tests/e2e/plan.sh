@@ -11,7 +11,7 @@ name: app
 services:
   web:
     image: demo/busybox:1
-    command: ["sh", "-c", "trap 'echo hup' HUP; trap 'exit 0' TERM; while :; do sleep 0.1; done"]
+    command: ["sh", "-c", "trap 'echo hup' HUP; trap 'exit 0' TERM; touch /trapped; while :; do sleep 0.1; done"]
     environment: {V: "1"}
     stop_grace_period: 1s
     deploy: {replicas: 4, update_config: {parallelism: 2, monitor: 1s}}
@@ -53,7 +53,9 @@ as_planned() { # as_planned WHAT: all that was foreseen happened, and nothing el
 before='[]'
 plan=$(w 1 plan --json -f "$file")
 w 1 deploy -d -f "$file" >/dev/null
-up() { [ "$(jq length <<<"$(tasks)")" = "$1" ]; }
+up() { # so many run, and none is still ending: the next plan would count it
+    [ "$(jq length <<<"$(tasks)")" = "$1" ] && w 1 ps --json app | jq -e 'all(.desired != "end" or .state != "running")'
+}
 wait_for 30 "five" up 5
 test_case "a first deploy is as planned" as_planned deploy
 test_case "what has no place was planned to wait" [ "$(jq -r '.[] | select(.action == "wait") | .object' <<<"$plan")" = app.far.1 ]
@@ -110,6 +112,7 @@ test_case "a plan of what is not there" says "no node" w 1 node drain --dry-run 
 test_case "deploy --dry-run is a plan" grep -q '^update' <(sed -i 's/V: "2"/V: "3"/' "$file"; w 1 deploy --dry-run -f "$file")
 
 # --- by hand --------------------------------------------------------------------------------------
+for task in $(tasks | jq -r '.[].name' | grep web); do wait_for 20 "its trap" w 1 exec "$task" test -e /trapped; done
 test_case "a signal to all tasks of a service" w 2 kill -s HUP app.web
 hups() { [ "$(w 1 logs app.web | grep -c hup)" = 5 ]; }
 test_case "which they get" wait_for 20 "five" hups

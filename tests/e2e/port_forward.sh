@@ -30,6 +30,8 @@ services:
 YAML
 )
 w 2 deploy -f "$file" --timeout 60s >/dev/null || { echo "FAIL port_forward: deploy"; exit 1; }
+listens() { w 2 exec "fwd.${1%:*}" netstat -ltn | grep -q ":${1#*:} "; }
+for server in page:80 store:6379 echo:900{0,1,2}; do wait_for 20 "$server" listens "$server"; done
 
 is() { [ "$1" = "$2" ] || { echo "'$1' is not '$2'"; return 1; }; }
 
@@ -56,7 +58,8 @@ data = open(sys.argv[2], "rb").read()
 def both():
     s, got = dial(sys.argv[1]), bytearray()
     def send():
-        s.sendall(data)
+        if data:  # even an empty send would take a reset away from recv
+            s.sendall(data)
         s.shutdown(socket.SHUT_WR)
     t = threading.Thread(target=send)
     t.start()
@@ -95,6 +98,7 @@ test_case "nginx, and a redis that listens on 127.0.0.1 alone; ctrl-c" servers
 
 forward echo "$WHERRY" port-forward echo :9000 :9001 :9002 :9009 || exit 1
 echo_pid=$pid
+wait_for 20 "all four ports" awk 'END {exit NR < 4}' "$LAB_RUN/echo"
 read -r all yes sum closed < <(sed 's/^[^ ]*:\([0-9]*\) .*/\1/' "$LAB_RUN/echo" | tr '\n' ' ')
 
 much() {
@@ -113,11 +117,12 @@ refused() {
 test_case "a port on which nothing listens: reset, and said" refused
 
 answers() { pass "$all" "$LAB_RUN/small" | cmp - "$LAB_RUN/small"; }
+restarted() { [ "$(tasks 1 fwd.echo | jq '.[0].restarts')" -gt "$1" ]; }
 killed() {
     local before
     before=$(tasks 1 fwd.echo | jq '.[0].restarts')
     w 1 container kill fwd.echo.1 && wait_for 30 "an answer" answers &&
-        [ "$(tasks 1 fwd.echo | jq '.[0].restarts')" -gt "$before" ]
+        wait_for 20 "the report" restarted "$before"
 }
 test_case "the task is killed: what comes then waits for its restart" killed
 

@@ -26,7 +26,7 @@ while True:
 " >/dev/null 2>&1 &
     wait_for 20 "the server" in_host "$1" bash -c "exec 3<>/dev/tcp/127.0.0.1/$2"
 }
-unserve() { kill "$(cat "$LAB_RUN/server")"; }
+unserve() { kill "$(cat "$LAB_RUN/server")" && wait_for 20 "its end" not kill -0 "$(cat "$LAB_RUN/server")"; }
 own() { [ "$(in_host "$1" curl -fs -m 5 "http://${address[$2]}:$3/")" = own ]; }
 not_own() { get "$1" "$2" "$3" && ! own "$1" "$2" "$3"; }
 
@@ -52,7 +52,7 @@ serve 1 8081 0.0.0.0
 test_case "a machine's own server gets its port" wait_for 20 "own" own 2 1 8081
 test_case "on its machine alone" not_own 1 2 8081
 held() { w 2 network status 2>&1 | grep -q 'n1: port 8081/tcp is held by python3'; }
-test_case "and that is told" held
+test_case "and that is told" wait_for 20 "the status" held
 test_case "also in the log" grep -q 'port 8081/tcp is held by python3' "$LAB_RUN/1.log"
 unserve
 test_case "published again when it is gone" wait_for 20 "published" not_own 2 1 8081

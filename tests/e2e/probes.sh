@@ -8,12 +8,13 @@ load busybox 1 2
 file=$(compose app <<'YAML'
 name: app
 x-probe: &probe {interval: 500ms, timeout: 2s, retries: 2}
+x-patient: &patient {<<: *probe, timeout: 10s, start_period: 2m} # a slow start is no reason to restart
 services:
   web:
     image: demo/busybox:1
     command: ["sh", "-c", "mkdir -p /www; echo well >/www/ok; exec httpd -f -p 8080 -h /www"]
     stop_grace_period: 0s
-    x-wherry: {probe: {<<: *probe, http: {port: 8080, path: /ok}}}
+    x-wherry: {probe: {<<: *patient, http: {port: 8080, path: /ok}}}
   kept:
     image: demo/busybox:1
     command: ["sh", "-c", "mkdir -p /www; echo well >/www/ok; exec httpd -f -p 8080 -h /www"]
@@ -49,13 +50,14 @@ health() { w 1 ps --json "app.$1" | jq -r '.[0].health'; }
 restarts() { w 1 ps --json "app.$1" | jq '.[0].restarts'; }
 message() { w 1 ps --json "app.$1" | jq -r '.[0].message'; }
 is() { [ "$(health "$1")" = "$2" ]; }
+said() { message "$1" | grep -q "$2"; } # the first probes may come before it listens
 test_case "HTTP: healthy" wait_for 30 "health" is web healthy
 test_case "TCP: healthy without a network" wait_for 30 "health" is port healthy
 test_case "gRPC: healthy" wait_for 30 "health" is rpc healthy
 test_case "in the host's network it is asked too" wait_for 30 "its health" is host unhealthy
-test_case "what it answered is said" grep -q 'GET /none: answered 404' <(message host)
+test_case "what it answered is said" wait_for 20 "the reason" said host 'GET /none: answered 404'
 test_case "what does not speak gRPC is not healthy" wait_for 30 "its health" is wrong unhealthy
-test_case "and the reason is said" grep -q 'does not speak HTTP/2' <(message wrong)
+test_case "and the reason is said" wait_for 20 "the reason" said wrong 'does not speak HTTP/2'
 test_case "nothing was restarted" [ "$(restarts web) $(restarts host)" = "0 0" ]
 
 wait_for 30 "health" is kept healthy

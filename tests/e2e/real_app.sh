@@ -128,7 +128,7 @@ db_home() { w 1 ps shop.db --json | jq -r '[.[] | select(.state == "running")][0
 
 test_case "deploy" deploy
 test_case "it answers" wait_for 60 "an answer" answers
-test_case "through each member, which sees the client" client_is_seen
+test_case "through each member, which sees the client" wait_for 20 "all proxies" client_is_seen
 test_case "the data belong to the database's user" w 1 exec shop.db sh -c '[ "$(stat -c "%a %u" "$PGDATA")" = "700 999" ]'
 test_case "redis keeps what it is told" w 1 exec shop.cache sh -c 'redis-cli set k v >/dev/null && redis-cli save >/dev/null'
 
@@ -153,12 +153,12 @@ test_case "and none was lost" none_lost
 
 # The database is killed, and comes back with all that it said it had.
 count=$(visits)
+home=$(db_home)
 w 1 kill shop.db >/dev/null
 more() { [ "$(visits)" -gt "$count" ]; }
 test_case "the database is killed" wait_for 60 "an answer with all visits" more
 
 # A member without the database is lost.
-home=$(db_home)
 lost=n3
 [ "$home" = n3 ] && lost=n2
 ask=1
@@ -171,13 +171,15 @@ host_boot "${lost#n}"
 test_case "the member is back" wait_for 60 "three members" members_up 1 3
 
 # All machines die at once.
-count=$(in_host 1 curl -fs -m 10 "http://${address[1]}/" | sed -n 's/^visit \([0-9]*\),.*/\1/p')
+counted() { count=$(visits) && [ -n "$count" ]; }
+wait_for 30 "the number of visits" counted
 for n in 1 2 3; do host_kill $n; done
 for n in 1 2 3; do host_boot $n; done
 test_case "after all machines died at once it answers" wait_for 120 "an answer with all visits" more
 test_case "redis has what it was told" wait_for 30 "the key" eval '[ "$(w 1 exec shop.cache redis-cli get k)" = v ]'
 
-test_case "the database moves with its data" w 1 volume move shop_db-data "$([ "$(db_home)" = n1 ] && echo n2 || echo n1)"
+wait_for 60 "three members" members_up 1 3
+test_case "the database moves with its data" w 1 volume move shop_db-data "$([ "$home" = n1 ] && echo n2 || echo n1)"
 count=$((count + 1))
 test_case "and all visits are there" wait_for 60 "an answer with all visits" more
 finish

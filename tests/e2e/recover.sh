@@ -31,7 +31,7 @@ daemon_stop 2
 test_case "it shows what the member has" eval 'recover --show | grep -qE "n2 \(this\) +voter"'
 test_case "all that was acknowledged is there" eval '[ "$(field services)" = 1 ] && [ "$(field tasks)" = 3 ]'
 test_case "nothing is done unasked" says "nothing was done" recover </dev/null
-test_case "it says what may be lost, and acts when asked" eval 'recover --yes | grep -q "may be lost"'
+test_case "it says what may be lost, and acts when asked" grep -q "may be lost" <<<"$(recover --yes)"
 daemon_start 2
 test_case "it is the only voter" wait_for 30 "it" alone
 test_case "the others are cut off" wait_for 30 "the role" role_is n3 "cut off"
@@ -55,7 +55,7 @@ aside() { [ -e "$LAB_DATA/1/raft.damaged-1/cut-off" ] && [ -e "$LAB_DATA/3/raft.
 test_case "the old ones are set aside" wait_for 60 "the logs" aside
 voters() { [ "$(w 2 status --json | jq '.[0].voters_up')" = 3 ]; }
 test_case "they vote again" wait_for 60 "three voters" voters
-unharmed() { [ "$(w 1 status --json | jq '.[0].index')" -ge "$index" ] && w 3 token create -q >/dev/null; }
+unharmed() { caught_up 1 && [ "$(w 1 status --json | jq '.[0].index')" -ge "$index" ] && w 3 token create -q >/dev/null; }
 test_case "and the cluster goes on where it was recovered" unharmed
 test_case "with all its tasks" wait_for 60 "three tasks" running_is 2 shop 3
 
@@ -67,6 +67,7 @@ one_voter() { [ "$(w 2 status --json | jq '.[0].voters')" = 1 ]; }
 wait_for 60 "one voter" one_voter
 voter=$(w 2 node ls --json | jq -r '.[] | select(.role == "voter" or .leader) | .name' | tr -d n)
 other=$((5 - voter))
+wait_for 30 "a change after the last of roles" w "$other" token create -q
 host_kill "$voter"
 daemon_stop "$other"
 lone() {

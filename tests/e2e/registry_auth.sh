@@ -71,7 +71,8 @@ refuses "tokens that never do end it" "does not let us in" pull $plain/neverenou
 is "after one renewal" "$(grep -c "GET /token" "$dir/5450.log")" 1
 
 # --- where credentials do not go ---
-credentials $plain u geheim
+password=geheim$SRANDOM # no process of another test has it
+credentials $plain u "$password"
 forget
 : >"$dir/5450.log"
 succeeds "a redirect to another host is followed" pull $plain/away/app:1
@@ -91,19 +92,19 @@ refuses "a wrong one is refused by name" "localhost:5450, where registry 127.0.0
 credentials localhost:5450
 forget
 access $stub ca "$ca"
-credentials $stub u geheim
+credentials $stub u "$password"
 refuses "no redirect from TLS to plain HTTP" "from HTTPS to plain HTTP" pull $stub/away/app:1
 refuses "no credentials to a token service without TLS" "token service without TLS" \
     pull $stub/plaintoken/app:1
 refuses "a registry that repeats credentials" "does not let us in" pull $plain/echo/app:1
-is "does not have them in an error" "$(drive pull $plain/echo/app:1 | grep -c "$(printf 'u:geheim' | base64)")" 0
+is "does not have them in an error" "$(drive pull $plain/echo/app:1 | grep -c "$(printf u:%s "$password" | base64)")" 0
 (STALL_S=2 drive pull $plain/stall/app:1 >"$dir/stalled" 2>&1) &
 for _ in $(seq 50); do
     grep -q 'GET /v2/stall/app/blobs' "$dir/5450.log" && break
     sleep 0.1
 done
 is "they are in no argument and no environment" \
-    "$(cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | tr '\0' '\n' | grep -c '^geheim\|[:=]geheim')" 0
+    "$(cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | tr '\0' '\n' | grep -c "^$password\|[:=]$password")" 0
 wait $!
 credentials $plain
 

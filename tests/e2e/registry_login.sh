@@ -124,10 +124,12 @@ push 3 3 >/dev/null
 test_case "the login is good with it" w 3 deploy -f "$(app 3 3)"
 test_case "for all replicas" bits_are "3 3 3"
 unlock=$(w 1 lock on -q)
+wait_for 30 "the lock on n3" test ! -e "$LAB_DATA/3/identity/cluster.key"
 daemon_kill 3
 daemon_start 3
 locked() { [ "$(w 3 status --json | jq -r '.[0].lock')" = locked ]; }
 test_case "a member starts again and is locked" wait_for 20 "it is locked" locked
+caught_up 3
 test_case "it cannot log in and says what to do" says 'wherry unlock' w 3 image pull "$registry/team/app:1"
 test_case "it keeps no login for others either" says 'wherry unlock' login 3 "$password"
 test_case "unlocked" eval 'w 3 unlock <<<"$unlock"'
@@ -137,11 +139,12 @@ test_case "still on no disk" nobody_has_it_in_plain
 # --- a restore, and the end ---
 test_case "a backup" w 1 backup "$LAB_RUN/one.backup"
 host_up 4
-test_case "a restore says which login is lost" grep -q "registry login $registry" <(w 4 restore "$LAB_RUN/one.backup")
+test_case "a restore says which login is lost" grep -q "registry login $registry" <<<"$(w 4 restore "$LAB_RUN/one.backup")"
 due() { [ "$(w 4 registry ls --json | jq -r '.[0].login')" = due ]; }
 test_case "and the new cluster that it is due" wait_for 20 "it is due" due
 test_case "once made it is good" eval 'login 4 "$password" && w 4 image pull "$registry/team/app:1"'
 test_case "a login ends" w 2 registry logout "$registry"
+caught_up 3
 test_case "for all members" says 'registry login|denied|authentication|unauthorized' w 3 image pull "$registry/team/app:3"
 test_case "twice it does not" says 'nobody is logged in' w 1 registry logout "$registry"
 push 4 4 >/dev/null

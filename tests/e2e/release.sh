@@ -32,8 +32,8 @@ opened() { # all of one release's cluster; the members, and host 4, go on
         { values <"$LAB_RUN/said"; inside; } | sort >"$LAB_RUN/has"
         keeps "$(stored has)" "$LAB_RUN/has"
     }
-    # A second look: on a busy machine something may still be under way.
-    test_case "… all that it had is there" eval 'has_all || { sleep 3; has_all; }'
+    # Something may still be under way. The last look says what is missing.
+    test_case "… all that it had is there" eval 'wait_for 15 "all of it" has_all || has_all'
 
     test_case "… its volumes have their content" is "$(w 1 exec shop.rows /hold cat /data/rows cat /kept/rows)" \
         "rows of the shoprows of nobody"

@@ -44,8 +44,8 @@ rejoin() {
     w "$f" join "$PREFIX.$l" --token "$(w "$l" token -q)" && wait_for 20 "three" members_up "$l" 3
 }
 
-f=$(follower 1 2 3)
 l=$(leader 1)
+f=$((l % 3 + 1))
 host_kill "$f"
 down() { w "$l" node ls --json | jq -e '.[] | select(.name == "n'"$f"'") | .status == "down"'; }
 wait_for 20 "down" down
@@ -60,8 +60,7 @@ test_case "with its data gone it may join anew" rejoin
 three_vote() { [ "$(w "$l" status --json | jq '.[0].voters_up')" = 3 ]; }
 wait_for 30 "three voters" three_vote
 l=$(leader 1)
-gone=$(w "$l" node ls --json | jq -r '[.[] | select(.leader | not) | .name][0]')
-next=$(w "$l" node ls --json | jq -r '[.[] | select(.leader | not) | .name][1]')
+gone=n$((l % 3 + 1)) next=n$(((l + 1) % 3 + 1))
 host_kill "${gone#n}"
 is_down() { w "$l" node ls --json | jq -e '.[] | select(.name == "'"$gone"'") | .status == "down"'; }
 wait_for 20 "down" is_down

@@ -37,8 +37,8 @@ as_the_state_says() {
 
 w 1 deploy -f "$app" >/dev/null
 w 1 deploy -f "$old" >/dev/null
-f=$(follower 1 2 3)
 l=$(leader 1)
+f=$((l % 3 + 1))
 test_case "the member has tasks" [ "$(processes "$f")" -ge 2 ]
 last=$(index_of "$f")
 host_kill "$f"

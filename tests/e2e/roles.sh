@@ -31,6 +31,7 @@ test_case "all three zones have a voter" spread 3
 
 # --- drain ----------------------------------------------------------------------------------------
 load busybox 1 2 3 4 5
+w 1 cluster set rebalance=off >/dev/null # only drains move tasks here
 file=$(compose app <<'YAML'
 name: app
 services:

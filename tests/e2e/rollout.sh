@@ -12,6 +12,7 @@ name: app
 services:
   web:
     image: ${IMAGE:-demo/busybox:1}
+    pull_policy: never
     environment: {VERSION: "$1"}
     command: ${2:-[\"sleep\", \"100000\"]}
     stop_grace_period: 1s
@@ -96,6 +97,7 @@ test_case "ls says stopped" eval 'w 1 ls | grep -q "stopped"'
 for n in 1 2 3; do daemon_stop $n; done
 for n in 1 2 3; do daemon_start $n; done
 test_case "a leader is there again" wait_for 30 "a leader" has_leader 1
+wait_for 30 "all members" members_up 1 3
 test_case "it stays stopped over a restart of all" no_tasks
 test_case "a deploy leaves it stopped" w 1 deploy -f "$one"
 test_case "none runs after it" no_tasks

@@ -5,6 +5,7 @@
 
 begin rollout-lost 3
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null # a task that moves would count as doubled
 says_ok() { # says_ok PATTERN COMMAND...
     local pattern=$1
     shift
@@ -19,7 +20,7 @@ services:
     command: ["sh", "-c", "touch /up; sleep 100000"]
     environment: {VERSION: "$1"}
     stop_grace_period: 0s
-    healthcheck: {test: ["CMD", "test", "-e", "/up"], interval: 1s, retries: 2}
+    healthcheck: {test: ["CMD", "test", "-e", "/up"], interval: 1s, retries: 2, start_period: 1m}
     deploy:
       replicas: 6
       update_config: {parallelism: 1, monitor: 1s, order: $2, failure_action: rollback}
@@ -39,11 +40,12 @@ test_case "deploy" w 1 deploy -f "$(version 1 stop-first)"
 
 # lose WHO WHAT ORDER: the member is killed in the middle of the next rollout
 lose() {
-    local gone=$1 seen fewest n
+    local gone=$1 seen fewest n had
     seen=$(for n in 1 2 3; do [ "$n" != "$gone" ] && echo "$n"; done | head -1)
     revision=$((revision + 1))
     w "$seen" deploy -d -f "$(version $revision "$3")" >/dev/null
     wait_for 60 "part of it" part "$seen" $revision
+    had=$(tasks "$seen" app.web | jq "[.[] | select(.desired == \"run\" and .node == \"n$gone\").name] | unique | length")
     host_kill "$gone"
     fewest=6
     for n in $(seq 100); do
@@ -55,8 +57,8 @@ lose() {
     test_case "$2, $3: the rollout ends" wait_for 60 "its end" whole "$seen"
     test_case "$2, $3: no task is doubled" [ "$(w "$seen" ps --json app.web | jq '[.[] | select(.desired == "run")] | [length, (map(.name) | unique | length)] | unique | length')" = 1 ]
     test_case "$2, $3: it did not go back" state_is "$seen" "done"
-    # Two of the lost member, and what is being replaced.
-    test_case "$2, $3: never fewer than the rules allow" [ $fewest -ge 3 ]
+    # Those of the lost member (two, or more after an earlier loss), and the one being replaced.
+    test_case "$2, $3: never fewer than the rules allow" [ $fewest -ge $((6 - (had > 2 ? had : 2) - 1)) ]
     host_boot "$gone"
     wait_for 30 "three" members_up "$seen" 3
     load busybox "$gone"

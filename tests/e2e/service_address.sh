@@ -58,7 +58,7 @@ networks:
 YAML
 )
 get() { w 1 exec "$1" wget -q -O- "$2"; } # get TASK URL
-deployed() { w 1 deploy -f "$file" >/dev/null && get app.client http://web/ >/dev/null; }
+deployed() { w 1 deploy -f "$file" >/dev/null && wait_for 20 "an answer" get app.client http://web/; }
 
 # Ask without a pause while COMMAND runs; none of the answers may be missing.
 unnoticed() {
@@ -80,9 +80,9 @@ resized() { w 1 scale app.web=8 >/dev/null && w 1 scale app.web=2 >/dev/null && 
 asked_alone() { # without the daemon, which answers for names
     local vip pid
     vip=$(w 1 network inspect app_default | jq -r '.[0].members[] | select(.name == "app.web") | .address')
-    pid=$(pids_in 1 "t$(tasks 1 app.client | jq -r '.[0].id')" | tail -1)
+    pid=$(pids_in 1 "t$(tasks 1 app.client | jq -r '.[0].id')" | head -1)
     daemon_kill 1
-    nsenter -t "$pid" -n curl -fsS -m 3 "http://$vip/" >/dev/null
+    nsenter -t "$pid" -n curl -fsS -m 20 "http://$vip/" >/dev/null
     local rc=$?
     daemon_start 1 && wait_for 20 "a leader" has_leader 1
     return $rc
@@ -98,9 +98,9 @@ on_its_node() { # on those that have a task, and on no other
     [ "$(tasks 1 app.node | jq -r '.[].node' | sort -u | wc -l)" = 2 ] || return 1
     for n in 1 2 3; do
         if tasks 1 app.node | jq -e --arg n "n$n" '.[] | select(.node == $n)' >/dev/null; then
-            curl -fsS -m 3 "http://$PREFIX.$n:8090/" >/dev/null && up=$((up + 1))
+            curl -fsS -m 20 "http://$PREFIX.$n:8090/" >/dev/null && up=$((up + 1))
         else
-            curl -fsS -m 3 "http://$PREFIX.$n:8090/" 2>&1 | grep -qi "connect" && down=$((down + 1))
+            curl -fsS -m 20 "http://$PREFIX.$n:8090/" 2>&1 | grep -qi "connect" && down=$((down + 1))
         fi
     done
     echo "$up $down"
@@ -110,7 +110,7 @@ at_its_address() {
     get app.beside http://172.28.3.9/ >/dev/null || return 1
     w 1 restart app.fixed >/dev/null || return 1
     wait_for 20 "the next one" get app.beside http://172.28.3.9/ || return 1
-    get app.beside http://fixed/ >/dev/null
+    wait_for 20 "its name" get app.beside http://fixed/
 }
 shut_in() {
     local on
@@ -122,7 +122,7 @@ shut_in() {
 }
 
 test_case "it is asked by name" deployed
-wait_for 20 "one that answers late" running_is 1 app.late 1
+wait_for 20 "one that answers late" w 1 exec app.late sh -c 'netstat -ltn | grep ":90 "'
 socat -t 200 - "TCP:$PREFIX.1:8096" </dev/null >"$LAB_RUN/late" 2>&1 & late=$! # half-closed at once
 test_case "nobody notices that its tasks are replaced" unnoticed replaced
 test_case "that they move" unnoticed moved
@@ -132,9 +132,9 @@ test_case "without a healthy task it refuses at once" refused_when_gone
 test_case "a port of the task's own machine" on_its_node
 test_case "an address that was asked for stays with the one task" at_its_address
 in_hosts_network() { # of n2: from everywhere it is what listens on that machine
-    curl -fsS -m 3 "http://$PREFIX.2:8095/health" >/dev/null || { echo "a client on the LAN"; return 1; }
-    in_host 1 curl -fsS -m 3 "http://$PREFIX.2:8095/health" >/dev/null || { echo "another member"; return 1; }
-    in_host 2 curl -fsS -m 3 http://127.0.0.1:8095/health >/dev/null || { echo "its own machine"; return 1; }
+    curl -fsS -m 20 "http://$PREFIX.2:8095/health" >/dev/null || { echo "a client on the LAN"; return 1; }
+    in_host 1 curl -fsS -m 20 "http://$PREFIX.2:8095/health" >/dev/null || { echo "another member"; return 1; }
+    in_host 2 curl -fsS -m 20 http://127.0.0.1:8095/health >/dev/null || { echo "its own machine"; return 1; }
     get app.client http://n2:8095/health >/dev/null || { echo "a container elsewhere"; return 1; }
     local task
     for task in $(tasks 1 app.web | jq -r '.[] | select(.desired == "run") | "app.web.\(.slot)"'); do

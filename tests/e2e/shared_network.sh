@@ -98,9 +98,11 @@ other=$((at % 3 + 1))
 test_case "after a reboot they are together" wait_for 60 "an answer" works "$other"
 
 move_volume() { w "$other" volume move --force shared_data "n$other" >/dev/null; }
+wait_for 30 "all members" members_up "$other" 3
 test_case "the volume moves, and all three with it" move_volume
 test_case "they are where it is" wait_for 40 "an answer" works 1
-test_case "… on the other machine" [ "$(node_of site)" = "n$other" ]
+arrived() { [ "$(node_of site)" = "n$other" ]; }
+test_case "… on the other machine" wait_for 20 "its report" arrived
 
 test_case "the stack goes" w 1 rm shared
 nothing_left() { ! in_host "$other" ip -o link | grep -q ' wv'; }

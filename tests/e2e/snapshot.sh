@@ -33,7 +33,7 @@ YAML
 test_case "deploy" w 1 deploy -f "$file"
 writes() { [ -s "$data/1/volumes/shop_data/b" ]; }
 wait_for 10 "it writes" writes
-blob() { dd if=/dev/urandom of="$data/1/volumes/shop_data/blob" bs=1M count=100 2>/dev/null; sync; }
+blob() { dd if=/dev/urandom of="$data/1/volumes/shop_data/blob" bs=1M count=100 2>/dev/null; sync -f "$data/1"; }
 blob
 used() { df --output=used -k "$data/1" | tail -1; }
 

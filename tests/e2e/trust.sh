@@ -48,6 +48,7 @@ admin=$(w 1 token create -q root)
 viewer=$(w 2 token create -q --role viewer eyes)
 deployer=$(w 3 token create -q --role deployer --stack app --ttl 1h ci)
 brief=$(w 1 token create -q --ttl 3s brief)
+caught_up 2 3
 
 # --- login ------------------------------------------------------------------------------------------
 test_case "without a token nobody gets in" says 'token' c -H "$PREFIX.1" ls
@@ -102,7 +103,8 @@ test_case "a deployer deploys" as ci deploy -f "$(stack app 2)"
 test_case "and scales" as ci scale app.web=3
 test_case "but mounts no folder of a machine" says 'only an admin' as ci deploy -f "$bind"
 test_case "and removes no member" says 'role admin' as ci node rm n3
-test_case "logs come from every member" [ "$(as ci logs app.web -n 1 | grep -c 'i am app')" = 3 ]
+three_lines() { [ "$(as ci logs app.web -n 1 | grep -c 'i am app')" = 3 ]; }
+test_case "logs come from every member" wait_for 20 "a line of each" three_lines
 test_case "an admin lists the tokens" [ "$(as root token ls --json | jq -r '.[] | select(.name == "ci") | .role, .stacks[0]' | xargs)" = "deployer app" ]
 test_case "and who made them" [ "$(as root token ls --json | jq -r '.[] | select(.name == "eyes") | .created_by')" = n2 ]
 test_case "secrets are nowhere in the list" not grep -q "${deployer##*-}" <(as root token ls --json)
@@ -119,9 +121,11 @@ test_case "the token is taken back on another member" w 2 token rm ci
 test_case "who followed is cut off" wait_for 30 "end" test -s "$LAB_RUN/follow.end"
 test_case "and told why" grep -qE 'taken back|good for calls' "$LAB_RUN/follow.out"
 for n in 1 2 3; do
+    caught_up $n
     test_case "member $n knows the token no more" says 'not .*good for calls' c -H "$PREFIX.$n" --token "$deployer" ls
 done
 fresh=$(w 1 token rotate -q eyes)
+caught_up 2 3
 test_case "another secret: the old one is gone" says 'not .*good for calls' as eyes ls
 test_case "the new one has the old rights" says 'role deployer' c -H "$PREFIX.3" --token "$fresh" scale app.web=1
 

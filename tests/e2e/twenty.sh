@@ -17,7 +17,8 @@ test_case "all are up" wait_for 60 "twenty" members_up 1 $members
 voters() { w "$1" node ls --json | jq -r '[.[] | select(.votes and .status == "up") | .id] | join(" ")'; }
 five() { [ "$(voters "$1" | wc -w)" = 5 ] && [ "$(w "$1" node ls --json | jq '[.[] | select(.votes)] | length')" = 5 ]; }
 test_case "five of them vote" wait_for 30 "five voters" five 1
-test_case "two may be lost at once" grep -q 'voters .*5: survives the loss of any two' <(w 20 status)
+survives_two() { grep -q 'voters .*5: survives the loss of any two' <(w 20 status); }
+test_case "two may be lost at once" wait_for 20 "n20 to know" survives_two
 
 # Of each: pages of its own, and what it has in all with the libraries, which are shared.
 memory() { for n in $(seq $members); do awk -v k="$1:" '$1 == k {print $2}' "/proc/$(daemon_pid "$n")/status"; done; }

@@ -11,6 +11,8 @@ network_of() {
     in_host "$1" sh -c 'ip -d link; ip addr; ip route show table all; ip rule; ip neigh show nud permanent; nft list ruleset' |
         grep -vE 'fe80::|^ff00::/8|valid_lft' | sed -E 's/(promiscuity|allmulti|minmtu|maxmtu) [0-9]+//g'
 }
+link_up() { ip -n "$LAB-$1" link show eth0 | grep -q 'state UP'; } # the kernel notes that a little later
+for n in 1 2; do wait_for 10 "the link" link_up $n; done
 for n in 1 2; do network_of $n >"$LAB_RUN/before.$n"; done
 same_network() { network_of "$1" | diff "$LAB_RUN/before.$1" -; }
 no_folders() { [ ! -e "$LAB_DATA/$1" ] && [ ! -e "$LAB_RUN/$1" ]; }
@@ -46,6 +48,7 @@ YAML
 )
 TOKEN=x test_case "a stack with all that leaves traces" w 1 deploy -f "$file"
 test_case "and a container of no stack" w 2 container run -d --name alone demo/busybox:1 sleep 100000
+w 2 volume create kept >/dev/null
 test_case "a running daemon is not taken away" says "a daemon runs on" uninstall 1
 mkdir "$LAB_DATA/other"
 test_case "a folder of somebody else's" says "no data folder" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/other" --run "$LAB_RUN/other" --yes
@@ -65,7 +68,6 @@ gone() { local d; for d in $dirs; do [ ! -e "$d" ] || { echo "$d is there"; retu
 test_case "no control groups" gone
 
 # One that ended well; its volumes are to stay.
-w 2 volume create kept >/dev/null
 echo precious >"$LAB_DATA/2/volumes/kept/file" 2>/dev/null || echo precious >"$(w 2 volume inspect kept | jq -r '.[0].path')/file"
 dirs=$(host_cgroup_dirs 2 | sort -r)
 mkdir -p "$LAB_DATA/2/backups" && echo state >"$LAB_DATA/2/backups/state.backup"

@@ -53,7 +53,7 @@ services:
   # One connection for good: a number more for each line of its log.
   counter:
     image: demo/busybox:1
-    command: [sh, -c, "while :; do echo INCR n; sleep 0.05; done | nc store 6379"]
+    command: [sh, -c, "until echo QUIT | nc store 6379 >/dev/null 2>&1; do sleep 0.1; done; while :; do echo INCR n; sleep 0.05; done | nc store 6379"]
     depends_on: [store]
     stop_grace_period: 0s
     deploy: {placement: {constraints: [node.hostname == n1]}}
@@ -64,6 +64,7 @@ services:
       - -c
       - |
         until [ -n "$$web" ]; do web=$$(nslookup web | awk '/^Name/ {getline; print $$2; exit}'); done
+        until wget -q -O /dev/null "http://$$web/health" 2>/dev/null; do sleep 0.1; done
         while :; do wget -q -O /dev/null "http://$$web/health" && echo good || echo bad; sleep 0.05; done
     depends_on: {web: {condition: service_healthy}}
     stop_grace_period: 0s
@@ -100,6 +101,11 @@ ask() { # each host in turn, a connection each, until told to stop
     echo "$n" >"$LAB_RUN/asked"
 }
 
+under_way() { # what fails from here on is the upgrade's fault
+    in_host 2 curl -fsS --fail-early -m 5 "http://$PREFIX."{1,2,3}:8080/health && w 1 logs app.counter | grep -q . &&
+        [ "$(w 1 logs -n 1 app.asker | grep -c good)" = 3 ]
+}
+test_case "its clients get answers" wait_for 30 "all of them" under_way
 before=$(processes)
 ask &
 client=$!
@@ -188,6 +194,8 @@ never_twice() { # of several times that were missed one is made up for
         ([range(1; length) | $t[.] - $t[. - 1]] | all(. >= 2000 and . % 2000 == 0))' ||
         { w 1 job runs app.tick; return 1; }
 }
+six_runs() { w 1 job ls --json app.tick | jq -e '.[0].runs | length > 5'; }
+wait_for 20 "six runs" six_runs
 test_case "no time of the job came twice" never_twice
 
 # What is too long for it comes without specs, so that commands go on to work.

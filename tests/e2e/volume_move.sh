@@ -26,7 +26,7 @@ YAML
 in_keeper() { w 1 exec app.keeper sh -c "$1"; }
 fill() {
     in_keeper 'mkdir -p /data/a/b && echo one >/data/a/one && echo two >"/data/a/b/with space" && chown 1000:1001 /data/a/one && chmod 640 /data/a/one &&
-        ln -s one /data/a/link && ln /data/a/one /data/a/hard && mkfifo /data/pipe && chmod 1777 /data && dd if=/dev/urandom of=/data/large bs=1M count=20 2>/dev/null && sync'
+        ln -s one /data/a/link && ln /data/a/one /data/a/hard && mkfifo /data/pipe && chmod 1777 /data && dd if=/dev/urandom of=/data/large bs=1M count=20 2>/dev/null'
 }
 sums() { w 1 exec "${1:-app.keeper}" sh -c 'cd /data && find . -type f | sort | xargs -d "\n" md5sum 2>/dev/null || find /data -type f -exec md5sum {} +; find . | sort | xargs -n1 stat -c "%n %a %u:%g %F" 2>/dev/null'; }
 home() { w 1 ps app.keeper --json | jq -r '[.[] | select(.state == "running")][0].node'; }
@@ -71,7 +71,9 @@ test_case "an archive that leads outside does not" [ ! -e /etc/wherry-was-here ]
 test_case "move" w 1 volume move app_data "$to"
 test_case "its services run there" wait_for 30 "the service" eval '[ "$(home)" = "$to" ]'
 test_case "with the content" same
-test_case "both of them" [ "$(w 1 ps app.reader --json | jq -r '[.[] | select(.state == "running")][0].node')" = "$to" ]
+reader_moved() { [ "$(w 1 ps app.reader --json | jq -r '[.[] | select(.state == "running")][0].node')" = "$to" ]; }
+test_case "both of them" wait_for 20 "the reader" reader_moved
+caught_up 1 2 3
 test_case "it is where it says" w 1 volume inspect --node "$to" app_data
 test_case "there already" says "is on $to already" w 1 volume move app_data "$to"
 test_case "the old content is deleted by hand" w 1 volume rm --node "$from" app_data

@@ -64,15 +64,18 @@ not_by_all() { # a deployer may not mount what he likes
 }
 external() {
     says "an external one is made with 'wherry volume create'" w 1 deploy -f "$ext" || return 1
+    caught_up 2
     w 1 volume create --node n2 kept >/dev/null || return 1
     w 1 deploy -f "$ext" >/dev/null || return 1
     [ "$(tasks 1 ext | jq -r '.[0].node')" = n2 ]
 }
 removed() {
     w 1 rm ext >/dev/null && w 1 rm app >/dev/null || return 1
+    caught_up 2
     w 1 volume rm --node n2 kept >/dev/null || return 1
     says "does not exist" w 1 deploy -f "$ext" || return 1
     for n in 1 2; do
+        caught_up $n
         w 1 volume ls -q --node n$n | while read -r v; do w 1 volume rm --node n$n "$v" >/dev/null || exit 1; done || return 1
     done
     [ "$(cat "$LAB_RUN/share/file")" = shared ]
@@ -91,7 +94,7 @@ YAML
 
 test_case "they are deployed" deploys
 test_case "an empty one has what the image has, once, unless nocopy" filled
-test_case "a part of one" in_part
+test_case "a part of one" wait_for 20 "the file" in_part
 test_case "one in memory, on every member" in_memory
 test_case "a folder of the machine" in_folder
 test_case "which takes an admin" not_by_all

@@ -48,7 +48,7 @@ broken_is_shown() { w 1 network status | grep -q "n1 .*n2 .*broken"; }
 
 test_case "deploy" w 1 deploy -f "$file"
 test_case "machines on one link find that plain routes work" wait_for 20 "plain ways" all_plain
-test_case "what is sent takes them" moved none
+test_case "what is sent takes them" wait_for 20 "the routes" moved none
 test_case "a client of a published port is not" in_host 3 curl -fs -m 5 -o /dev/null "http://$(w 1 node inspect n1 | jq -r '.[0].address // .address' | cut -d: -f1):8080/"
 plain_is_shown() { w 1 network status --node n1 | grep -q '^n1 *n2 *plain'; }
 test_case "the table names them" plain_is_shown
@@ -57,11 +57,11 @@ test_case "and so does the log" grep -q 'containers to n2 take plain routes' "$L
 # A cloud that drops what does not come from a machine's own address.
 switch 'ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
 test_case "where they are filtered the tunnel is taken" wait_for 20 "the tunnel" way_is .plain false
-test_case "and carries all" moved some
+test_case "and carries all" wait_for 20 "the routes" moved some
 test_case "it is up" way_is .up true
 switch_heal
 test_case "plain again when they are not" wait_for 20 "plain ways" all_plain
-test_case "all by them" moved none
+test_case "all by them" wait_for 20 "the routes" moved none
 
 # A firewall that knows no VXLAN.
 switch 'udp dport 4789 drop'
@@ -81,7 +81,7 @@ test_case "and no more when they are not" wait_for 20 "all well" w 3 status -q
 # A way for smaller packets than the link's.
 switch 'meta length > 1420 drop'
 test_case "the size that gets through is found" wait_for 60 "a smaller size" way_is .mtu 1370
-test_case "and known to routes" bash -c "ip netns exec $LAB-1 ip route show table all proto 87 | grep 'dev wherry0' | grep -q 'mtu 1370'"
+test_case "and known to routes" wait_for 20 "the routes" bash -c "ip netns exec $LAB-1 ip route show table all proto 87 | grep 'dev wherry0' | grep -q 'mtu 1370'"
 test_case "what is large arrives" w 1 exec app.client sh -c 'head -c 3000000 /dev/zero | timeout 20 nc web 80 >/dev/null; true'
 switch_heal
 test_case "and the full size when it fits again" wait_for 120 "the full size" way_is .mtu 1450

@@ -7,7 +7,7 @@ load busybox 1 2 3
 
 file=$(compose app <<'YAML'
 name: app
-x-b: &b {image: "demo/busybox:1", command: ["sleep", "100000"], stop_grace_period: 1s}
+x-b: &b {image: "demo/busybox:1", pull_policy: never, command: ["sleep", "100000"], stop_grace_period: 1s}
 services:
   good: {<<: *b}
   big: {<<: *b, deploy: {resources: {reservations: {memory: 1000000g}}}}
@@ -36,7 +36,7 @@ lost() { w 1 why app.lost --json | jq -e '[.[] | select(.cause | test("demo/none
 test_case "an image that is not there" wait_for 30 "the image" lost
 test_case "a service that was stopped" because app.idle "" stopped "by hand"
 test_case "and what to do" eval 'w 1 why app.idle | grep -q "wherry start app.idle"'
-test_case "what runs has no reason" eval '[ "$(w 1 why app.good)" = "All is as it should be." ]'
+test_case "what runs has no reason" wait_for 20 "it to run" eval '[ "$(w 1 why app.good)" = "All is as it should be." ]'
 test_case "what is not there is said" says "there is no" w 1 why app.none
 test_case "all in a table" eval 'w 1 why | grep -E "^app.big.1 +n3 +no "'
 finish

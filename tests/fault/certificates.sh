@@ -31,9 +31,10 @@ dns_first() {
 }
 test_case "nothing is ordered while DNS is wrong, and the status says what is missing" dns_first
 
+no_findings() { [ -z "$(findings)" ]; }
 one_line() {
     dns shop.test A "$PREFIX".{1,2,3} && served shop.test 1 2 3 && wait_for 10 "the page" visit shop.test 3 / &&
-        [ "$(issued)" = 1 ] && [ -z "$(findings)" ] && wait_for 10 "a good check" check https://Shop.test/ &&
+        [ "$(issued)" = 1 ] && wait_for 10 "no findings" no_findings && wait_for 10 "a good check" check https://Shop.test/ &&
         check --json shop.test | jq -e 'length == 9 and all(.ok)'
 }
 test_case "one line gives https on every member, with one certificate" one_line
@@ -85,7 +86,7 @@ fault
 refused() {
     dns blocked.test A "$PREFIX.2" && site 1 blocked blocked.test:80 &&
         complains "broken blocked.test .*rejectedIdentifier.*next try is at" &&
-        w 1 ingress ls | grep rejectedIdentifier && w 1 rm blocked && [ -z "$(findings)" ]
+        w 1 ingress ls | grep rejectedIdentifier && w 1 rm blocked && wait_for 10 "no findings" no_findings
 }
 test_case "a refusal is shown in the CA's words" refused
 

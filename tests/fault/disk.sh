@@ -16,7 +16,7 @@ write() { # some entries
             compose "s$stack" <<YAML
 name: s$stack
 services:
-  none: {image: "demo/none:1", deploy: {replicas: 0}}
+  none: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}
 YAML
         )" >/dev/null || return 1
         echo "$stack" >"$LAB_RUN/written"

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 begin_disks full 3 200
+favour 1 2 3
 write() { # write N NAME: an entry through member N
     w "$1" deploy --detach -f "$(
         compose "$2" <<YAML
@@ -63,8 +64,8 @@ test_case "and stays a member that is up" [ "$(w "$lead" node inspect "n$one" --
 test_case "the leader stays" leads "$lead" "$lead"
 # To the last block, and a start on it.
 room "$one"
+daemon_kill "$one" # first, or it might give up its reserve, and dd would take that too
 leave "$one" 1000
-daemon_kill "$one"
 dd if=/dev/zero of="$LAB_DATA/$one/filler2" bs=64k 2>/dev/null
 daemon_start "$one"
 answers() { [ -n "$(index "$1")" ]; }

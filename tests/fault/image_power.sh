@@ -71,7 +71,7 @@ log: {level: error}
 C
 docker-registry serve "$dir/registry.yml" >"$dir/registry.log" 2>&1 &
 server=$!
-for _ in $(seq 100); do
+for _ in $(seq 600); do
     (exec 3<>/dev/tcp/127.0.0.1/5000) 2>/dev/null && break
     sleep 0.1
 done

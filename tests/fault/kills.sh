@@ -52,6 +52,7 @@ echo "     ($killed kills, $(wc -l <"$LAB_RUN/acknowledged") changes acknowledge
 
 index() { w "$1" status --json 2>/dev/null | jq '.[0].index'; }
 alike() { [ -n "$(index 1)" ] && [ "$(index 1)" = "$(index 2)" ] && [ "$(index 2)" = "$(index 3)" ]; }
+caught_up 1 2 3 # without a leader they may all be equally far behind
 test_case "they come back and get as far as each other" wait_for 60 "the same index" alike
 all_there() {
     local n lost

@@ -247,8 +247,11 @@ static bool deploy(struct caller *c, int stack)
     for (int i = 0; i < REGISTERS; i++) {
         snprintf(names[i], sizeof(names[i]), "r%d", i);
         services[i].name = names[i];
-        services[i].spec = (struct spec){
-            .image = image, .mode = MODE_REPLICATED, .constraints = &nowhere, .constraints_n = 1};
+        services[i].spec = (struct spec){.image = image,
+                                         .pull_policy = PULL_NEVER,
+                                         .mode = MODE_REPLICATED,
+                                         .constraints = &nowhere,
+                                         .constraints_n = 1};
     }
     struct deploy_request request = {.name = name,
                                      .project = (char[]){"linear"},

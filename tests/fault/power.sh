@@ -19,7 +19,7 @@ small() {
     compose "$1" <<YAML
 name: $1
 services:
-  none: {image: "demo/none:1", deploy: {replicas: 0}}
+  none: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}
 YAML
 }
 # Write without a pause through member N, noting what was acknowledged.
@@ -27,7 +27,12 @@ write() { exec "$writer" "$LAB_RUN/acknowledged.$2" "$2x" 600 "$LAB_RUN/$1/wherr
 power_cut() { "$driver" "$LAB_DATA/$1" - cut >/dev/null 2>&1; }
 # The machine is off: what it did not write is gone, and its journal is replayed at the next start.
 off() { power_cut "$1"; daemon_kill "$1"; host_unmount "$1"; umount "$LAB_DATA/$1" || umount -l "$LAB_DATA/$1"; }
-on() { disk_mount "$1" && daemon_start "$1"; }
+on() {
+    local disk=$DISKS/$1.ext4
+    # Another test's mount namespace may still hold the dead file system, and mount would reuse it.
+    [ -z "$(losetup -j "$disk")" ] || { cp "$disk" "$disk.new" && mv "$disk.new" "$disk"; }
+    disk_mount "$1" && daemon_start "$1"
+}
 index() { w "$1" status --json 2>/dev/null | jq '.[0].index'; }
 alike() { [ -n "$(index 1)" ] && [ "$(index 1)" = "$(index 2)" ] && [ "$(index 2)" = "$(index 3)" ]; }
 more_than() { [ "$(acknowledged | wc -l)" -gt "$1" ]; }

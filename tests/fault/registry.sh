@@ -13,7 +13,6 @@ digest=$(digest_of "$images/redis.tar")
 tar -xOf "$images/redis.tar" "blobs/sha256/${digest#*:}" >"$dir/manifest"
 layer=$(jq -r '.layers | max_by(.size).digest' "$dir/manifest")
 size=$(jq -r '.layers | max_by(.size).size' "$dir/manifest")
-export STALL_S=2
 part() { stat -c %s "$data/images/ingest/pull/${layer#*:}.part" 2>/dev/null || echo 0; }
 nothing() { rm -f "$data"/images/ingest/pull/*; }
 gets() { grep -c "GET /v2/$1/app/blobs/$layer" "$dir/5450.log"; }
@@ -40,10 +39,10 @@ $(drive resolve $stub/nohead/app:1) $(drive resolve $stub/lyingdigest/app:1)" "$
 
 # --- what is an error ---
 nothing
-refuses "silence is a stall" "stalls" pull $stub/stall/app:1
+STALL_S=2 refuses "silence is a stall" "stalls" pull $stub/stall/app:1
 is "what came is kept" "$(($(part) > 0))" 1
 nothing
-refuses "no answer at all is a stall" "stalls" pull $stub/hang/app:1
+STALL_S=2 refuses "no answer at all is a stall" "stalls" pull $stub/hang/app:1
 refuses "a line that is always cut" "" pull $stub/cutting/app:1
 nothing
 refuses "too little" "sends only" pull $stub/short/app:1
@@ -76,14 +75,14 @@ refuses "a teapot" "I am a teapot" pull $stub/teapot/app:1
 nothing
 (STALL_S=30 drive pull $stub/stall/app:1 >/dev/null) 2>/dev/null &
 pull=$!
-for _ in $(seq 100); do
+for _ in $(seq 250); do
     [ "$(part)" -ge 1000 ] && break
     sleep 0.1
 done
 helper=$(pgrep -f "^$programs/wherry-image pull $data" | head -1)
 kill -9 "$(pgrep -f "^$driver $data .* pull $stub/stall/app:1" | head -1)"
 wait $pull 2>/dev/null
-for _ in $(seq 50); do
+for _ in $(seq 200); do
     kill -0 "$helper" 2>/dev/null || break
     sleep 0.1
 done

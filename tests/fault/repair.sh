@@ -27,7 +27,7 @@ write() { # write N: some entries through member N
             compose "s$stack" <<YAML
 name: s$stack
 services:
-  none: {image: "demo/none:1", deploy: {replicas: 0}}
+  none: {image: "demo/none:1", pull_policy: never, deploy: {replicas: 0}}
 YAML
         )" >/dev/null || return 1
         echo "$stack" >"$LAB_RUN/written"
@@ -92,22 +92,26 @@ test_case "the member kept its id and its name" [ "$(status 2 | jq -r '.[0] | "\
 test_case "raft has three voters" [ "$(status 1 | jq '.[0].voters')" = 3 ]
 
 # By hand, on one that is at work.
-logs() { grep -c 'starting with an empty log' "$LAB_RUN/2.log"; }
-had=$(logs)
-renewed() { [ "$(logs)" -gt "$had" ] && whole; }
+logs() { grep -c 'starting with an empty log' "$LAB_RUN/$1.log"; }
+had=$(logs 2)
+renewed() { [ "$(logs "$1")" -gt "$2" ] && members_up "$1" 3 && whole; } # renewed N LOGS-BEFORE
 old=$(w 1 node inspect n2 2>/dev/null | jq -r '.[0].joined_ms')
 test_case "an operator may ask for it" w 2 node repair
-test_case "then it has a new log too" wait_for 60 "all" renewed
+test_case "then it has a new log too" wait_for 60 "all" renewed 2 "$had"
 test_case "and the same processes" [ "$(processes)" = "$before" ]
 test_case "and is the member it was" [ "$(w 1 node inspect n2 | jq -r '.[0].joined_ms')" = "$old" ]
 
 # On two at once: the leader lets one go, and the cluster works on. Either may be the leader.
+repair() { # repair N LOGS-BEFORE: the command returns before the member gives up its log
+    ! w "$1" node repair >"$LAB_RUN/at-once.$1" 2>&1 || wait_for 60 "the new log of n$1" renewed "$1" "$2"
+}
 at_once() { # at_once N M
-    local both first
+    local both first had_1 had_2
+    had_1=$(logs "$1") had_2=$(logs "$2")
     wait_for 30 "all" whole >/dev/null
-    w "$1" node repair >"$LAB_RUN/at-once.$1" 2>&1 &
+    repair "$1" "$had_1" &
     first=$!
-    w "$2" node repair >"$LAB_RUN/at-once.$2" 2>&1 &
+    repair "$2" "$had_2" &
     wait $first $!
     both=$(grep -lE "comes or goes|no majority|no other member leads|have no leader" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
     [ "$both" -ge 1 ] || cat "$LAB_RUN"/at-once.*

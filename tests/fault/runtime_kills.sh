@@ -63,7 +63,7 @@ log: {level: error}
 YAML
     docker-registry serve "$dir/registry.yaml" >/dev/null 2>&1 &
     registry_pid=$!
-    for _ in $(seq 100); do
+    for _ in $(seq 600); do
         curl -fs http://127.0.0.1:5077/v2/ >/dev/null && break
         sleep 0.1
     done

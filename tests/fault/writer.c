@@ -31,8 +31,9 @@ static int deploy(const char *socket, const char *stack, struct err *err)
     cleanup_free char *target = str_printf("unix://%s", socket);
     struct client *client;
     struct deploy_reply reply;
-    struct deploy_spec service = {.name = (char[]){"none"},
-                                  .spec = {.image = (char[]){"demo/none:1"}, .replicas = 0}};
+    struct deploy_spec service = {
+        .name = (char[]){"none"},
+        .spec = {.image = (char[]){"demo/none:1"}, .pull_policy = PULL_NEVER}};
     struct deploy_request request = {.name = (char *)(uintptr_t)stack,
                                      .project = (char *)(uintptr_t)stack,
                                      .services = &service,

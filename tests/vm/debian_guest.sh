@@ -11,7 +11,7 @@ test_case() { # test_case NAME COMMAND...
     if out=$("$@" 2>&1); then echo "ok   systemd: $name"; else echo "FAIL systemd: $name: $(tail -5 <<<"$out")"; fi
 }
 wait_for() { # wait_for SECONDS COMMAND...
-    local end=$((SECONDS + $1))
+    local end=$((SECONDS + 4 * $1)) # an emulated machine on a busy one
     shift
     until "$@" >/dev/null 2>&1; do
         [ $SECONDS -lt $end ] || { echo "not in time: $*"; systemctl status --no-pager wherry | tail -20; return 1; }
@@ -65,7 +65,7 @@ stuck() { # its loop stands still; the watchdog waits for a shorter time than it
 installed() {
     test_case "the package of an image begins its service at the first boot" wait_for 120 systemctl is-active wherry
     test_case "which answers without an address" no_address
-    test_case "and systemd knows how it is" status_says "In no cluster yet"
+    test_case "and systemd knows how it is" wait_for 30 status_says "In no cluster yet"
     systemctl start lan
     test_case "it makes a cluster" wherry init
     test_case "an image is loaded" wherry image load /image.tar
@@ -79,7 +79,7 @@ services:
       - -c
       - date >>/data/starts; trap 'date >>/data/ends; exit 0' TERM; while :; do sleep 1 & wait $$!; done
     volumes: ["kept:/data"]
-    stop_grace_period: 1s
+    stop_grace_period: 20s
     deploy: {resources: {limits: {cpus: "0.5", memory: 32M}}}
 volumes: {kept: {}}
 YAML

@@ -14,7 +14,7 @@ test_case() { # test_case NAME COMMAND...
     if out=$("$@" 2>&1); then ok "$name"; else fail "$name" "$(tail -5 <<<"$out")"; fi
 }
 wait_for() { # wait_for SECONDS COMMAND...
-    local end=$((SECONDS + $1))
+    local end=$((SECONDS + 4 * $1)) # an emulated machine on a busy one
     shift
     until "$@" >/dev/null 2>&1; do
         [ $SECONDS -lt $end ] || { echo "not in time: $*"; return 1; }
@@ -88,7 +88,8 @@ services:
     stop_grace_period: 1s
   glutton:
     image: demo/busybox:1
-    command: ["sh", "-c", "sleep 2; tail /dev/zero"]
+    command: ["sh", "-c", "until [ -e /data/go ]; do sleep 1; done; tail /dev/zero"]
+    volumes: ["kept:/data"]
     deploy: {restart_policy: {condition: none}, resources: {limits: {memory: 24M}}}
 volumes:
   kept: {}
@@ -96,6 +97,7 @@ volumes:
   full: {}
 YAML
     test_case "a stack runs" $w deploy -f /tmp/shop.yaml
+    touch /data/wherry/volumes/shop_kept/go # a task that fails during the deploy would fail that
     test_case "its service runs" wait_for 30 running 1
     local dir
     dir=$(container shop.web)

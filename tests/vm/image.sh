@@ -22,7 +22,7 @@ flock 9
 fetch_kernel() {
     local package
     [ ! -e "$out/vmlinuz" ] || return 0
-    package=$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends: linux-image-/ {print $2; exit}')
+    package=$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends: linux-image-/ && !seen++ {print $2}')
     [ -n "$package" ] || { echo "image.sh: there is no package linux-image-cloud-amd64" >&2; exit 1; }
     (cd "$work" && apt-get -qq -o APT::Sandbox::User=root download "$package")
     rm -rf "$out/kernel.new"

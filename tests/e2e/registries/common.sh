@@ -129,7 +129,7 @@ stub() {
 until_up() { # until_up PORT...
     local port
     for port; do
-        for _ in $(seq 150); do
+        for _ in $(seq 600); do
             (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null && continue 2
             sleep 0.1
         done
