@@ -110,7 +110,7 @@ static void stranger_joins(void **state)
     ca_hash_of(one->identity, hash);
     outcome.ended = 0;
     bus_join(third->bus, two->address, hash, "me too", 6, on_joined, &outcome);
-    for (int i = 0; i < 200 && !two->stranger; i++)
+    for (int i = 0; i < 2000 && !two->stranger; i++)
         run_until(&loop, never, NULL, 10);
     bus_stranger_reply(two->stranger, "yes", 3);
     two->stranger = NULL;

@@ -155,8 +155,7 @@ static struct member *snapshotted_member(struct world *w)
     m->threshold = 20;
     m->trailing = 2;
     member_found(m);
-    member_write(m, 50);
-    world_run_ms(w, 100);
+    member_write_calmly(m, 50);
     member_stop(m);
     return m;
 }
@@ -387,6 +386,7 @@ static void test_an_idle_cluster_writes_nothing(void **state)
                                consensus_commit_index(w->members[1].consensus));
     }
     world_run_ms(w, 500);
+    world_settle(w);
     int64_t before = newest_change(w);
     world_run_ms(w, 3000);
     assert_true(newest_change(w) == before);

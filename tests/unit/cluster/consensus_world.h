@@ -146,6 +146,12 @@ static inline void world_run_ms(struct world *w, int64_t ms)
         world_step(w);
 }
 
+/* Until no snapshot, segment or progress file is being written. */
+static inline void world_settle(struct world *w)
+{
+    WORLD_UNTIL(w, w->loop.active_reqs.count == 0);
+}
+
 static inline struct world *world_new(const char *name)
 {
     struct world *w = mem_alloc(1, sizeof(*w));
@@ -274,6 +280,15 @@ static inline void member_write(struct member *m, int n)
         WORLD_UNTIL(m->world, o.done);
         assert_int_equal(o.code, 0);
         assert_int_equal(o.result.err.code, 0);
+    }
+}
+
+/* The same, but snapshots are taken at the same entries however slow the disk is. */
+static inline void member_write_calmly(struct member *m, int n)
+{
+    while (n-- > 0) {
+        member_write(m, 1);
+        world_settle(m->world);
     }
 }
 

@@ -104,16 +104,21 @@ FIXTURE void on_tick(uv_timer_t *timer)
     (void)timer;
 }
 
-/* Run @loop until @condition(arg) or @ms have passed. Returns whether it came. */
+/* Run @loop until @condition(arg) or @ms have passed. Returns whether it came. Time in which this
+ * process stood still hardly counts: the loop has done nothing in it. */
 FIXTURE bool run_until(uv_loop_t *loop, bool (*condition)(void *arg), void *arg, unsigned ms)
 {
     uv_timer_t tick;
     uv_timer_init(loop, &tick);
     uv_timer_start(&tick, on_tick, 2, 2);
-    uint64_t end = uv_hrtime() + ms * UINT64_C(1000000);
+    const uint64_t turn_max_ns = 20000000;
     bool met;
-    while (!(met = condition(arg)) && uv_hrtime() < end)
+    for (uint64_t ran_ns = 0; !(met = condition(arg)) && ran_ns < ms * UINT64_C(1000000);) {
+        uint64_t began_ns = uv_hrtime();
         uv_run(loop, UV_RUN_ONCE);
+        uint64_t turn_ns = uv_hrtime() - began_ns;
+        ran_ns += turn_ns < turn_max_ns ? turn_ns : turn_max_ns;
+    }
     uv_close((uv_handle_t *)&tick, NULL);
     uv_run(loop, UV_RUN_NOWAIT);
     return met;

@@ -162,11 +162,10 @@ static void make_killed(struct world *w, struct folder *f, int64_t *ret_last)
     m->threshold = 20;
     m->trailing = 6;
     member_found(m);
-    member_write(m, 40);
-    world_run_ms(w, 50);
-    member_write(m, 7);
+    member_write_calmly(m, 47);
     /* Not while files are being finished. */
-    world_run_ms(w, 1200);
+    WORLD_UNTIL(w, m->consensus->progress_saved == store_index(m->store));
+    world_settle(w);
     folder_save(m->dir, f);
     *ret_last = (int64_t)m->consensus->acknowledged.index;
     member_stop(m);

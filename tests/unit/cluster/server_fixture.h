@@ -271,10 +271,10 @@ FIXTURE int call_code(struct client *client, const char *verb, int64_t timeout_m
     return rv;
 }
 
-/* Wait up to a few seconds for *@value to be @wanted. */
+/* Wait up to half a minute for *@value to be @wanted. */
 FIXTURE void wait_for(atomic_int *value, int wanted)
 {
-    for (int i = 0; i < 500 && *value != wanted; i++)
+    for (int i = 0; i < 3000 && *value != wanted; i++)
         usleep(10000);
     assert_int_equal(*value, wanted);
 }

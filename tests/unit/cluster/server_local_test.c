@@ -97,7 +97,7 @@ static void errors_come_back(void **state)
     assert_int_equal(call_code(client, "nonsense", 5000, &err), ERR_NOTFOUND);
     assert_string_equal(err.msg, "there is no verb 'nonsense'");
     assert_int_equal(call_code(client, "huge", 5000, &err), ERR_TOOBIG);
-    assert_int_equal(call_code(client, "never", 100, &err), ERR_UNKNOWN);
+    assert_int_equal(call_code(client, "never", 2000, &err), ERR_UNKNOWN);
     wait_for(&gone_n, 1);
     /* The same client goes on, with a new connection. */
     check_echo(client, "echo", "still here");
@@ -355,7 +355,7 @@ static void all_waiting_is_busy(void **state)
     }
     wait_for(&calls_n, LOCAL_MAX);
     struct client *client = open_client();
-    assert_int_equal(call_code(client, "echo", 2000, &err), ERR_BUSY);
+    assert_int_equal(call_code(client, "echo", 20000, &err), ERR_BUSY);
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
         close(fds[i]);
     wait_for(&gone_n, LOCAL_MAX);

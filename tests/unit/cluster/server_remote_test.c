@@ -87,7 +87,7 @@ static void timeout_then_next(void **state)
     (void)state;
     struct err err;
     struct client *client = open_client();
-    assert_int_equal(call_code(client, "never", 200, &err), ERR_UNKNOWN);
+    assert_int_equal(call_code(client, "never", 2000, &err), ERR_UNKNOWN);
     check_echo(client, "echo", "next");
     client_close(client);
     wait_for(&gone_n, 1);
@@ -98,7 +98,7 @@ static struct client *waiting;
 static void *call_never(void *arg)
 {
     struct err err;
-    *(int *)arg = call_code(waiting, "never", 2000, &err);
+    *(int *)arg = call_code(waiting, "never", 6000, &err);
     return NULL;
 }
 
@@ -209,7 +209,7 @@ static void broken_off_leave_nothing(void **state)
     for (int i = 0; i < 100; i++)
         break_off(i % 20);
     check_echo_once();
-    for (int i = 0; i < 50 && open_descriptors() > before; i++)
+    for (int i = 0; i < 300 && open_descriptors() > before; i++)
         usleep(100000);
     assert_true(open_descriptors() <= before);
 }
@@ -241,7 +241,7 @@ static void stops_under_calls(void **state)
     (void)state;
     struct err err;
     struct client *client = open_client();
-    assert_int_equal(call_code(client, "never", 100, &err), ERR_UNKNOWN);
+    assert_int_equal(call_code(client, "never", 2000, &err), ERR_UNKNOWN);
     stop_server();
     int code = call_code(client, "echo", 300, &err);
     assert_true(code == ERR_UNKNOWN || code == ERR_UNAVAILABLE);

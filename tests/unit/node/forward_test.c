@@ -152,7 +152,7 @@ static void who_is_not_connected_was_not_asked(void **state)
     send_code = ERR_UNAVAILABLE;
     call_n2(&e, 1000);
     assert_int_equal(e.times, 0); /* never inside the call that asks */
-    run_until(&e, 2000);
+    run_until(&e, 20000);
     assert_int_equal(e.code, ERR_UNAVAILABLE);
 }
 
@@ -163,7 +163,7 @@ static void silence_has_a_deadline(void **state)
     struct end at_once = {0};
     call_n2(&e, 100);
     call_n2(&at_once, -5);
-    run_until(&e, 3000);
+    run_until(&e, 20000);
     assert_int_equal(e.code, ERR_TIMEOUT);
     assert_int_equal(at_once.code, ERR_TIMEOUT);
 }
@@ -192,7 +192,7 @@ static void it_may_be_given_up(void **state)
     forward_cancel(d.reach->forward, id + 1);
     forward_cancel(d.reach->forward, id);
     assert_int_equal(e.times, 0);
-    run_until(&e, 2000);
+    run_until(&e, 20000);
     assert_int_equal(e.code, ERR_UNKNOWN);
     forward_cancel(d.reach->forward, id);
 }

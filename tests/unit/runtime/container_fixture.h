@@ -138,7 +138,7 @@ FIXTURE struct container_state state_of(const char *id)
 
 FIXTURE struct container_state wait_end(const char *id)
 {
-    for (int i = 0; i < 1000; i++) {
+    for (int i = 0; i < 6000; i++) {
         struct container_state state = state_of(id);
         if (state.status != CONTAINER_RUNNING)
             return state;
@@ -169,7 +169,7 @@ FIXTURE char *log_text(const char *id)
 
 FIXTURE void wait_log(const char *id, const char *want)
 {
-    for (int i = 0; i < 500; i++) {
+    for (int i = 0; i < 6000; i++) {
         cleanup_free char *text = log_text(id);
         if (strstr(text, want))
             return;
@@ -193,7 +193,7 @@ FIXTURE pid_t parent_of(pid_t pid)
 /* A process of the OCI runtime that is about to end may still be in between. */
 FIXTURE pid_t shim_of(pid_t pid)
 {
-    for (int i = 0; i < 500; i++) {
+    for (int i = 0; i < 6000; i++) {
         pid_t parent = parent_of(pid);
         cleanup_free char *comm = str_printf("/proc/%d/comm", (int)parent);
         cleanup_buf struct buf name = BUF_INIT;

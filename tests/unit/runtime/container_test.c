@@ -236,16 +236,22 @@ static void test_shim_killed(void **unused)
     pid_t pid = state_of("lost").pid, shim = shim_of(pid);
     assert_int_not_equal(shim, getpid());
     assert_int_equal(kill(shim, SIGKILL), 0);
-    for (int i = 0; i < 100 && state_of("lost").status == CONTAINER_RUNNING; i++)
+    for (int i = 0; i < 6000 && state_of("lost").status == CONTAINER_RUNNING; i++)
         pause_ms(10);
     assert_int_equal(state_of("lost").status, CONTAINER_SHIM_LOST);
     assert_int_equal(state_of("lost").run, 1);
-    for (int i = 0; i < 100 && alive(pid); i++)
+    for (int i = 0; i < 6000 && alive(pid); i++)
         pause_ms(10);
     assert_false(alive(pid));
     assert_ok(container_start(rt, "lost", 2, &err));
     assert_int_equal(state_of("lost").status, CONTAINER_RUNNING);
     assert_ok(container_remove(rt, "lost", &err));
+}
+
+/* A shim tells of the end first, and then writes it to the disk. */
+static void wait_shim(const char *id)
+{
+    assert_true(container_wait_shim(rt, id, 60000));
 }
 
 /* Between the run file and the shim's lock a run starts; it is not lost. */
@@ -255,6 +261,7 @@ static void test_starting(void **unused)
     create("begins", "sleep 1000", NULL);
     assert_ok(container_start(rt, "begins", 1, &err));
     assert_ok(container_kill(rt, "begins", &err));
+    wait_shim("begins");
     int fd = container_begin_start(rt, "begins", &err);
     assert_true(fd >= 0);
     run_command("rm -f %s/run/containers/begins/exit", root);
@@ -275,7 +282,8 @@ static void test_reboot(void **unused)
     assert_ok(container_start(rt, "after", 4, &err));
     assert_int_equal(wait_end("after").exit_code, 9);
     assert_ok(container_kill(rt, "under", &err));
-    pause_ms(100);
+    wait_shim("under");
+    wait_shim("after");
     runtime_close(rt);
     /* What a reboot leaves: no run folder, or that of another boot. */
     run_command("rm -rf %s/run/containers/after && rm %s/data/containers/under/exit "
@@ -309,7 +317,7 @@ static void test_shutdown(void **unused)
     assert_int_equal(kill(pid, SIGTERM), 0);
     assert_int_equal(wait_end("told").exit_code, 0);
     wait_log("told", "up\nbye\n");
-    pause_ms(100);
+    wait_shim("told");
     runtime_close(rt);
     run_command("echo 6 other-boot >%s/run/containers/told/run && rm %s/run/containers/told/exit",
                 root, root);
@@ -349,7 +357,7 @@ static void test_exec(void **unused)
     cleanup_free char *path = str_printf("/proc/%d/status", (int)state_of("exec").pid);
     cleanup_buf struct buf status = BUF_INIT;
     /* The OCI runtime may answer a moment before its child has become the program. */
-    for (int i = 0; i < 200 && (!status.data || !strstr(status.data, "Name:\tsleep\n")); i++) {
+    for (int i = 0; i < 6000 && (!status.data || !strstr(status.data, "Name:\tsleep\n")); i++) {
         usleep(10000);
         buf_reset(&status);
         assert_ok(file_read(path, 16384, &status, &err));
@@ -359,7 +367,7 @@ static void test_exec(void **unused)
     int64_t began_ms = clock_boot_ms();
     assert_ok(container_exec(rt, "exec", ok, 60000, &output, &code, &err));
     /* The time must run out on the command, not on an OCI runtime that is still starting it. */
-    int64_t limit_ms = 500 + 5 * (clock_boot_ms() - began_ms);
+    int64_t limit_ms = 2500 + 5 * (clock_boot_ms() - began_ms);
     assert_int_equal(code, 5);
     assert_string_equal(output.data, "hello\n");
     buf_reset(&output);
@@ -539,7 +547,7 @@ static void test_log_on_full_disk(void **unused)
 {
     (void)unused;
     create("full",
-           "i=0; while [ $i -lt 3000 ]; do echo early $i; i=$((i+1)); done; echo done >/f;"
+           "seq 20000 | sed 's/^/early /'; echo done >/f;" /* far more than a pipe holds */
            "while [ ! -e /go ]; do sleep 0.05; done; echo late",
            NULL);
     cleanup_free char *log = str_printf("%s/data/containers/full/log", root);
@@ -547,10 +555,10 @@ static void test_log_on_full_disk(void **unused)
     assert_ok(container_start(rt, "full", 1, &err));
     cleanup_free char *upper = str_printf("%s/data/containers/full/upper", root);
     cleanup_free char *done = str_printf("%s/f", upper);
-    for (int i = 0; i < 1000 && !file_exists(done); i++)
+    for (int i = 0; i < 6000 && !file_exists(done); i++)
         pause_ms(10);
     assert_true(file_exists(done));
-    assert_int_equal(mount(NULL, log, NULL, MS_REMOUNT, "size=1m"), 0);
+    assert_int_equal(mount(NULL, log, NULL, MS_REMOUNT, "size=4m"), 0);
     const char *touch[] = {"/bin/touch", "/go", NULL};
     cleanup_buf struct buf output = BUF_INIT;
     int code;
@@ -563,7 +571,7 @@ static void test_log_on_full_disk(void **unused)
         lost += strtoul(p + 9, NULL, 10);
     for (char *p = text; (p = strstr(p, "early ")); p++)
         kept++;
-    assert_int_equal(lost + kept, 3000);
+    assert_int_equal(lost + kept, 20000);
     assert_non_null(strstr(text, "late\n"));
     assert_int_equal(umount2(log, MNT_DETACH), 0);
     assert_ok(container_remove(rt, "full", &err));

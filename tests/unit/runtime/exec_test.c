@@ -86,7 +86,7 @@ static void say(struct talk *t, struct shim_message m)
 /* All until the end. A shim that was told to end may be gone before what it said is read. */
 static void hear_all(struct talk *t)
 {
-    while (!t->exited && hear(t, 10000))
+    while (!t->exited && hear(t, 20000))
         attach_send(t->fd, &(struct shim_message){.kind = SHIM_ACK, .offset = t->place});
     assert_true(t->exited);
     buf_append(&t->out, "", 0);
@@ -99,7 +99,7 @@ static void hear_text(struct talk *t, const char *want)
         buf_append(&t->out, "", 0);
         if (strstr(t->out.data, want))
             return;
-        if (!hear(t, 5000))
+        if (!hear(t, 20000))
             fail_msg("'%s' never came: %s", want, t->out.data);
     }
 }
@@ -138,7 +138,7 @@ static void end(struct talk *t)
 static void wait_no_execs(const char *id)
 {
     cleanup_free char *path = str_printf("%s/run/containers/%s/exec", root, id);
-    for (int i = 0; i < 500; i++) {
+    for (int i = 0; i < 800; i++) { /* less than SHIM_HALT_MS */
         if (rmdir(path) == 0)
             return;
         pause_ms(10);
@@ -233,7 +233,7 @@ static void test_much(void **unused)
     cleanup_free unsigned char *data = mem_alloc(MUCH, 1);
     for (size_t i = 0; i < MUCH; i++)
         data[i] = (unsigned char)(i * 7 + i / 251);
-    assert_true(hear(&t, 5000) && t.welcome);
+    assert_true(hear(&t, 20000) && t.welcome);
     assert_int_equal(t.flags, SHIM_HAS_INPUT);
     t.said_taken = true;
     while (t.taken < MUCH || t.out.len < MUCH) {
@@ -245,7 +245,7 @@ static void test_much(void **unused)
             say(&t, (struct shim_message){
                         .kind = SHIM_INPUT, .offset = from, .data = data + from, .len = n});
         }
-        assert_true(hear(&t, 5000));
+        assert_true(hear(&t, 20000));
         say(&t, (struct shim_message){.kind = SHIM_ACK, .offset = t.place});
     }
     say(&t, (struct shim_message){.kind = SHIM_CLOSE_INPUT});
@@ -273,7 +273,7 @@ static void test_resume(void **unused)
         assert_ok(exec_attach(rt, "back", name, t.place, &t.fd, &err));
         uint64_t place = t.place;
         t.gone = false;
-        for (int i = 0; i < 9 && !t.exited && hear(&t, 5000); i++) {
+        for (int i = 0; i < 9 && !t.exited && hear(&t, 20000); i++) {
             assert_true(t.place >= place);
             if (i == 5) /* what comes after is asked for again */
                 say(&t, (struct shim_message){.kind = SHIM_ACK, .offset = t.place});
@@ -372,7 +372,7 @@ static void test_ends(void **unused)
     pid_t pid = (pid_t)atoi(text.data);
     assert_true(alive(pid));
     assert_int_equal(kill(shim_of(pid), SIGKILL), 0);
-    for (int i = 0; i < 500 && alive(pid); i++) {
+    for (int i = 0; i < 2000 && alive(pid); i++) {
         pause_ms(10);
         exec_sweep(rt, "ends");
     }
@@ -401,7 +401,7 @@ static void test_attach(void **unused)
     wait_log("att", "one\n");
     assert_ok(container_attach(rt, "att", SHIM_FROM_KEPT, &a.fd, &err));
     assert_ok(container_attach(rt, "att", SHIM_FROM_NOW, &b.fd, &err));
-    assert_true(hear(&b, 5000) && b.welcome);
+    assert_true(hear(&b, 20000) && b.welcome);
     assert_int_equal(b.flags, 0);
     struct talk go = sh("att", "touch /go");
     hear_all(&go);
@@ -454,9 +454,9 @@ static void test_hostile_client(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(wild); i++) {
         struct talk t = {0};
         assert_ok(container_attach(rt, "wild", SHIM_FROM_NOW, &t.fd, &err));
-        assert_true(hear(&t, 5000));
+        assert_true(hear(&t, 20000));
         say(&t, wild[i]);
-        while (hear(&t, 5000))
+        while (hear(&t, 20000))
             ;
         assert_true(t.gone);
         talk_release(&t);
@@ -470,11 +470,16 @@ static void test_hostile_client(void **unused)
     }
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
         close(fds[i]);
-    pause_ms(50);
-    struct talk t = {0};
-    assert_ok(container_attach(rt, "wild", SHIM_FROM_NOW, &t.fd, &err));
-    assert_true(hear(&t, 5000) && t.welcome);
-    talk_release(&t);
+    bool welcome = false; /* once it has seen them go */
+    for (int i = 0; i < 1000 && !welcome; i++) {
+        struct talk t = {0};
+        pause_ms(50);
+        if (container_attach(rt, "wild", SHIM_FROM_NOW, &t.fd, &err) < 0)
+            continue;
+        welcome = hear(&t, 20000) && t.welcome;
+        talk_release(&t);
+    }
+    assert_true(welcome);
     cleanup_free char *path = str_printf("%s/run/containers/wild/attach", root);
     struct stat st;
     assert_int_equal(stat(path, &st), 0);

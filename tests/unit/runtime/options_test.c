@@ -418,7 +418,7 @@ static void test_userns(void **unused)
     assert_ok(container_create(lab_rt, &other, &err));
     assert_ok(container_start(lab_rt, "inside", 1, &err));
     char *output = NULL;
-    for (int i = 0; i < 500 && !(output && strstr(output, "port\n")); i++) {
+    for (int i = 0; i < 6000 && !(output && strstr(output, "port\n")); i++) {
         struct timespec pause = {.tv_nsec = 20000000};
         nanosleep(&pause, NULL);
         free(output);

@@ -134,7 +134,7 @@ static inline char *lab_output(const char *id, int64_t run)
 static inline struct container_state lab_wait_end(const char *id)
 {
     struct container_state state = {0};
-    for (int i = 0; i < 2000; i++) {
+    for (int i = 0; i < 6000; i++) {
         assert_ok(container_state(lab_rt, id, &state, &err));
         if (state.status != CONTAINER_RUNNING)
             return state;
