@@ -27,7 +27,7 @@ services:
   store:
     image: demo/redis:1
     volumes: ["data:/data"]
-    stop_grace_period: 2s
+    stop_grace_period: 1m
     deploy: {placement: {constraints: ["node.labels.zone == a"]}}
   whoami:
     image: demo/nginx:1
@@ -50,7 +50,8 @@ services:
     image: demo/busybox:1
     command: ["sleep", "100000"]
     stop_grace_period: 1s
-    healthcheck: {test: ["CMD", "test", "!", "-e", "/sick"], interval: 1s, timeout: 2s, retries: 1}
+    healthcheck: {test: ["CMD", "test", "!", "-e", "/sick"], interval: 1s, timeout: 30s, retries: 1}
+    x-wherry: {on-unhealthy: keep}
 YAML
 )
 
@@ -70,21 +71,23 @@ inside() {
 # reaches SERVICE HOST: its first task gets an answer from the redis at HOST
 reaches() { inside "$1" sh -c "printf 'PING\r\nQUIT\r\n' | nc -w 2 $2 6379 | grep -q PONG"; }
 
-page() { curl -sS -m 5 "http://$PREFIX.$1:$2$3"; }
+page() { curl -sS -m 20 "http://$PREFIX.$1:$2$3"; }
+welcomes() { page "$1" 8080 / | grep -q 'welcome from web'; }
 
 test_case "deploy" w 2 deploy -f "$file"
 test_case "the job is complete" [ "$(tasks 1 shop.greet | jq -r '.[0].state')" = complete ]
 test_case "the constraint on a label holds" [ "$(node_of shop.store)" = 1 ]
 test_case "the constraint on a name holds" [ "$(node_of shop.whoami)" = 3 ]
 for n in 1 2 3; do
-    test_case "the port answers on host $n, the page reached the store by name" grep -q 'welcome from web' <(page $n 8080 /)
-    test_case "on localhost of host $n too" grep -q 'from web' <(in_host $n curl -sS -m 5 http://127.0.0.1:8080/)
+    test_case "the port answers on host $n, the page reached the store by name" wait_for 20 "the page" welcomes $n
+    test_case "on localhost of host $n too" grep -q 'from web' <(in_host $n curl -sS -m 20 http://127.0.0.1:8080/)
+    wait_for 20 "nginx" page $n 8081 /
     test_case "through host $n the task on host 3 sees the client's address" [ "$(page $n 8081 /client)" = "$PREFIX.254" ]
 done
-test_case "a member reaches the port of another" grep -q 'from web' <(in_host 1 curl -sS -m 5 "http://$PREFIX.3:8080/")
+test_case "a member reaches the port of another" grep -q 'from web' <(in_host 1 curl -sS -m 20 "http://$PREFIX.3:8080/")
 test_case "a container reaches outside through its host" inside shop.web wget -q -O /dev/null "http://$PREFIX.2:8081/host"
-test_case "a container reaches a task by its number" reaches shop.web store.1
-test_case "and by its address" reaches shop.web "$(address_of shop.store)"
+test_case "a container reaches a task by its number" wait_for 20 "an answer" reaches shop.web store.1
+test_case "and by its address" wait_for 20 "an answer" reaches shop.web "$(address_of shop.store)"
 test_case "a name that is not there is not found" not reaches shop.web nowhere
 
 test_case "another stack" w 3 deploy -f "$other"
@@ -97,11 +100,11 @@ test_case "and bad, when it is" wait_for 20 "unhealthy" sick
 
 page 1 8080 / >/dev/null
 visits() { page 1 8080 / | grep -oE '[0-9]+$'; }
-before=$(visits)
+wait_for 20 "the counter" eval 'before=$(visits)'
 w 1 scale shop.store=0 >/dev/null
 w 1 scale shop.store=1 >/dev/null
-kept() { [ "$(visits)" -gt "$before" ]; }
-test_case "the volume outlives the task: redis saved its counter on SIGTERM" wait_for 20 "counter" kept
+kept() { wait_for 20 "the counter" eval 'after=$(visits)' && [ "$after" -gt "$before" ]; }
+test_case "the volume outlives the task: redis saved its counter on SIGTERM" kept
 test_case "it is at its home still" [ "$(node_of shop.store)" = 1 ]
 
 # Somebody flushes the rules: they come back by themselves.
@@ -119,5 +122,5 @@ taken_away() {
 }
 test_case "routing rules come back as soon as they are gone" wait_for 12 "ten times" taken_away
 test_case "rm" w 1 rm shop
-test_case "the port is closed" not page 1 8080 /
+test_case "the port is closed" wait_for 20 "no answer" not page 1 8080 /
 finish

@@ -41,14 +41,14 @@ private() { [ "$(stat -c %a "$B")" = 600 ] && ! ls "$B".part-* 2>/dev/null; }
 test_case "only its owner may read it, nothing else is left" private
 remote() {
     local token
-    token=$(w 1 token create -q) || return 1
+    token=$(w 1 token create -q) && caught_up 2 || return 1
     in_host 3 "$WHERRY" backup -H "$PREFIX.2" --token "$token" - >"$B.remote" || return 1
     "$WHERRY" backup --verify "$B.remote"
 }
 test_case "a member of another machine gives one through TLS" remote
 test_case "what is no backup is said" says "not a backup" "$WHERRY" backup --verify /etc/passwd
 damaged() {
-    cp "$B" "$B.bad" && printf x | dd of="$B.bad" bs=1 seek=5000 conv=notrunc 2>/dev/null
+    cp "$B" "$B.bad" && printf damage | dd of="$B.bad" bs=1 seek=5000 conv=notrunc 2>/dev/null
     says "does not match its checksum" "$WHERRY" backup inspect "$B.bad"
 }
 test_case "nor what is damaged" damaged
@@ -82,13 +82,15 @@ everywhere() {
 }
 test_case "all write them on a schedule" everywhere
 test_case "again when something changed" everywhere
-test_case "and only the last are kept" eval 'change; everywhere && [ "$(own 1 | wc -l)" -le 2 ] && [ "$(own 3 | wc -l)" -le 2 ]'
+pruned() { for n in 1 2 3; do [ "$(own $n | wc -l)" -le 2 ] || return 1; done; }
+test_case "and only the last are kept" eval 'change; everywhere && wait_for 20 "two each" pruned'
 test_case "each is whole" all_whole
 idle() { # a time without changes is a time without backups
     local before files
     for _ in 1 2 3 4 5 6; do
         before=$(index)
-        sleep 1.5 # what was due is written
+        for n in 1 2 3; do wait_for 30 "a backup of n$n" newest_is $n "$before" || return 1; done
+        wait_for 20 "two each" pruned || return 1
         files=$(own 1; own 2; own 3)
         sleep 2.5
         [ "$(index)" != "$before" ] && continue
@@ -112,7 +114,7 @@ killed() { # wherever it was, what has the name of a backup is one
     rm "$LAB_DATA"/3/backups/*.backup
     touch "$LAB_DATA/3/backups/$cluster-20990101T000000Z-1-n3.backup" # a clock was ahead
     daemon_start 3
-    everywhere && all_whole && ! ls "$LAB_DATA"/3/backups/*.tmp.* 2>/dev/null
+    everywhere && wait_for 20 "no leftovers" not eval 'ls "$LAB_DATA/3/backups" | grep -e "\.tmp\." -e -20990101T' && all_whole
 }
 test_case "a member that is killed leaves no half of one" killed
 
@@ -129,7 +131,7 @@ test_case "and another one" wait_for 30 "the warning" warns 2 "other.*make it"
 w 1 backup schedule --folder "$LAB_RUN/small" >/dev/null
 change
 test_case "and a disk that is full" wait_for 30 "the warning" warns 2 "too full"
-test_case "there is an event" eval 'w 1 events --json | grep -q "has no new backup"'
+test_case "there is an event" wait_for 20 "the event" eval 'w 1 events --json | grep -q "has no new backup"'
 test_case "and a metric" failing 1
 mount -o remount,size=64m "$LAB_RUN/small"
 test_case "it is tried again until it works" wait_for 60 "the end of the warnings" not eval 'w 1 status --json | grep "no new backup"'
@@ -144,7 +146,7 @@ w 1 backup schedule off >/dev/null
 # --- restore --------------------------------------------------------------------------------------
 
 first() { find "$LAB_DATA/$1/volumes" -name first -exec cat {} + 2>/dev/null; }
-wait_for 30 "the volume's file" test -n "$(first 2)"
+wait_for 30 "the volume's file" eval '[ -n "$(first 2)" ]'
 marker=$(first 2)
 keep_pids=$(pids_in 2 "t$(tasks 1 shop | jq -r '.[] | select(.name == "shop.keep.1") | .id')")
 test_case "a member restores nothing" says "is a member of cluster" w 1 restore "$B"

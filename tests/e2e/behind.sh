@@ -52,14 +52,14 @@ tunnelled() { w 1 network status --json | jq -e '[.[] | select((.from == "n3") !
 test_case "to it all goes by the tunnel" wait_for 30 "the tunnel" tunnelled
 task_on() { w 1 ps app.client --json | jq -r --arg n "n$1" '.[] | select(.node == $n and .state == "running") | .name'; }
 reaches() { w 1 exec "$(task_on "$1")" timeout 5 wget -q -O /dev/null "http://$2/"; }
-test_case "containers reach those on it" reaches 1 web
-test_case "and the other way" reaches 3 other
-test_case "its port, from the LAN" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.203:8080/"
-test_case "a port of it by another member" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.1:8080/"
-test_case "a port of another by it" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.203:8081/"
-test_case "localhost on it" in_host 3 curl -fs -m 5 -o /dev/null "http://127.0.0.1:8081/"
+test_case "containers reach those on it" wait_for 20 "an answer" reaches 1 web
+test_case "and the other way" wait_for 20 "an answer" reaches 3 other
+test_case "its port, from the LAN" wait_for 20 "an answer" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.203:8080/"
+test_case "a port of it by another member" wait_for 20 "an answer" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.1:8080/"
+test_case "a port of another by it" wait_for 20 "an answer" in_host 2 curl -fs -m 5 -o /dev/null "http://$PREFIX.203:8081/"
+test_case "localhost on it" wait_for 20 "an answer" in_host 3 curl -fs -m 5 -o /dev/null "http://127.0.0.1:8081/"
 daemon_kill 3
 daemon_start 3
-test_case "the same after a restart" wait_for 30 "three members" members_up 1 3
+test_case "the same after a restart" wait_for 30 "three members" members_up 3 3
 test_case "with the same address" [ "$(w 1 node inspect n3 | jq -r '.[0].address // .address')" = "$PREFIX.203:7400" ]
 finish

@@ -43,20 +43,21 @@ image=$registry/team/app:1
 w 1 image pull "$image" >/dev/null
 w 2 image pull "$image" >/dev/null
 registry_stop
-slow 1 50mbit
-slow 2 50mbit
+slow 1 12mbit
+slow 2 12mbit
 w 3 image pull "$image" >"$LAB_RUN/pull" 2>&1 &
 pull=$!
 test_case "an image is on its way" wait_for 10 "a part" part_has 3 "$noise_largest" 3000000
 daemon_kill 2
+fast 1
 ended=false
 wait $pull && ended=true # in this shell: only it can
 test_case "and comes though one of its members is killed" eval "cat '$LAB_RUN/pull'; $ended"
 test_case "whole" right 3 "$noise_largest"
-fast 1
 daemon_start 2
 wait_for 20 "member 2" members_up 1 3
 fast 2
+wait_for 20 "n3 to reach n2" w 3 image ls --node n2
 
 # --- a damaged copy ---
 wait_for 10 "host 3 without the image" drop 3 "$image"
@@ -77,7 +78,7 @@ for n in 2 3; do wait_for 10 "host $n without the image" drop $n "$image"; done
 # --- the member that fetches for the others dies ---
 noise_push "$registry" team/slow 16 || exit 1
 image=$registry/team/slow:1
-tc qdisc replace dev "$(lab_link 0)" root tbf rate 60mbit burst 64k latency 200ms
+tc qdisc replace dev "$(lab_link 0)" root tbf rate 16mbit burst 64k latency 200ms
 for n in 1 2 3; do
     w $n image pull "$image" >"$LAB_RUN/pull.$n" 2>&1 &
     pulls[n]=$!

@@ -75,7 +75,7 @@ test_case "the service runs on" holds shop.web /src/page two
 project shop . <<<"FROM scratch"$'\n'"ADD http://$PREFIX.2:8000/page /"
 test_case "ADD reaches no member either" says 'Dockerfile:2: ADD' w 1 build
 kill "${servers[@]}"
-test_case "nothing of those builds is left" no_traces 1
+test_case "nothing of those builds is left" wait_for 20 "the cleanup" no_traces 1
 
 project shop . <<<$'FROM demo/busybox:1\nRUN echo begun; sleep 100000'
 WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" build >"$shown" 2>&1 &

@@ -5,8 +5,9 @@
 . "$(dirname "$0")/lib.sh"
 begin ca 0
 
-LIFE=9 # seconds that certificates last here
-for n in 1 2 3; do host_up $n --certificate-lifetime ${LIFE}s; done
+# A certificate is renewed in the last third of its life, which must outlast a stall of those that are called.
+for n in 1 2; do host_up $n --certificate-lifetime 21s; done
+host_up 3 --certificate-lifetime 9s
 cluster_form 1 2 3 || exit 1
 
 call() { WHERRY_TOKEN=$1 "$WHERRY" -H "$PREFIX.$2:7401" status --json; } # call TOKEN HOST
@@ -50,6 +51,7 @@ test_case "another one is in use" [ "$(info 1 .ca)" != "$first" ]
 test_case "the one before is still there" [ "$(info 2 .before)" = "$first" ]
 test_case "it cannot be replaced twice at once" says 'being changed already' w 1 ca rotate
 fresh=$(w 1 token create -q)
+caught_up 2
 test_case "tokens are of the new one" grep -q "$(info 1 .ca)" <<<"$fresh"
 test_case "they are good for calls" call "$fresh" 2
 test_case "and those of before" call "$token" 2
@@ -67,7 +69,7 @@ test_case "no call failed through all of it" none_failed
 test_case "to forget the CA before is asked about" says 'tokens name the CA before' w 1 ca rotate --finish
 test_case "it is forgotten" w 1 ca rotate --finish --yes
 test_case "twice is once too often" says 'no change of the CA' w 1 ca rotate --finish --yes
-renewed() { [ "$(info 1 .members_before)" = 1 ]; }
+renewed() { [ "$(info 1 .members_before)" = 1 ] && has_certificates 1 2; }
 test_case "the others show the new one alone" wait_for 30 "renewal" renewed
 test_case "so does the witness, which asks another for it" wait_for 30 "its certificate" has_certificates 4 2
 test_case "a token of the CA before is good for nothing" says 'not of the cluster the token is for' call "$token" 1

@@ -17,10 +17,10 @@ test_case "nothing was changed" nothing
 
 in_host 1 python3 -c "
 import os, socket, time
+s = socket.socket(); s.bind(('0.0.0.0', 7400)); s.listen(1)
 open('$LAB_RUN/server', 'w').write(str(os.getpid()))
-s = socket.socket(); s.bind(('0.0.0.0', 7400)); s.listen(1); time.sleep(120)" >/dev/null 2>&1 &
+time.sleep(120)" >/dev/null 2>&1 &
 wait_for 10 "the server" test -s "$LAB_RUN/server"
-sleep 1
 test_case "a port that is taken" says "failed  *ports  *7400/tcp, for the other members, is held by python3" look
 test_case "is a reason" says "this machine cannot be a member: 1 of what it takes is missing" look
 kill "$(cat "$LAB_RUN/server")"

@@ -45,10 +45,9 @@ long_line() { [ "$(w 2 logs app.long.1 | wc -c)" = 100001 ]; }
 follow() {
     w 1 logs -f --tail 0 app.web >"$LAB_RUN/follow.out" 2>&1 &
     local pid=$!
-    sleep 1
+    wait_for 15 "a line of an old task" grep -q '^web.1 | tick' "$LAB_RUN/follow.out" || return 1
     w 2 scale app.web=3 >/dev/null
     wait_for 15 "a line of the new task" grep -q '^web.3 | tick' "$LAB_RUN/follow.out" || return 1
-    grep -q '^web.1 | tick' "$LAB_RUN/follow.out" || return 1
     w 3 scale app.web=2 >/dev/null
     echo $pid >"$LAB_RUN/follow.pid"
 }
@@ -75,7 +74,7 @@ remote_list() {
 
 remote() {
     local token
-    token=$(w 2 token create --ttl 1h -q) || return 1
+    token=$(w 2 token create --ttl 1h -q) && caught_up 1 3 || return 1
     (
         export WHERRY_HOST=$PREFIX.2:7401 WHERRY_TOKEN=$token
         [ "$(in_host 1 "$WHERRY" status --json | jq -r '.[0].node')" = n2 ] &&
@@ -87,6 +86,7 @@ remote() {
 begin cli 3
 load busybox 1 2 3
 load web 1
+w 1 cluster set rebalance=off >/dev/null
 file=$(compose app <<'YAML'
 services:
   web:
@@ -113,17 +113,17 @@ YAML
 )
 
 test_case "plan tells of changes by its exit code" exits 2 w 1 plan -f "$file" --exit-code
-test_case "deploy waits until all run" grep -q 'app.web .*2/2 running$' <(w 1 deploy -f "$file")
-test_case "then nothing is left to do" grep -q 'Nothing to do' <(w 2 deploy -f "$file")
+test_case "deploy waits until all run" grep -q 'app.web .*2/2 running$' <<<"$(w 1 deploy -f "$file")"
+test_case "then nothing is left to do" grep -q 'Nothing to do' <<<"$(w 2 deploy -f "$file")"
 test_case "and plan has none" exits 0 w 3 plan -f "$file" --exit-code
-test_case "web and web2 are not confused" names_apart
+test_case "web and web2 are not confused" wait_for 20 "the output" names_apart
 test_case "a short name will do" [ "$(w 1 ps web2 -q)" = app.web2.1 ]
 test_case "lists in JSON are arrays of objects" json_lists
 test_case "and what --format makes of them" [ "$(w 1 ps app.web --format '{name}={state}' | sort | xargs)" = "app.web.1=running app.web.2=running" ]
 test_case "lists are filtered" [ "$(w 1 ps -q --filter name=web --filter node!=n9 app.web app.web2 | wc -l)" = 3 ]
 test_case "one of several names is none" grep -q "no service 'app.wbe'" <(w 1 ps app.wbe app.web2 2>&1)
-test_case "logs of two tasks are whole and in order" logs_whole
-test_case "a long line stays one" long_line
+test_case "logs of two tasks are whole and in order" wait_for 20 "the output" logs_whole
+test_case "a long line stays one" wait_for 20 "the output" long_line
 test_case "--tail" [ "$(w 1 logs --tail 3 app.count | wc -l)" = 6 ]
 test_case "--follow shows new tasks" follow
 test_case "scale waits" scale_waits
@@ -135,7 +135,7 @@ test_case "with a wrong one" says 'token' in_host 1 "$WHERRY" -H "$PREFIX.2" --t
 test_case "another folder of the same name is refused" says '\-\-adopt' w 1 deploy -f "$(compose other <"$file")" app
 test_case "or taken over" w 1 deploy --adopt -f "$LAB_RUN/projects/other/compose.yaml" app
 test_case "a service that left the file stays" grep -q -- 'app.web2 is not in the file.*--prune' \
-    <(w 1 deploy -f "$(compose other < <(sed '/web2:/,/stop_grace/d' "$file"))" app)
+    <<<"$(w 1 deploy -f "$(compose other < <(sed '/web2:/,/stop_grace/d' "$file"))" app)"
 test_case "and goes with --prune" w 1 deploy --prune -f "$LAB_RUN/projects/other/compose.yaml" app
 test_case "it is gone" exits 3 w 1 ps app.web2
 test_case "a member that is recovered is not called" says 'calls no member' w 1 recover -H "$PREFIX.1" --show

@@ -45,7 +45,11 @@ token() {
     w "$1" token ls --json | jq -e 'all(.expired | not)'
 }
 
-test_case "n1 leads" [ "$(leader 1)" = 1 ]
+n1_leads() { # a leader that stops hands over to the lowest number
+    roles 1 2 3
+    [ "$l" = 1 ] || { daemon_stop "$l"; daemon_start "$l"; caught_up 1 2 3; false; }
+}
+test_case "n1 leads" wait_for 20 "its turn" n1_leads
 off +1100d
 test_case "a jump while it leads: the next token has the right time" token 1
 test_case "another one leads" wait_for 30 "another leader" another_leads
@@ -56,13 +60,15 @@ test_case "a token made through it is good" token 1
 
 # The leader goes. Of the two that are left the one with the right clock is to lead.
 wait_for 30 "a leader" another_leads
-other=$(leader 2)
+roles 2 3
+other=$l
 third=$((5 - other))
 daemon_stop "$other"
 right_one() { [ "$(leader $third)" = $third ]; }
 test_case "with a leader lost it does not stand" wait_for 40 "n$third to lead" right_one
 test_case "and a token is good" token $third
 daemon_start "$other"
+caught_up "$other"
 wait_for 30 "all up" members_up 1 3
 
 daemon_stop 1
@@ -73,8 +79,9 @@ test_case "all see that too" wait_for 30 "-1100 days" shown_by_all 1 -1100
 test_case "it is said" said 2 behind
 test_case "a token made through it is good too" token 1
 remote=$(w 2 token create -q)
+caught_up 1
 from_outside() { WHERRY_TOKEN=$remote "$WHERRY_REAL" -H "$PREFIX.1" status --json; }
-test_case "it is called from outside" from_outside
+test_case "it is called from outside" wait_for 20 "an answer" from_outside
 client_off() { says 'clock' env WHERRY_TOKEN="$remote" LD_PRELOAD="$faketime" FAKETIME=-1100d "$WHERRY_REAL" -H "$PREFIX.2" status; }
 test_case "a caller whose own clock is off is told so" client_off
 off +0

@@ -57,14 +57,15 @@ copy_disk
 host_net 4
 start_copy --address "$PREFIX.4"
 test_case "a copy with another address is told what it is" wait_for 30 "status" told
-test_case "in its log too" logged
-test_case "the others say so" others_know
+test_case "in its log too" wait_for 20 "the line" logged
+test_case "the others say so" wait_for 20 "the line" others_know
 test_case "it follows no leader" alone
 test_case "the member that was there first goes on" undisturbed
 test_case "its connections too" [ "$(disconnects)" = "$cuts" ]
 daemon_kill 3
 daemon_start 3
-test_case "it may even be restarted beside its copy" wait_for 30 "n3" members_up 1 3
+reconnected() { members_up 1 3 && w 1 image ls --node n3 && w 2 image ls --node n3; }
+test_case "it may even be restarted beside its copy" wait_for 30 "n3" reconnected
 test_case "the copy started no container" no_containers
 test_case "it is still told" wait_for 30 "status" told
 

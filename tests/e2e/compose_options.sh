@@ -165,11 +165,13 @@ test_case "options of the resolver" conf_has '^options timeout:1 attempts:1$'
 test_case "names of services go on working" inside full nslookup plain 169.254.1.1
 # Whoever listens there is asked in the container's place.
 asked=$LAB_RUN/asked
-in_host 1 timeout 10 socat -u "UDP-RECV:53,bind=$PREFIX.1" "OPEN:$asked,creat" &
+nsenter --net="/run/netns/$LAB-1" timeout 120 socat -u "UDP-RECV:53,bind=$PREFIX.1" "OPEN:$asked,creat" &
 listener=$!
 wait_for 5 "listener" in_host 1 sh -c 'ss -lun | grep -q ":53 "' >/dev/null
-inside full timeout 3 nslookup far.example 169.254.1.1 >/dev/null 2>&1
-was_asked() { grep -qa 'far.example' <(tr '\003\007' '..' <"$asked" | tr -d '\000'); }
+was_asked() {
+    inside full timeout 3 nslookup far.example 169.254.1.1
+    grep -qa 'far.example' <(tr '\003\007' '..' <"$asked" | tr -d '\000')
+}
 test_case "other names are asked from the servers of dns:" wait_for 5 "a query" was_asked
 kill "$listener" 2>/dev/null
 

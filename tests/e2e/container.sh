@@ -14,6 +14,7 @@ services:
     image: demo/busybox:1
     command: ["sh", "-c", "trap 'echo hup' HUP; echo begun; while :; do sleep 0.1; done"]
     user: "1234:1234"
+    x-wherry: {failover: never}
     stop_grace_period: 1s
     deploy:
       resources: {limits: {memory: 64M, cpus: "0.5", pids: 50}}
@@ -21,7 +22,7 @@ services:
       restart_policy: {condition: any, delay: 1s}
   eater:
     image: demo/busybox:1
-    command: ["sh", "-c", "dd if=/dev/zero of=/dev/shm/x bs=1M count=40 2>/dev/null; sleep 100000"]
+    command: ["sh", "-c", "dd if=/dev/zero of=/dev/shm/x bs=1M count=40 2>/dev/null; echo begun; sleep 100000"]
     stop_grace_period: 1s
     deploy:
       resources: {limits: {memory: 80M}}
@@ -29,12 +30,16 @@ services:
   once:
     image: demo/busybox:1
     command: ["sh", "-c", "sleep 2; exit 7"]
-    deploy: {mode: replicated-job, restart_policy: {condition: none}}
+    deploy: {mode: replicated-job, restart_policy: {condition: none}, placement: {constraints: ["node.hostname == n1"]}}
 YAML
 )
 test_case "deploy" w 1 deploy -d -f "$file"
 wait_for 20 "web" running_is 1 shop.web 1
 wait_for 20 "eater" running_is 1 shop.eater 1
+begun() { w 1 logs "shop.$1" | grep -q begun; }
+for service in web eater; do wait_for 20 "the first line of $service" begun $service; done
+ended() { [ "$(tasks 1 shop.once | jq '.[0].exit_code')" = 7 ]; }
+wait_for 20 "the job's end" ended
 
 id_of() { echo "t$(tasks 1 "$1" | jq -r '[.[] | select(.desired == "run")][0].id')"; }
 web=$(id_of shop.web) eater=$(id_of shop.eater)

@@ -22,6 +22,7 @@ alone() { w 3 "$@"; }
 test_case "alone: in the foreground" is "$(alone container run --rm demo/busybox:1 echo hi)" hi
 test_case "alone: with standard input" is "$(echo in | alone container run --rm -i demo/busybox:1 cat)" in
 test_case "alone: in the background" is "$(alone container run -d --name a -v data:/d demo/busybox:1 sh -c 'echo hi >/d/x; sleep 1000')" c-a
+wait_for 20 "its file" alone exec a test -s /d/x
 test_case "alone: exec" is "$(alone exec a cat /d/x)" hi
 test_case "alone: its volume" is "$(alone volume ls -q)" data
 test_case "alone: another node is none" says "no node 'n1'" alone container run --node n1 demo/busybox:1 true
@@ -42,8 +43,8 @@ test_case "that leaves nothing either" gone c-none
 test_case "another OCI runtime is not taken for a missing image" says "no OCI runtime 'other'" c run --rm --runtime other $image true
 test_case "options" is "$(c run --rm -e A=1 -w /tmp -u 12:34 --hostname box $image sh -c 'echo $A $(pwd) $(id -u) $(hostname)')" "1 /tmp 12 box"
 test_case "no network by default" is "$(c run --rm $image sh -c 'ls /sys/class/net | tr "\n" " "')" "lo "
-test_case "the machine's with host" grep -q eth0 <(c run --rm --network host $image ls /sys/class/net)
-test_case "a limit" grep -qE '^50$' <(c run --rm --pids-limit 50 $image sh -c 'cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null')
+test_case "the machine's with host" grep -q eth0 <<<"$(c run --rm --network host $image ls /sys/class/net)"
+test_case "a limit" grep -qE '^50$' <<<"$(c run --rm --pids-limit 50 $image sh -c 'cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null')"
 test_case "read-only" says "ead-only file system" c run --rm --read-only $image touch /x
 test_case "another network is refused, and the command that has it named" says "wherry run --network web" c run --network web $image true
 test_case "so is a port" says "no ports to publish" c run -p 80:80 $image true

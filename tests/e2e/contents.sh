@@ -7,6 +7,7 @@ begin contents 3
 
 dir=$(mktemp -d)
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null
 
 write_file() { # write_file PASSWORD GREETING
     printf '%s' "$1" >"$dir/password.txt"
@@ -38,7 +39,7 @@ deploy() { API_TOKEN=s3cr3t-token w 1 deploy -f "$dir/compose.yaml" "$@"; }
 show() { w 1 exec "$1" cat "$2"; }
 
 by_hand() {
-    ! deploy 2>&1 | tee "$dir/out" | grep -q . || true
+    deploy >"$dir/out" 2>&1
     grep -q "there is no config site: make it first, 'wherry config create site FILE'" "$dir/out" || return 1
     printf 'listen 80;' | w 2 config create -l tier=front site - | grep -qx 'site, version 1' || return 1
     ! printf x | w 2 config create site - 2>/dev/null || return 1
@@ -130,6 +131,7 @@ back_again() {
 }
 
 other_key() {
+    caught_up 1 2 3 && wait_for 30 "all members" members_up 1 3 || return 1
     w 1 key rotate >/dev/null || return 1
     w 1 restart app.web >/dev/null || return 1
     wait_for 30 "it" sh -c "$WHERRY -H unix://$LAB_RUN/1/wherry.sock exec app.web.1 cat /run/secrets/password 2>/dev/null | grep -qx hunter3"
@@ -138,7 +140,7 @@ other_key() {
 collected() {
     w 1 rm --yes app >/dev/null 2>&1 || w 1 rm app >/dev/null || return 1
     wait_for 30 "it" sh -c "[ \"\$($WHERRY -H unix://$LAB_RUN/1/wherry.sock secret ls -q | wc -l)\" = 0 ]" || return 1
-    [ "$(w 1 config ls -q)" = site ] || return 1
+    wait_for 30 "one config" eval '[ "$(w 1 config ls -q)" = site ]' || return 1
     w 1 config rm site >/dev/null && [ -z "$(w 1 config ls -q)" ]
 }
 

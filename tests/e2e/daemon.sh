@@ -30,10 +30,11 @@ test_case "it has a process" [ -n "$pid" ]
 same() { [ "$pid" = "$(pids_in 1 "$id" | head -1)" ]; }
 
 volume=$(find "$LAB_DATA/1/volumes" -maxdepth 1 -name 'app_data*' | head -1)
+ends=t$(tasks 1 app.ends | jq -r '.[0].id')
 daemon_kill 1
 sleep 1
 touch "$volume/end"
-sleep 1
+wait_for 20 "its end" eval '[ -z "$(pids_in 1 "$ends")" ]'
 daemon_start 1
 test_case "the daemon was killed: the same process runs on" same
 failed_with_42() { [ "$(tasks 1 app.ends | jq -r '.[0] | "\(.state) \(.exit_code)"')" = "failed 42" ]; }
@@ -42,7 +43,7 @@ test_case "and its last words" grep -q 'last words' <(w 1 logs app.ends)
 no_gap() { # numbers without a hole
     w 1 logs app.count | awk '/line/ {n = $NF; if (last && n != last + 1) {print "gap after " last; bad = 1} last = n} END {exit bad || last < 20}'
 }
-test_case "no line of the log is lost" no_gap
+test_case "no line of the log is lost" wait_for 20 "twenty lines" no_gap
 
 daemon_stop 1
 test_case "stopped: the same process runs on" same
@@ -108,6 +109,7 @@ YAML
 )
 test_case "deploy one that takes its time to end" w 1 deploy -f "$file"
 log=$(echo "$LAB_DATA"/1/containers/t"$(tasks 1 slow.bye | jq -r '.[0].id')"/log/1.log)
+wait_for 20 "its trap" grep -q 'up$' "$log"
 w 1 stop -d slow >/dev/null
 test_case "it is told to end" wait_for 20 "signal" grep -q told "$log"
 daemon_stop 1

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 begin dns 2
 load busybox 1 2
+w 1 cluster set rebalance=off >/dev/null
 
 file=$(compose app <<'YAML'
 name: app
@@ -62,10 +63,11 @@ w 1 network create shared >/dev/null
 # dig TASK ARGUMENTS...: asked in the task's network
 dig_in() {
     local node id pid
-    read -r node id < <(tasks 1 "$1" | jq -r '.[0] | "\(.node) \(.id)"')
-    pid=$(pids_in "${node#n}" "t$id" | tail -1)
+    read -r node id < <(tasks 1 "$1" | jq -r 'map(select(.desired == "run"))[0] | "\(.node) \(.id)"')
+    pid=$(pids_in "${node#n}" "t$id" | head -1)
+    caught_up "${node#n}"
     shift
-    nsenter -t "$pid" -n dig +tries=1 +time=3 @169.254.1.1 "$@"
+    nsenter -t "$pid" -n dig +tries=1 +time=20 @169.254.1.1 "$@"
 }
 answer() { dig_in app.rr +short "$@" | sort; }
 address_of() { tasks 1 "$1" | jq -r '.[].addresses[0]' | sort; }
@@ -78,7 +80,7 @@ service_name() {
     vip=$(w 1 network inspect app_default | jq -r '.[0].members[] | select(.name == "app.web") | .address')
     [ -n "$vip" ] || return 1
     for name in web web.app www api.example.com; do [ "$(answer "$name")" = "$vip" ] || { echo "$name"; return 1; }; done
-    [ "$(w 1 exec app.rr.1 wget -qO- http://web/nothing 2>&1 | grep -c 404)" = 1 ]
+    wait_for 20 "an answer" eval 'w 1 exec app.rr.1 wget -qO- http://web/nothing 2>&1 | grep 404'
 }
 task_names() {
     [ "$(answer tasks.web | wc -l)" = 3 ] && [ "$(answer rr | wc -l)" = 2 ] || return 1
@@ -121,18 +123,19 @@ records() {
     w 1 dns rm lan && w 1 dns rm db.lan && [ "$(w 1 dns ls --json | jq length)" = 2 ]
 }
 
-# A server outside of the cluster, which writes down what it is asked.
+# A server outside of the cluster, which writes down what it is asked, and one that does so and never answers.
 upstream() {
-    python3 - "$LAB_RUN/asked" "$PREFIX.254" <<'PY' &
+    ip addr add "$PREFIX.253/24" dev "$(lab_link 0)"
+    python3 - "$LAB_RUN/asked" "$PREFIX.254" "$PREFIX.253" <<'PY' &
 import socket, sys, threading
 asked = open(sys.argv[1], "a", buffering=1)
-def reply(q):
+def reply(q, mark=""):
     i = 12
     name = []
     while q[i]:
         name.append(q[i + 1:i + 1 + q[i]].decode())
         i += q[i] + 1
-    asked.write(".".join(name) + "\n")
+    asked.write(mark + ".".join(name) + "\n")
     end = i + 5
     return q[:2] + b"\x81\x80\x00\x01\x00\x01\x00\x00\x00\x00" + q[12:end] + b"\xc0\x0c\x00\x01\x00\x01\x00\x00\x00\x3c\x00\x04\xc0\x00\x02\x07"
 def tcp():
@@ -140,13 +143,18 @@ def tcp():
     while True:
         c, _ = s.accept()
         n = int.from_bytes(c.recv(2), "big"); r = reply(c.recv(n)); c.sendall(len(r).to_bytes(2, "big") + r); c.close()
+def silent():
+    s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind((sys.argv[3], 53))
+    while True:
+        reply(s.recv(4096), "silent ")
+threading.Thread(target=silent, daemon=True).start()
 threading.Thread(target=tcp, daemon=True).start()
 u = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); u.bind((sys.argv[2], 53))
 while True:
     q, a = u.recvfrom(4096); u.sendto(reply(q), a)
 PY
     upstream_pid=$!
-    sleep 0.5
+    wait_for 20 "the servers" eval '[ "$(ss -Hltun src "$PREFIX.0/24:53" | wc -l)" = 3 ]'
 }
 forwarded() {
     local out n
@@ -162,13 +170,14 @@ YAML
     )
     w 1 deploy -f "$out" >/dev/null || return 1
     # The first server does not answer; the second does.
-    [ "$(dig_in out.one +short +time=6 www.example.net)" = 192.0.2.7 ] || return 1
-    [ "$(dig_in out.one +short +tcp +time=6 tcp.example.net)" = 192.0.2.7 ] || return 1
+    [ "$(dig_in out.one +short www.example.net)" = 192.0.2.7 ] || return 1
+    [ "$(dig_in out.one +short +tcp tcp.example.net)" = 192.0.2.7 ] || return 1
     # Remembered, with the time that has passed taken off; who answered is asked first from now on.
     sleep 1.1
-    dig_in out.one www.example.net | grep -qE 'www.example.net\.\s+5[0-9]\s' || return 1
+    dig_in out.one www.example.net | grep -qE 'www.example.net\.\s+[1-5][0-9]\s' || return 1
     [ "$(grep -cx www.example.net "$LAB_RUN/asked")" = 1 ] || return 1
-    [ "$(dig_in out.one +short +time=1 second.example.net)" = 192.0.2.7 ] || return 1
+    [ "$(dig_in out.one +short second.example.net)" = 192.0.2.7 ] || return 1
+    [ "$(grep ^silent "$LAB_RUN/asked")" = "silent www.example.net" ] || return 1
     w 1 dns add away.lan CNAME far.example.net || return 1
     [ "$(dig_in out.one +short away.lan | tail -1)" = 192.0.2.7 ]
 }

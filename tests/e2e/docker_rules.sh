@@ -118,7 +118,7 @@ in_host 1 nft 'add table inet strict; add chain inet strict pass { type filter h
 test_case "one that leaves no room stops it" wait_for 20 "nothing" broken
 told() { w 1 network status 2>&1 | grep -q 'n1: chain pass of table inet strict drops what goes to and from containers'; }
 test_case "which is told" wait_for 30 "the warning" told
-test_case "by the status, too" grep -qE '^  n1 +chain pass of table inet strict drops' <(w 2 status)
+test_case "by the status, too" wait_for 20 "the warning" unwell '^  n1 +chain pass of table inet strict drops' 2
 w 1 network status 2>&1 | sed -n "s/.*add to its file: \\(nft '.*'\\)$/\\1/p" >"$LAB_RUN/command"
 test_case "the command that is told" in_host 1 bash -e "$LAB_RUN/command"
 test_case "opens it" wait_for 20 "both ways" works
@@ -128,17 +128,17 @@ test_case "which is told no more" wait_for 30 "no warning" quiet
 in_host 1 nft delete table inet strict
 
 # The old iptables, which some kernels lack.
-old() { in_host 1 "$1-legacy" -S "$2" | grep -c -- '--comment wherry -j ACCEPT'; }
+old() { in_host 1 "$1-legacy" -w -S "$2" | grep -c -- '--comment wherry -j ACCEPT'; }
 old_opened() { [ "$(old iptables INPUT) $(old iptables FORWARD) $(old ip6tables FORWARD)" = "3 4 4" ]; }
-if in_host 1 iptables-legacy -P FORWARD DROP 2>/dev/null; then
-    in_host 1 iptables-legacy -P INPUT DROP
-    in_host 1 iptables-legacy -A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT
-    in_host 1 iptables-legacy -A INPUT -p tcp --dport 7400 -j ACCEPT
-    in_host 1 ip6tables-legacy -P FORWARD DROP
+if in_host 1 iptables-legacy -w -P FORWARD DROP 2>/dev/null; then
+    in_host 1 iptables-legacy -w -P INPUT DROP
+    in_host 1 iptables-legacy -w -A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT
+    in_host 1 iptables-legacy -w -A INPUT -p tcp --dport 7400 -j ACCEPT
+    in_host 1 ip6tables-legacy -w -P FORWARD DROP
     test_case "the old iptables have our rules, too" wait_for 30 "all of them" old_opened
     test_case "and all works" wait_for 20 "both ways" eval 'works && inside6'
-    for t in iptables ip6tables; do for c in INPUT FORWARD; do in_host 1 $t-legacy -P $c ACCEPT; done; done
-    in_host 1 iptables-legacy -F
+    for t in iptables ip6tables; do for c in INPUT FORWARD; do in_host 1 $t-legacy -w -P $c ACCEPT; done; done
+    in_host 1 iptables-legacy -w -F
 fi
 
 # firewalld: its table as it makes it (1.3), then with our devices in the zone that accepts all: from

@@ -36,10 +36,10 @@ YAML
 )
 daemon_stop 3
 daemon_start 3 --label zone=b --resource gpu=2
-wait_for 20 "three" members_up 1 3
 load busybox 3
 labelled() { [ "$(w 1 node inspect n3 | jq -r '.[0].labels[] | select(.key == "zone") | .value')" = b ]; }
 wait_for 20 "its label" labelled
+wait_for 20 "three" members_up 3 3
 test_case "a preference is honoured" w 1 deploy -f "$spread"
 test_case "half of the tasks are in the other zone" \
     [ "$(w 1 ps --json spread.web | jq '[.[] | select(.node == "n3")] | length')" = 2 ]
@@ -61,7 +61,7 @@ YAML
 w 1 deploy -d -f "$file" >/dev/null
 two() { [ "$(w 1 ps --json gpu | jq '[.[] | select(.state == "running" and .node == "n3")] | length')" = 2 ]; }
 test_case "two of three find a resource" wait_for 30 "two" two
-test_case "the third waits for one" grep -q 'short of a resource' <(w 1 ps gpu)
+test_case "the third waits for one" wait_for 20 "the reason" eval 'w 1 ps gpu | grep "short of a resource"'
 test_case "why says how many are left" grep -q 'n3.*0 of gpu left, 1 are asked for' <(w 1 why gpu)
 test_case "inspect shows them" [ "$(w 1 node inspect n3 | jq -c '.[0].resources[0] | [.name, .count, .reserved]')" = '["gpu",2,2]' ]
 finish

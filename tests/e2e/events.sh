@@ -18,14 +18,15 @@ services:
   web: {image: "demo/busybox:1", command: ["sh", "-c", "echo hello; exit 3"], deploy: {restart_policy: {condition: none}}}
 YAML
 )
-start=$(date +%s)
+start=$(($(date +%s) + 1))
 sleep 1.1
 w 1 deploy -f "$(app 2)" >/dev/null
 w 1 deploy -d -f "$other" >/dev/null
 failed() { w 2 events blog | grep -q 'task .*blog\.web\.1 .*failed with status 3'; }
 test_case "what happens is told" wait_for 20 "the failure" failed
-w 1 events -f --json >"$LAB_RUN/follow.json" 2>"$LAB_RUN/follow.err" &
+WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" events -f --json >"$LAB_RUN/follow.json" 2>"$LAB_RUN/follow.err" &
 follower=$!
+caught_up 1 3
 text() { w "$1" events --json "${@:2}" | jq -r '"\(.kind) \(.object) \(.text)"'; }
 says_all() { grep -q "$1" <<<"$(text 3)"; }
 test_case "a deploy" says_all '^stack shop deployed, revision 1'
@@ -61,16 +62,17 @@ test_case "a viewer of one stack sees that" scoped
 
 # A follower goes on over what members go through.
 w 1 scale shop.web=3 >/dev/null
-l=$(leader 1)
+roles 1 2 3
 [ "$l" = 1 ] || { daemon_kill "$l"; sleep 3; daemon_start "$l"; }
 wait_for 20 "a leader" has_leader 1
 w 1 scale shop.web=1 >/dev/null
 followed() { jq -s -e 'any(.[]; .text == "scaled from 3 to 1")' "$LAB_RUN/follow.json" >/dev/null; }
 test_case "who follows is told, too" wait_for 20 "it" followed
 gapless() { # all that there is from its first on, and nothing twice
-    local first
-    first=$(head -1 "$LAB_RUN/follow.json" | jq .id)
-    diff <(jq .id "$LAB_RUN/follow.json") <(w 1 events --json | jq --argjson f "$first" 'select(.id >= $f) | .id' | head -"$(wc -l <"$LAB_RUN/follow.json")")
+    local ids first
+    ids=$(jq .id "$LAB_RUN/follow.json") # once: the file still grows
+    first=$(head -1 <<<"$ids")
+    diff <(echo "$ids") <(w 1 events --json | jq --argjson f "$first" 'select(.id >= $f) | .id' | head -"$(wc -l <<<"$ids")")
 }
 test_case "each event once, in order" gapless
 kill $follower 2>/dev/null
@@ -79,7 +81,7 @@ ids() { w 1 events --json | jq -c '[.id, .text]' | md5sum; }
 before=$(w 1 events -n 1 --json | jq .id)
 for n in 1 2 3; do daemon_kill $n; done
 for n in 1 2 3; do daemon_start $n; done
-wait_for 30 "a leader" has_leader 1
+caught_up 1 2 3
 kept() { w 2 events --json | jq -s -e --argjson b "$before" 'any(.[]; .id == $b) and .[0].id == 1' >/dev/null; }
 test_case "all is kept when all were killed" kept
 
@@ -87,11 +89,13 @@ test_case "all is kept when all were killed" kept
 w 1 deploy -f "$(compose talk <<'YAML'
 name: talk
 services:
-  web: {image: "demo/busybox:1", command: ["sh", "-c", "echo first; sleep 3; echo second; sleep 100000"], stop_grace_period: 0s}
+  web: {image: "demo/busybox:1", command: ["sh", "-c", "echo first; until [ -e /go ]; do sleep 0.1; done; sleep 2; echo second; sleep 100000"], stop_grace_period: 0s}
 YAML
 )" >/dev/null
-wrote() { w 1 logs talk.web | grep -q second; }
-wait_for 15 "its lines" wrote
+wrote() { w 1 logs talk.web | grep -q "$1"; }
+wait_for 15 "its first line" wrote first
+w 1 exec talk.web touch /go
+wait_for 15 "its second line" wrote second
 at=$(w 1 logs -t talk.web.1 | awk '/second/ {print $1}')
 test_case "logs since then" [ "$(w 2 logs --since "${at%Z}Z" talk.web.1)" = second ]
 test_case "logs until then" [ "$(w 2 logs --until "$(date -d "${at} - 1 second" -u +%Y-%m-%dT%H:%M:%SZ)" talk.web.1)" = first ]

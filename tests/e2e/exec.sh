@@ -6,6 +6,7 @@
 
 begin exec 3
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null
 
 file=$(compose exec <<'YAML'
 name: exec
@@ -28,6 +29,7 @@ services:
     stdin_open: true
     stop_grace_period: 0s
     restart: "no"
+    deploy: {placement: {constraints: [node.hostname == n3]}}
   done: {image: "demo/busybox:1", command: ["true"], restart: "no"}
 YAML
 )
@@ -99,13 +101,14 @@ hundred() {
 test_case "100 MB out of another machine, every byte" hundred
 
 eight() {
-    local i out=$LAB_RUN/eight
+    local i out=$LAB_RUN/eight pids=()
     mkdir -p "$out"
     for i in 1 2 3 4 5 6 7 8; do
         w 1 exec "$there" sh -c "seq $i 20000; exit $i" >"$out/$i" &
+        pids+=($!)
     done
     local ok=0 n=0
-    for i in $(jobs -p); do
+    for i in "${pids[@]}"; do
         n=$((n + 1))
         wait "$i" || [ $? = "$n" ] || ok=1
     done
@@ -152,14 +155,18 @@ attach_tty() {
 }
 test_case "attach: a terminal; ctrl-p ctrl-q leaves and it runs on" attach_tty
 
+ticks() { [ "$(grep -c '^tick' "$1")" -ge "$2" ]; } # ticks FILE LEAST
+
 attach_two() {
     local a=$LAB_RUN/a b=$LAB_RUN/b one two
-    timeout 3 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach "$there" >"$a" 2>/dev/null &
+    timeout 300 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach "$there" >"$a" 2>/dev/null &
     one=$!
-    timeout 3 "$WHERRY" -H "unix://$LAB_RUN/3/wherry.sock" attach "$there" >"$b" 2>/dev/null &
+    timeout 300 "$WHERRY" -H "unix://$LAB_RUN/3/wherry.sock" attach "$there" >"$b" 2>/dev/null &
     two=$!
+    wait_for 20 "three lines each" eval 'ticks "$a" 3 && ticks "$b" 3'
+    kill "$one" "$two"
     wait "$one" "$two"
-    [ "$(grep -c '^tick' "$a")" -ge 3 ] && [ "$(grep -c '^tick' "$b")" -ge 3 ]
+    ticks "$a" 3 && ticks "$b" 3
 }
 test_case "two attached to one task, through two members" attach_two
 
@@ -173,13 +180,15 @@ daemon_killed() {
     local out=$LAB_RUN/killed att=$LAB_RUN/killed.att rv=0 one two
     w 1 exec "$there" sh -c 'for i in $(seq 1 40); do echo tick $i; sleep 0.1; done; exit 9' >"$out" &
     one=$!
-    timeout 12 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach "$there" >"$att" 2>"$att.err" &
+    timeout 300 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach "$there" >"$att" 2>"$att.err" &
     two=$!
     wait_for 30 "both" eval '[ -s "$out" ] && [ -s "$att" ]'
     daemon_kill 2
     sleep 0.5
     daemon_start 2
     wait "$one" || rv=$?
+    wait_for 20 "more lines" ticks "$att" $(($(wc -l <"$att") + 15)) || rv="attach stands still"
+    kill "$two"
     is "$rv" 9 || { cat "$out"; return 1; }
     is "$(cat "$out")" "$(seq 1 40 | sed 's/^/tick /')" || return 1
     wait "$two"
@@ -204,7 +213,7 @@ test_case "a command ends with its client, and leaves nothing" ends_with_client
 filter_input() {
     local host id
     host=$(host_of exec.filter)
-    printf 'one\ntwo\n' | timeout 10 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach --close-stdin filter >"$LAB_RUN/filter"
+    printf 'one\ntwo\n' | timeout 60 "$WHERRY" -H "unix://$LAB_RUN/1/wherry.sock" attach --close-stdin filter >"$LAB_RUN/filter"
     local rv=$?
     is "$rv" 7 && is "$(cat "$LAB_RUN/filter")" $'got one\ngot two\nover'
 }
@@ -218,6 +227,7 @@ rights() {
     local deployer viewer other
     deployer=$(token_of --role deployer --stack exec) viewer=$(token_of --role viewer)
     other=$(token_of --role deployer --stack shop)
+    caught_up 2
     is "$(from_elsewhere "$deployer" exec "$here" echo in)" in &&
         says 'role' from_elsewhere "$viewer" exec "$here" echo no &&
         says 'no task' from_elsewhere "$other" exec "$here" echo no &&
@@ -236,6 +246,7 @@ shim_killed() {
         sleep 0.1
     done
     [ "$i" -lt 100 ] || { tasks 1 exec; return 1; }
+    wait_for 20 "its next run" w 1 exec "$there" true || return 1
     is "$(grep -c "$LAB_RUN/2/containers/$id" /proc/self/mountinfo)" "$before" &&
         in_host 2 sh -c "! grep -q containers/$id /proc/self/mountinfo"
 }

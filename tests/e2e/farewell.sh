@@ -49,6 +49,7 @@ test_case "back, it takes tasks again" wait_for 30 "activation" active
 test_case "it logs so" wait_for 10 "the line" grep -q 'takes tasks again' "$LAB_RUN/3.log"
 
 w 1 node drain n3 >/dev/null
+caught_up 3
 restart_3
 sleep 2
 test_case "what an operator drained stays so" [ "$(availability)" = drain ]

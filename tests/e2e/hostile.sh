@@ -50,6 +50,7 @@ from_elsewhere() { # from_elsewhere TOKEN ARGUMENTS...
     in_host 9 env WHERRY_HOST="$PREFIX.1" WHERRY_TOKEN="$1" timeout 20 "$WHERRY" "${@:2}"
 }
 deployer=$(w 1 token create -q --role deployer d)
+caught_up 2
 d() { from_elsewhere "$deployer" "$@"; }
 echo planted >"$tmp/file"
 
@@ -93,7 +94,7 @@ w 1 rm over >/dev/null
 inside sh -c 'mkdir /t; mkfifo /t/fifo; truncate -s 8000000000000 /t/holes; mknod /t/device b 8 0; ln -s /t /t/round
     touch "/t/new
 line"; i=0; d=/t; while [ $i -lt 60 ]; do d=$d/deep; i=$((i+1)); done; mkdir -p $d' 2>/dev/null
-w 2 exec box.box.1 sh -c 'while :; do mv /t/fifo /t/other; echo x >/t/fifo; rm /t/fifo; mv /t/other /t/fifo; done' >/dev/null 2>&1 &
+WHERRY_HOST=unix://$LAB_RUN/2/wherry.sock "$WHERRY" exec box.box.1 sh -c 'while :; do mv /t/fifo /t/other; echo x >/t/fifo; rm /t/fifo; mv /t/other /t/fifo; done' >/dev/null 2>&1 &
 swapper=$!
 test_case "pipes, devices, holes, rings and names with line ends are copied out" sh -c 'mkdir "$tmp/t"; for i in 1 2 3; do timeout 20 "$0" -H "unix://$1/1/wherry.sock" container cp box.box:/t - | tar -tf - >"$tmp/list" || exit 1; done' "$WHERRY" "$LAB_RUN"
 test_case "the member answers meanwhile" w 2 ps

@@ -13,6 +13,7 @@ promtool=$top/build/prometheus/usr/bin/promtool
 
 begin http 3
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null
 app=$(compose shop <<'YAML'
 name: shop
 services:
@@ -31,6 +32,7 @@ token() { w 1 token create -q --ttl 1h "$@" 2>/dev/null | tail -1; }
 admin=$(token --role admin)
 viewer=$(token --role viewer)
 scoped=$(token --role viewer --stack shop)
+caught_up 2 3
 
 url=http://127.0.0.1:7480
 # get MEMBER TOKEN PATH [CURL-OPTION...]: the body; ask: the status
@@ -39,7 +41,7 @@ ask() { get "$@" -o /dev/null -w '%{http_code}'; }
 is() { [ "$1" = "$2" ] || { echo "got '$1', wanted '$2'"; return 1; }; }
 
 test_case "it is alive" is "$(get 1 "" /healthz)" ok
-test_case "and ready" is "$(get 2 "" /readyz)" ok
+test_case "and ready" wait_for 20 "it" eval 'is "$(get 2 "" /readyz)" ok'
 test_case "a verb by POST" is "$(get 1 "$viewer" /v1/task.list -d '{"name": "shop"}' | jq '.tasks | length')" 3
 test_case "by GET" is "$(get 1 "$viewer" '/v1/task.list?name=shop.web.1' | jq -r '.tasks[0].name')" shop.web.1
 test_case "as a member has it, without the leader" is "$(get 3 "$viewer" '/v1/service.list?stale=1' | jq '.services | length')" 2
@@ -132,8 +134,11 @@ known() { # what the manual and the dashboard name is there
     done
 }
 of() { metrics "$1" | awk -v k="$2" '$1 == k {print $2}'; }
-test_case "who leads" is "$(for n in 1 2 3; do of $n wherry_raft_is_leader; done | sort | tr -d '\n')" 001
-test_case "tasks by their state" is "$(of 2 'wherry_tasks{state="running"}')" 2
+one_leads() { is "$(for n in 1 2 3; do of $n wherry_raft_is_leader; done | sort | tr -d '\n')" 001; }
+two_run() { is "$(of 2 'wherry_tasks{state="running"}')" 2; }
+w 1 scale shop.web=2 >/dev/null # waits for the restart above
+test_case "who leads" wait_for 20 "one leader" one_leads
+test_case "tasks by their state" wait_for 20 "two tasks" two_run
 node=$(get 1 "$viewer" '/v1/task.list?name=shop.web.1' | jq -r '.tasks[0].node' | tr -d n)
 memory() { [ "$(of "$node" 'wherry_container_memory_bytes{stack="shop",service="web",task="shop.web.1"}')" -gt 10000 ]; }
 test_case "what a container takes" wait_for 10 "its memory" memory

@@ -54,7 +54,7 @@ test_case "is bound to what n1 has" [ "$(digest)" = "docker.io/demo/busybox@$one
 test_case "which is not what n2 has" [ "$one" != "sha256:$two" ]
 test_case "all three run it" wait_for 40 "three tasks" running_is 1 app.web 3
 test_case "n2 and n3 too" bits_are "- - -"
-test_case "the same through n2 changes nothing" grep -q 'Nothing to do' <(w 2 deploy -f "$(app 3)")
+test_case "the same through n2 changes nothing" grep -q 'Nothing to do' <<<"$(w 2 deploy -f "$(app 3)")"
 test_case "a plan through n2 neither" grep -q 'No changes' <(w 2 plan -f "$(app 3)")
 test_case "with --pull nobody answers, and what is here is used" says 'what the members have under that name is used' \
     eval 'w 2 deploy --pull -f "$(app 3)" && false'

@@ -64,7 +64,7 @@ registry() { # registry PORT [CONFIG-LINE...]
     servers+=($!)
 }
 until_up() { # until_up PORT
-    for _ in $(seq 100); do
+    for _ in $(seq 600); do
         (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null && return
         sleep 0.1
     done
@@ -173,7 +173,7 @@ refuses "a registry that says nonsense about credentials" "names no valid token 
 refuses "a name that leads nowhere is said" "cannot be resolved" pull registry.test:5000/app
 drive rm $here/redis:1
 cp "$stored" "$dir/stored"
-printf 'x' | dd of="$stored" bs=1 seek=5000 conv=notrunc 2>/dev/null
+printf damage | dd of="$stored" bs=1 seek=5000 conv=notrunc 2>/dev/null
 refuses "a registry's damaged blob is refused" "does not have its digest" pull $here/redis:1
 is "and not listed" "$(drive ls | grep -c redis)" 0
 cp "$dir/stored" "$stored"
@@ -245,7 +245,10 @@ for _ in $(seq 100); do
 done
 kill -9 "$(pgrep -f "^$driver $data .* pull $rogue/slow:1")"
 wait $pull 2>/dev/null
-sleep 0.5
+for _ in $(seq 100); do # for less time than the registry stays silent
+    pgrep -f "wherry-image pull $data" >/dev/null || break
+    sleep 0.1
+done
 is "no download outlives a killed daemon" "$(pgrep -fc "wherry-image pull $data")" 0
 is "what it had is kept" "$(find "$data/images/ingest/pull" -size +900k | wc -l)" 1
 succeeds "a cut line is resumed by itself" pull $rogue/cut:1

@@ -49,7 +49,8 @@ layers() { find "$data/images/layers" -mindepth 1 -maxdepth 1 | wc -l; }
 flip() {
     local size time
     size=$(stat -c %s "$1") time=$(stat -c %y "$1")
-    printf 'X' | dd of="$1" bs=1 seek=$((size / 2)) conv=notrunc status=none
+    tail -c +$((size / 2 + 1)) "$1" | head -c 1 | tr '\000-\377' '\200-\377\000-\177' |
+        dd of="$1" bs=1 seek=$((size / 2)) conv=notrunc status=none
     touch -d "$time" "$1"
 }
 

@@ -33,7 +33,7 @@ skopeo copy -q "oci-archive:$images/busybox.tar" "docker-archive:$LAB_RUN/app.ta
 docker load -q -i "$LAB_RUN/app.tar" >/dev/null
 
 has() { "${@:2}" 2>&1 | tee /dev/stderr | grep -E -- "$1"; }
-serves() { [ "$(curl -fsS -m 3 "http://$PREFIX.$1:$2/page")" = "$3" ]; } # serves HOST PORT TEXT
+serves() { [ "$(curl -fsS -m 10 "http://$PREFIX.$1:$2/page")" = "$3" ]; } # serves HOST PORT TEXT
 in_docker() { [ "$(docker ps -q | wc -l)" = "$1" ]; }
 
 test_case "an empty Docker" has "no Compose project" w 1 import

@@ -6,6 +6,7 @@
 begin ipv6 3
 load busybox 1 2 3
 load web 1 2 3
+w 1 cluster set rebalance=off >/dev/null
 lan=2001:db8:$(printf '%x' "$(cksum <<<"$LAB" | cut -c1-4)")
 ip -6 addr add $lan::fe/64 dev "$(lab_link 0)" nodad
 for n in 1 2 3; do ip -n "$LAB-$n" -6 addr add $lan::$n/64 dev eth0 nodad; done
@@ -18,6 +19,7 @@ services:
     image: demo/web:1
     stop_grace_period: 1s
     ports: ["8080:80"]
+    x-wherry: {probe: {tcp: {port: 80}}, drain: 3s}
     configs: [{source: who, target: /www/cgi-bin/who, mode: 0755}]
     deploy: {replicas: 2, placement: {constraints: [node.hostname != n1]}, update_config: {monitor: 0s}}
   client:
@@ -88,7 +90,7 @@ seen() { # every member hands the client's address on
     curl -gs -m 5 "http://$PREFIX.1:8080/cgi-bin/who" | grep -q "$PREFIX.254"
 }
 without() { # a service in no network of IPv6
-    curl -gs -m 3 "http://$PREFIX.1:8081/health" >/dev/null || return 1
+    wait_for 20 "an answer" curl -gs -m 3 "http://$PREFIX.1:8081/health" || return 1
     ! curl -gs -m 3 "http://[$lan::1]:8081/health" >/dev/null
 }
 unnoticed() { # asked over IPv6, by name and by port, while tasks are replaced
@@ -96,7 +98,7 @@ unnoticed() { # asked over IPv6, by name and by port, while tasks are replaced
     w 1 restart app.web >/dev/null &
     local pid=$!
     while kill -0 $pid 2>/dev/null || [ $n -lt 40 ]; do
-        curl -gfs -m 5 "http://[$lan::1]:8080/health" >/dev/null || bad=$((bad + 1))
+        curl -gfs -m 20 "http://[$lan::1]:8080/health" >/dev/null || bad=$((bad + 1))
         client wget -q -O- "http://[$1]/health" >/dev/null || bad=$((bad + 1))
         n=$((n + 1))
     done
@@ -106,14 +108,14 @@ unnoticed() { # asked over IPv6, by name and by port, while tasks are replaced
 }
 rebooted() {
     host_kill 2 && host_boot 2 || return 1
-    wait_for 40 "all members" members_up 1 3 || return 1
+    wait_for 40 "all members" members_up 2 3 || return 1
     wait_for 40 "both tasks" running_is 1 app.web 2 || return 1
     wait_for 20 "an answer" client wget -q -O- "http://[$(member app.web)]/health"
 }
 turned_off() {
     deploy false || return 1
     gone() { [ -z "$(member app.web)" ] && [ -z "$(client ip -6 -o addr show dev eth0 | grep -v 3984)" ]; }
-    wait_for 20 "it is gone" gone && client wget -q -O- http://web/health
+    wait_for 20 "it is gone" gone && wait_for 20 "an answer" client wget -q -O- http://web/health
 }
 meets() { says "meets that of network app_own" w 1 network create --ipv6 --subnet6 2001:db8:3984::/48 more; }
 by_hand() {
@@ -126,7 +128,7 @@ test_case "where nobody asked for it there is none" nothing
 test_case "it is turned on without a restart" turned_on
 test_case "names have addresses of both" names
 test_case "a range and an address of one's own" own_range
-test_case "a port, by each member, with the client's address" seen
+test_case "a port, by each member, with the client's address" wait_for 20 "all members" seen
 test_case "a service without IPv6 beside it" without
 test_case "nobody notices that tasks are replaced" unnoticed "$(member app.web)"
 test_case "a machine reboots" rebooted

@@ -33,7 +33,8 @@ while kill -0 $pid 2>/dev/null; do
     n=$(w 2 ps --json count.add 2>/dev/null | jq '[.[] | select(.id != 0 and .state != "complete")] | length')
     [ "${n:-0}" -gt $most ] && most=$n
 done
-test_case "a job's deploy waits for its end" wait $pid
+wait $pid # in this shell: only it can
+test_case "a job's deploy waits for its end" [ $? = 0 ]
 test_case "five completions" is count.add complete 5
 test_case "two at once, never more" [ "$most" = 2 ]
 test_case "it succeeded" is count.add state succeeded
@@ -113,13 +114,16 @@ kept() { [ "$(w 1 job ls --json cron.tick | jq '.[0].runs | length')" -le 4 ] &&
 fourth() { [ "$(job cron.tick number)" -ge 5 ]; }
 wait_for 30 "a fifth" fourth
 test_case "of which the last are kept" wait_for 10 "three" kept
-test_case "with their logs" [ "$(w 2 logs cron.tick | grep -c tick)" -ge 2 ]
+test_case "with their logs" wait_for 20 "two lines" eval '[ "$(w 2 logs cron.tick | grep -c tick)" -ge 2 ]'
 test_case "one that still runs has the next skipped" wait_for 30 "skipped" at_least cron.long skipped 1
 test_case "and goes on alone" [ "$(runs cron.long running)" = 1 ]
 test_case "or is replaced by it" wait_for 30 "replaced" at_least cron.next canceled 1
-berlin=$(TZ=Europe/Berlin date -d "tomorrow 03:30" +%s)
-[ "$(TZ=Europe/Berlin date +%H%M)" -lt 0330 ] && berlin=$(TZ=Europe/Berlin date -d "03:30" +%s)
-test_case "a time of day in its zone" [ "$(w 1 job ls --json cron.night | jq '.[0].next_ms / 1000')" = "$berlin" ]
+tonight() {
+    local day=tomorrow
+    [ "$(TZ=Europe/Berlin date +%H%M)" -ge 0330 ] || day=today
+    [ "$(w 1 job ls --json cron.night | jq '.[0].next_ms / 1000')" = "$(TZ=Europe/Berlin date -d "$day 03:30" +%s)" ]
+}
+test_case "a time of day in its zone" wait_for 5 "03:30 to pass" tonight
 w 1 stop cron.tick >/dev/null
 before=$(job cron.tick number)
 sleep 5
@@ -131,17 +135,15 @@ test_case "a run can be ended" w 1 job stop cron.long
 test_case "which is told" wait_for 10 "canceled" at_least cron.long canceled 1
 
 # The leader dies: no time is lost, none comes twice.
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 host_kill "$l"
 due() { w "$f" job ls --json cron.tick | jq -r '.[0].runs[] | .scheduled_ms'; }
-wait_for 20 "another leader" has_leader "$f"
-sleep 4
-test_case "after the leader's death it goes on" wait_for 20 "a run" \
-    bash -c "[ \$(( \$(date +%s%3N) - $(due | tail -1) )) -lt 6000 ]"
+died=$(date +%s%3N)
+goes_on() { [ "$(due | tail -1)" -gt $((died + 2000)) ]; }
+test_case "after the leader's death it goes on" wait_for 20 "a run" goes_on
 test_case "no time twice" [ -z "$(due | sort | uniq -d)" ]
 host_boot "$l"
-wait_for 30 "three" members_up "$f" 3
+wait_for 30 "three" members_up "$l" 3
 w "$f" rm cron >/dev/null
 
 # --- on every node --------------------------------------------------------------------------------

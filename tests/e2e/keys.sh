@@ -23,7 +23,7 @@ joins() { # joins N VIA
     token=$(w "$2" token -q) && w "$1" join "$PREFIX.$2" --token "$token"
 }
 
-test_case "every member has the cluster key" all_have 1
+test_case "every member has the cluster key" wait_for 20 "generation 1" all_have 1
 test_case "only root may read it" private 2
 test_case "the CA's key is on no disk in plain" no_plain_keys
 test_case "a backup is made" w 2 backup "$LAB_RUN/one.backup"

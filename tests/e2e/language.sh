@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 begin language 2
 load busybox 1 2
+w 1 cluster set rebalance=off >/dev/null
 
 # demo/checked:1 is busybox with a HEALTHCHECK.
 dir=$LAB_RUN/image blobs=$LAB_RUN/image/blobs/sha256
@@ -223,6 +224,7 @@ YAML
 )
 test_case "services with hooks deploy" w 1 deploy -f "$file"
 test_case "post_start has run by then, in order" [ "$(xargs <"$LAB_RUN/out/log")" = "first 7 second" ]
+wait_for 20 "its server" finds hook.good 127.0.0.1 good-1
 test_case "a pre_stop that hangs does not prevent the stop" w 1 stop hook
 test_case "and is named" prints 'pre_stop: did not end' w 1 events hook
 test_case "pre_stop runs while the program does" grep -q good-1 "$LAB_RUN/out/log"

@@ -24,8 +24,7 @@ voters_are() { [ "$(w "$1" node ls --json | jq '[.[] | select(.votes)] | length'
 wait_for 20 "three voters" voters_are 1 3
 
 # --- a planned stop: the others need not miss the leader first ------------------------------------
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 term() { w "$1" status --json | jq '.[0].term'; }
 before=$(term "$f")
 daemon_stop "$l"
@@ -34,17 +33,16 @@ other() { [ -n "$(leader "$f")" ] && [ "$(leader "$f")" != "$l" ]; }
 test_case "another one leads" wait_for 20 "a leader" other
 test_case "one term later" [ "$(term "$f")" = $((before + 1)) ]
 daemon_start "$l"
+caught_up "$l"
 test_case "it comes back" wait_for 20 "three" members_up "$f" 3
 test_case "one that does not lead just stops" daemon_stop "$l"
 daemon_start "$l"
+caught_up "$l"
 wait_for 20 "three" members_up "$f" 3
 wait_for 20 "three voters" voters_are "$f" 3
 
-wait_for 20 "its leader" has_leader 1
-
 # --- leave ----------------------------------------------------------------------------------------
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 test_case "who leaves is told what it costs" says 'Without n. the cluster has 1 voter, of which 1 must be up.*now 1 more may be lost' w "$l" leave
 test_case "and stays" names_are "$f" "n1 n2 n3"
 test_case "the leader leaves" w "$l" leave --yes
@@ -72,8 +70,8 @@ test_case "its containers rank as the others' do" eval '[ -n "$(ranks "$l")" ] &
 
 # --- a dead one's place ---------------------------------------------------------------------------
 wait_for 20 "three voters" voters_are "$f" 3
-l=$(leader "$f")
-d=$(follower 1 2 3)
+roles 1 2 3
+d=$f
 host_kill "$d"
 rm -rf "${LAB_DATA:?}/$d"
 host_boot "$d"
@@ -97,8 +95,7 @@ test_case "a name that is in use is refused" says "n$l.*is up.*--name" w 9 join 
 test_case "and not replaced" says "n$l.*is up" w 9 join --replace "$PREFIX.$l" --token "$token"
 
 # --- two members, the voter leaves ----------------------------------------------------------------
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 test_case "one leaves" w "$f" leave --yes
 rest=$(seq 3 | grep -vE "^($l|$f)\$")
 wait_for 20 "one voter" voters_are "$l" 1

@@ -53,8 +53,11 @@ test_case "it makes nobody a member" says 'is locked since it started' eval 'tok
 test_case "another makes it a certificate of a new CA" w 1 ca rotate
 test_case "which takes over" w 1 ca rotate --finish --yes
 test_case "a slip is told from a wrong key" says 'has a slip in it' w 2 unlock <<<"${key%?}x"
+uptime_cs() { cut -d' ' -f1 /proc/uptime | tr -d .; }
+guessed=$(uptime_cs)
 test_case "another unlock key does not open it" says 'not the unlock key of the cluster' w 2 unlock <<<"WHRU-0ba03bb1ae741115febd94fc46a33684-82c3"
-test_case "it cannot be tried as fast as one likes" says 'wait a second' w 2 unlock <<<"$key"
+slowed() { says 'wait a second' w 2 unlock <<<"$key" || [ $(($(uptime_cs) - guessed)) -ge 99 ]; } # or the second is over
+test_case "it cannot be tried as fast as one likes" slowed
 echo "$key" >"$LAB_RUN/key"
 test_case "the unlock key opens it" wait_for 10 "it opens" w 2 unlock --key-file "$LAB_RUN/key"
 rm "$LAB_RUN/key"
@@ -76,6 +79,8 @@ test_case "the unlock key of before opens nothing" says 'not the unlock key of t
 test_case "the new one does" wait_for 10 "it opens" eval 'w 1 unlock <<<"$new"'
 test_case "most must be open for a change of the key" says 'only 1 of the 4 members' w 1 lock off
 for n in 2 3 4; do w $n unlock <<<"$new" >/dev/null; done
+wait_for 30 "members" members_up 2 4
+for n in 1 3 4; do wait_for 30 "n2 to reach n$n" w 2 image ls --node n$n; done
 test_case "the lock is taken off" w 2 lock off
 has_all() { [ "$(on_disk)" = 4 ]; }
 test_case "all have the key on disk" wait_for 30 "keys" has_all

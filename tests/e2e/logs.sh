@@ -14,24 +14,28 @@ services:
     image: demo/busybox:1
     command: ["sh", "-c", "sleep 2; for i in $$(seq 1 25000); do echo line $$i; [ $$((i % 100)) -ne 0 ] || sleep 0.03; done; echo done; sleep 1000"]
     stop_grace_period: 0s
+    x-wherry: {failover: never}
     logging: {driver: json-file, options: {max-size: 128k, max-file: "20"}}
     deploy: {placement: {constraints: ["node.hostname == n2"]}}
   small:
     image: demo/busybox:1
     command: ["sh", "-c", "for i in $$(seq 1 5000); do echo small $$i; done; sleep 1000"]
     stop_grace_period: 0s
+    x-wherry: {failover: never}
     logging: {options: {max-size: 16k, max-file: "2"}}
     deploy: {placement: {constraints: ["node.hostname == n2"]}}
   silent:
     image: demo/busybox:1
     command: ["sh", "-c", "while :; do echo noise; sleep 0.1; done"]
     stop_grace_period: 0s
+    x-wherry: {failover: never}
     logging: {driver: none}
     deploy: {placement: {constraints: ["node.hostname == n2"]}}
   greedy:
     image: demo/busybox:1
     command: ["sh", "-c", "sleep 1; sh -c 'x=a; while :; do x=$$x$$x; done'; echo lived on; sleep 1000"]
     stop_grace_period: 0s
+    x-wherry: {failover: never}
     deploy: {placement: {constraints: ["node.hostname == n2"]}, resources: {limits: {memory: 20M}}}
 YAML
 )
@@ -73,9 +77,11 @@ limits() {
 test_case "as many files, as large as asked for" limits
 
 silent() {
-    local out
-    out=$(timeout 3 env WHERRY_HOST="unix://$LAB_RUN/1/wherry.sock" "$WHERRY" attach silent 2>&1)
-    [ -z "$(w 1 logs logs.silent 2>"$LAB_RUN/silent.err")" ] && grep -q 'are empty' "$LAB_RUN/silent.err" && grep -q noise <<<"$out" || { echo "$out"; return 1; }
+    local out=$LAB_RUN/attached
+    WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" attach silent >"$out" 2>&1 &
+    wait_for 20 "its output" grep -q noise "$out"
+    kill $!
+    [ -z "$(w 1 logs logs.silent 2>"$LAB_RUN/silent.err")" ] && grep -q 'are empty' "$LAB_RUN/silent.err" && grep -q noise "$out" || { cat "$out"; return 1; }
 }
 test_case "a log that is thrown away; who is attached sees it" silent
 

@@ -5,6 +5,7 @@
 
 begin lost 3
 load busybox 1 2 3
+w 1 cluster set rebalance=off >/dev/null
 
 file=$(compose app <<'YAML'
 name: app
@@ -54,14 +55,13 @@ every_answers() { # every_answers MEMBER
 }
 
 test_case "deploy" w 1 deploy -f "$file"
-test_case "nine processes" really_in_all 9
+test_case "nine processes" wait_for 20 "nine" really_in_all 9
 
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 host_kill "$f"
 test_case "a host is killed, its tasks run elsewhere" wait_for 30 "six" web_whole "$l" "n$f"
 test_case "who asks the global service never meets the dead one" wait_for 10 "answers" every_answers "$l"
-test_case "it is shown as down" wait_for 10 "down" grep -q down <(w "$l" node ls)
+test_case "it is shown as down" wait_for 10 "down" eval 'w "$l" node ls | grep down'
 test_case "the status has it on top, with what to do" unwell "^  n$f +down for" "$l"
 test_case "and what more may be lost" unwell '2 of 3 voters are up: the loss of one more stops changes' "$l"
 host_boot "$f"
@@ -70,8 +70,7 @@ test_case "without duplicates" wait_for 30 "nine processes" really_in_all 9
 test_case "the global service is whole again" wait_for 30 "three" running_is "$l" app.every 3
 test_case "and answers" wait_for 10 "answers" every_answers "$f"
 
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 host_kill "$l"
 test_case "the leader's host is killed, its tasks run elsewhere" wait_for 40 "six" web_whole "$f" "n$l"
 host_boot "$l"
@@ -79,8 +78,8 @@ test_case "it comes back too" wait_for 30 "up" members_up "$f" 3
 test_case "without duplicates again" wait_for 30 "nine processes" really_in_all 9
 
 # Its link is cut and heals: its containers ran on meanwhile, the surplus ends.
-f=$(follower 1 2 3)
-l=$(leader "$f")
+wait_for 30 "the global service" running_is 1 app.every 3
+roles 1 2 3
 before=$(really "$f")
 host_cut "$f"
 test_case "a link is cut, the others take over" wait_for 30 "six" web_whole "$l" "n$f"

@@ -48,13 +48,12 @@ for t in web.1 web.2; do
 done
 test_case "so is one with an address of its own" wait_for 10 "an answer" get "$PREFIX.150"
 test_case "they reach each other there" w 1 exec home.web.1 wget -q -O /dev/null "http://$(lan_of web.2)/"
-test_case "the cluster's network is there, too" w 1 exec home.client.1 wget -q -O /dev/null http://web/
-test_case "and its names" w 1 exec home.web.1 wget -q -O /dev/null http://fixed/
+test_case "the cluster's network is there, too" wait_for 20 "an answer" w 1 exec home.client.1 wget -q -O /dev/null http://web/
+test_case "and its names" wait_for 20 "an answer" w 1 exec home.web.1 wget -q -O /dev/null http://fixed/
 for n in 1 2; do
     test_case "the published port of n$n" wait_for 10 "an answer" get "$PREFIX.$n:8080"
 done
-in_host 1 curl -fs -m 3 -o /dev/null "http://127.0.0.1:8080/"
-test_case "the machine's own localhost" in_host 1 curl -fs -m 3 -o /dev/null "http://127.0.0.1:8080/"
+test_case "the machine's own localhost" wait_for 20 "an answer" in_host 1 curl -fs -m 3 -o /dev/null "http://127.0.0.1:8080/"
 
 # What it is to others outside.
 python3 -c "
@@ -82,12 +81,12 @@ test_case "and is there at once" wait_for 5 "an answer" get "$PREFIX.150"
 
 at=${to#n}
 daemon_kill "$at"
-test_case "without a daemon it is still there" get "$PREFIX.150"
+test_case "without a daemon it is still there" wait_for 20 "an answer" get "$PREFIX.150"
 daemon_start "$at"
 host_kill "$at"
 host_boot "$at"
 test_case "after a reboot it is back" wait_for 60 "an answer" get "$PREFIX.150"
-test_case "as are the others" wait_for 60 "an answer" get "$(lan_of web.1)"
+test_case "as are the others" wait_for 60 "an answer" eval 'get "$(lan_of web.1)"'
 
 kind() { w 1 network ls | grep -q "home_lan .*macvlan" && w 1 network inspect home_lan | jq -e '.[0].lan.gateway == "'"$PREFIX.254"'" and (.[0].members | length == 3)' >/dev/null; }
 test_case "lists say what it is" wait_for 20 "the list" kind

@@ -9,8 +9,8 @@ w 1 cluster set rebalance=off >/dev/null
 host_net 9
 laptop() { in_host 9 env -u WHERRY_HOST -u WHERRY_TOKEN -u XDG_CONFIG_HOME -u XDG_CACHE_HOME HOME="$LAB_DATA/home" "$WHERRY" "$@"; }
 mkdir -p "$LAB_DATA/home"
-laptop login "$PREFIX.2" --name admin --token "$(w 1 token create -q root)" >/dev/null
-laptop login "$PREFIX.2" --name ci --token "$(w 1 token create -q --role deployer --stack shop --stack blog ci)" >/dev/null
+laptop login "$PREFIX.2" --name admin --token "$(w 2 token create -q root)" >/dev/null
+laptop login "$PREFIX.2" --name ci --token "$(w 2 token create -q --role deployer --stack shop --stack blog ci)" >/dev/null
 
 put() { mkdir -p "${1%/*}" && echo "$2" >"$1.new" && mv "$1.new" "$1"; } # as editors do it
 project() { # project FOLDER: standard input is its services

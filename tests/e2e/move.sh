@@ -46,14 +46,12 @@ started_once() { w 2 ps --json | jq -e '[.[] | .run] | max == 1'; }
 test_case "deploy" w 1 deploy -f "$file"
 test_case "the network works" net_works
 
-f=$(follower 1 2 3)
-l=$(leader 1)
+roles 1 2 3
 move "$f" "$PREFIX.$((100 + f))"
 test_case "a member moves, the others see it" moved "$l" "$f" "$PREFIX.$((100 + f))"
 test_case "and reach its containers" net_works
 
-l=$(leader 1)
-f=$(follower 1 2 3)
+roles 1 2 3
 move "$l" "$PREFIX.$((100 + l))"
 test_case "the leader moves" moved "$f" "$l" "$PREFIX.$((100 + l))"
 test_case "and the network follows" net_works
