@@ -49,7 +49,8 @@ container() { # container SERVICE: the group of its task
 stop() { # off or reboot, as a machine does when it is asked to
     sync
     mount -o remount,ro /data 2>/dev/null
-    poweroff -f
+    echo "DONE" # only now: the host cuts the power when it reads this
+    sleep 600
 }
 
 runtime_tests() {
@@ -169,12 +170,10 @@ case $1 in
 first) first ;;
 builds)
     builds
-    echo "DONE"
     stop
     ;;
 cut)
     again "after a power cut" 2
-    echo "DONE"
     stop
     ;;
 reboot)
@@ -182,7 +181,6 @@ reboot)
     test_case "the stack goes" $w rm shop
     # shellcheck disable=SC2016
     test_case "and nothing of it stays in the cgroups" wait_for 30 bash -c '[ -z "$(find /sys/fs/cgroup -type d -path "*t[0-9]*")" ]'
-    echo "DONE"
     stop
     ;;
 esac

@@ -31,7 +31,7 @@ boot() {
     qemu-system-x86_64 -M q35 -accel tcg,thread=multi -cpu max -smp 2 -m 1024 -nodefaults \
         -no-user-config -display none -no-reboot -serial "file:$log.$stage" -kernel "$vm/vmlinuz" \
         -initrd "$vm/initrd.gz" \
-        -append "console=ttyS0 quiet mitigations=off panic=-1 stage=$stage" "${drives[@]}" </dev/null &
+        -append "console=ttyS0 quiet no_timer_check mitigations=off panic=-1 stage=$stage" "${drives[@]}" </dev/null &
     pid=$!
 }
 
