@@ -59,6 +59,8 @@ host_net() {
     ip -n "$LAB-$1" addr add "$PREFIX.$1/24" dev eth0
     ip -n "$LAB-$1" link set eth0 up
     ip -n "$LAB-$1" route add default via "$PREFIX.254"
+    local address
+    for address in ${LAB_UNREACHABLE:-}; do ip -n "$LAB-$1" rule add to "$address" priority 32765 unreachable; done
 }
 
 host_up() { # host_up N [DAEMON-OPTION...]

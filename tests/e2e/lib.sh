@@ -14,6 +14,8 @@ WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 images=$top/build/images
 passed=0 failed=0
 WAIT_FACTOR=4 # a busy machine makes a test slower, not red
+# Hosts of tests do not ask this machine's name servers: a lookup of a public registry fails at once.
+LAB_UNREACHABLE=$(awk '$1 == "nameserver" && $2 ~ /^[0-9.]+$/ {print $2}' /etc/resolv.conf)
 
 # LAB_SUFFIX keeps runs apart that go on at the same time.
 begin() { # begin NAME HOSTS
