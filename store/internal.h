@@ -89,6 +89,17 @@ void row_decode(enum table table, sqlite3_stmt *stmt, void *ret_row);
 /* Check that every row of @sql decodes and has the id and columns that its record says. */
 int rows_verify(struct sql *sql, struct err *err);
 
+/* --- secret_keys.c: for rows.c, whose callers see a secret with its key ---------------------- */
+
+/* Store the key apart if the level allows, and then clear it in @borrowed without freeing it. */
+void secret_key_put(struct store *store, struct content *borrowed);
+
+/* Give a decoded row its key, if that is stored apart. */
+void secret_key_fill(struct store *store, struct content *content);
+
+/* Delete the key of secret @id. It need not be there. */
+void secret_key_drop(struct store *store, int64_t id);
+
 /* --- mentions.c: which rows name a thing ----------------------------------------------------- */
 
 /* What a row may name; a thing of the state by the name of its row. */

@@ -181,12 +181,14 @@ void row_decode(enum table table, sqlite3_stmt *stmt, void *ret_row)
     check(decode_column(table, stmt, 0, ret_row, NULL) == 0);
 }
 
-static int take_one(enum table table, sqlite3_stmt *stmt, void *ret_row)
+static int take_one(struct store *store, enum table table, sqlite3_stmt *stmt, void *ret_row)
 {
     if (!sql_step(stmt))
         return ERR_NOTFOUND;
     row_decode(table, stmt, ret_row);
     sql_reset(stmt);
+    if (table == TABLE_CONTENT)
+        secret_key_fill(store, ret_row);
     return 0;
 }
 
@@ -194,7 +196,7 @@ int store_get(struct store *store, enum table table, int64_t id, void *ret_row)
 {
     sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_GET);
     sql_int(stmt, 1, id);
-    return take_one(table, stmt, ret_row);
+    return take_one(store, table, stmt, ret_row);
 }
 
 int store_find(struct store *store, enum table table, const char *name, void *ret_row)
@@ -202,7 +204,7 @@ int store_find(struct store *store, enum table table, const char *name, void *re
     check(table_info(table)->named);
     sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_FIND);
     sql_text(stmt, 1, name);
-    return take_one(table, stmt, ret_row);
+    return take_one(store, table, stmt, ret_row);
 }
 
 void row_put(struct store *store, enum table table, const void *row)
@@ -210,7 +212,13 @@ void row_put(struct store *store, enum table table, const void *row)
     const struct table_info *info = table_info(table);
     cleanup_buf struct buf record = BUF_INIT;
     cleanup_free char *name = row_name(table, row);
+    struct content content;
     check(int_at(row, info->id) > 0);
+    if (table == TABLE_CONTENT) {
+        content = *(const struct content *)row;
+        secret_key_put(store, &content);
+        row = &content;
+    }
     record_encode(info->type, row, &record);
     sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_PUT);
     sql_int(stmt, 1, int_at(row, info->id));
@@ -229,6 +237,8 @@ void row_delete(struct store *store, enum table table, int64_t id)
     sql_int(stmt, 1, id);
     sql_run(stmt);
     mentions_drop(store, table, id);
+    if (table == TABLE_CONTENT)
+        secret_key_drop(store, id);
 }
 
 /* --- many rows ----------------------------------------------------------------------------- */
@@ -273,6 +283,8 @@ void store_list(struct store *store, enum table table, enum column column, int64
     if (column != BY_NONE)
         sql_int(stmt, 1, value);
     rows_take(table, stmt, ret_rows, ret_n);
+    for (size_t i = 0; table == TABLE_CONTENT && i < *ret_n; i++)
+        secret_key_fill(store, *(struct content **)ret_rows + i);
 }
 
 void rows_of_word(struct store *store, enum table table, int64_t word, void *ret_rows,

@@ -49,9 +49,10 @@ enum {
     X(SERVICE_OF_STACK, "SELECT 1 FROM service WHERE stack_id = ?1 LIMIT 1")                       \
     X(REVISION_FIND, "SELECT record FROM revision WHERE service_id = ?1 AND revision = ?2")        \
     X(CONTENT_BETWEEN, "SELECT id FROM content WHERE name >= ?1 AND name <= ?2 ORDER BY id")       \
-    X(CONTENT_SECRETS,                                                                             \
-      "SELECT record FROM content WHERE +name BETWEEN 'secret ' AND 'secret ~' ORDER BY id")       \
-    X(CONTENT_REWRITE, "UPDATE content SET record = ?2 WHERE id = ?1")                             \
+    X(SECRET_KEY_GET, "SELECT generation, sealed FROM secret_key WHERE id = ?1")                   \
+    X(SECRET_KEY_ADD, "INSERT INTO secret_key VALUES(?1, ?2, ?3)")                                 \
+    X(SECRET_KEY_SET, "UPDATE secret_key SET generation = ?2, sealed = ?3 WHERE id = ?1")          \
+    X(SECRET_KEY_DROP, "DELETE FROM secret_key WHERE id = ?1")                                     \
     X(MENTION_PUT, "INSERT OR IGNORE INTO temp.mention(word, id) VALUES(?1, ?2)")                  \
     X(MENTION_DROP, "DELETE FROM temp.mention WHERE id = ?1")                                      \
     X(MENTION_ALL, "SELECT id FROM temp.mention WHERE word = ?1 ORDER BY id")                      \
