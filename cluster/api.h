@@ -348,6 +348,9 @@ struct node_set_request {
     char *name;
     char *availability; /* "active", "pause", "drain" */
     bool yes;           /* whatever it costs */
+    bool set_labels;
+    struct pair *labels; /* besides those of its daemon's options */
+    size_t labels_n;
 } RECORD(node_set_request);
 
 /* A change that would cost more than the member it is about is made only with `yes`; else the
@@ -401,8 +404,9 @@ struct deploy_request {
     char *project; /* identity of where the file is */
     bool adopt;
     bool prune;
-    bool pull;  /* ask registries what the images' names stand for now */
-    bool brief; /* of a plan: services only, not what becomes of each task */
+    bool pull;             /* ask registries what the images' names stand for now */
+    bool brief;            /* of a plan: services only, not what becomes of each task */
+    int64_t next_revision; /* ERR_CONFLICT unless the stack would get this one; 0: any */
     struct deploy_spec *services;
     size_t services_n;
     char **networks; /* short names */

@@ -77,12 +77,14 @@ struct volume_request {
     size_t options_n;
     struct pair *labels;
     size_t labels_n;
+    bool row_only; /* only in the state: the first task that mounts it gives it a home */
 } RECORD(volume_request);
 
 struct volume_remove_request {
     char *node;
     char *volume;
-    bool force; /* also when services of the cluster have their data in it */
+    bool force;    /* also when services of the cluster have their data in it */
+    bool row_only; /* only from the state, for one that has no folder; @node is its home */
 } RECORD(volume_remove_request);
 
 struct volume_prune_request {

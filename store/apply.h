@@ -154,6 +154,11 @@ void service_mark_removed(struct apply *apply, struct service *service);
 /* Delete a stack that has no service left, with its networks. Does nothing when it has one. */
 void stack_collect(struct apply *apply, int64_t stack_id);
 
+/* True for the @labels of a network, config or secret that `docker stack deploy` made for @stack,
+ * unless another stack uses it. */
+bool stack_may_adopt(struct apply *apply, const char *stack, enum mention kind, const char *name,
+                     const struct pair *labels, size_t labels_n);
+
 /* --- apply_network.c ----------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) names and the like of a network that a deploy describes. */

@@ -101,11 +101,32 @@ static void roll(struct apply *apply, const char *from, const char *to, enum con
     record_free_list(&service_type, services, n);
 }
 
+/* @version has only the head of its row. */
+static void adopt(struct apply *apply, struct content *version, const char *stack)
+{
+    cleanup_of(content) struct content whole = {0};
+    cleanup_free char *source = content_source(version);
+    cleanup_free char *name = content_row_name(version->kind, source);
+    check(store_get(apply->store, TABLE_CONTENT, version->id, &whole) == 0);
+    if (!stack_may_adopt(apply, stack, MENTION_CONTENT, name, whole.labels, whole.labels_n))
+        return;
+    free(whole.stack);
+    whole.stack = str_copy(stack);
+    apply_delete(apply, TABLE_CONTENT, whole.id); /* only a new row is indexed by its stack */
+    whole.created_index = 0;
+    apply_put(apply, TABLE_CONTENT, &whole);
+    free(version->stack);
+    version->stack = steal(&whole.stack);
+}
+
 static int add_version(struct apply *apply, const struct content *given, struct content *versions,
                        size_t n, struct err *err)
 {
     const char *word = content_kind_names[given->kind];
     int64_t newest = n > 0 ? versions[n - 1].version : 0;
+    for (size_t i = 0; i < n && *str_or_empty(given->stack); i++)
+        if (!*str_or_empty(versions[i].stack))
+            adopt(apply, &versions[i], given->stack);
     if (n > 0 && !str_equal(versions[n - 1].stack, given->stack))
         return err_set(err, ERR_EXISTS, "%s %s %s; call one of them otherwise", word, given->base,
                        *str_or_empty(versions[n - 1].stack) ? "belongs to another stack"

@@ -187,6 +187,12 @@ static int settle_ipv6(struct apply *apply, struct network *network,
 static int redescribe(struct apply *apply, struct network *network, const struct stack *stack,
                       const struct deploy_network *given, struct err *err)
 {
+    if (network->stack_id == 0 &&
+        stack_may_adopt(apply, stack->name, MENTION_NETWORK, network->name, network->labels,
+                        network->labels_n)) {
+        network->stack_id = stack->id;
+        apply_put(apply, TABLE_NETWORK, network);
+    }
     if (network->stack_id != stack->id)
         return err_set(err, ERR_EXISTS, "network %s %s; rename one of them, or declare it external",
                        network->name,

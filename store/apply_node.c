@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "store/node_labels.h"
 
 enum {
     NODE_ID_MAX = 65535, /* a member's id has 16 bits in the addresses of its tunnels */
@@ -324,6 +325,10 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
     record_copy(&node_type, node, &before);
     if (change->set_self)
         set_self(node, &change->node);
+    if (change->set_assigned)
+        node_assign(node, &change->node);
+    else if (change->set_self)
+        node_keep_assigned(node, &before);
     if (change->set_availability)
         node->availability = change->node.availability;
     int rv = node_validate(node, err);

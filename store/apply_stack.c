@@ -119,6 +119,21 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
 
 /* --- networks and volumes ------------------------------------------------------------------ */
 
+bool stack_may_adopt(struct apply *apply, const char *stack, enum mention kind, const char *name,
+                     const struct pair *labels, size_t labels_n)
+{
+    if (!*str_or_empty(stack) || store_level(apply->store) == LEVEL_FIRST ||
+        !str_equal(pair_get(labels, labels_n, "com.docker.stack.namespace"), stack))
+        return false;
+    struct service *users;
+    size_t n, own = 0;
+    rows_mentioning(apply->store, TABLE_SERVICE, kind, name, &users, &n);
+    for (size_t i = 0; i < n; i++)
+        own += str_equal(users[i].stack, stack);
+    record_free_list(&service_type, users, n);
+    return own == n;
+}
+
 static int deploy_resources(struct deploy *deploy, struct err *err)
 {
     struct apply *apply = deploy->apply;

@@ -117,6 +117,7 @@ struct change_node_update {
     int64_t node_id;
     bool set_self; /* address, call_port, labels, capacity, version, os, arch… of @node */
     bool set_availability;
+    bool set_assigned FIELD(.since = 9);
     struct node node;
 } RECORD(change_node_update);
 

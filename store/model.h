@@ -273,6 +273,9 @@ struct spec {
     size_t environment_n;
     struct pair *labels; /* sorted by key */
     size_t labels_n;
+    /* What a Docker client wrote and no other field gives back (node/docker/swarm_spec.h). */
+    struct pair *swarm FIELD(.since = 9);
+    size_t swarm_n;
     char *user;
     char *working_dir;
     char *hostname;
@@ -593,6 +596,8 @@ struct node {
     struct bytes public_key; /* SubjectPublicKeyInfo, DER: who it is */
     struct pair *labels;     /* sorted by key */
     size_t labels_n;
+    struct pair *assigned FIELD(.since = 9); /* the labels that an operator added */
+    size_t assigned_n;
     int64_t cpu_milli;          /* capacity */
     int64_t memory_bytes;       /* capacity */
     struct resource *resources; /* further ones, sorted by name */

@@ -197,6 +197,11 @@ static void find_meant(const struct names *names, const struct named_task *asker
         find_aliases(names, asker, q->service, q->stack, meant);
     if (meant->n == 0 && !q->stack && asker)
         find_named(names, asker, q->service, NULL, meant);
+    /* STACK_SERVICE, as Swarm calls it. */
+    for (const char *at = q->service; meant->n == 0 && !q->stack && (at = strchr(at, '_')); at++) {
+        cleanup_free char *stack = str_printf("%.*s", (int)(at - q->service), q->service);
+        find_named(names, asker, at + 1, stack, meant);
+    }
 }
 
 /* --- answers ---------------------------------------------------------------------------------- */

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "cluster/identity.h"
 #include "node/docker/internal.h"
+#include "node/docker/swarm_id.h"
 #include "node/task/standalone.h"
 
 struct docker_search {
@@ -22,6 +23,8 @@ void docker_id(struct daemon *d, const char *kind, int64_t number, char out[DOCK
         str_printf("%s %s %lld", identity_cluster(d->identity), kind, (long long)number);
     digest_of(text, strlen(text), hash);
     hex_encode(hash, sizeof(hash), out);
+    if (str_equal(kind, "service") || str_equal(kind, "task") || str_equal(kind, "node"))
+        out[SWARM_ID_LEN] = '\0';
 }
 
 void docker_container_of(struct daemon *d, const struct task *task, struct docker_container *ret)

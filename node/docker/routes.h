@@ -13,6 +13,8 @@
     /* containers */ \
     /* what streams, and images */ \
     /* the cluster */ \
+    X(networks) X(network_change) X(volumes) X(info) X(disk_usage) \
+    X(services) X(service_change) X(tasks) X(nodes) X(contents) \
     /* last, what is not there */ \
     X(missing)
 /* clang-format on */

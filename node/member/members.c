@@ -20,6 +20,7 @@
 #include "node/reach/parts.h"
 #include "runtime/run/oci.h"
 #include "store/level.h"
+#include "store/node_labels.h"
 
 enum {
     STEER_MS = 200,
@@ -211,6 +212,7 @@ static void describe(struct members *m)
         free(merged.name);
         merged.name = str_copy(row.name);
     }
+    node_keep_assigned(&merged, &row);
     merged.cut_off = row.cut_off;
     merged.raft_id = row.raft_id;
     merged.availability = row.availability;

@@ -174,7 +174,9 @@ void api_node_set(struct api_call *c, const void *request)
 {
     const struct node_set_request *r = request;
     struct node node;
-    struct change_node_update change = {.set_availability = true};
+    struct change_node_update change = {.set_availability = true,
+                                        .set_assigned = r->set_labels,
+                                        .node = {.assigned = r->labels, .assigned_n = r->labels_n}};
     cleanup_buf struct buf warning = BUF_INIT;
     int value = 0;
     while (availability_names[value] && !str_equal(availability_names[value], r->availability))

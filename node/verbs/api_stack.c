@@ -217,7 +217,7 @@ void api_deploy(struct api_call *c, const void *request)
 {
     const struct deploy_request *r = request;
     struct change_stack_deploy change = change_of(c->daemon, r);
-    int64_t revision = change.expected_revision;
+    int64_t revision = r->next_revision > 0 ? r->next_revision - 1 : change.expected_revision;
     bool may = api_may_change(c, CHANGE_STACK_DEPLOY, &change);
     free(change.services);
     if (!may || !may_run(c, r))

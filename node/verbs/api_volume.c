@@ -330,6 +330,15 @@ void api_volume_create(struct api_call *c, const void *request)
         api_fail(c, &err);
         return;
     }
+    if (r->row_only && c->daemon->waiters) {
+        const struct change_volume_create row = {{.name = r->volume,
+                                                  .options = r->options,
+                                                  .options_n = r->options_n,
+                                                  .labels = r->labels,
+                                                  .labels_n = r->labels_n}};
+        api_propose(c, CHANGE_VOLUME_CREATE, &row);
+        return;
+    }
     struct work *w = begin(c, r->node, r->volume, r, work_create);
     if (!w)
         return;
@@ -430,6 +439,12 @@ void api_volume_remove(struct api_call *c, const void *request)
     const struct volume_remove_request *r = request;
     if (!*str_or_empty(r->volume)) {
         api_fail_with(c, ERR_INVALID, "no volume was named");
+        return;
+    }
+    if (r->row_only && c->daemon->waiters) {
+        cleanup_of(node) struct node home = {0};
+        store_find(c->daemon->store, TABLE_NODE, str_or_empty(r->node), &home);
+        api_propose(c, CHANGE_VOLUME_REMOVE, &(struct change_volume_remove){r->volume, home.id});
         return;
     }
     struct work *w = call_elsewhere(c, r->node, r, ELSEWHERE_MS) || !may_delete(c)
