@@ -38,6 +38,8 @@ enum verb_flags {
     VERB_VIEWER = 32,   /* viewers, deployers and admins may call it */
     VERB_DEPLOYER = 64, /* deployers and admins may */
     VERB_SCOPED = 128,  /* also for tokens of some stacks: it shows and changes no others */
+    VERB_CATCH_UP =
+        256, /* works without a leader too, but waits briefly if this member is behind */
     VERB_SEE = VERB_VIEWER | VERB_SCOPED,
     VERB_DEPLOY = VERB_DEPLOYER | VERB_SCOPED,
 };

@@ -36,6 +36,10 @@
 /* The same of its containers and volumes. */
 #define VERB_CONTAINER (VERB_ANYTIME | VERB_MEMBERS)
 
+enum {
+    CATCH_UP_MS = 2000, /* enough for an election */
+};
+
 /* Who may call each is listed a second time in tests/unit/node/rights_test.c. */
 static const struct verb verbs[] = {
     VERB("cluster.init", init_request, init_reply, api_init, VERB_ANYTIME | VERB_LOCAL),
@@ -62,7 +66,7 @@ static const struct verb verbs[] = {
     VERB("node.list", empty, node_list_reply, api_node_list, VERB_READ | VERB_SEE),
     VERB("node.inspect", name_request, node_info, api_node_inspect, VERB_READ | VERB_SEE),
     VERB("node.set", node_set_request, node_change_reply, api_node_set, VERB_FRESH),
-    VERB("node.repair", empty, empty, api_node_repair, VERB_ANYTIME | VERB_LOCAL),
+    VERB("node.repair", empty, empty, api_node_repair, VERB_ANYTIME | VERB_LOCAL | VERB_CATCH_UP),
     VERB("node.remove", node_remove_request, node_change_reply, api_node_remove, VERB_FRESH),
     VERB("stack.deploy", deploy_request, deploy_reply, api_deploy, VERB_FRESH | VERB_DEPLOY),
     VERB("stack.plan", deploy_request, plan_reply, api_plan, VERB_READ | VERB_SEE),
@@ -225,12 +229,14 @@ static const struct verb verbs[] = {
          VERB_CONTAINER),
     VERB("volume.list", volume_request, volume_list_reply, api_volume_list, VERB_CONTAINER),
     VERB("volume.inspect", volume_request, volume_list_reply, api_volume_inspect, VERB_CONTAINER),
-    VERB("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER),
-    VERB("volume.remove", volume_remove_request, empty, api_volume_remove, VERB_CONTAINER),
+    VERB("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER | VERB_CATCH_UP),
+    VERB("volume.remove", volume_remove_request, empty, api_volume_remove,
+         VERB_CONTAINER | VERB_CATCH_UP),
     VERB("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER),
     VERB("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER),
     VERB("volume.home", volume_home_request, empty, api_volume_home, VERB_FRESH),
-    VERB("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune, VERB_CONTAINER),
+    VERB("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune,
+         VERB_CONTAINER | VERB_CATCH_UP),
     VERB("snapshot.create", snapshot_request, snapshot_list_reply, api_snapshot_create,
          VERB_CONTAINER),
     VERB("snapshot.list", snapshot_request, snapshot_list_reply, api_snapshot_list, VERB_CONTAINER),
@@ -369,6 +375,8 @@ struct waiting_call {
 
 static bool needs_barrier(const struct api_call *c, const struct call *call)
 {
+    if (c->verb->flags & VERB_CATCH_UP)
+        return c->daemon->waiters && c->daemon->reach->read && !daemon_is_synced(c->daemon);
     return (c->verb->flags & VERB_FRESH) || ((c->verb->flags & VERB_READ) && !call->stale);
 }
 
@@ -394,6 +402,8 @@ static void on_barrier(void *arg, const struct err *failed)
     struct waiting_call *w = arg;
     const struct verb *verb = w->call->verb;
     struct err err = *failed;
+    if ((verb->flags & VERB_CATCH_UP) && err.code != ERR_CANCELED)
+        err = (struct err){0};
     if (w->call->over)
         err_set(&err, ERR_CANCELED, "the call was cut");
     if (err.code == ERR_UNAVAILABLE && space_is_short(w->call->daemon))
@@ -416,7 +426,8 @@ static void on_barrier(void *arg, const struct err *failed)
 static void run_after_barrier(struct api_call *c, void *request)
 {
     struct waiting_call w = {.call = c, .request = request};
-    int64_t timeout_ms = !(c->verb->flags & VERB_FRESH)   ? READ_TIMEOUT_MS
+    int64_t timeout_ms = (c->verb->flags & VERB_CATCH_UP) ? CATCH_UP_MS
+                         : !(c->verb->flags & VERB_FRESH) ? READ_TIMEOUT_MS
                          : propose_is_hopeless(c->daemon) ? PROPOSE_HOPELESS_MS
                                                           : PROPOSE_TIMEOUT_MS;
     struct waiting_call *waiting = mem_copy(&w, sizeof(w));
