@@ -149,8 +149,10 @@ static void on_heard(uv_poll_t *poll, int status, int events)
     struct netsync *n = poll->data;
     struct net_ear *ear = (struct net_ear *)(void *)poll; /* its first member */
     (void)events;
-    if (status < 0 || !netwatch_read(ear->fd) || n->stopping)
+    if (!netwatch_read(ear->fd) || n->stopping)
         return;
+    if (status < 0) /* the queue overflowed, and libuv stops a poll at an error */
+        uv_poll_start(poll, UV_READABLE, on_heard);
     n->disturbed = true; /* a job that runs may have looked already */
     if (!n->running && uv_timer_get_due_in(&n->timer) > HEARD_MS)
         uv_timer_start(&n->timer, on_timer, HEARD_MS, 0);

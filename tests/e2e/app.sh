@@ -113,10 +113,10 @@ back() { page 2 8080 / | grep -q 'from web'; }
 test_case "a flushed ruleset comes back" wait_for 30 "rules" back
 # A reload of what configures links takes away rules that it does not know: again and again.
 rounds=0
-ours() { in_host 2 ip rule | grep -q ^8700:; }
-taken_away() {
-    ours || return 1
-    while in_host 2 ip rule del pref 8700 2>/dev/null; do :; done
+ours() { in_host 2 ip rule | grep -c ^8700:; }
+all=$(ours)
+taken_away() { # one at a time: deleting until none is left would race with the daemon
+    [ "$(ours)" = "$all" ] && in_host 2 ip rule del pref 8700 || return 1
     rounds=$((rounds + 1))
     [ $rounds = 10 ]
 }

@@ -82,7 +82,8 @@ test_case "and no more when they are not" wait_for 20 "all well" w 3 status -q
 switch 'meta length > 1420 drop'
 test_case "the size that gets through is found" wait_for 60 "a smaller size" way_is .mtu 1370
 test_case "and known to routes" wait_for 20 "the routes" bash -c "ip netns exec $LAB-1 ip route show table all proto 87 | grep 'dev wherry0' | grep -q 'mtu 1370'"
-test_case "what is large arrives" w 1 exec app.client sh -c 'head -c 3000000 /dev/zero | timeout 20 nc web 80 >/dev/null; true'
+w 1 exec app.web sh -c 'head -c 3000000 /dev/zero >/www/large'
+test_case "what is large arrives" [ "$(w 1 exec app.client sh -c 'timeout 120 wget -qO- http://web/large | wc -c')" = 3000000 ]
 switch_heal
 test_case "and the full size when it fits again" wait_for 120 "the full size" way_is .mtu 1450
 
