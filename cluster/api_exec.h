@@ -55,6 +55,9 @@ struct attach_request {
     char *node;    /* as above */
     int64_t place; /* of run @run, or ATTACH_FROM_… */
     int64_t run;   /* if the container is in another run by now, from that one's beginning on */
+    /* From @place, or from the beginning of the next run if it does not run. Nothing is left out:
+     * the container waits for a slow reader. */
+    bool lossless;
 } RECORD(attach_request);
 
 struct session_started {
@@ -95,6 +98,7 @@ struct session_write_request {
 struct session_write_reply {
     int64_t taken; /* up to this place; what is behind is to be sent again */
     bool ended;    /* nobody takes any more */
+    bool early;    /* the run has not begun: nothing was done */
 } RECORD(session_write_reply);
 
 struct session_request {

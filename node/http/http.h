@@ -129,6 +129,9 @@ bool http_wants_upgrade(const struct http_request *r, const char *protocol);
 /* Switch a watched request that asks for it to @protocol: raw bytes go both ways from now on. */
 void http_upgrade(struct http_request *r, const char *protocol);
 
+/* As http_upgrade() for a client that did not ask: the answer is a 200 without a length. */
+void http_hijack(struct http_request *r);
+
 /* Send a copy of @data. False: it is queued too, but write no more until on_room. */
 bool http_write(struct http_request *r, const void *data, size_t len);
 

@@ -168,6 +168,15 @@ void http_upgrade(struct http_request *r, const char *protocol)
     r->keep_alive = r->told_end = false;
 }
 
+void http_hijack(struct http_request *r)
+{
+    check(r->events && r->connection);
+    http_add_header(r, "Connection", "close");
+    put_head(r, HTTP_STATUS_OK);
+    r->mode = HTTP_MODE_RAW;
+    r->keep_alive = r->told_end = false;
+}
+
 bool http_write(struct http_request *r, const void *data, size_t len)
 {
     struct http_connection *c = r->connection;

@@ -127,7 +127,7 @@ static bool waits_for_client(const struct http_connection *c)
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct http_connection *c = poll->data;
-    c->broken |= status < 0;
+    c->broken |= status < 0 || (events & UV_PRIORITIZED);
     c->readable |= (events & UV_READABLE) != 0;
     http_wake(c);
 }
@@ -141,6 +141,10 @@ static void wait_for_more(struct http_connection *c)
 {
     int events =
         (may_read(c) ? UV_READABLE : 0) | (c->out.len > 0 || c->tls_writes ? UV_WRITABLE : 0);
+    /* A client that closed its half may close the rest. libuv reports that as any event asked for.
+     */
+    if (events == 0 && c->request && c->request->told_end)
+        events = UV_PRIORITIZED;
     if (events != c->polled)
         uv_poll_start(&c->poll, events, on_poll);
     c->polled = events;

@@ -9,6 +9,7 @@
 #include "node/session/session_internal.h"
 #include "runtime/run/attach.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 enum {
@@ -57,8 +58,8 @@ static void answer_reader(struct session *s)
 
 static void answer_writer(struct session *s)
 {
-    struct session_write_reply reply = {.taken = (int64_t)s->taken,
-                                        .ended = s->phase == SESSION_ENDED};
+    struct session_write_reply reply = {
+        .taken = (int64_t)s->taken, .early = s->awaits != NULL, .ended = s->phase == SESSION_ENDED};
     record_release(&session_write_request_type, &s->writing);
     s->used_ms = clock_boot_ms();
     api_reply(steal(&s->writer.call), &reply);
@@ -86,6 +87,9 @@ void session_free_memory(struct session *s)
 {
     if (s->fd >= 0)
         close(s->fd);
+    if (s->awaits)
+        unlink(s->awaits);
+    free(s->awaits);
     record_release(&session_write_request_type, &s->writing);
     buf_release(&s->out);
     free(s->owner);
@@ -152,11 +156,26 @@ static void on_message(struct session *s, const struct shim_message *m)
     }
 }
 
+/* Has the run begun? The socket's name also goes when the container is removed. */
+static void accept_shim(struct session *s)
+{
+    bool gone = access(s->awaits, F_OK) < 0;
+    cleanup_close int fd = accept4(s->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (fd < 0 && !gone)
+        return;
+    free(steal(&s->awaits));
+    uv_poll_stop(&s->poll);
+    if (fd < 0 || dup3(fd, s->fd, O_CLOEXEC) < 0)
+        on_ended(s, false, 0);
+}
+
 static void receive(struct session *s)
 {
     static unsigned char packet[SHIM_MESSAGE_MAX + 1];
     struct shim_message m;
-    while (s->phase == SESSION_OPEN && s->out.len < SESSION_BYTES) {
+    if (s->awaits)
+        accept_shim(s);
+    while (s->phase == SESSION_OPEN && !s->awaits && s->out.len < SESSION_BYTES) {
         int rv = attach_receive(s->fd, packet, &m);
         if (rv == 0)
             return;
@@ -212,10 +231,15 @@ static void step(struct session *s)
     if (s->phase == SESSION_CONNECTING)
         return;
     receive(s);
-    if (s->starter.call && (s->welcome || s->phase == SESSION_ENDED))
+    if (s->starter.call && (s->welcome || s->awaits || s->phase == SESSION_ENDED))
         answer_starter(s);
-    if (!s->welcome && s->phase == SESSION_OPEN)
+    if (!s->welcome && s->phase == SESSION_OPEN) {
+        if (s->awaits && s->writer.call && now >= s->writer.until_ms)
+            answer_writer(s);
+        if (s->awaits && s->reader.call && now >= s->reader.until_ms)
+            answer_reader(s);
         return watch(s);
+    }
     s->blocked = false;
     if (s->owes_ack)
         s->owes_ack = !send_message(s, &(struct shim_message){.kind = SHIM_ACK, .offset = s->base});

@@ -28,6 +28,7 @@ struct session {
     } phase;
     int64_t run;
     int fd;
+    char *awaits; /* fd listens at this path for the shim of the next run; else NULL */
     uv_poll_t poll;
     bool polling; /* poll was made */
     bool welcome;

@@ -22,6 +22,8 @@ struct start_job {
     struct exec_request request; /* … this one */
     int64_t place;
     int64_t asked_run;
+    bool lossless;
+    char *awaits;
     int64_t run;
     int fd;
     struct err err;
@@ -84,7 +86,11 @@ static void connect_container(struct start_job *job)
     uint64_t from = job->place >= 0 && job->asked_run == state.run ? (uint64_t)job->place
                     : job->place == ATTACH_FROM_NOW                ? SHIM_FROM_NOW
                                                                    : SHIM_FROM_KEPT;
-    container_attach(job->runtime, job->container, from, &job->fd, &job->err);
+    if (job->lossless)
+        container_attach_lossless(job->runtime, job->container, job->name, from, &job->fd,
+                                  &job->awaits, &job->err);
+    else
+        container_attach(job->runtime, job->container, from, &job->fd, &job->err);
 }
 
 static void work(void *arg)
@@ -100,6 +106,7 @@ static void done(void *arg)
 {
     struct start_job *job = arg;
     job->session->run = job->run;
+    job->session->awaits = job->awaits;
     session_on_connected(job->session, job->fd, &job->err);
     record_release(&exec_request_type, &job->request);
     free(job->owner);
@@ -206,6 +213,8 @@ void session_attach(struct sessions *all, struct api_call *c, const char *contai
     struct start_job *job = job_new(s, container);
     job->place = request->place;
     job->asked_run = request->run;
+    job->lossless = request->lossless;
+    str_fill(job->name, sizeof(job->name), name);
     run(job);
 }
 

@@ -2,6 +2,7 @@
 #include "runtime/run/attach.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/run/container.h"
 #include "runtime/run/exec.h"
@@ -10,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -33,9 +35,10 @@ static int connect_in(const char *dir)
     return steal_fd(&fd);
 }
 
-static int greet(int fd, uint64_t from, int *ret_fd)
+static int greet(int fd, uint64_t from, uint8_t flags, int *ret_fd)
 {
-    struct shim_message hello = {.kind = SHIM_HELLO, .version = SHIM_VERSION, .offset = from};
+    struct shim_message hello = {
+        .kind = SHIM_HELLO, .version = SHIM_VERSION, .flags = flags, .offset = from};
     if (attach_send(fd, &hello) != 0) {
         close(fd);
         return ERR_UNAVAILABLE;
@@ -73,8 +76,49 @@ int container_attach(struct runtime *rt, const char *id, uint64_t from, int *ret
     int fd = connect_run(rt, id, err);
     if (fd < 0)
         return fd;
-    if (greet(fd, from, ret_fd) < 0)
+    if (greet(fd, from, 0, ret_fd) < 0)
         return err_set(err, ERR_UNAVAILABLE, "the shim of container %s went away", id);
+    return 0;
+}
+
+static int await_run(const char *dir, const char *name, int *ret_fd, struct err *err)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    if (!file_exists(dir) && file_mkdirs(dir, 0700, err) < 0)
+        return err->code;
+    cleanup_close int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d/" SHIM_AWAIT "%s",
+             dir_fd, name);
+    if (fd < 0 || fchmod(fd, 0600) < 0 ||
+        bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 || listen(fd, 1) < 0)
+        return err_errno(err, errno, "listen in %s", dir);
+    *ret_fd = steal_fd(&fd);
+    return 0;
+}
+
+int container_attach_lossless(struct runtime *rt, const char *id, const char *name, uint64_t from,
+                              int *ret_fd, char **ret_path, struct err *err)
+{
+    struct container_state state;
+    cleanup_close int listener = -1;
+    cleanup_free char *dir = container_state_dir(rt, id);
+    cleanup_free char *path = str_printf("%s/" SHIM_AWAIT "%s", dir, name);
+    /* Listen first, so that a run which begins meanwhile is not missed. */
+    if (container_state(rt, id, &state, err) < 0 || await_run(dir, name, &listener, err) < 0)
+        return err->code;
+    int fd = connect_run(rt, id, err);
+    if (fd == ERR_NOTFOUND) {
+        *ret_fd = steal_fd(&listener);
+        *ret_path = steal(&path);
+        return 0;
+    }
+    unlink(path);
+    if (fd < 0)
+        return fd;
+    if (greet(fd, from, SHIM_LOSSLESS, ret_fd) < 0)
+        return err_set(err, ERR_UNAVAILABLE, "the shim of container %s went away", id);
+    *ret_path = NULL;
     return 0;
 }
 
@@ -85,7 +129,7 @@ int exec_attach(struct runtime *rt, const char *id, const char *name, uint64_t f
         return err_set(err, ERR_INVALID, "this is no command's name");
     cleanup_free char *dir = exec_dir(rt, id, name);
     int fd = connect_in(dir);
-    if (fd < 0 || greet(fd, from, ret_fd) < 0)
+    if (fd < 0 || greet(fd, from, 0, ret_fd) < 0)
         return err_set(err, ERR_NOTFOUND, "the command in container %s is over", id);
     return 0;
 }
@@ -93,6 +137,8 @@ int exec_attach(struct runtime *rt, const char *id, const char *name, uint64_t f
 int attach_receive(int fd, unsigned char packet[SHIM_MESSAGE_MAX + 1], struct shim_message *ret)
 {
     ssize_t n = recv(fd, packet, SHIM_MESSAGE_MAX + 1, MSG_DONTWAIT);
+    if (n < 0 && errno == ECONNRESET) /* it left input unread; its last output is still here */
+        n = recv(fd, packet, SHIM_MESSAGE_MAX + 1, MSG_DONTWAIT);
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
     return n > 0 && shim_message_read(packet, (size_t)n, ret) ? 1 : -1;

@@ -32,6 +32,13 @@ int container_attach(struct runtime *rt, const char *id, uint64_t from, int *ret
 int exec_attach(struct runtime *rt, const char *id, const char *name, uint64_t from, int *ret_fd,
                 struct err *err);
 
+/* As container_attach(), but lose nothing: the container waits for a slow reader. If it does not
+ * run,
+ * *@ret_fd listens at *@ret_path (else NULL) for the shim of the next run, which needs no HELLO.
+ * The caller unlinks and frees the path. @name, as an exec's, is unique. */
+int container_attach_lossless(struct runtime *rt, const char *id, const char *name, uint64_t from,
+                              int *ret_fd, char **ret_path, struct err *err);
+
 /* Read the next message to @packet, from which it borrows. 1: there is one; 0: not now; -1: the
  * shim is gone, or what it said is no message. */
 int attach_receive(int fd, unsigned char packet[SHIM_MESSAGE_MAX + 1], struct shim_message *ret);

@@ -3,20 +3,28 @@
  * clients - those who attach, over the socket in the state folder (message.h).
  *
  * A client is a place in the ring and little more: nothing is kept for it, so one that does not
- * read costs nothing and holds nobody up. It finds out what it missed by the offsets. Who connects
- * must be root. What it sends is checked, and it is dropped for the first thing that is wrong.
+ * read costs nothing and holds nobody up, unless it is lossless. It finds out what it missed by the
+ * offsets. Who connects must be root. What it sends is checked, and it is dropped for the first
+ * thing that is wrong.
  */
 #include "runtime/shim/shim.h"
 
 #include "runtime/shim/message.h"
 #include "runtime/shim/protocol.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
+
+enum {
+    REST_BYTES = 4 << 20, /* more than the ring and two pipes of the largest size */
+};
 
 int shim_clients_listen(struct shim *shim)
 {
@@ -66,6 +74,53 @@ void shim_clients_accept(struct shim *shim)
         *free_one = (struct shim_client){.fd = fd};
 }
 
+void shim_clients_call(struct shim *shim)
+{
+    _Alignas(struct dirent) char entries[1024]; /* opendir() would allocate */
+    int n = 0;
+    for (ssize_t len;
+         (len = syscall(SYS_getdents64, shim->state_fd, entries, sizeof(entries))) > 0;) {
+        for (ssize_t at = 0; at < len && n < SHIM_CLIENTS_MAX;) {
+            const struct dirent *e = (void *)(entries + at);
+            struct sockaddr_un to = {.sun_family = AF_UNIX};
+            size_t name_len = strlen(e->d_name);
+            at += e->d_reclen;
+            if (strncmp(e->d_name, SHIM_AWAIT, strlen(SHIM_AWAIT)) != 0 ||
+                name_len >= sizeof(to.sun_path))
+                continue;
+            memcpy(to.sun_path, e->d_name, name_len);
+            int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+            if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
+                shim->clients[n++] = (struct shim_client){
+                    .fd = fd, .greeted = true, .lossless = true, .owes_welcome = true};
+            else if (fd >= 0)
+                close(fd);
+            unlink(to.sun_path);
+        }
+    }
+}
+
+bool shim_clients_lag(const struct shim *shim)
+{
+    /* One round of the loop reads a line of each stream; the ring forgets whole frames. */
+    for (int i = 0; i < SHIM_CLIENTS_MAX; i++)
+        if (shim->clients[i].lossless &&
+            shim->ring.head - shim->clients[i].place > shim->ring.size - 3 * (size_t)SHIM_LINE_MAX)
+            return true;
+    return false;
+}
+
+void shim_clients_widen(struct shim *shim)
+{
+    int bytes = REST_BYTES;
+    for (int i = 0; i < SHIM_CLIENTS_MAX; i++) {
+        const struct shim_client *c = &shim->clients[i];
+        if (c->lossless && setsockopt(c->fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
+            setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+    }
+    shim_clients_pump(shim);
+}
+
 /* --- what they say ------------------------------------------------------------------------------
  */
 
@@ -81,6 +136,7 @@ static void on_hello(struct shim *shim, struct shim_client *c, const struct shim
         if (shim->clients[i].fd >= 0 && &shim->clients[i] != c && shim->clients[i].greeted)
             drop(&shim->clients[i]);
     c->greeted = true;
+    c->lossless = m->flags & SHIM_LOSSLESS;
     c->owes_welcome = true;
     c->place = m->offset == SHIM_FROM_NOW    ? shim->ring.head
                : m->offset == SHIM_FROM_KEPT ? shim->ring.tail
@@ -210,6 +266,8 @@ static bool tell_output(struct shim *shim, struct shim_client *c)
 static void pump(struct shim *shim, struct shim_client *c)
 {
     c->blocked = false;
+    if (c->lossless && !shim->pid && !shim->ended)
+        return; /* input would be lost until there is a terminal */
     if ((c->owes_welcome && !tell_welcome(shim, c)) || (c->owes_taken && !tell_taken(shim, c)))
         return;
     while (tell_output(shim, c))

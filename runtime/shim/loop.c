@@ -71,7 +71,7 @@ static void on_signal(struct shim *shim)
 
 static void fill(struct shim *shim, struct pollfd fds[SLOTS])
 {
-    bool room = !shim->exec || shim_ring_room(&shim->ring) > 0;
+    bool room = shim->exec ? shim_ring_room(&shim->ring) > 0 : !shim_clients_lag(shim);
     fds[SLOT_SIGNAL] = (struct pollfd){.fd = shim->signal_fd, .events = POLLIN};
     for (int i = 0; i < 2; i++)
         fds[SLOT_OUT + i] =

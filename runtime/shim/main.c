@@ -135,6 +135,7 @@ void shim_begin(struct shim *s, const char *flags, size_t ring_bytes)
     int rv = shim_clients_listen(s);
     if (rv < 0)
         shim_give_up(s, "listen for those who attach", -rv);
+    shim_clients_call(s);
     start(s);
 }
 
@@ -144,6 +145,7 @@ void shim_begin(struct shim *s, const char *flags, size_t ring_bytes)
 static void drain(void)
 {
     int64_t deadline = shim_boot_ms() + DRAIN_MAX_MS;
+    shim_clients_widen(&shim);
     for (int i = 0; i < 2; i++) {
         while (shim_stream_read(&shim, &shim.streams[i]) > 0 && shim_boot_ms() < deadline)
             shim_clients_pump(&shim);

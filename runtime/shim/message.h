@@ -60,6 +60,11 @@ enum shim_kind {
 #define SHIM_FROM_NOW  (UINT64_MAX)     /* what comes from now on */
 #define SHIM_FROM_KEPT (UINT64_MAX - 1) /* all that the shim still has */
 
+/* Flags of HELLO. */
+enum {
+    SHIM_LOSSLESS = 1, /* the container waits for this client rather than leave output out */
+};
+
 /* Flags of WELCOME. */
 enum {
     SHIM_HAS_TTY = 1,

@@ -105,11 +105,14 @@ enum shim_fd {
  * before the start, or not. */
 #define SHIM_FILE_SHARED "shared"
 #define SHIM_SOCKET      "attach"
-#define SHIM_CONSOLE     "console"
-#define SHIM_DIR_EXEC    "exec"
-#define SHIM_INIT_PATH   "/run/wherry-init"
-#define SHIM_DIR_ROOTFS  "rootfs"
-#define SHIM_DIR_LOG     "log" /* below the durable folder */
+/* Sockets whose names begin so belong to clients that wait for the run. The shim connects to them
+ * before the container starts, and goes on as after a lossless HELLO. */
+#define SHIM_AWAIT      "await."
+#define SHIM_CONSOLE    "console"
+#define SHIM_DIR_EXEC   "exec"
+#define SHIM_INIT_PATH  "/run/wherry-init"
+#define SHIM_DIR_ROOTFS "rootfs"
+#define SHIM_DIR_LOG    "log" /* below the durable folder */
 
 enum {
     SHIM_LOG_FILES = 3, /* of one run, if not said otherwise: RUN.log, RUN.log.1, RUN.log.2 */

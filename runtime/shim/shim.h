@@ -51,6 +51,7 @@ struct shim_input {
 struct shim_client {
     int fd; /* -1: free */
     bool greeted;
+    bool lossless;
     bool owes_welcome;
     bool owes_taken;
     bool starved; /* some of its input did not fit */
@@ -174,6 +175,15 @@ void shim_input_flush(struct shim_input *input);
 int shim_clients_listen(struct shim *shim);
 
 void shim_clients_accept(struct shim *shim);
+
+/* Connect to those who wait for this run (SHIM_AWAIT). */
+void shim_clients_call(struct shim *shim);
+
+/* True when more output could overwrite what a lossless client has not got yet. */
+bool shim_clients_lag(const struct shim *shim);
+
+/* The run has ended: let the sockets of lossless clients take all that is left. */
+void shim_clients_widen(struct shim *shim);
 
 /* Read what client @c sent. */
 void shim_client_read(struct shim *shim, struct shim_client *c);
