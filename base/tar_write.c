@@ -420,7 +420,8 @@ static int put_folder(struct tar_writer *w, int fd, const char *path, const stru
     size_t n;
     char **names = list_names(fd, &n);
     for (size_t i = 0; i < n; i++) {
-        cleanup_free char *below = top ? str_copy(names[i]) : str_printf("%s%s", named, names[i]);
+        cleanup_free char *below =
+            top && !w->o.dotted ? str_copy(names[i]) : str_printf("%s%s", named, names[i]);
         if (rv == 0)
             rv = walk(w, fd, names[i], below, depth + 1, false, err);
         free(names[i]);

@@ -34,6 +34,7 @@ struct tar_options {
     bool owners;       /* with owners; else all is 0:0 */
     uint32_t first_id; /* owners are those of a user namespace whose range begins there; 0: ours */
     bool follow;       /* the link that tar_write_tree() is given, not those below */
+    bool dotted;       /* entries of "." are called "./NAME" */
     /* It is the writable layer of an overlay: a device 0/0 becomes ".wh.NAME", and a folder that
      * @is_opaque says hides those below it gets ".wh..wh..opq" (OCI image specification, layer.md).
      * @path is the folder's in the archive. NULL: a plain tree. */

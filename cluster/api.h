@@ -581,9 +581,10 @@ struct image_pull_request {
     char *name;
     char **plain_http; /* registries to speak plain HTTP with */
     size_t plain_http_n;
-    char *node;        /* the member that is to have it; "": the one that is called */
-    char *platform;    /* "linux/arm64"; NULL: the member's own */
-    bool members_only; /* ask no registry */
+    char *node;                  /* the member that is to have it; "": the one that is called */
+    char *platform;              /* "linux/arm64"; NULL: the member's own */
+    bool members_only;           /* ask no registry */
+    struct registry_login login; /* instead of the cluster's */
 } RECORD(image_pull_request);
 
 struct image_push_request {
@@ -591,6 +592,7 @@ struct image_push_request {
     char **plain_http;
     size_t plain_http_n;
     char *node;
+    struct registry_login login; /* instead of the cluster's */
 } RECORD(image_push_request);
 
 struct job_reply {

@@ -211,6 +211,8 @@ struct container_path_request {
     char *container;
     char *path;
     bool follow; /* a symbolic link at its end, too */
+    char *name;  /* of a copy_out: what the path is called in the archive; "": its last name */
+    bool bare;   /* of a copy_out: without volumes and other mounts */
 } RECORD(container_path_request);
 
 struct container_path_reply {
@@ -219,6 +221,7 @@ struct container_path_reply {
     int64_t mode;
     int64_t size;
     char *link; /* what a link says */
+    int64_t modified_s;
 } RECORD(container_path_reply);
 
 struct container_upload_request {

@@ -106,6 +106,7 @@ struct image_prune_request {
     bool all;
     bool dry_run;
     char *node;
+    bool builds; /* only the cache of builds */
 } RECORD(image_prune_request);
 
 struct image_check_request {

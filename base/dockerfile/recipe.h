@@ -5,6 +5,7 @@
 #ifndef WHERRY_BASE_DOCKERFILE_RECIPE_H
 #define WHERRY_BASE_DOCKERFILE_RECIPE_H
 
+#include "base/container/login.h"
 #include "base/digest.h"
 #include "base/record/pair.h"
 
@@ -60,6 +61,11 @@ struct build_order {
     bool pull; /* ask registries for the base images, even if a member has them */
     int64_t shm_bytes;
     struct build_limits limits;
+    /* An upload to the builder: a tar archive with the context, and the Dockerfile at
+     * dockerfile_name. It stands in for both in the recipe. */
+    char *archive;
+    struct registry_login *logins; /* for the base images */
+    size_t logins_n;
 } RECORD(build_order);
 
 struct build_result {

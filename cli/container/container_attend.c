@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/container/logline.h"
 #include "cli/call/cli.h"
 #include "cli/container/session.h"
-#include "cli/text/logline.h"
 #include "cli/text/logprint.h"
 
 #include <signal.h>

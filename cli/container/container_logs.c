@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container logs: what one container wrote. 'wherry logs' is the same for whole services. */
 #include "base/base.h"
+#include "base/container/logline.h"
 #include "cli/call/cli.h"
 #include "cli/container/container.h"
-#include "cli/text/logline.h"
 #include "cli/text/logprint.h"
 
 enum {

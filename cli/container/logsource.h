@@ -12,7 +12,7 @@
 #ifndef WHERRY_CLI_CONTAINER_LOGSOURCE_H
 #define WHERRY_CLI_CONTAINER_LOGSOURCE_H
 
-#include "cli/text/logline.h"
+#include "base/container/logline.h"
 #include "cluster/api.h"
 
 struct client;

@@ -6,6 +6,7 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/call/call.h"
+#include "runtime/base/registry.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/image.h"
 
@@ -39,9 +40,11 @@ struct image_job {
     char *name;
     char **plain_http; /* NULL-terminated */
     bool all;          /* of a prune */
+    bool builds;
     bool dry_run;
     bool members_only; /* of a pull */
     bool repair;       /* of a check */
+    struct registry_login login;
     pthread_mutex_t lock;
     char text[160]; /* under lock: written by the worker */
     bool done;      /* loop only */
@@ -90,6 +93,10 @@ static void work_transfer(struct image_job *j)
 static void work_prune(struct image_job *j)
 {
     struct image_pruned pruned;
+    if (j->builds) {
+        j->bytes = builder_prune(j->runtime, j->dry_run);
+        return;
+    }
     if (image_prune(j->runtime, j->all, j->dry_run, &pruned, &j->err) < 0)
         return;
     j->names = steal(&pruned.images);
@@ -111,7 +118,9 @@ static void work(void *arg)
         break;
     case KIND_PULL:
     case KIND_PUSH:
+        registry_use_logins(&j->login, 1);
         work_transfer(j);
+        registry_use_logins(NULL, 0);
         break;
     case KIND_PRUNE:
         work_prune(j);
@@ -153,6 +162,7 @@ static void done(void *arg)
 {
     struct image_job *j = arg;
     j->done = true;
+    registry_login_cleanup(&j->login);
     forget_old();
 }
 
@@ -203,6 +213,8 @@ int image_job_transfer(struct daemon *d, const struct image_transfer *t, char id
     j->kind = t->push ? KIND_PUSH : KIND_PULL;
     j->name = str_copy(t->name);
     j->members_only = t->members_only;
+    if (t->login)
+        record_copy(&registry_login_type, t->login, &j->login);
     j->platform = str_copy(t->platform);
     j->plain_http = mem_alloc(t->plain_http_n + 1, sizeof(char *));
     for (size_t i = 0; i < t->plain_http_n; i++)
@@ -211,16 +223,17 @@ int image_job_transfer(struct daemon *d, const struct image_transfer *t, char id
     return 0;
 }
 
-int image_job_prune(struct daemon *d, bool all, bool dry_run, char id[IMAGE_JOB_ID],
-                    struct err *err)
+int image_job_prune(struct daemon *d, const struct image_prune_request *request,
+                    char id[IMAGE_JOB_ID], struct err *err)
 {
     int rv = check_room(err);
     if (rv < 0)
         return rv;
     struct image_job *j = mem_alloc(1, sizeof(*j));
     j->kind = KIND_PRUNE;
-    j->all = all;
-    j->dry_run = dry_run;
+    j->all = request->all;
+    j->builds = request->builds;
+    j->dry_run = request->dry_run;
     start(d, j, id);
     return 0;
 }

@@ -14,6 +14,7 @@
 struct api_call;
 struct daemon;
 struct err;
+struct image_prune_request;
 struct job_request;
 
 enum {
@@ -32,8 +33,9 @@ struct image_transfer {
     const char *name;
     char *const *plain_http; /* registries to speak plain HTTP with */
     size_t plain_http_n;
-    const char *platform; /* of a pull; NULL: this machine's */
-    bool members_only;    /* of a pull: ask no registry */
+    const char *platform;               /* of a pull; NULL: this machine's */
+    bool members_only;                  /* of a pull: ask no registry */
+    const struct registry_login *login; /* may be NULL */
 };
 
 /* Do @transfer. ERR_BUSY likewise. */
@@ -41,8 +43,8 @@ int image_job_transfer(struct daemon *d, const struct image_transfer *transfer,
                        char id[IMAGE_JOB_ID], struct err *err);
 
 /* Delete what is unused, or tell what it would be. ERR_BUSY likewise. */
-int image_job_prune(struct daemon *d, bool all, bool dry_run, char id[IMAGE_JOB_ID],
-                    struct err *err);
+int image_job_prune(struct daemon *d, const struct image_prune_request *request,
+                    char id[IMAGE_JOB_ID], struct err *err);
 
 /* Check all images, and repair what is wrong. ERR_BUSY likewise. */
 int image_job_check(struct daemon *d, bool repair, char id[IMAGE_JOB_ID], struct err *err);

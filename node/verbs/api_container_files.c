@@ -66,6 +66,7 @@ static void work_look(struct container_work *w)
     reply->parent = file.parent;
     reply->mode = file.mode;
     reply->size = file.size;
+    reply->modified_s = file.modified_s;
     reply->link = str_copy(file.link);
 }
 
@@ -139,8 +140,10 @@ static void run_copy_out(struct container_job *job)
         err_errno(&job->err, errno, "make a file for the copy");
         return;
     }
-    if (container_copy_out(job->runtime, job->target.id, str_or_empty(r->path), fd,
-                           container_job_room(job), container_job_progress, job, &job->err) == 0 &&
+    struct copy_form form = {*str_or_empty(r->name) ? r->name : NULL, r->bare};
+    if (container_copy_out_as(job->runtime, job->target.id, str_or_empty(r->path), form, fd,
+                              container_job_room(job), container_job_progress, job,
+                              &job->err) == 0 &&
         fstat(fd, &st) == 0)
         job->size = st.st_size;
 }

@@ -236,6 +236,7 @@ void api_image_pull(struct api_call *c, const void *request)
                                       .plain_http = r->plain_http,
                                       .plain_http_n = r->plain_http_n,
                                       .members_only = r->members_only,
+                                      .login = &r->login,
                                       .platform = r->platform};
     begin_transfer(c, &transfer);
 }
@@ -246,6 +247,7 @@ void api_image_push(struct api_call *c, const void *request)
     if (call_elsewhere(c, r->node, r, 0))
         return;
     struct image_transfer transfer = {.push = true,
+                                      .login = &r->login,
                                       .name = str_or_empty(r->name),
                                       .plain_http = r->plain_http,
                                       .plain_http_n = r->plain_http_n};
@@ -269,7 +271,7 @@ void api_image_prune(struct api_call *c, const void *request)
     struct err err;
     if (call_elsewhere(c, r->node, r, 0))
         return;
-    int rv = image_job_prune(c->daemon, r->all, r->dry_run, job, &err);
+    int rv = image_job_prune(c->daemon, r, job, &err);
     answer_job(c, rv, job, &err);
 }
 

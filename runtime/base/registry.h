@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 struct err;
+struct registry_login;
 struct runtime;
 
 /* How to reach one registry. All strings are owned; NULL is "none". */
@@ -36,6 +37,10 @@ typedef int (*registry_access_cb)(void *arg, const char *registry,
 /* Ask @cb from now on, for mirrors too (their host and port): none gets another's credentials;
  * once, right after runtime_open(). */
 void runtime_on_registry(struct runtime *rt, registry_access_cb cb, void *arg);
+
+/* Until it is called again, this thread uses the @n borrowed @logins instead of those that the
+ * callback has for the same registries. */
+void registry_use_logins(const struct registry_login *logins, size_t n);
 
 /* Have @registry accept @access: asks /v2/ with it (OCI distribution specification, end-1), and the
  * token service if it sends us there. ERR_DENIED with its words when it does not take the

@@ -44,6 +44,8 @@ struct build {
     struct dockerfile file;
     char *platform;
     char *root, *cache, *layers, *run, *secrets, *netns, *group; /* see build_init() */
+    char *unpacked; /* the order's archive, until the sandbox is there */
+    char archive_digest[DIGEST_TEXT];
     struct sandbox box;
     bool new_cache;
     struct build_base *bases;   /* one for each of file.inputs */
@@ -94,6 +96,15 @@ int build_gather(struct build *b, struct err *err);
 
 /* Have buildah take b->imports into the cache. */
 int build_import(struct build *b, struct err *err);
+
+/* --- build_archive.c --- */
+
+/* Unpack the order's archive to b->unpacked, delete it, and append its Dockerfile to @dockerfile.
+ */
+int build_unpack(struct build *b, struct buf *dockerfile, struct err *err);
+
+/* Make b->unpacked the sandbox's context. */
+int build_place_unpacked(const struct build *b, struct err *err);
 
 /* --- build_script.c --- */
 

@@ -55,6 +55,7 @@ static void set_paths(struct build *b, struct runtime *rt, const char *stack)
 {
     *b = (struct build){.rt = rt, .agent_fds = {-1, -1}};
     b->root = str_printf("%s/builds/work", rt->data_dir);
+    b->unpacked = str_printf("%s/builds/unpacked", rt->data_dir);
     b->cache = str_printf("%s/builds/caches/%s", rt->data_dir, stack);
     b->layers = str_printf("%s/layers", b->cache);
     b->run = str_printf("%s/build", rt->run_dir);
@@ -103,6 +104,7 @@ static void remove_leftovers(const struct build *b)
     network_netns_remove(b->netns, NULL);
     file_remove_tree(b->run, NULL);
     remove_work(b->root);
+    remove_work(b->unpacked);
     remove_open_caches(b->rt);
 }
 
@@ -115,8 +117,8 @@ void build_init(struct build *b, struct runtime *rt, const char *stack)
 
 void build_release(struct build *b)
 {
-    char *owned[] = {b->root,    b->cache, b->layers, b->run,
-                     b->secrets, b->netns, b->group,  b->platform};
+    char *owned[] = {b->root,  b->cache, b->layers,   b->run,     b->secrets,
+                     b->netns, b->group, b->platform, b->unpacked};
     remove_leftovers(b);
     for (size_t i = 0; i < ARRAY_SIZE(owned); i++)
         free(owned[i]);

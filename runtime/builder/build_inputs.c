@@ -254,6 +254,8 @@ int build_gather(struct build *b, struct err *err)
             build_say(b, "going on without cache_from: %s", err->msg);
         image_release(&base.image);
     }
+    if (*str_or_empty(b->order->archive))
+        return build_place_unpacked(b, err);
     return gather_folder(b, b->order->recipe.context, "context", err);
 }
 

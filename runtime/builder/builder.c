@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/base/registry.h"
 #include "runtime/builder/sandbox_net.h"
 #include "runtime/image/image_name.h"
 #include "runtime/image/platform.h"
@@ -201,10 +202,21 @@ int builder_run(struct runtime *rt, const struct build_order *order, const struc
                 struct build_result *ret, struct err *err)
 {
     struct build b;
+    struct build_order whole = *order;
+    cleanup_buf struct buf dockerfile = BUF_INIT;
     build_init(&b, rt, order->stack);
-    b.order = order;
+    b.order = &whole;
     b.host = host;
-    int rv = run(&b, ret, err);
+    int rv = 0;
+    if (*str_or_empty(order->archive)) {
+        rv = build_unpack(&b, &dockerfile, err);
+        whole.recipe.dockerfile = dockerfile.data;
+        whole.recipe.context = b.archive_digest;
+    }
+    registry_use_logins(order->logins, order->logins_n);
+    if (rv == 0)
+        rv = run(&b, ret, err);
+    registry_use_logins(NULL, 0);
     build_release(&b);
     return rv;
 }

@@ -17,7 +17,7 @@
  * where ROOT is "tree" or, with ID, that of tarball_open_tree():
  *
  *     wherry-image tar-look …      what is at PATH
- *     wherry-image tar-out …       PATH to the archive
+ *     wherry-image tar-out …       PATH to the archive; FLAG =NAME: called so, bare: no mounts
  *     wherry-image tar-in …        the archive to PATH; FLAG 1: with its owners
  *     wherry-image tar-fill …      the same with owners, and PATH takes what it says of its root
  *     wherry-image tar-layer …     the tree to a layer of an image
@@ -200,32 +200,30 @@ static int run_unpack(char **argv, int64_t max_bytes, struct err *err)
     return layer_unpack(&job, err);
 }
 
-static int look(const char *path, bool flag, int64_t max_bytes, struct err *err)
+static int look(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
-    (void)flag;
     (void)max_bytes;
-    return tarball_look(path, err);
+    return tarball_look(path, *flag == '1', err);
 }
 
-static int out(const char *path, bool flag, int64_t max_bytes, struct err *err)
+static int out(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
-    (void)flag;
-    return tarball_out(path, max_bytes, err);
+    return tarball_out(path, *flag == '=' ? flag + 1 : NULL, max_bytes, err);
 }
 
-static int layer(const char *path, bool flag, int64_t max_bytes, struct err *err)
+static int layer(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
     (void)path;
     (void)flag;
     return tarball_layer(max_bytes, err);
 }
 
-static int in(const char *path, bool flag, int64_t max_bytes, struct err *err)
+static int in(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
-    return tarball_in(path, flag, false, max_bytes, err);
+    return tarball_in(path, *flag == '1', false, max_bytes, err);
 }
 
-static int fill(const char *path, bool flag, int64_t max_bytes, struct err *err)
+static int fill(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
     (void)flag;
     return tarball_in(path, true, true, max_bytes, err);
@@ -236,7 +234,7 @@ static int run_tarball(char **argv, int64_t max_bytes, struct err *err)
 {
     static const struct {
         const char *name;
-        int (*run)(const char *path, bool flag, int64_t max_bytes, struct err *err);
+        int (*run)(const char *path, const char *flag, int64_t max_bytes, struct err *err);
         uint64_t capabilities;
     } works[] = {{"tar-look", look, CAP(DAC_READ_SEARCH)},
                  {"tar-out", out, CAP(DAC_OVERRIDE) | CAP(DAC_READ_SEARCH)},
@@ -249,7 +247,7 @@ static int run_tarball(char **argv, int64_t max_bytes, struct err *err)
         root = "root";
     int rv = argv[7] ? parse_number(argv[7], &first_id, err) : 0;
     if (rv == 0)
-        rv = tarball_open_tree(root, (uint32_t)first_id, err);
+        rv = tarball_open_tree(root, !str_equal(argv[6], "bare"), (uint32_t)first_id, err);
     for (size_t i = 0; rv == 0 && i < ARRAY_SIZE(works); i++) {
         cleanup_close int fd = -1;
         struct confine confine = {.folder = argv[2],
@@ -259,7 +257,7 @@ static int run_tarball(char **argv, int64_t max_bytes, struct err *err)
         if (strcmp(argv[1], works[i].name) != 0)
             continue;
         rv = enter(&confine, &fd, err);
-        return rv < 0 ? rv : works[i].run(argv[5], argv[6][0] == '1', max_bytes, err);
+        return rv < 0 ? rv : works[i].run(argv[5], argv[6], max_bytes, err);
     }
     return rv;
 }

@@ -48,7 +48,7 @@ static int become_its_root(struct err *err)
 }
 
 /* A copy of all mounts of the container, out of its own mount namespace. */
-static int clone_mounts(const char *path, int *ret_fd, struct err *err)
+static int clone_mounts(const char *path, bool all, int *ret_fd, struct err *err)
 {
     cleanup_close int own = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
     cleanup_close int its = openat(TARBALL_TREE_FD, "ns/mnt", O_RDONLY | O_CLOEXEC);
@@ -56,7 +56,8 @@ static int clone_mounts(const char *path, int *ret_fd, struct err *err)
     if (own < 0 || its < 0 || root < 0 || setns(its, CLONE_NEWNS) < 0)
         return err_errno(err, errno, "enter the container's mounts (it may have ended)");
     int fd = (int)syscall(SYS_open_tree, root, "",
-                          AT_EMPTY_PATH | AT_RECURSIVE | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+                          AT_EMPTY_PATH | (all ? AT_RECURSIVE : 0) | OPEN_TREE_CLONE |
+                              OPEN_TREE_CLOEXEC);
     int failed = errno;
     if (setns(own, CLONE_NEWNS) < 0) {
         if (fd >= 0)
@@ -69,12 +70,12 @@ static int clone_mounts(const char *path, int *ret_fd, struct err *err)
     return 0;
 }
 
-int tarball_open_tree(const char *root, uint32_t first, struct err *err)
+int tarball_open_tree(const char *root, bool mounts, uint32_t first, struct err *err)
 {
     first_id = first;
     cleanup_close int fd = -1;
     if (root) {
-        int rv = clone_mounts(root, &fd, err);
+        int rv = clone_mounts(root, mounts, &fd, err);
         if (rv < 0)
             return rv;
         if (dup2(fd, TARBALL_TREE_FD) < 0)
@@ -140,7 +141,7 @@ static char *last_name(const char *path)
     return str_copy(*name && strcmp(name, "..") != 0 ? name : ".");
 }
 
-int tarball_look(const char *path, struct err *err)
+int tarball_look(const char *path, bool time, struct err *err)
 {
     char base[NAME_MAX + 1], link[4096] = "";
     struct stat st;
@@ -171,6 +172,9 @@ int tarball_look(const char *path, struct err *err)
     cleanup_free char *text =
         str_printf("%s 1 %u %lld %s", kind, st.st_mode & 07777, (long long)st.st_size, link);
     report_path("look", text);
+    cleanup_free char *seconds = str_printf("%lld", (long long)st.st_mtime);
+    if (time)
+        report_path("time", seconds);
     return 0;
 }
 
@@ -194,17 +198,18 @@ static int write_tree(const struct tar_options *o, int fd, const char *name, con
     return rv;
 }
 
-int tarball_out(const char *path, int64_t max_bytes, struct err *err)
+int tarball_out(const char *path, const char *name, int64_t max_bytes, struct err *err)
 {
     char base[NAME_MAX + 1];
     cleanup_close int dir = open_parent(path, base, err);
     if (dir < 0)
         return dir;
-    cleanup_free char *as = last_name(path);
+    cleanup_free char *as = name ? str_copy(name) : last_name(path);
     struct tar_options o = {.fd = TARBALL_ARCHIVE_FD,
                             .max_bytes = max_bytes,
                             .owners = true,
                             .first_id = first_id,
+                            .dotted = name != NULL,
                             .on_progress = on_progress,
                             .arg = &max_bytes};
     return write_tree(&o, dir, base, as, err);

@@ -24,14 +24,16 @@ enum {
 /* Before the confinement: have the tree at descriptor 3. With @root that is the /proc/PID of the
  * container's first process and @root the path of its root from there, of which all mounts are
  * copied; else (NULL) a detached mount (open_tree(2)). @first_id: of the range that the container's
- * user namespace has; 0: it has none. Archives have owners as the container sees them. */
-int tarball_open_tree(const char *root, uint32_t first_id, struct err *err);
+ * user namespace has; 0: it has none. Archives have owners as the container sees them. Without
+ * @mounts only the root itself is copied. */
+int tarball_open_tree(const char *root, bool mounts, uint32_t first_id, struct err *err);
 
-/* Say what is at @path: a line "look" with "KIND PARENT MODE SIZE LINK". */
-int tarball_look(const char *path, struct err *err);
+/* Say what is at @path: a line "look" with "KIND PARENT MODE SIZE LINK". With @time,
+ * one "time" with the seconds of its last change too. */
+int tarball_look(const char *path, bool time, struct err *err);
 
-/* Write @path with all below it, under its last name, to the archive. */
-int tarball_out(const char *path, int64_t max_bytes, struct err *err);
+/* Write @path with all below it, under @name (NULL: its last name), to the archive. */
+int tarball_out(const char *path, const char *name, int64_t max_bytes, struct err *err);
 
 /* Write the tree, the writable layer of an overlay, as a layer of an image. */
 int tarball_layer(int64_t max_bytes, struct err *err);

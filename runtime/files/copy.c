@@ -197,6 +197,10 @@ static int on_look(void *arg, char **words, size_t n, enum image_answer *ret_ans
     unsigned mode;
     long long size;
     (void)ret_answer;
+    if (n == 2 && strcmp(words[0], "time") == 0) {
+        f->modified_s = strtoll(words[1], NULL, 10);
+        return 0;
+    }
     if (n != 2 || strcmp(words[0], "look") != 0 || !image_helper_decode(words[1]) ||
         sscanf(words[1], "%7s %d %u %lld %n", f->kind, &parent, &mode, &size, &end) != 4 || !end)
         return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
@@ -215,7 +219,7 @@ int container_look(struct runtime *rt, const char *id, const char *path, struct 
     struct image_helper_job job = {.label = id, .second_fd = -1, .on_line = on_look, .arg = &file};
     int rv = find_place(rt, id, path, false, &place, err);
     if (rv == 0)
-        rv = run(rt, &job, &place, "tar-look", 1, place.path, "0", err);
+        rv = run(rt, &job, &place, "tar-look", 1, place.path, "1", err);
     place_release(&place);
     if (rv == 0)
         *ret = file;
@@ -225,12 +229,23 @@ int container_look(struct runtime *rt, const char *id, const char *path, struct 
 int container_copy_out(struct runtime *rt, const char *id, const char *path, int fd,
                        int64_t max_bytes, image_progress_cb progress, void *arg, struct err *err)
 {
+    return container_copy_out_as(rt, id, path, (struct copy_form){0}, fd, max_bytes, progress, arg,
+                                 err);
+}
+
+int container_copy_out_as(struct runtime *rt, const char *id, const char *path,
+                          struct copy_form form, int fd, int64_t max_bytes,
+                          image_progress_cb progress, void *arg, struct err *err)
+{
+    cleanup_free char *flag = form.bare   ? str_copy("bare")
+                              : form.name ? str_printf("=%s", form.name)
+                                          : str_copy("0");
     struct place place;
     struct image_helper_job job = {
         .label = id, .second_fd = fd, .progress = progress, .progress_arg = arg};
     int rv = find_place(rt, id, path, false, &place, err);
     if (rv == 0)
-        rv = run(rt, &job, &place, "tar-out", max_bytes, place.path, "0", err);
+        rv = run(rt, &job, &place, "tar-out", max_bytes, place.path, flag, err);
     place_release(&place);
     return rv < 0 ? err_wrap(err, "copy from container %s", id) : 0;
 }
@@ -249,6 +264,17 @@ int container_copy_in(struct runtime *rt, const char *id, const char *path, int 
         rv = run(rt, &job, &place, "tar-in", room, place.path, owners ? "1" : "0", err);
     place_release(&place);
     return rv < 0 ? err_wrap(err, "copy into container %s", id) : 0;
+}
+
+int folder_copy_in(struct runtime *rt, const char *path, int fd, int64_t max_bytes, struct err *err)
+{
+    struct place place = {.fd = -1};
+    struct image_helper_job job = {.label = "archive", .second_fd = fd};
+    int rv = clone_tree(path, &place, err);
+    if (rv == 0)
+        rv = run(rt, &job, &place, "tar-in", max_bytes, "/", "0", err);
+    place_release(&place);
+    return rv;
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */

@@ -27,6 +27,7 @@ struct container_file {
     bool parent;  /* the folder that it is in, or would be in, is there */
     int64_t mode;
     int64_t size;
+    int64_t modified_s;
     char link[4096]; /* what a link says */
 };
 
@@ -37,6 +38,21 @@ int container_look(struct runtime *rt, const char *id, const char *path, struct 
 /* Write @path with all below it as a tar archive to @fd, at most @max_bytes. ERR_NOTFOUND. */
 int container_copy_out(struct runtime *rt, const char *id, const char *path, int fd,
                        int64_t max_bytes, image_progress_cb progress, void *arg, struct err *err);
+
+/* How an archive differs from that of container_copy_out(). */
+struct copy_form {
+    const char *name; /* of the path in the archive; NULL: its last name */
+    bool bare;        /* without what is mounted in the container; the name is ignored */
+};
+
+/* As container_copy_out(), in @form. */
+int container_copy_out_as(struct runtime *rt, const char *id, const char *path,
+                          struct copy_form form, int fd, int64_t max_bytes,
+                          image_progress_cb progress, void *arg, struct err *err);
+
+/* Unpack at most @max_bytes of the tar archive at @fd into this machine's folder @path, as 0:0. */
+int folder_copy_in(struct runtime *rt, const char *path, int fd, int64_t max_bytes,
+                   struct err *err);
 
 /* Unpack the tar archive (plain, gzip or zstd) at @fd into the folder @path, which must exist.
  * @owners: keep the archive's, else all belongs to 0:0. ERR_DENIED where it is read-only. A failure

@@ -2,6 +2,7 @@
 #include "runtime/image/registry_settings.h"
 
 #include "base/base.h"
+#include "base/container/login.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/registry.h"
@@ -235,6 +236,27 @@ static int store(const char *text, int *ret_fd, struct err *err)
     return 0;
 }
 
+static _Thread_local const struct registry_login *own_logins;
+static _Thread_local size_t own_logins_n;
+
+void registry_use_logins(const struct registry_login *logins, size_t n)
+{
+    own_logins = logins;
+    own_logins_n = n;
+}
+
+static void use_own_login(const char *registry, struct registry_access *access)
+{
+    for (size_t i = 0; i < own_logins_n; i++) {
+        if (!str_equal(own_logins[i].registry, registry))
+            continue;
+        registry_access_release(
+            &(struct registry_access){.username = access->username, .password = access->password});
+        access->username = str_copy(own_logins[i].username);
+        access->password = str_copy(own_logins[i].password);
+    }
+}
+
 int registry_settings(const struct runtime *rt, const struct registry_wish *wish, int *ret_fd,
                       struct err *err)
 {
@@ -242,6 +264,7 @@ int registry_settings(const struct runtime *rt, const struct registry_wish *wish
     json_t *root = json_object();
     json_t *endpoints = json_array();
     int rv = wish->access ? 0 : ask(rt, wish->registry, &asked, err);
+    use_own_login(wish->registry, &asked);
     json_object_set_new(root, "proxy", make_proxy(wish));
     json_object_set_new(root, "stall_s", json_integer(rt->registry_stall_s));
     json_object_set_new(root, "endpoints", endpoints);

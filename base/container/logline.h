@@ -7,8 +7,8 @@
  * "P" instead of "F" marks a part of a line: the next line of the same stream goes on with it. A
  * text of more than LOGLINE_MAX bytes is given out in pieces of about that size. Pure.
  */
-#ifndef WHERRY_CLI_TEXT_LOGLINE_H
-#define WHERRY_CLI_TEXT_LOGLINE_H
+#ifndef WHERRY_BASE_CONTAINER_LOGLINE_H
+#define WHERRY_BASE_CONTAINER_LOGLINE_H
 
 #include "base/buf.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/text/logline.h"
+#include "base/container/logline.h"
 
 #include "base/mem.h"
 

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * login - a password for a registry that a caller brings along. It is never stored.
+ */
+#ifndef WHERRY_BASE_CONTAINER_LOGIN_H
+#define WHERRY_BASE_CONTAINER_LOGIN_H
+
+#include "base/record/record.h"
+
+struct registry_login {
+    char *registry; /* "docker.io" */
+    char *username;
+    char *password FIELD(.secret = true);
+} RECORD(registry_login);
+
+#endif
