@@ -80,6 +80,10 @@ bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load
 	tests/bench/wear.sh
 
+.PHONY: bench-streams
+bench-streams: all
+	tests/bench/streams.sh
+
 .PHONY: bench-build
 bench-build: deps
 	$(call install,buildah slirp4netns)

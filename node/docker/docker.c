@@ -13,6 +13,7 @@ int docker_start(struct daemon *d, struct err *err)
                                  .is_upload = docker_is_upload,
                                  .on_request = docker_on_request,
                                  .flat_errors = true,
+                                 .patience_ms = 3600 * 1000, /* for `docker logs | less` */
                                  .arg = docker};
     struct err failed;
     (void)err;

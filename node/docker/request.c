@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "node/docker/events.h"
 #include "node/docker/internal.h"
 
 #include <utlist.h>
@@ -80,6 +81,8 @@ void docker_answer_bytes(struct docker_request *q, int status, const char *type,
 void docker_answer(struct docker_request *q, int status, json_t *json)
 {
     struct buf body = BUF_INIT;
+    if (status == 204 && q->container)
+        docker_container_event(q);
     put_line(&body, json);
     docker_answer_bytes(q, status, "application/json", &body);
 }

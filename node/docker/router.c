@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From a request to its handler: version, route, body, rights, a fresh state, the container. */
 #include "cluster/consensus.h"
+#include "node/docker/events.h"
 #include "node/docker/filters.h"
 #include "node/docker/find.h"
 #include "node/docker/internal.h"
@@ -97,6 +98,8 @@ static void handle(struct docker_request *q)
     const struct verb *verb = api_verb(q->route->verb);
     struct err err;
     check(verb);
+    if (q->daemon->waiters)
+        docker_events_keep(q);
     if (rights_check_verb(&q->caller, verb, &err) < 0)
         docker_fail(q, &err);
     else if (q->route->flags & DOCKER_CONTAINER)

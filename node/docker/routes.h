@@ -12,6 +12,8 @@
     X(version) \
     /* containers */ \
     /* what streams, and images */ \
+    X(logs) X(attach) X(exec) X(files) X(stats) X(events) \
+    X(images) X(image_names) X(image_archives) X(registries) X(commit) X(build) \
     /* the cluster */ \
     X(networks) X(network_change) X(volumes) X(info) X(disk_usage) \
     X(services) X(service_change) X(tasks) X(nodes) X(contents) \

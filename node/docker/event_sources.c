@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where events come from. Each row of the state has a note of what was last told about it. */
+#include "node/docker/events.h"
+
+#include "node/docker/catalog.h"
+#include "node/docker/find.h"
+
+struct comparison {
+    const struct docker_request *request;
+    json_t *before, *now; /* notes by "container 42" */
+};
+
+static json_t *container_actor(struct daemon *d, const struct docker_container *c)
+{
+    json_t *attributes = docker_container_labels(d, c);
+    json_object_set_new(attributes, "name", docker_text(c->name));
+    json_object_set_new(attributes, "image",
+                        docker_text(docker_familiar(str_or_empty(c->spec.image))));
+    return json_pack("{ss so}", "ID", c->id, "Attributes", attributes);
+}
+
+static json_t *named_actor(const char *id, const char *name)
+{
+    return json_pack("{so s{so}}", "ID", docker_text(id), "Attributes", "name", docker_text(name));
+}
+
+void docker_container_event(const struct docker_request *q)
+{
+    static const char *const actions[] = {"kill", "stop", "restart", "pause", "unpause"};
+    for (size_t i = 0; q->route && q->daemon->waiters && i < ARRAY_SIZE(actions); i++) {
+        if (!str_equal(basename(q->route->path), actions[i]))
+            continue;
+        json_auto_t *actor = container_actor(q->daemon, q->container);
+        docker_event(q, "container", actions[i], q->container->task.stack, actor);
+    }
+}
+
+void docker_image_event(const struct docker_request *q, const char *action, const char *id,
+                        const char *name)
+{
+    json_auto_t *actor = named_actor(id, docker_familiar(name));
+    docker_event(q, "image", action, "", actor);
+}
+
+/* With the further attribute @key, unless that is NULL. @value is taken. */
+static void tell(const struct comparison *c, const json_t *note, const char *action,
+                 const char *key, json_t *value)
+{
+    json_t *usual = docker_get(note, "actor");
+    json_auto_t *actor = key ? json_deep_copy(usual) : json_incref(usual);
+    if (key)
+        json_object_set_new(docker_get(actor, "Attributes"), key, value);
+    if (c->before)
+        docker_event(c->request, docker_string(note, "type"), action, docker_string(note, "stack"),
+                     actor);
+}
+
+/* Carry a row's note over; a new one has no actor yet. */
+static json_t *note_of(const struct comparison *c, const char *type, int64_t id, const char *stack)
+{
+    cleanup_free char *key = str_printf("%s %" PRId64, type, id);
+    json_t *note = json_incref(json_object_get(c->before, key));
+    if (!note)
+        note = json_pack("{ss so}", "type", type, "stack", docker_text(stack));
+    json_object_set_new(c->now, key, note);
+    return note;
+}
+
+/* True when that changes the note. */
+static bool set(json_t *note, const char *key, int64_t value)
+{
+    return docker_int(note, key) != value &&
+           json_object_set_new(note, key, json_integer(value)) == 0;
+}
+
+static void tell_end(const struct comparison *c, json_t *note, int64_t code)
+{
+    if (set(note, "running", false))
+        tell(c, note, "die", "exitCode", json_sprintf("%" PRId64, code));
+}
+
+static void describe_task(const struct comparison *c, json_t *note, const struct task *task)
+{
+    json_auto_t *old = json_incref(docker_get(note, "actor.Attributes.name"));
+    struct docker_container container;
+    docker_container_of(c->request->daemon, task, &container);
+    if (!old || container.spec.image)
+        json_object_set_new(note, "actor", container_actor(c->request->daemon, &container));
+    if (!old)
+        tell(c, note, "create", NULL, NULL);
+    else if (!json_equal(old, docker_get(note, "actor.Attributes.name")))
+        tell(c, note, "rename", "oldName", json_sprintf("/%s", json_string_value(old)));
+    docker_container_release(&container);
+}
+
+static void compare_task(const struct comparison *c, const struct task *task)
+{
+    json_t *note = note_of(c, "container", task->id, task->stack);
+    const json_t *service = note_of(c, "service", task->service_id, task->stack);
+    bool changed = set(note, "service", docker_int(service, "index"));
+    if (!(set(note, "index", task->modified_index) || changed) || docker_int(note, "gone"))
+        return;
+    describe_task(c, note, task);
+    /* A short run may begin and end between two reports. */
+    if (task->state >= TASK_WAITING && task->state != TASK_STARTING &&
+        set(note, "run", task->run)) {
+        tell_end(c, note, task->exit_code);
+        set(note, "running", true);
+        set(note, "health", HEALTH_NONE);
+        tell(c, note, "start", NULL, NULL);
+    }
+    if (task->state != TASK_RUNNING)
+        tell_end(c, note, task->exit_code);
+    else if (set(note, "health", task->health) && task->health >= HEALTH_HEALTHY)
+        tell(c, note,
+             task->health == HEALTH_HEALTHY ? "health_status: healthy" : "health_status: unhealthy",
+             NULL, NULL);
+    if (set(note, "gone", task->state == TASK_ENDED))
+        tell(c, note, "destroy", NULL, NULL);
+}
+
+/* @id is NULL for the usual one. */
+static void compare_row(const struct comparison *c, json_t *note, int64_t number, int64_t index,
+                        const char *id, const char *name)
+{
+    char usual[DOCKER_ID_TEXT];
+    bool known = docker_get(note, "actor") != NULL;
+    if (!set(note, "index", index))
+        return;
+    docker_id(c->request->daemon, docker_string(note, "type"), number, usual);
+    json_object_set_new(note, "actor", named_actor(id ? id : usual, name));
+    tell(c, note, known ? "update" : "create", NULL, NULL);
+}
+
+static void compare_service(const struct comparison *c, const struct service *s)
+{
+    cleanup_free char *name = str_printf("%s_%s", s->stack, s->name);
+    json_t *note = note_of(c, "service", s->id, s->stack);
+    compare_row(c, note, s->id, s->modified_index, NULL, name);
+}
+
+static void compare_tables(const struct comparison *c, struct store *store)
+{
+    struct node *nodes;
+    struct network *networks;
+    struct volume *volumes;
+    struct service *services;
+    struct task *tasks;
+    size_t n;
+    store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_row(c, note_of(c, "node", nodes[i].id, ""), nodes[i].id, nodes[i].modified_index,
+                    NULL, nodes[i].name);
+    record_free_list(&node_type, nodes, n);
+    store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_row(c, note_of(c, "network", networks[i].id, ""), networks[i].id,
+                    networks[i].created_index, NULL, networks[i].name);
+    record_free_list(&network_type, networks, n);
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_row(c, note_of(c, "volume", volumes[i].id, ""), volumes[i].id,
+                    volumes[i].created_index, volumes[i].name, volumes[i].name);
+    record_free_list(&volume_type, volumes, n);
+    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_service(c, &services[i]);
+    record_free_list(&service_type, services, n);
+    store_list(store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_task(c, &tasks[i]);
+    record_free_list(&task_type, tasks, n);
+}
+
+json_t *docker_events_compare(const struct docker_request *q, json_t *before)
+{
+    struct comparison c = {q, before, json_object()};
+    const char *key;
+    json_t *note;
+    compare_tables(&c, q->daemon->store);
+    json_object_foreach (before, key, note) {
+        if (json_object_get(c.now, key) || docker_int(note, "gone") || !docker_get(note, "actor"))
+            continue;
+        tell_end(&c, note, -1); /* its member never said how */
+        tell(&c, note, str_starts(key, "service") || str_starts(key, "node") ? "remove" : "destroy",
+             NULL, NULL);
+    }
+    json_decref(before);
+    return c.now;
+}
