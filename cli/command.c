@@ -11,7 +11,7 @@
 #include <errno.h>
 
 enum {
-    COMMANDS_MAX = 64,
+    COMMANDS_MAX = 96,
 };
 
 const struct arg_option global_options[] = {
@@ -138,11 +138,10 @@ void program_describe(const struct program *program, struct buf *out)
     args_describe(global_options, NULL, out);
     buf_puts(out, "\nTopics:\n");
     topics_list(out);
-    buf_puts(out,
-             "\n'wherry help COMMAND' shows a command's options and examples, 'wherry help\n"
-             "TOPIC' a text of one screen.\n"
-             "To begin: 'wherry init' on the first machine, 'wherry join' on the others, then\n"
-             "'wherry deploy'.\n");
+    buf_puts(out, "\n'wherry help COMMAND' shows a command's options and examples, 'wherry help\n"
+                  "TOPIC' a text of one screen.\n"
+                  "To begin: 'wherry machine add root@HOST...' makes a cluster, then\n"
+                  "'wherry deploy'.\n");
 }
 
 int command_unknown(const struct command *const *commands, const char *path, int n,

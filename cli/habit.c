@@ -168,7 +168,6 @@ static const struct habit {
     {"system", "'wherry container prune', 'wherry image prune' and 'wherry volume prune'"},
     {"up", "'wherry deploy' runs a Compose file"},
     {"update", "'wherry container update' changes limits, 'wherry deploy' a service"},
-    {"upgrade", "install the new version and start the daemon again, one member at a time"},
 };
 
 #define NONE(typed, use)                                                                           \

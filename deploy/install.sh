@@ -43,6 +43,15 @@ write() { # write FILE: its text is on stdin
     cat >"$1"
 }
 
+documents() {
+    put 644 "$share/doc/wherry" README.md ADOPTERS.md LICENSE
+    for file in build/page/licenses.txt licenses/web-page; do
+        [ ! -e $file ] || write "$share/doc/wherry/licenses-web-page" <$file
+    done
+    put 644 "$share/doc/wherry/docs" docs/*.md
+    write "$share/wherry/grafana.json" <deploy/grafana/wherry.json
+}
+
 install() {
     cd "$here"
     put 755 "$lib" "$PROGRAMS/wherry" "$PROGRAMS/wherry-shim" "$PROGRAMS/wherry-image"
@@ -60,12 +69,7 @@ install() {
         $RUN "$PROGRAMS/wherry" completion fish | write "$share/fish/vendor_completions.d/wherry.fish"
         $RUN "$PROGRAMS/wherry" manual | gzip -9n | write "$share/man/man1/wherry.1.gz"
     }
-    put 644 "$share/doc/wherry" README.md ADOPTERS.md LICENSE
-    for file in build/page/licenses.txt licenses/web-page; do
-        [ ! -e $file ] || write "$share/doc/wherry/licenses-web-page" <$file
-    done
-    put 644 "$share/doc/wherry/docs" docs/*.md
-    write "$share/wherry/grafana.json" <deploy/grafana/wherry.json
+    [ ! -d docs ] || documents # "wherry machine add" may bring the programs alone
     live || return 0
     systemd-sysusers "$sysusers"
     systemctl daemon-reload

@@ -19,6 +19,9 @@ ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
+# "wherry machine add" has these built in.
+$(O)/cli/machine/script.o: deploy/install.sh $(wildcard cli/machine/*.sh deploy/systemd/*)
+
 install: all
 	$(INSTALL) install
 

@@ -12,6 +12,7 @@ while IFS='|' read -r folder _ list; do
     place[$folder]=${#may[@]}
 done <<'END'
 cli            | the program: runs a command, or the daemon                | cli cluster/wire cluster/client cluster/api cluster/backup store/model store/options store/route base
+cli/machine    | installs and upgrades machines through ssh; bundles       | cli
 cli/import     | takes over what runs in Docker                            | cli
 cli/cluster    | commands about members, keys, backups                     | cli
 cli/resource   | commands about images, volumes, networks, secrets         | cli

@@ -64,7 +64,7 @@ include tests/fuzz.mk
 
 COUNTS = $(CURDIR)/build/counts
 # In check-long alone.
-ONLY_LONG = tests/e2e/build_long.sh tests/e2e/twenty.sh
+ONLY_LONG = tests/e2e/build_long.sh tests/e2e/machine_long.sh tests/e2e/twenty.sh
 E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/systemd.sh tests/vm/check.sh
@@ -115,6 +115,7 @@ check-long: all sim $(DRIVERS)
 	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
 	$(MAKE) fuzz FUZZ_SECONDS=60
 	BUILDS=1 tests/vm/check.sh
+	tests/vm/machine.sh
 	LONG=10 tests/tidy.sh
 	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress_load.sh
 	LONG=1 tests/e2e/page.sh

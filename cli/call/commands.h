@@ -46,6 +46,9 @@ struct command;
     X(status)                                                                                      \
     X(ui)                                                                                          \
     X(notify)                                                                                      \
+    X(machine)                                                                                     \
+    X(upgrade)                                                                                     \
+    X(bundle)                                                                                      \
     X(init)                                                                                        \
     X(join)                                                                                        \
     X(connect)                                                                                     \

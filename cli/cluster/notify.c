@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* notify: where the cluster sends word of problems. */
+#include "cli/cluster/notify.h"
+
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
@@ -22,7 +24,7 @@ struct add_options {
     bool secret_stdin, wake, replace;
 };
 
-static enum notifier_kind guess_kind(const char *url)
+enum notifier_kind notify_guess_kind(const char *url)
 {
     static const struct {
         const char *pattern;
@@ -112,7 +114,7 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
         read_address(o, words[0], &r.address, err) < 0)
         return err->code;
     if (!o->kind)
-        r.kind = guess_kind(str_or_empty(r.address.url));
+        r.kind = notify_guess_kind(str_or_empty(r.address.url));
     r.name = str_copy(o->name ? o->name : notifier_kind_names[r.kind]);
     if (cli_call(cli, "notify.add", &r, &(struct empty){0}, err) < 0)
         return err->code;

@@ -222,13 +222,50 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
     return rv;
 }
 
+static int deploy(struct cli *cli, const struct deploy_options *o,
+                  const struct compose_project *project, const char *origin, struct err *err)
+{
+    struct deploy_request request;
+    struct deploy_reply reply;
+    project_request(project, &request);
+    if (origin) {
+        free(request.project);
+        request.project = str_copy(origin);
+    }
+    request.prune = o->prune;
+    request.adopt = o->adopt;
+    request.pull = o->pull;
+    request.source = cli->program->source;
+    announce(cli, &request);
+    int rv = send(cli, &request, &reply, err);
+    if (rv == 0) {
+        if (o->project.services.n == 0)
+            print_left(request.name, &reply);
+        print_warnings(reply.warnings, reply.warnings_n);
+        if (!o->detach)
+            rv = wait_deployed(cli, o, &request, reply.index, err);
+        if (rv == 0)
+            print_sites(cli, &request);
+        record_release(&deploy_reply_type, &reply);
+    }
+    project_request_release(&request);
+    return rv;
+}
+
+int project_deploy(struct cli *cli, struct compose_project *project, const char *origin,
+                   struct err *err)
+{
+    const struct deploy_options o = {.pull = true};
+    if (beside_prepare(cli, project, &o.beside, err) < 0)
+        return err->code;
+    return deploy(cli, &o, project, origin, err);
+}
+
 static int run_deploy(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
     const struct deploy_options *o = options;
     struct compose_project project;
-    struct deploy_request request;
-    struct deploy_reply reply;
     if (o->prune && o->project.services.n > 0)
         return err_set(err, ERR_INVALID,
                        "--prune with --service would remove all other services: leave one out");
@@ -251,24 +288,7 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         compose_project_release(&project);
         return err->code;
     }
-    project_request(&project, &request);
-    request.prune = o->prune;
-    request.adopt = o->adopt;
-    request.pull = o->pull;
-    request.source = cli->program->source;
-    announce(cli, &request);
-    int rv = send(cli, &request, &reply, err);
-    if (rv == 0) {
-        if (o->project.services.n == 0)
-            print_left(request.name, &reply);
-        print_warnings(reply.warnings, reply.warnings_n);
-        if (!o->detach)
-            rv = wait_deployed(cli, o, &request, reply.index, err);
-        if (rv == 0)
-            print_sites(cli, &request);
-        record_release(&deploy_reply_type, &reply);
-    }
-    project_request_release(&request);
+    int rv = deploy(cli, o, &project, NULL, err);
     compose_project_release(&project);
     return rv;
 }

@@ -46,4 +46,8 @@ void project_request_release(struct deploy_request *request);
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err);
 
+/* As 'wherry deploy --pull' for a @project that builds nothing. @origin is its identity. */
+int project_deploy(struct cli *cli, struct compose_project *project, const char *origin,
+                   struct err *err);
+
 #endif

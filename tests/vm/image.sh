@@ -35,7 +35,7 @@ fetch_kernel() {
     cp "$out"/kernel/boot/vmlinuz-* "$out/vmlinuz"
 }
 
-modules="virtio_pci virtio_blk overlay loop veth bridge vxlan nf_tables nft_ct nft_nat nft_chain_nat
+modules="virtio_pci virtio_blk virtio_net overlay loop veth bridge vxlan nf_tables nft_ct nft_nat nft_chain_nat
     nft_masq nft_numgen nft_redir nft_reject_inet nft_fib_inet nft_hash nft_limit nf_conntrack
     nf_conntrack_netlink quota_v2 tun"
 

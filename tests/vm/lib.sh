@@ -13,6 +13,7 @@
 vm=build/vm
 log=$vm/$(basename "$0" .sh).log
 pid=
+within=() devices=() # a command that runs QEMU, and more of its options
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
     echo "tests/vm: only written for amd64 yet"
     echo "0 passed, 0 failed, 1 skipped"
@@ -28,7 +29,7 @@ boot() {
     local stage=$1 drive drives=()
     shift
     for drive; do drives+=(-drive "if=virtio,format=raw,$drive"); done
-    qemu-system-x86_64 -M q35 -accel tcg,thread=multi -cpu max -smp 2 -m 1024 -nodefaults \
+    "${within[@]}" qemu-system-x86_64 "${devices[@]}" -M q35 -accel tcg,thread=multi -cpu max -smp 2 -m 1024 -nodefaults \
         -no-user-config -display none -no-reboot -serial "file:$log.$stage" -kernel "$vm/vmlinuz" \
         -initrd "$vm/initrd.gz" \
         -append "console=ttyS0 quiet no_timer_check mitigations=off panic=-1 stage=$stage" "${drives[@]}" </dev/null &

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* machine add: from hosts that ssh reaches to members of a cluster. */
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "cli/call/commands.h"
+#include "cli/machine/apply.h"
+#include "cli/machine/bundle.h"
+#include "cli/machine/flags.h"
+#include "cli/machine/remove.h"
+#include "cli/machine/ssh.h"
+#include "cli/text/units.h"
+
+struct add_options {
+    struct enroll_options enroll;
+    struct arg_texts labels;
+    const char *bundle;
+    bool witness;
+};
+
+/* [NAME=][USER@]HOST[:PORT] */
+static int add_word(struct fleet *fleet, const char *word, const struct machine_spec *spec,
+                    struct err *err)
+{
+    const char *equals = strchr(word, '='), *host = equals ? equals + 1 : word;
+    cleanup_free char *name = equals ? str_printf("%.*s", (int)(equals - word), word) : NULL;
+    if (str_ends(word, ".yaml") || str_ends(word, ".yml"))
+        return err_set(err, ERR_INVALID, "a file is applied with 'wherry machine apply %.100s'",
+                       word);
+    if (ssh_check_host(host, err) < 0)
+        return err->code;
+    fleet_add(fleet, host, name)->spec = spec;
+    return 0;
+}
+
+static void sum_up(const struct access *a, int64_t took_ms)
+{
+    char took[UNITS_TEXT];
+    size_t n = a->members.nodes_n;
+    printf("After %s, cluster %.8s has %zu member%s.", units_duration(took_ms, took), a->cluster, n,
+           n == 1 ? "" : "s");
+    if (a->context)
+        printf(" You are logged in to it as context %s.", a->context);
+    putchar('\n');
+    fflush(stdout);
+    if (a->tunnel.cli)
+        cli_warn("port 7401 of the members cannot be reached from here: only 'machine' and "
+                 "'upgrade' work, through ssh, until it is open");
+}
+
+static int add_hosts(struct access *a, const struct add_options *o, int n, char **words,
+                     struct err *err)
+{
+    cleanup_of(machine_spec) struct machine_spec spec = {
+        .role = str_copy(o->witness ? "witness" : NULL)};
+    cleanup_fleet struct fleet fleet = {0};
+    int64_t begun_ms = clock_boot_ms();
+    int rv = fleet_init(&fleet, a->cli, &o->enroll.fleet, err);
+    for (size_t i = 0; i < o->labels.n && rv == 0; i++)
+        rv = flags_add_pair(o->labels.items[i], &spec.labels, &spec.labels_n, err);
+    for (int i = 0; i < n && rv == 0; i++)
+        rv = add_word(&fleet, words[i], &spec, err);
+    if (rv < 0)
+        return rv;
+    ssh_connect(&fleet);
+    enroll_admit(&fleet, a);
+    rv = enroll(&fleet, a, &o->enroll, err);
+    fleet_report(&fleet);
+    fleet_print_json(&fleet);
+    if (rv == 0 && a->members.nodes_n > 0 && !o->enroll.dry_run && !a->cli->json)
+        sum_up(a, clock_boot_ms() - begun_ms);
+    return rv;
+}
+
+/* Hosts on the command line take the place of the definition's machines. */
+static int add_bundle(struct cli *cli, struct add_options *o, const char *root, int n, char **words,
+                      struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/cluster.yaml", root);
+    cleanup_of(definition) struct definition d = {0};
+    cleanup_access struct access a = {0};
+    if (bundle_unpack(o->bundle, root, err) < 0 ||
+        (file_exists(path) && definition_load(path, &d, err) < 0) ||
+        apply_open(&a, cli, &d, &o->enroll, err) < 0)
+        return err->code;
+    if (n == 0 && d.machines_n == 0 && !a.cluster)
+        return err_set(err, ERR_INVALID, "the bundle names no machines: add their hosts");
+    struct definition rest = d;
+    rest.machines_n = n > 0 ? 0 : d.machines_n;
+    o->enroll.bundle_root = root;
+    if (!o->enroll.address_pool)
+        o->enroll.address_pool = d.settings.address_pool;
+    if ((n > 0 && add_hosts(&a, o, n, words, err) < 0) ||
+        (file_exists(path) && (a.cluster || n == 0) &&
+         apply_definition(&a, &rest, &(struct apply_options){.enroll = o->enroll}, err) < 0))
+        return err->code;
+    if (cli->exit_status)
+        cli_warn("the stack is deployed once all machines are there: run the same command again");
+    return cli->exit_status || o->enroll.dry_run ? 0 : bundle_deploy(cli, root, err);
+}
+
+static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    struct add_options o = *(const struct add_options *)options;
+    cleanup_access struct access a = {0};
+    cleanup_scratch struct scratch scratch = {0};
+    if (o.bundle && (o.enroll.programs.from || cli->json))
+        return err_set(err, ERR_INVALID, "--bundle does not go with --from or --json");
+    if (o.bundle)
+        return scratch_init(&scratch, err) < 0
+                   ? err->code
+                   : add_bundle(cli, &o, scratch.path, words_n, words, err);
+    if (words_n == 0)
+        return err_set(err, ERR_INVALID,
+                       "name the machines, as in: wherry machine add root@192.0.2.1");
+    if (apply_open(&a, cli, &(struct definition){0}, &o.enroll, err) < 0)
+        return a.context ? err_wrap(err, "the current cluster (--context NEW-NAME makes another)")
+                         : err->code;
+    return add_hosts(&a, &o, words_n, words, err);
+}
+
+#define OPTION(...) ARG_OPTION(struct add_options, __VA_ARGS__)
+
+static const struct command machine_add = {
+    .name = "add",
+    .usage = "[OPTIONS] [NAME=][USER@]HOST[:PORT]...",
+    .summary = "install Wherry on machines, and make them members",
+    .details =
+        "Log in to each machine with ssh, as root or with sudo, check it, install Wherry and what\n"
+        "it needs, and join it to the cluster that you are logged in to. Without one, or with\n"
+        "--context NEW-NAME, the machines form a cluster and you are logged in to that; if one\n"
+        "of them is a member already, it is that one's cluster. After a failure the same command\n"
+        "goes on from there. A member is called by its host name, or NAME.",
+    .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
+                "  wherry machine add --from build --label zone=b attic=pi@192.0.2.4\n"
+                "  wherry machine add --bundle shop.bundle root@192.0.2.1\n",
+    .options =
+        (const struct arg_option[]){
+            OPTION(ARG_FLAG, enroll.dry_run, 0, "dry-run", NULL, "only check the machines"),
+            OPTION(ARG_TEXTS, labels, 0, "label", "KEY=VALUE", "of the new members; several"),
+            OPTION(ARG_FLAG, witness, 0, "witness", NULL, "the new members vote and run nothing"),
+            OPTION(ARG_TEXT, enroll.address_pool, 0, "pool", "PREFIX",
+                   "of a new cluster: the range for containers (default 10.192.0.0/10)"),
+            OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE",
+                   "install and deploy what 'wherry bundle' wrote, without the internet"),
+            ENROLL_OPTIONS,
+            ARG_END,
+        },
+    .options_size = sizeof(struct add_options),
+    .words_max = FLEET_MAX,
+    .json = true,
+    .run = run_add,
+};
+
+const struct command command_machine = {
+    .name = "machine",
+    .usage = "COMMAND",
+    .summary = "make a cluster of machines through ssh; add and remove some",
+    .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
+                "  wherry machine export >cluster.yaml\n",
+    .subcommands = (const struct command *const[]){&machine_add, &machine_rm, &machine_apply,
+                                                   &machine_export, NULL},
+};

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * bundle - one file with all that machines without a way out need. It is a tar archive of a folder:
+ *
+ *     format         "wherry bundle 1"
+ *     SHA256SUMS     of all other files
+ *     programs/      as programs.h gathers them
+ *     packages.tar   an apt repository with crun and the programs' libraries; may be missing
+ *     images/N.tar   from 0 on
+ *     stack          the struct compose_project as it was read, with variables and secrets
+ *     project/       the files and folders that it mounts
+ *     cluster.yaml   may be missing
+ *
+ * Whoever made it decides what runs as root on the machines.
+ */
+#ifndef WHERRY_CLI_MACHINE_BUNDLE_H
+#define WHERRY_CLI_MACHINE_BUNDLE_H
+
+struct cli;
+struct err;
+
+#define BUNDLE_FORMAT "wherry bundle 1\n"
+
+/* Unpack the bundle at @path into the folder @root, and check it. */
+int bundle_unpack(const char *path, const char *root, struct err *err);
+
+/* Load the images of an unpacked bundle, deploy its stack, and wait until that runs. */
+int bundle_deploy(struct cli *cli, const char *root, struct err *err);
+
+#endif

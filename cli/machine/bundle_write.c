@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* bundle: write the file that bundle.h describes. */
+#include "cli/machine/bundle.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/tar_write.h"
+#include "cli/builds/project_build.h"
+#include "cli/call/commands.h"
+#include "cli/call/image_transfer.h"
+#include "cli/machine/definition.h"
+#include "cli/machine/programs.h"
+#include "cli/machine/script.h"
+#include "cli/service/project.h"
+#include "cli/text/part_file.h"
+#include "cli/text/units.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct bundle_options {
+    struct project_options project;
+    struct programs_options programs;
+    struct arg_texts images;
+    const char *output, *definition;
+    bool force, no_packages;
+};
+
+static int copy_in(const char *from, const char *root, const char *name, struct err *err)
+{
+    cleanup_free char *real = realpath(from, NULL);
+    if (!real)
+        return err_errno(err, errno, "read %.150s", from);
+    cleanup_free char *to = str_printf("%s/%s", root, name);
+    return script_local(LIST("copy", real, to), NULL, err);
+}
+
+/* --- images ----------------------------------------------------------------------------------- */
+
+/* Archives write a name in full, or as short as Docker does. */
+static bool is_listed(const struct buf *indexes, const char *image)
+{
+    static const char *const prefixes[] = {"docker.io/library/", "docker.io/", ""};
+    size_t i = 0;
+    while (!str_starts(image, prefixes[i]))
+        i++;
+    image += strlen(prefixes[i]);
+    const char *last = strrchr(image, '/'), *digest = strchr(image, '@');
+    for (i = 0; i < ARRAY_SIZE(prefixes); i++) {
+        cleanup_free char *name = str_printf("\"%s%s%s\"", prefixes[i], image,
+                                             strchr(last ? last : image, ':') ? "" : ":latest");
+        if (strstr(str_or_empty(indexes->data), digest ? digest + 1 : name))
+            return true;
+    }
+    return false;
+}
+
+/* Have the called member hold the image. What was built, or is never pulled, another member has. */
+static int fetch_image(struct cli *cli, const struct spec *spec, struct err *err)
+{
+    bool built = *str_or_empty(spec->built.source);
+    char *name = built ? spec->image_digest : spec->image;
+    struct image_pull_request pull = {.name = name,
+                                      .platform = spec->platform,
+                                      .members_only = built || spec->pull_policy == PULL_NEVER};
+    cleanup_of(image_record) struct image_record held = {0};
+    cleanup_of(job_reply) struct job_reply job = {0};
+    cleanup_of(job_progress) struct job_progress done = {0};
+    cleanup_of(image_names_reply) struct image_names_reply names = {0};
+    int rv = cli_call(cli, "image.inspect", &(struct image_request){.name = name}, &held, err);
+    if (rv < 0 && rv != ERR_NOTFOUND)
+        return err_wrap(err,
+                        "give its archive with --images, or log in to a cluster that fetches it");
+    if ((rv < 0 || spec->pull_policy == PULL_ALWAYS || (!built && *str_or_empty(spec->platform))) &&
+        (cli_call(cli, "image.pull", &pull, &job, err) < 0 ||
+         image_await_job(cli, job.job, NULL, &done, err) < 0))
+        return err->code;
+    return built ? cli_call(cli, "image.tag", &(struct image_tag_request){name, spec->image, NULL},
+                            &names, err)
+                 : 0;
+}
+
+static int add_archives(const struct arg_texts *files, const char *root, struct buf *indexes,
+                        struct err *err)
+{
+    for (size_t i = 0; i < files->n; i++) {
+        cleanup_free char *name = str_printf("images/%zu.tar", i);
+        cleanup_free char *copy = str_printf("%s/%s", root, name);
+        if (copy_in(files->items[i], root, name, err) < 0)
+            return err->code;
+        if (script_local(LIST("image_names", copy), indexes, err) < 0)
+            return err_wrap(err, "%.100s", files->items[i]);
+    }
+    return 0;
+}
+
+/* An image that an archive has is not built. */
+static void drop_builds(struct compose_project *p, const struct buf *indexes)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < p->builds_n; i++) {
+        if (!indexes || is_listed(indexes, p->builds[i].order.image))
+            compose_build_cleanup(&p->builds[i]);
+        else
+            p->builds[kept++] = p->builds[i];
+    }
+    p->builds_n = kept;
+}
+
+static int add_images(struct cli *cli, const struct bundle_options *o, struct compose_project *p,
+                      const char *root, struct err *err)
+{
+    cleanup_buf struct buf indexes = BUF_INIT;
+    cleanup_free char **names = mem_alloc(p->services_n + 1, sizeof(*names));
+    cleanup_free char *folder = str_printf("%s/images", root);
+    cleanup_free char *path = str_printf("%s/%zu.tar", folder, o->images.n);
+    int n = 0;
+    if (file_mkdirs(folder, 0755, err) < 0 || add_archives(&o->images, root, &indexes, err) < 0)
+        return err->code;
+    drop_builds(p, &indexes);
+    if (project_build(cli, p, &(struct build_options){0}, NULL, err) < 0)
+        return err->code;
+    drop_builds(p, NULL);
+    for (size_t i = 0; i < p->services_n; i++) {
+        struct spec *spec = &p->services[i].spec;
+        bool there = is_listed(&indexes, spec->image);
+        for (int k = 0; k < n; k++)
+            there |= str_equal(names[k], spec->image);
+        if (!there && fetch_image(cli, spec, err) < 0)
+            return err_wrap(err, "image %.80s", spec->image);
+        if (!there)
+            names[n++] = spec->image;
+        spec->pull_policy = PULL_NEVER;
+        free(steal(&spec->image_digest));
+        built_image_cleanup(&spec->built);
+        auto_update_cleanup(&spec->auto_update);
+    }
+    return n > 0 ? image_download(cli, names, n, NULL, path, false, err) : 0;
+}
+
+/* --- the rest --------------------------------------------------------------------------------- */
+
+static int add_mounts(const struct compose_project *p, const struct spec *spec, const char *root,
+                      struct err *err)
+{
+    cleanup_free char *file = str_copy(p->file);
+    const char *folder = dirname(file);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const char *source = spec->mounts[i].source;
+        if (spec->mounts[i].kind != MOUNT_FILES)
+            continue;
+        if (!str_equal(source, ".") && !str_starts(source, "./"))
+            return err_set(
+                err, ERR_UNSUPPORTED,
+                "%.100s is mounted from outside the Compose file's folder: move it there", source);
+        cleanup_free char *from = str_printf("%s/%s", folder, source);
+        cleanup_free char *name = str_printf("project/%s", source);
+        if (file_exists(from) && copy_in(from, root, name, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static int add_stack(struct compose_project *p, const char *root, struct err *err)
+{
+    cleanup_free char *folder = str_printf("%s/project", root);
+    cleanup_free char *path = str_printf("%s/stack", root);
+    cleanup_buf struct buf bytes = BUF_INIT;
+    int rv = file_mkdirs(folder, 0755, err);
+    for (size_t i = 0; i < p->services_n && rv == 0; i++)
+        rv = add_mounts(p, &p->services[i].spec, root, err);
+    record_encode(&compose_project_type, p, &bytes);
+    return rv < 0 ? rv : file_write_fast(path, bytes.data, bytes.len, 0600, err);
+}
+
+static int add_packages(const struct compose_project *p, const struct definition *d,
+                        const char *root, struct err *err)
+{
+    cleanup_free char *programs = str_printf("%s/programs", root);
+    bool runc = false;
+    for (size_t i = 0; i < d->machines_n; i++)
+        runc |= str_equal(d->machines[i].runtime, "runc");
+    for (size_t i = 0; i < p->services_n; i++)
+        runc |= str_equal(p->services[i].spec.options.runtime, "runc");
+    cleanup_free char *needs = str_printf("crun, ca-certificates, haproxy%s", runc ? ", runc" : "");
+    fputs("Fetching this distribution's crun, haproxy and libraries\n", stderr);
+    if (script_local(LIST("packages", root, programs, needs), NULL, err) < 0)
+        return err_wrap(err, "fetch packages (--no-packages leaves them out)");
+    return 0;
+}
+
+static int pack(const char *root, const char *output, bool force, struct err *err)
+{
+    cleanup_free char *format = str_printf("%s/format", root);
+    struct part_file file;
+    if (file_write_fast(format, BUNDLE_FORMAT, strlen(BUNDLE_FORMAT), 0644, err) < 0 ||
+        script_local(LIST("seal", root), NULL, err) < 0 ||
+        part_file_begin(&file, output, force, err) < 0)
+        return err->code;
+    struct tar_writer *writer =
+        tar_writer_new(&(struct tar_options){.fd = file.fd, .max_bytes = INT64_MAX});
+    fchmod(file.fd, 0600); /* a USB stick may have no modes */
+    int rv = tar_write_tree(writer, AT_FDCWD, root, "bundle", err);
+    if (rv == 0)
+        rv = tar_writer_end(writer, err);
+    tar_writer_free(writer);
+    return part_file_end(&file, rv, err);
+}
+
+static int run_bundle(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    const struct bundle_options *o = options;
+    cleanup_of(compose_project) struct compose_project project = {0};
+    cleanup_of(definition) struct definition d = {0};
+    cleanup_scratch struct scratch scratch = {0};
+    struct project_options files = o->project;
+    struct programs programs = {0};
+    struct stat st = {0};
+    char size[UNITS_TEXT];
+    if (words_n > 0 && files.files.n > 0)
+        return err_set(err, ERR_INVALID, "name the Compose files all with -f, or all without");
+    if (words_n > 0)
+        files.files = (struct arg_texts){(const char **)words, (size_t)words_n};
+    if (project_load(&files, NULL, &project, err) < 0 || scratch_init(&scratch, err) < 0)
+        return err->code;
+    const char *root = scratch.path;
+    cleanup_free char *output =
+        o->output ? str_copy(o->output) : str_printf("%s.bundle", project.name);
+    if (!o->force && file_exists(output))
+        return err_set(err, ERR_EXISTS, "%.150s exists: --force replaces it", output);
+    if (o->definition && (definition_load(o->definition, &d, err) < 0 ||
+                          copy_in(o->definition, root, "cluster.yaml", err) < 0))
+        return err->code;
+    if (add_images(cli, o, &project, root, err) < 0 || add_stack(&project, root, err) < 0 ||
+        programs_gather(&o->programs, root, &programs, err) < 0 ||
+        (!o->no_packages && add_packages(&project, &d, root, err) < 0) ||
+        pack(root, output, o->force, err) < 0)
+        return err->code;
+    stat(output, &st);
+    printf("%s: Wherry %s and the stack %s, %s. The stack's secrets are in it, not encrypted.\n",
+           output, programs.offers[0].version, project.name, units_size(st.st_size, size));
+    return 0;
+}
+
+#define OPTION(...) ARG_OPTION(struct bundle_options, __VA_ARGS__)
+
+const struct command command_bundle = {
+    .name = "bundle",
+    .usage = "[-o FILE] [--cluster FILE] [--images ARCHIVE]... [COMPOSE-FILE]...",
+    .summary = "write programs, images and a stack to one file, for sites offline",
+    .details =
+        "Write one file for 'wherry machine add --bundle': Wherry, the packages that it needs on\n"
+        "this release of Debian or Ubuntu, and a stack with its images, mounted files, variables\n"
+        "and secrets. Images that no --images has are pulled or built by the cluster that you\n"
+        "are logged in to.",
+    .examples = "  wherry bundle -o shop.bundle compose.yaml\n"
+                "  wherry bundle --images shop.tar --cluster cluster.yaml\n",
+    .options =
+        (const struct arg_option[]){
+            OPTION(ARG_TEXT, output, 'o', "output", "FILE", "the bundle (default: STACK.bundle)"),
+            OPTION(ARG_FLAG, force, 0, "force", NULL, "replace that file"),
+            OPTION(ARG_TEXT, definition, 0, "cluster", "FILE",
+                   "with this file for 'machine apply'"),
+            OPTION(ARG_TEXTS, images, 0, "images", "ARCHIVE",
+                   "images as 'docker save' writes them; several"),
+            OPTION(ARG_FLAG, no_packages, 0, "no-packages", NULL,
+                   "the machines have an OCI runtime and the libraries"),
+            PROGRAMS_OPTIONS(struct bundle_options),
+            PROJECT_OPTIONS(struct bundle_options),
+            ARG_END,
+        },
+    .options_size = sizeof(struct bundle_options),
+    .words_max = -1,
+    .run = run_bundle,
+};

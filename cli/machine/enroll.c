@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/machine/enroll.h"
+
+#include "base/base.h"
+#include "cli/machine/flags.h"
+#include "cli/machine/health.h"
+#include "cli/machine/ssh.h"
+
+#include <arpa/inet.h>
+
+enum {
+    TOKEN_MS = 600000,
+};
+
+struct enrolment {
+    struct access *access;
+    const struct enroll_options *options;
+    struct programs programs;
+};
+
+static bool is_member(const struct machine *m)
+{
+    return *str_or_empty(m->facts.cluster);
+}
+
+static bool is_witness(const struct machine *m)
+{
+    return strstr(m->options ? m->options : m->facts.options, "--witness");
+}
+
+/* --- before anything changes ------------------------------------------------------------------ */
+
+static int take_name(struct machine *m, void *arg, struct err *err)
+{
+    (void)arg;
+    if (!m->name)
+        m->name = str_copy(m->facts.name);
+    if (!node_name_is_valid(m->name) || (!is_member(m) && str_equal(m->name, "localhost")))
+        return err_set(err, ERR_INVALID, "'%.63s' cannot be a member's name: write NAME=%.100s",
+                       m->name, m->host);
+    return 0;
+}
+
+static int adopt(struct machine *m, void *arg, struct err *err)
+{
+    struct access *a = arg;
+    if (a->cluster || !is_member(m) || is_witness(m) || !*m->facts.version ||
+        !str_equal(m->name, m->facts.name))
+        return 0;
+    return access_log_in(a, m, err);
+}
+
+static int admit(struct machine *m, void *arg, struct err *err)
+{
+    const struct access *a = arg;
+    bool listed = access_member(a, m->name);
+    if (is_member(m) && a->cluster && !str_equal(m->facts.cluster, a->cluster))
+        return err_set(err, ERR_EXISTS,
+                       "it belongs to another cluster, %.8s: take it out of that first, or log in "
+                       "to that with --context NEW-NAME",
+                       m->facts.cluster);
+    if (is_member(m) && !str_equal(m->name, m->facts.name))
+        return err_set(err, ERR_CONFLICT,
+                       "it is the member %.63s: to rename it, remove it and add it again",
+                       m->facts.name);
+    if (is_member(m) && !a->cluster)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "it belongs to cluster %.8s, but is a witness or its daemon is stopped: "
+                       "name a member that runs too",
+                       m->facts.cluster);
+    if (is_member(m) && !listed)
+        return err_set(
+            err, ERR_CONFLICT,
+            "it was removed from the cluster: clean it first with 'wherry machine rm %.100s'",
+            m->host);
+    if (!is_member(m) && listed)
+        return err_set(err, ERR_EXISTS,
+                       "a member is called %s already: write NAME=HOST, or if that one is lost, "
+                       "run 'wherry machine rm --force %s'",
+                       m->name, m->name);
+    for (struct machine *const *other = m->fleet->machines; *other != m; other++)
+        if (!(*other)->err.code && str_equal((*other)->name, m->name))
+            return err_set(err, ERR_EXISTS, "it is called %s, and so is %.60s: write NAME=%.60s",
+                           m->name, (*other)->host, m->host);
+    return 0;
+}
+
+void enroll_admit(struct fleet *fleet, struct access *a)
+{
+    const machine_work_cb steps[] = {take_name, adopt, admit};
+    for (size_t k = 0; k < ARRAY_SIZE(steps); k++)
+        for (size_t i = 0; i < fleet->n; i++)
+            machine_do(fleet->machines[i], steps[k], a);
+}
+
+/* Members meet at the address that ssh reached. It is written down only if the daemon would not
+ * find it by the default route, so that a machine may still get another one by DHCP. */
+static int choose_options(struct machine *m, const char *checks, struct err *err)
+{
+    cleanup_free char *usual = str_printf("ok=address: %s\n", m->address);
+    struct machine_spec spec = *m->spec;
+    struct in_addr ip;
+    spec.name = str_equal(m->name, m->facts.name) ? NULL : m->name;
+    if (!spec.address && !strstr(m->facts.options, "--address") && !strstr(checks, usual)) {
+        if (inet_pton(AF_INET, m->address, &ip) == 1 && !str_starts(m->address, "127."))
+            spec.address = m->address;
+        else if (!strstr(checks, "ok=address: "))
+            return err_set(err, ERR_UNSUPPORTED,
+                           "it has no default route: name it by its IPv4 address");
+    }
+    /* A definition, which has the host, says everything. A command line only adds. */
+    return flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
+}
+
+/* We bring the runtime, and choose address and name. */
+static int check_host(struct machine *m, const struct enroll_options *o, struct err *err)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    machine_say(m, "checking");
+    if (ssh_exchange(m, LIST("check"), NULL, &out, err) < 0 ||
+        choose_options(m, str_or_empty(out.data), err) < 0)
+        return err->code;
+    int rv = 0;
+    for (char *rest = out.data; rest;) {
+        char *text = strsep(&rest, "\n");
+        const char *result = strsep(&text, "=");
+        if (!text || str_equal(result, "ok") || str_starts(text, "OCI runtime:") ||
+            str_starts(text, "address:") || str_starts(text, "name:"))
+            continue;
+        bool closed = str_starts(text, "firewall: other members") && !strstr(text, "nft ");
+        if (str_equal(result, "failed") && rv == 0)
+            rv = err_set(err, ERR_FAILED, "%s", text);
+        else if (!closed || !o->open_firewall)
+            buf_printf(&m->notes, "%s%s\n", text, closed ? " (--open-firewall does it)" : "");
+    }
+    return rv;
+}
+
+/* --- changes ---------------------------------------------------------------------------------- */
+
+int enroll_runtime(struct machine *m, struct err *err)
+{
+    const char *runtime = m->spec->runtime;
+    if (!str_equal(runtime, "crun") && !str_equal(runtime, "runc"))
+        return 0;
+    return ssh_step(m, LIST("provide", runtime), err);
+}
+
+static int start(struct machine *m, const char *options, struct err *err)
+{
+    machine_say(m, "starting");
+    return ssh_step(m, LIST("start", m->fleet->seconds, options), err);
+}
+
+static int prepare(struct machine *m, void *arg, struct err *err)
+{
+    const struct enrolment *e = arg;
+    const struct enroll_options *o = e->options;
+    if (!is_member(m)) {
+        int rv = programs_stage(&e->programs, m, err);
+        if (rv == ERR_NOTFOUND && *m->facts.kind) {
+            buf_printf(&m->notes, "it keeps the %s of Wherry that it has\n", m->facts.kind);
+            rv = ssh_step(m, LIST("clean"), err);
+        }
+        if (rv < 0 || check_host(m, o, err) < 0)
+            return err->code;
+    }
+    if (o->dry_run) {
+        machine_say(m, "%s member %s", is_member(m) ? "is already" : "can become", m->name);
+        return 0;
+    }
+    if (o->open_firewall && ssh_step(m, LIST("firewall"), err) < 0)
+        return err_wrap(err, "open the firewall");
+    if (is_member(m))
+        return *m->facts.version ? 0 : start(m, m->facts.options, err);
+    machine_say(m, "installing");
+    const char *const *install = o->minimal || is_witness(m) ? LIST("install")
+                                 : o->bundle_root
+                                     ? LIST("install", "haproxy")
+                                     : LIST("install", "haproxy", "buildah", "slirp4netns");
+    if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
+        start(m, m->options, err) < 0)
+        return err->code;
+    machine_say(m, "ready to join");
+    return 0;
+}
+
+static int found(struct machine *m, void *arg, struct err *err)
+{
+    const struct enrolment *e = arg;
+    const char *pool = e->options->address_pool;
+    if (e->access->cluster || is_witness(m))
+        return 0;
+    machine_say(m, "founding the cluster");
+    if (ssh_step(m, LIST("call", "init", pool ? "--pool" : NULL, pool), err) < 0 ||
+        ssh_probe(m, err) < 0)
+        return err->code;
+    return access_log_in(e->access, m, err);
+}
+
+/* Each machine gets a token of its own, which is taken back once it is used. */
+static int join(struct machine *m, struct cli *cli, struct err *err)
+{
+    cleanup_of(token_reply) struct token_reply token = {0};
+    struct token_request request = {
+        .kind = TOKEN_JOIN, .ttl_ms = TOKEN_MS, .witness = is_witness(m)};
+    struct err ignored;
+    machine_say(m, "joining");
+    if (cli_call(cli, "token.create", &request, &token, err) < 0)
+        return err->code;
+    int rv = ssh_step(m, LIST("join", token.address, token.token), err);
+    cleanup_free char *id = str_printf("%" PRId64, token.id);
+    cli_call(cli, "token.remove", &(struct name_request){id}, &(struct empty){0}, &ignored);
+    return rv;
+}
+
+static int finish(struct machine *m, void *arg, struct err *err)
+{
+    struct access *a = ((const struct enrolment *)arg)->access;
+    if (!a->cluster)
+        return err_set(err, ERR_INVALID,
+                       "a witness cannot found a cluster: add another machine first");
+    if ((!is_member(m) && join(m, a->cli, err) < 0) ||
+        access_note_host(a, m->name, m->host, err) < 0 || health_await_member(m, err) < 0)
+        return err->code;
+    machine_say(m, "%smember %s, Wherry %s", m->options ? "" : "already ", m->name,
+                m->facts.version);
+    return 0;
+}
+
+int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o, struct err *err)
+{
+    struct enrolment e = {.access = a, .options = o};
+    bool needs_programs = false;
+    for (size_t i = 0; i < fleet->n; i++) {
+        const struct machine *m = fleet->machines[i];
+        needs_programs |= !m->err.code && !m->aside && !is_member(m);
+    }
+    if (needs_programs &&
+        (o->bundle_root ? programs_open(o->bundle_root, &e.programs, err)
+                        : programs_gather(&o->programs, fleet->scratch.path, &e.programs, err)) < 0)
+        return err->code;
+    fleet_each(fleet, prepare, &e);
+    programs_clean(fleet);
+    if (o->dry_run)
+        return 0;
+    for (size_t i = 0; i < fleet->n; i++)
+        /* It may have founded one all the same, and there must not be two. */
+        if (!fleet->machines[i]->err.code && machine_do(fleet->machines[i], found, &e) < 0)
+            return 0;
+    for (size_t i = 0; i < fleet->n; i++)
+        machine_do(fleet->machines[i], finish, &e);
+    return a->cluster ? access_refresh(a, err) : 0;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * health - what keeps the restart of a member's daemon from being noticed. Main thread.
+ */
+#ifndef WHERRY_CLI_MACHINE_HEALTH_H
+#define WHERRY_CLI_MACHINE_HEALTH_H
+
+#include "cli/machine/access.h"
+
+/* Wait until the cluster has @m as a member that is up, in the version that it runs. */
+int health_await_member(struct machine *m, struct err *err);
+
+/* List the services, to compare with later. */
+int health_note(struct cli *cli, struct service_list_reply *ret, struct err *err);
+
+/* Move the only replica of each service off @m, its successor first. Tasks with a volume or nowhere
+ * to go stay: they run on while the daemon is away. */
+int health_vacate(struct machine *m, const struct service_list_reply *before, struct err *err);
+
+/* After a restart: wait until @m is up, the services that were well @before are well, and both have
+ * lasted for @steady_ms with the same daemon. The error names what is not so. */
+int health_await(struct machine *m, const struct service_list_reply *before, int64_t steady_ms,
+                 struct err *err);
+
+#endif

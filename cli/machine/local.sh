@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+# The steps that run on the user's own machine. Those that offer programs put them into a folder, ready to be sent,
+# and add a line to its file "index": KIND ARCHITECTURE VERSION FILE.
+
+offer() { # offer FOLDER KIND ARCHITECTURE VERSION: the file FOLDER/new
+    offered=$(($(wc -l <"$1/index"))).$2
+    mv "$1/new" "$1/$offered"
+    echo "$2 $3 $4 $offered" >>"$1/index"
+}
+
+# The Debian packages with the libraries of some programs.
+packages_of() {
+    has dpkg || return 0
+    # dpkg knows a library with or without /usr. A pattern for both would take it seconds.
+    ldd "$@" 2>/dev/null | awk '$3 ~ /^\// {sub("^/usr", "", $3); print $3, "/usr" $3}' | xargs -r dpkg -S 2>/dev/null |
+        grep -v ^diversion | cut -d: -f1 | sort -u | paste -sd,
+}
+
+# FOLDER PROGRAMS ARCHITECTURE VERSION KIT: KIT has the rest of an archive, install.sh and the unit.
+step_offer_programs() {
+    for program in wherry wherry-shim wherry-image; do
+        [ -f "$2/$program" ] || fail "$2 has no $program: name a package or an archive with --from"
+        strip --strip-unneeded -o "$5/$program" "$2/$program" 2>/dev/null || cp "$2/$program" "$5/"
+    done
+    if [ "$2" = /usr/lib/wherry ] && dpkg -L wherry >/dev/null 2>&1; then
+        repack "$1/new" "$5/deploy/systemd/default"
+        offer "$1" package "$3" "$4"
+    fi
+    packages_of "$2/wherry" "$2/wherry-image" >"$5/needs"
+    tar -C "${5%/*}" -cf "$1/new.tar" "${5##*/}"
+    gzip -1n <"$1/new.tar" >"$1/new"
+    rm "$1/new.tar"
+    offer "$1" archive "$3" "$4"
+}
+
+package_field() {
+    if has dpkg-deb; then dpkg-deb -f "$1" "$2"; else ar p "$1" control.tar.xz | tar -xJO ./control | sed -n "s/^$2: //p"; fi
+} 2>/dev/null
+
+step_offer_file() { # FOLDER FILE
+    if head -c 7 "$2" | grep -q '^!<arch>'; then
+        [ "$(package_field "$2" Package)" = wherry ] || fail "it is damaged, or not a package of Wherry"
+        cp "$2" "$1/new"
+        offer "$1" package "$(package_field "$2" Architecture)" "$(package_field "$2" Version)"
+        return
+    fi
+    # Small installations have no xz, but all have gzip.
+    has xz || fail "xz is needed to read it: install xz-utils"
+    xz -dc <"$2" >"$1/new.tar" 2>/dev/null || fail "it is damaged, or neither a package nor an archive of 'make tarball'"
+    found=$(tar -tf "$1/new.tar" | sed -n 's,^wherry-\([^/ ]*\)-linux-\([a-z0-9]*\)/install.sh$,\2 \1,p')
+    [ "$found" ] || fail "it is not an archive of Wherry: 'make tarball' writes one"
+    gzip -1n <"$1/new.tar" >"$1/new"
+    rm "$1/new.tar"
+    # shellcheck disable=SC2086
+    offer "$1" archive $found
+}
+
+step_download() { # URL FILE
+    if has curl; then
+        curl -gfsSL --proto =http,https --connect-timeout 20 --speed-time 60 --max-filesize 1G -o "$2" "$1"
+    elif has wget; then
+        wget -nv -t 2 -T 60 -O "$2" "$1"
+    else
+        fail "curl or wget is needed to download it"
+    fi
+}
+
+# FOLDER NEEDS: an apt repository with these packages and all that they depend on.
+step_repository() {
+    mkdir -p "$1/partial"
+    quietly apt-get -qy -d --no-install-recommends -o Dir::State::status=/dev/null -o Debug::NoLocking=1 -o Dir::Cache::pkgcache= \
+        -o Dir::Cache::srcpkgcache= -o "Dir::Cache::Archives=$1" -o "APT::Sandbox::User=$(id -un)" satisfy "$2"
+    cd "$1"
+    rm -rf partial lock
+    set +f
+    for file in *.deb; do
+        mv "$file" "${file%%_*}.deb" # without the %3a of an epoch, which a URL would decode
+        file=${file%%_*}.deb
+        dpkg-deb -f "$file"
+        printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$file" "$(wc -c <"$file")" "$(sha256sum <"$file" | cut -c1-64)"
+    done >Packages
+}
+
+# FOLDER PROGRAMS NEEDS: FOLDER/packages.tar, such a repository for NEEDS and for the offered programs.
+step_packages() {
+    has apt-get || fail "this machine has no apt to fetch crun with"
+    needs=$3
+    while read -r kind architecture _ file; do
+        [ "$architecture" = "$(dpkg --print-architecture)" ] || { note "$architecture machines must have crun or runc already"; continue; }
+        case $kind in
+        package) more=$(dpkg-deb -f "$2/$file" Depends) ;;
+        archive) more=$(tar -xzOf "$2/$file" --wildcards '*/needs' 2>/dev/null) || true ;;
+        esac
+        needs=$needs${more:+, $more}
+    done <"$2/index"
+    (step_repository "$1/packages" "$needs")
+    tar -C "$1" -cf "$1/packages.tar" packages
+    rm -r "$1/packages"
+}
+
+step_copy() { # FROM TO
+    mkdir -p "${2%/*}"
+    if [ -d "$1" ]; then mkdir -p "$2" && cp -PRpf "$1/." "$2"; else cp -pf "$1" "$2"; fi
+}
+
+step_image_names() { # ARCHIVE: its indexes, which have the names
+    tar -xOf "$1" index.json manifest.json ./index.json ./manifest.json 2>/dev/null | grep . ||
+        fail "it is not an archive of images, as 'docker save' or 'wherry image save' writes it"
+}
+
+step_seal() { # FOLDER
+    cd "$1"
+    find . -type f ! -path ./SHA256SUMS -exec sha256sum {} + >SHA256SUMS
+}
+
+step_verify() { # FOLDER
+    cd "$1"
+    sha256sum -c SHA256SUMS >/dev/null 2>&1 || fail "it is damaged: copy it again"
+}

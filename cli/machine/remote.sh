@@ -1,0 +1,343 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+# The steps that run on a machine, as root. Each may be run again after it was cut off.
+cd /
+export NEEDRESTART_SUSPEND=1
+state=/var/lib/wherry-machine # what "machine rm" has to undo, and the programs before an upgrade
+stage=$state/stage            # programs that are not installed yet
+settings=/etc/default/wherry
+pid_file=/run/wherry.pid log=/var/log/wherry.log # without systemd
+
+systemd() { [ -d /run/systemd/system ]; }
+
+option() { # option NAME DEFAULT: its value among the daemon's
+    value=$2 previous=
+    for word in $options; do
+        case $previous=$word in "$1"=*) value=$word ;; *="$1"=*) value=${word#*=} ;; esac
+        previous=$word
+    done
+    printf '%s\n' "$value"
+}
+
+look() {
+    # shellcheck disable=SC1090
+    options=$([ ! -e $settings ] || . $settings; printf '%s' "${WHERRY_NODE_OPTIONS-}" | tr '\n\t\r' '   ')
+    data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry)
+    kind= prefix=/usr/local
+    if [ -x /usr/local/lib/wherry/wherry ]; then
+        kind=archive
+    elif [ -x /usr/lib/wherry/wherry ]; then
+        kind=archive prefix=/usr
+        ! dpkg -L wherry >/dev/null 2>&1 || kind=package
+    fi
+    wherry=$prefix/lib/wherry/wherry
+}
+look
+
+call() { "$wherry" -H "unix://$run/wherry.sock" "$@"; }
+status() { timeout 30 "$wherry" -H "unix://$run/wherry.sock" status --format "$1" 2>/dev/null; }
+
+free_mb() { # of the file system that a path is on, or would be
+    path=$1
+    until [ -e "$path/" ]; do path=${path%/*}; done
+    df -Pk "$path/" | awk 'NR == 2 {print int($4 / 1024), $6}'
+}
+
+# --- the daemon ---------------------------------------------------------------------------------------
+
+daemon_pid() { # fails if it does not run
+    if systemd; then
+        systemctl show -p MainPID --value wherry | grep -vx 0
+    else
+        read -r pid <$pid_file && grep -q wherry "/proc/$pid/cmdline" && echo "$pid"
+    fi
+} 2>/dev/null
+
+is_ours() {
+    daemon_pid >/dev/null || ! status up >/dev/null ||
+        fail "its daemon was started by hand or by another service manager: stop it first, containers run on"
+}
+
+stop() {
+    if systemd; then
+        systemctl stop wherry 2>/dev/null || ! daemon_pid >/dev/null
+    elif pid=$(daemon_pid); then
+        kill "$pid"
+        end=$(($(date +%s) + 60))
+        while daemon_pid >/dev/null; do
+            [ "$(date +%s)" -lt $end ] || kill -KILL "$pid"
+            sleep 0.05
+        done
+    fi
+}
+
+last_words() {
+    if systemd; then journalctl --sync; journalctl -t wherry -n 1 -o cat -q; else tail -n 1 $log; fi
+} 2>/dev/null
+
+start() { # start SECONDS: and wait until it answers
+    look
+    if systemd; then
+        systemctl start --no-block wherry
+    else
+        # shellcheck disable=SC2086
+        setsid "$wherry" node $options >>$log 2>&1 </dev/null &
+        echo $! >$pid_file
+    fi
+    end=$(($(date +%s) + $1))
+    until status up >/dev/null; do
+        if systemd; then
+            ! systemctl show -p SubState --value wherry | grep -qE 'failed|auto-restart'
+        else
+            kill -0 $! 2>/dev/null
+        fi || fail "the daemon does not start: $(last_words)"
+        [ "$(date +%s)" -lt $end ] || fail "the daemon does not answer after $1 s: $(last_words)"
+        sleep 0.1
+    done
+}
+
+write_options() {
+    look
+    [ "$options" != "$1" ] || return 0
+    mkdir -p ${settings%/*}
+    {
+        # The old value may go on for several lines.
+        [ ! -e $settings ] || awk '/^[ \t]*WHERRY_NODE_OPTIONS=/ || more {
+            quotes += gsub(/["\047]/, ""); more = quotes % 2 || /\\$/; next } 1' $settings
+        printf 'WHERRY_NODE_OPTIONS="%s"\n' "$1"
+    } >$settings.new
+    sync $settings.new
+    mv $settings.new $settings
+}
+
+# --- the distribution's packages ----------------------------------------------------------------------
+
+apt_get() {
+    mkdir -p $stage/cache/partial
+    # A bundle's packages are the only source: the machine's own would be out of reach.
+    [ ! -d $stage/packages ] || set -- -o Dir::Etc::SourceList=$stage/sources.list -o Dir::Etc::SourceParts=/dev/null \
+        -o Dir::State::Lists=$stage/lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= "$@"
+    quietly apt-get -q -o APT::Get::Assume-Yes=1 -o APT::Get::Remove=0 -o APT::Install-Recommends=0 \
+        -o DPkg::Lock::Timeout=300 -o Dir::Cache::Archives=$stage/cache "$@"
+}
+
+fetch() { # fetch NEEDS, written as in Depends
+    ! apt_get -d satisfy "$1" 2>/dev/null || return 0
+    apt_get update || true
+    why=$(apt_get -d satisfy "$1" 2>&1) || fail "apt cannot get what is needed: ${why##* : }"
+}
+
+satisfy() {
+    apt-mark showmanual >$stage/manual
+    apt_get satisfy "$1" || return
+    apt-mark showmanual | grep -vxFf $stage/manual >>$state/packages || true
+}
+
+provide() { # provide PROGRAM...: those that are missing, from the packages of the same name
+    missing=
+    for program; do has "$program" || missing="${missing:+$missing }$program"; done
+    [ "$missing" ] || return 0
+    # shellcheck disable=SC2086
+    if has apt-get; then
+        missing=$(echo $missing | tr ' ' ,)
+        fetch "$missing" && satisfy "$missing"
+    elif has dnf; then quietly dnf -y install $missing
+    elif has zypper; then quietly zypper -n install $missing
+    elif has pacman; then quietly pacman -S --noconfirm $missing
+    elif has apk; then quietly apk add $missing
+    else fail "it has no package manager that is known here: install $missing on it"
+    fi
+}
+
+# --- steps that change nothing outside the stage ------------------------------------------------------
+
+step_probe() {
+    echo "system=$(uname -s)"
+    echo "architecture=$(dpkg --print-architecture 2>/dev/null || uname -m)"
+    echo "name=$(status '{node}' | grep . || option --name "$(uname -n)")"
+    printf 'options=%s\n' "$options"
+    echo "kind=$kind"
+    echo "version=$(status '{version}')"
+    echo "cluster=$(grep -oE '[0-9a-f]{32}' "$data/identity/member" 2>/dev/null | head -n 1)"
+    echo "pid=$(daemon_pid)"
+    echo "apt=$(command -v apt-get)"
+    echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"
+}
+
+step_clean() {
+    rm -rf $stage
+    rmdir $state 2>/dev/null || true
+}
+
+step_take_packages() { # a bundle's repository is on standard input
+    mkdir -p $stage/lists/partial
+    tar -C $stage -xof -
+    echo "deb [trusted=yes] copy:$stage/packages ./" >$stage/sources.list
+}
+
+staged() { LD_LIBRARY_PATH=$(find $stage/libraries -type d -name '*-linux-gnu*' | paste -sd:) $stage/programs/wherry "$@"; }
+
+# KIND SHA-256: the programs are on standard input. Prints "same" if they are the ones that run.
+step_stage() {
+    for tool in tar gzip timeout sha256sum; do has $tool || fail "it has no $tool: install that first"; done
+    mkdir -p $stage
+    cd $stage
+    rm -rf package archive root programs libraries
+    mkdir root libraries
+    cat >"$1"
+    [ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || fail "the programs were damaged on their way"
+    needs=
+    if [ "$1" = package ]; then
+        quietly dpkg-deb -x package root
+        ln -s root/usr/lib/wherry programs
+        needs=$(dpkg-deb -f package Depends)
+    else
+        tar -C root --strip-components=1 --no-same-permissions -xozf archive
+        ln -s root programs
+        if has apt-get; then
+            ! ldd root/wherry root/wherry-image 2>/dev/null | grep -q 'not found' || needs=$(cat root/needs)
+            has crun || has runc || needs="${needs:+$needs, }crun | runc"
+            [ -e /etc/ssl/certs/ca-certificates.crt ] || needs="${needs:+$needs, }ca-certificates"
+        fi
+    fi
+    echo "$needs" >needs
+    if [ "$needs" ]; then
+        fetch "$needs"
+        # Unpacked only: the machine is checked before anything is installed.
+        staged version >/dev/null 2>&1 || find cache -name 'lib*.deb' ! -name 'libc6*' -exec dpkg-deb -x {} libraries \;
+    fi
+    why=$(staged version 2>&1) || fail "the programs do not run there (an archive of 'make tarball' needs no libraries): ${why#*: }"
+    for program in wherry-shim wherry-image; do cmp -s programs/$program $prefix/lib/wherry/$program || return 0; done
+    ! cmp -s programs/wherry "/proc/$(daemon_pid)/exe" || echo same
+}
+
+step_check() {
+    program=staged
+    [ -e $stage/programs ] || program=$wherry
+    $program check-host --data "$data" --format '{result}={what}: {text}' | grep .
+}
+
+# --- steps that change the machine --------------------------------------------------------------------
+
+# The package's own restart would wait a quarter of an hour for a daemon that hangs.
+put_package() { quietly env SYSTEMD_OFFLINE=1 dpkg --force-confold -i "$1"; }
+
+put_programs() {
+    needs=$(cat $stage/needs)
+    [ ! "$needs" ] || satisfy "$needs" || return
+    if [ -e $stage/package ]; then put_package $stage/package; else quietly env PREFIX=$prefix sh $stage/root/install.sh; fi || return
+    sync -f /usr/lib /usr/local
+    ! systemd || systemctl daemon-reload
+}
+
+step_install() { # PROGRAM...: those that sites and builds need
+    [ ! -e $stage/programs ] || put_programs
+    has runc || provide crun
+    why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"
+}
+
+step_provide() {
+    provide "$@"
+    [ -e $stage/programs ] || step_clean
+}
+
+step_firewall() {
+    mkdir -p $state
+    for port in 7400/tcp 7401/tcp 4789/udp; do
+        if firewall-cmd --state >/dev/null 2>&1; then
+            ! firewall-cmd -q --query-port=$port || continue
+            quietly firewall-cmd --permanent --add-port=$port
+            quietly firewall-cmd --add-port=$port
+            echo "firewall-cmd --permanent --remove-port=$port; firewall-cmd --remove-port=$port"
+        elif [ $port = 4789/udp ]; then
+            continue # the daemon has its own rule in iptables
+        elif ufw status 2>/dev/null | grep -q '^Status: active'; then
+            ! ufw show added | grep -qx "ufw allow $port" || continue
+            quietly ufw allow $port
+            echo "ufw delete allow $port"
+        elif iptables -S INPUT 2>/dev/null | grep -qE 'DROP|REJECT'; then
+            set -- INPUT -p tcp --dport ${port%/*} -j ACCEPT
+            ! iptables -C "$@" 2>/dev/null || continue
+            iptables -I "$@"
+            echo "iptables -D $*"
+            note "iptables forgets the rule for $port at a reboot: save it with your other rules"
+        fi
+    done >>$state/firewall
+}
+
+step_start() { # SECONDS OPTIONS
+    is_ours
+    write_options "$2"
+    if systemd; then
+        quietly systemctl enable wherry
+    else
+        note "it has no systemd: have 'wherry node' started at boot, with the options in $settings"
+    fi
+    stop
+    start "$1"
+}
+
+step_configure() { # SECONDS OPTIONS
+    is_ours
+    before=$options
+    write_options "$2"
+    stop
+    ! why=$(start "$1" 2>&1) || return 0
+    write_options "$before"
+    stop
+    start "$1"
+    fail "it is back on its old options, because $why"
+}
+
+step_call() { call "$@"; }
+step_join() { printf '%s\n' "$2" | call join "$1" --token -; } # no list of processes shows the token
+
+step_keep() { # what step_back goes back to
+    is_ours
+    if [ $kind = package ]; then
+        repack $stage/previous $settings
+    else
+        tar -C / -cf $stage/previous "${prefix#/}/lib/wherry" \
+            "$([ $prefix = /usr ] && echo usr/lib || echo etc)/systemd/system/wherry.service"
+    fi
+    sync $stage/previous
+    # After a run that was cut off, the installed programs are already the new ones.
+    if [ -e $state/previous ] && cmp -s $stage/programs/wherry "$wherry" && ! cmp -s "$wherry" "/proc/$(daemon_pid)/exe"; then return; fi
+    mv $stage/previous $state/previous
+}
+
+step_back() { # SECONDS
+    if [ $kind = package ]; then put_package $state/previous; else tar -C / -xf $state/previous; fi
+    sync -f /usr/lib /usr/local
+    ! systemd || systemctl daemon-reload
+    stop
+    start "$1"
+}
+
+# SECONDS. Writes nothing before its end, so it also goes back when the connection is lost.
+step_switch() {
+    ! why=$({ put_programs && stop && start "$1"; } 2>&1) || return 0
+    worse=$(step_back "$1" 2>&1) || fail "neither the new nor the old programs work: $worse"
+    fail "it went back to the old programs, because $why"
+}
+
+step_remove() { # [--keep-volumes]; install.sh is on standard input
+    installer=$(cat)
+    is_ours
+    ! systemd || systemctl disable wherry >/dev/null 2>&1 || true
+    stop
+    group=$(option --cgroup-parent '')
+    [ ! "$kind" ] || [ ! -e "$data/identity" ] ||
+        quietly "$wherry" uninstall --yes --data "$data" --run "$run" ${group:+--cgroup-parent "$group"} "$@"
+    case $kind in
+    package) quietly dpkg --purge wherry ;;
+    archive) PREFIX=$prefix sh -c "$installer" install.sh uninstall ;;
+    esac
+    groupdel wherry 2>/dev/null || true
+    [ ! -e $state/firewall ] || quietly sh $state/firewall || note "its firewall may still let 7400 and 7401 in"
+    # Somebody may have come to use them, so the last word is theirs.
+    if [ -s $state/packages ] && xargs apt-mark auto <$state/packages >/dev/null 2>&1; then
+        note "'apt autoremove' there removes the packages that were installed for Wherry"
+    fi
+    rm -rf $state $pid_file $log $settings.dpkg-dist
+}

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/machine/remove.h"
+
+#include "base/base.h"
+#include "cli/machine/script.h"
+#include "cli/machine/ssh.h"
+#include "cli/text/confirm.h"
+
+struct removal {
+    struct access *access;
+    const struct remove_options *options;
+    size_t members; /* among the machines */
+    bool all;       /* the cluster ends */
+};
+
+static void add_named(struct fleet *fleet, const struct access *a, const char *word)
+{
+    for (size_t i = 0; i < a->members.nodes_n; i++) {
+        const struct node_info *member = &a->members.nodes[i];
+        cleanup_free char *host = access_host(a, member);
+        if (str_equal(member->name, word) || str_equal(host, word)) {
+            fleet_add(fleet, host, member->name);
+            return;
+        }
+    }
+    fleet_add(fleet, word, NULL);
+}
+
+/* From here on only members have a name. */
+static int identify(struct machine *m, void *arg, struct err *err)
+{
+    const struct removal *r = arg;
+    struct access *a = r->access;
+    if (m->name)
+        return access_check_member(m, a, err);
+    if (!*m->facts.cluster || (!a->cluster && r->options->force))
+        return 0;
+    if (!str_equal(m->facts.cluster, a->cluster))
+        return err_set(err, ERR_EXISTS,
+                       "it belongs to another cluster, %.8s: 'wherry --context NEW-NAME machine "
+                       "add %.80s' logs in to that",
+                       m->facts.cluster, m->host);
+    if (access_member(a, m->facts.name))
+        m->name = str_copy(m->facts.name);
+    return 0;
+}
+
+static int count(struct machine *m, void *arg, struct err *err)
+{
+    struct removal *r = arg;
+    for (struct machine *const *other = m->fleet->machines; m->name && *other != m; other++)
+        if (str_equal((*other)->name, m->name))
+            return err_set(err, ERR_INVALID, "%s is named twice", m->name);
+    r->members += m->name != NULL;
+    r->all = r->members > 0 && r->members == r->access->members.nodes_n;
+    return 0;
+}
+
+/* With --force a member that is out of reach is only struck from the cluster. */
+static void give_up(struct machine *m, bool force)
+{
+    if (!m->err.code || !m->name)
+        return;
+    if (!force) {
+        buf_printf(&m->notes, "if %s is lost for good, --force removes it from the cluster\n",
+                   m->name);
+        return;
+    }
+    buf_printf(&m->notes,
+               "%s\nits disk still has the cluster's keys: unless it is wiped, run 'wherry key "
+               "rotate' and 'wherry ca rotate'\n",
+               m->err.msg);
+    m->err = (struct err){0};
+    m->connected = false;
+}
+
+static int agree(struct fleet *fleet, const struct removal *r, struct err *err)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    size_t left = r->access->members.nodes_n - r->members;
+    buf_printf(&text, "This deletes all containers%s of",
+               r->options->keep_volumes ? " and images" : ", images and volumes");
+    for (size_t i = 0; i < fleet->n; i++)
+        buf_printf(&text, "%s %s", i ? "," : "", fleet->machines[i]->host);
+    if (r->all)
+        buf_puts(&text,
+                 ".\nThese are all its members: the cluster ends, with its services and secrets.");
+    else
+        buf_puts(&text, ".\nTasks move to the other members; those that cannot are stopped.");
+    if (r->members > 0 && left > 0 && left < 3)
+        buf_puts(&text, " The cluster will not survive the loss of another member.");
+    progress_clear(&fleet->progress);
+    return confirm(text.data, fleet->n > 1 ? "remove them" : "remove it", err);
+}
+
+static bool can_leave(const struct machine *m)
+{
+    return m->connected && *m->facts.version;
+}
+
+static int strike(struct machine *m, void *arg, struct err *err)
+{
+    cleanup_of(node_change_reply) struct node_change_reply reply = {0};
+    struct node_remove_request request = {.name = m->name, .force = true, .yes = true};
+    (void)arg;
+    return !m->name || can_leave(m) ? 0
+                                    : cli_call(m->fleet->cli, "node.remove", &request, &reply, err);
+}
+
+static int leave(struct machine *m, void *arg, struct err *err)
+{
+    cleanup_free char *timeout = str_printf("%ss", m->fleet->seconds);
+    (void)arg;
+    if (!m->name || !can_leave(m))
+        return 0;
+    machine_say(m, "moving its tasks, and leaving");
+    return ssh_step(m, LIST("call", "leave", "--yes", "--timeout", timeout), err);
+}
+
+static int wipe(struct machine *m, void *arg, struct err *err)
+{
+    const struct removal *r = arg;
+    cleanup_free char *installer = str_printf("%s/install.sh", m->fleet->scratch.path);
+    if (m->connected) {
+        machine_say(m, "uninstalling");
+        if (ssh_exchange(m, LIST("remove", r->options->keep_volumes ? "--keep-volumes" : NULL),
+                         installer, NULL, err) < 0)
+            return err->code;
+    }
+    machine_say(m, m->connected ? "removed" : "removed from the cluster only");
+    return 0;
+}
+
+static int forget(struct machine *m, void *arg, struct err *err)
+{
+    return m->name ? access_note_host(arg, m->name, NULL, err) : 0;
+}
+
+static int carry_out(struct fleet *fleet, struct removal *r, struct err *err)
+{
+    if ((!r->options->yes && agree(fleet, r, err) < 0) ||
+        script_write_kit(fleet->scratch.path, err) < 0)
+        return err->code;
+    /* The lost ones first, while there is a majority. */
+    for (size_t i = 0; i < fleet->n && !r->all; i++)
+        machine_do(fleet->machines[i], strike, NULL);
+    for (size_t i = 0; i < fleet->n && !r->all; i++)
+        machine_do(fleet->machines[i], leave, NULL);
+    fleet_each(fleet, wipe, r);
+    for (size_t i = 0; i < fleet->n; i++)
+        machine_do(fleet->machines[i], forget, r->access);
+    return r->all && !fleet_failure(fleet) ? access_forget(r->access, err) : 0;
+}
+
+int remove_machines(struct access *a, const struct remove_options *o, char *const *names, size_t n,
+                    struct err *err)
+{
+    cleanup_fleet struct fleet fleet = {0};
+    struct removal r = {.access = a, .options = o};
+    if (fleet_init(&fleet, a->cli, &o->fleet, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < n; i++)
+        add_named(&fleet, a, names[i]);
+    ssh_connect(&fleet);
+    for (size_t i = 0; i < fleet.n; i++) {
+        machine_do(fleet.machines[i], identify, &r);
+        give_up(fleet.machines[i], o->force);
+        machine_do(fleet.machines[i], count, &r);
+    }
+    const struct machine *failure = fleet_failure(&fleet);
+    int rv = failure ? err_set(err, failure->err.code, "nothing was removed")
+                     : carry_out(&fleet, &r, err);
+    fleet_report(&fleet);
+    if (a->cli->command == &machine_rm)
+        fleet_print_json(&fleet);
+    return rv;
+}
+
+static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct remove_options *o = options;
+    cleanup_access struct access a = {0};
+    if (access_open(&a, cli, &o->fleet, false, err) < 0 &&
+        !(o->force && a.cluster && cli_may_retry(err->code)))
+        return err->code;
+    return remove_machines(&a, o, words, (size_t)words_n, err);
+}
+
+const struct command machine_rm = {
+    .name = "rm",
+    .usage = "[--yes] [--keep-volumes] [--force] MEMBER|HOST...",
+    .summary = "take machines out of the cluster, and Wherry off them",
+    .details =
+        "Move the machines' tasks elsewhere, have them leave, and delete Wherry's containers,\n"
+        "images, volumes, firewall rules, settings and programs on them. Naming all members\n"
+        "ends the cluster.",
+    .examples = "  wherry machine rm c\n"
+                "  wherry machine rm --force --yes root@192.0.2.3\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct remove_options, ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
+            ARG_OPTION(struct remove_options, ARG_FLAG, keep_volumes, 0, "keep-volumes", NULL,
+                       "leave volumes and backups on the disk"),
+            ARG_OPTION(struct remove_options, ARG_FLAG, force, 'f', "force", NULL,
+                       "also when the machine, or its cluster, cannot be reached"),
+            FLEET_OPTIONS(struct remove_options),
+            ARG_END,
+        },
+    .options_size = sizeof(struct remove_options),
+    .words_min = 1,
+    .words_max = FLEET_MAX,
+    .json = true,
+    .run = run_rm,
+};

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * remove - take machines out of the cluster, and Wherry off them.
+ */
+#ifndef WHERRY_CLI_MACHINE_REMOVE_H
+#define WHERRY_CLI_MACHINE_REMOVE_H
+
+#include "cli/machine/access.h"
+
+struct remove_options {
+    struct fleet_options fleet;
+    bool yes, force, keep_volumes;
+};
+
+/* Remove the @n machines, each a member's name or a host, after asking. Nothing is removed unless
+ * all can be. Failures of machines are printed, and set the exit status. */
+int remove_machines(struct access *a, const struct remove_options *o, char *const *names, size_t n,
+                    struct err *err);
+
+extern const struct command machine_rm;
+
+#endif

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/machine/script.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/call/cli.h"
+
+/* The text of a file as a C string. deploy/package.mk has the dependencies. */
+#define EMBED(name, path)                                                                          \
+    __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
+    extern const char(name)[] __attribute__((visibility("hidden")))
+
+EMBED(common_sh, "cli/machine/common.sh");
+EMBED(local_sh, "cli/machine/local.sh");
+EMBED(remote_sh, "cli/machine/remote.sh");
+EMBED(install_sh, "deploy/install.sh");
+EMBED(default_settings, "deploy/systemd/default");
+EMBED(sysusers_conf, "deploy/systemd/sysusers.conf");
+EMBED(wherry_network, "deploy/systemd/wherry.network");
+EMBED(wherry_service, "deploy/systemd/wherry.service");
+
+static char *prepare(const char *script, const char *const *step, struct buf *input)
+{
+    size_t before = input->len;
+    /* In braces, so that a script that was cut off does nothing. */
+    buf_printf(input, "{\n%s%sstep_%s", common_sh, script, *step);
+    while (*++step) {
+        buf_puts(input, " '");
+        for (const char *c = *step; *c; c++) {
+            if (*c == '\'')
+                buf_puts(input, "'\\'");
+            buf_putc(input, *c);
+        }
+        buf_putc(input, '\'');
+    }
+    buf_puts(input, "\n}\n");
+    return str_printf("sh -c 'eval \"$(dd bs=%zu count=1 iflag=fullblock 2>/dev/null)\"'",
+                      input->len - before);
+}
+
+char *script_remote(const char *const *step, struct buf *input)
+{
+    return prepare(remote_sh, step, input);
+}
+
+int script_local(const char *const *step, struct buf *out, struct err *err)
+{
+    cleanup_subprocess struct subprocess child = {0};
+    cleanup_buf struct buf notes = BUF_INIT;
+    cleanup_free char *command = prepare(local_sh, step, &child.input);
+    child.argv = LIST("/bin/sh", "-c", command);
+    if (subprocess_run(&child, err) < 0 || script_outcome(&child, &notes, err) < 0)
+        return err->code;
+    for (char *rest = notes.data; rest && *rest;)
+        cli_warn("%s", strsep(&rest, "\n"));
+    if (out)
+        buf_puts(out, str_or_empty(child.out.data));
+    return 0;
+}
+
+int script_outcome(const struct subprocess *child, struct buf *notes, struct err *err)
+{
+    static const char note[] = "note: ", ours[] = "wherry: ";
+    cleanup_free char *text = str_copy(child->errors.data);
+    const char *last = NULL;
+    for (char *rest = text; rest;) {
+        const char *line = strsep(&rest, "\r\n");
+        if (str_starts(line, note))
+            buf_printf(notes, "%s\n", line + strlen(note));
+        else if (*line)
+            last = line;
+    }
+    if (child->status == 0)
+        return 0;
+    if (!last)
+        return err_set(err, ERR_FAILED, "%s ended with status %d", child->argv[0], child->status);
+    return err_set(err, ERR_FAILED, "%s", str_starts(last, ours) ? last + strlen(ours) : last);
+}
+
+char *script_value(const struct buf *result, const char *key)
+{
+    cleanup_free char *text = str_printf("\n%s", str_or_empty(result->data));
+    cleanup_free char *start = str_printf("\n%s=", key);
+    const char *at = strstr(text, start);
+    const char *value = at ? at + strlen(start) : "";
+    return str_printf("%.*s", (int)strcspn(value, "\r\n"), value);
+}
+
+int script_write_kit(const char *folder, struct err *err)
+{
+    const char *const files[][2] = {
+        {"install.sh", install_sh},
+        {"deploy/systemd/default", default_settings},
+        {"deploy/systemd/sysusers.conf", sysusers_conf},
+        {"deploy/systemd/wherry.network", wherry_network},
+        {"deploy/systemd/wherry.service", wherry_service},
+    };
+    cleanup_free char *deepest = str_printf("%s/deploy/systemd", folder);
+    int rv = file_mkdirs(deepest, 0755, err);
+    for (size_t i = 0; i < ARRAY_SIZE(files) && rv == 0; i++) {
+        cleanup_free char *path = str_printf("%s/%s", folder, files[i][0]);
+        rv = file_write_fast(path, files[i][1], strlen(files[i][1]), 0644, err);
+    }
+    return rv;
+}

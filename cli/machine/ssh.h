@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ssh - root on a machine, through the system's own ssh and the machine's sudo.
+ *
+ * Each machine is logged in to once; all steps share that connection. Host keys, passphrases and
+ * jump hosts are ssh's business. A password for sudo is asked for and kept in memory only.
+ */
+#ifndef WHERRY_CLI_MACHINE_SSH_H
+#define WHERRY_CLI_MACHINE_SSH_H
+
+#include "cli/machine/fleet.h"
+
+/* ERR_INVALID unless @host is [USER@]HOST[:PORT], which ssh cannot take for an option. */
+int ssh_check_host(const char *host, struct err *err);
+
+/* Log in to the machines that are not connected, and probe them. On a terminal, those that have
+ * questions ask them one after the other. Main thread. */
+void ssh_connect(struct fleet *fleet);
+
+/* Read m->facts again. */
+int ssh_probe(struct machine *m, struct err *err);
+
+/* Run @step of remote.sh. */
+int ssh_step(struct machine *m, const char *const *step, struct err *err);
+
+/* The same with @file as its input, and its result added to @out. Both may be NULL. */
+int ssh_exchange(struct machine *m, const char *const *step, const char *file, struct buf *out,
+                 struct err *err);
+
+/* The name or address that ssh connects to, or NULL if it goes through another host. The caller
+ * frees it. */
+char *ssh_direct_name(struct machine *m);
+
+/* Have a port of 127.0.0.1 lead to @target, ADDRESS:PORT as @m sees it. The caller frees *@ret, our
+ * end. */
+int ssh_forward(struct machine *m, const char *target, char **ret, struct err *err);
+
+#endif

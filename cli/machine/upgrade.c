@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* upgrade: new programs on all members, one after the other, and back at the first fault. */
+#include "base/base.h"
+#include "cli/call/commands.h"
+#include "cli/machine/bundle.h"
+#include "cli/machine/health.h"
+#include "cli/machine/programs.h"
+#include "cli/machine/ssh.h"
+
+enum {
+    STEADY_MS = 3000,
+};
+
+#define BACKUP "/var/lib/wherry-machine/before-upgrade.backup"
+
+struct upgrade_options {
+    struct fleet_options fleet;
+    struct programs_options programs;
+    const char *bundle;
+    int64_t steady_ms;
+    bool dry_run, no_drain, downgrade;
+};
+
+struct upgrade {
+    const struct upgrade_options *options;
+    struct programs programs;
+    struct service_list_reply before;
+    struct machine *switched[FLEET_MAX];
+    size_t switched_n;
+};
+
+static int stage(struct machine *m, void *arg, struct err *err)
+{
+    const struct upgrade *u = arg;
+    if (!*m->facts.kind || !*m->facts.pid)
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "its daemon is stopped, or was neither started by systemd nor by 'wherry machine add'");
+    if (programs_stage(&u->programs, m, err) < 0)
+        return err->code;
+    if (strverscmp(m->staged->version, m->facts.version) < 0 && !u->options->downgrade)
+        return err_set(err, ERR_INVALID,
+                       "it runs %.30s, and %s is older: --allow-downgrade installs it all the same",
+                       m->facts.version, m->staged->version);
+    if (m->current)
+        machine_say(m, "up to date, Wherry %s", m->facts.version);
+    else
+        machine_say(m, "can go from %s to %s%s", m->facts.version,
+                    str_equal(m->facts.version, m->staged->version) ? "another build of " : "",
+                    m->staged->version);
+    m->aside = m->current;
+    return 0;
+}
+
+static int upgrade_one(struct machine *m, void *arg, struct err *err)
+{
+    struct upgrade *u = arg;
+    const struct upgrade_options *o = u->options;
+    if (!strstr(m->facts.options, "--witness") &&
+        ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
+        return err_wrap(err, "back the state up");
+    if (ssh_step(m, LIST("keep"), err) < 0 ||
+        (!o->no_drain && health_vacate(m, &u->before, err) < 0))
+        return err->code;
+    machine_say(m, "restarting with %s", m->staged->version);
+    if (ssh_step(m, LIST("switch", m->fleet->seconds), err) < 0)
+        return err->code;
+    u->switched[u->switched_n++] = m;
+    if (health_await(m, &u->before, o->steady_ms ? o->steady_ms : STEADY_MS, err) < 0)
+        return err->code;
+    machine_say(m, "upgraded to %s", m->facts.version);
+    return 0;
+}
+
+static int read_level(struct cli *cli, int64_t *ret, struct err *err)
+{
+    cleanup_of(status_reply) struct status_reply status = {0};
+    if (cli_call(cli, "cluster.status", &(struct empty){0}, &status, err) < 0)
+        return err->code;
+    *ret = status.level;
+    return 0;
+}
+
+/* Only the members are waited for: a service may be ill until the last one is back. */
+static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, struct err *err)
+{
+    const struct service_list_reply none = {0};
+    int64_t now = level;
+    if (read_level(faulty->fleet->cli, &now, err) == 0 && now > level)
+        return err_set(err, ERR_FAILED,
+                       "the cluster uses the new release already, and cannot go back; members have "
+                       "the state from before in " BACKUP);
+    if (u->switched_n == 0 || u->switched[u->switched_n - 1] != faulty) {
+        int rv = health_await(faulty, &none, 0, err);
+        machine_say(faulty, "failed");
+        if (rv < 0)
+            return err_wrap(
+                err, "the upgrade stopped, and the others stay as they are while %s is not well",
+                faulty->name);
+    }
+    while (u->switched_n > 0) {
+        struct machine *m = u->switched[--u->switched_n];
+        machine_say(m, "going back");
+        if (ssh_step(m, LIST("back", m->fleet->seconds), err) < 0 ||
+            health_await(m, &none, 0, err) < 0)
+            return err_wrap(err, "the upgrade stopped, and %s could not go back", m->name);
+        machine_say(m, "back on %s", m->facts.version);
+    }
+    return err_set(err, ERR_FAILED,
+                   "the upgrade stopped at %s; all members run what they ran before", faulty->name);
+}
+
+/* The leader goes last, so that it changes only once. */
+static int roll(struct fleet *fleet, const struct access *a, struct upgrade *u, struct err *err)
+{
+    int64_t level = 0;
+    if (read_level(a->cli, &level, err) < 0 || health_note(a->cli, &u->before, err) < 0)
+        return err->code;
+    for (int leaders = 0; leaders <= 1; leaders++)
+        for (size_t i = 0; i < fleet->n; i++) {
+            struct machine *m = fleet->machines[i];
+            const struct node_info *member = access_member(a, m->name);
+            if (member && member->leader == leaders && machine_do(m, upgrade_one, u) < 0)
+                return go_back(u, m, level, err);
+        }
+    return 0;
+}
+
+static int choose(struct fleet *fleet, const struct access *a, int n, char **names, struct err *err)
+{
+    for (size_t i = 0; i < a->members.nodes_n; i++)
+        if (!str_equal(a->members.nodes[i].status, "up"))
+            return err_set(err, ERR_UNAVAILABLE,
+                           "%s is down, and restarting another member could cost the majority: "
+                           "bring it back or remove it first",
+                           a->members.nodes[i].name);
+    for (int i = 0; i < n; i++)
+        if (!access_member(a, names[i]))
+            return err_set(err, ERR_NOTFOUND,
+                           "there is no member '%.80s'; programs are named with --from", names[i]);
+    for (size_t i = 0; i < a->members.nodes_n && fleet->n < FLEET_MAX; i++) {
+        const struct node_info *member = &a->members.nodes[i];
+        cleanup_free char *host = access_host(a, member);
+        bool named = n == 0;
+        for (int k = 0; k < n; k++)
+            named |= str_equal(names[k], member->name);
+        if (named)
+            fleet_add(fleet, host, member->name);
+    }
+    return 0;
+}
+
+static int find_programs(const struct upgrade_options *o, const char *root, struct programs *ret,
+                         struct err *err)
+{
+    if (!o->bundle)
+        return programs_gather(&o->programs, root, ret, err);
+    if (o->programs.from)
+        return err_set(err, ERR_INVALID, "a bundle has its own programs: leave --from out");
+    return bundle_unpack(o->bundle, root, err) < 0 ? err->code : programs_open(root, ret, err);
+}
+
+static int run_upgrade(struct cli *cli, const void *options, int words_n, char **words,
+                       struct err *err)
+{
+    const struct upgrade_options *o = options;
+    cleanup_access struct access a = {0};
+    cleanup_fleet struct fleet fleet = {0};
+    struct upgrade u = {.options = o};
+    if (access_open(&a, cli, &o->fleet, true, err) < 0 ||
+        fleet_init(&fleet, cli, &o->fleet, err) < 0)
+        return err->code;
+    cleanup_free char *root = str_printf("%s/new", fleet.scratch.path);
+    if (choose(&fleet, &a, words_n, words, err) < 0 || find_programs(o, root, &u.programs, err) < 0)
+        return err->code;
+    ssh_connect(&fleet);
+    fleet_each(&fleet, access_check_member, &a);
+    if (!fleet_failure(&fleet))
+        fleet_each(&fleet, stage, &u);
+    const struct machine *failure = fleet_failure(&fleet);
+    int rv = failure      ? err_set(err, failure->err.code, "nothing was upgraded")
+             : o->dry_run ? 0
+                          : roll(&fleet, &a, &u, err);
+    service_list_reply_cleanup(&u.before);
+    programs_clean(&fleet);
+    fleet_report(&fleet);
+    fleet_print_json(&fleet);
+    return rv;
+}
+
+#define OPTION(...) ARG_OPTION(struct upgrade_options, __VA_ARGS__)
+
+const struct command command_upgrade = {
+    .name = "upgrade",
+    .usage = "[--from SOURCE [--sha256 HEX]] [--dry-run] [NODE]...",
+    .summary = "upgrade the members one after the other, and go back at a fault",
+    .details =
+        "Send new programs to all members, or those named, through ssh. Then restart one daemon\n"
+        "after the other; containers run on. A service's only replica moves away first, unless\n"
+        "it has a volume. If a daemon does not start, or a service that was well does not stay\n"
+        "so, all members go back. Each keeps the state from before in\n" BACKUP ".",
+    .examples = "  wherry upgrade\n"
+                "  wherry upgrade --from wherry_0.9.0_amd64.deb\n"
+                "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
+    .options =
+        (const struct arg_option[]){
+            PROGRAMS_OPTIONS(struct upgrade_options),
+            OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE", "take the programs from this bundle"),
+            OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only check that they run everywhere"),
+            OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "move no tasks"),
+            OPTION(ARG_DURATION, steady_ms, 0, "monitor", "DURATION",
+                   "how long all must be well before the next member (default 3s)"),
+            OPTION(ARG_FLAG, downgrade, 0, "allow-downgrade", NULL,
+                   "also install an older release"),
+            FLEET_OPTIONS(struct upgrade_options),
+            ARG_END,
+        },
+    .options_size = sizeof(struct upgrade_options),
+    .words_max = -1,
+    .json = true,
+    .run = run_upgrade,
+};

@@ -1,0 +1,53 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# "wherry machine" and "wherry upgrade" with the package, on a bare Debian with systemd. The virtual machine is in the
+# laptop's network namespace, and reaches nothing else.
+cd "$(dirname "$0")/../.." || exit 2
+. tests/vm/lib.sh
+. tests/e2e/lib.sh
+. tests/e2e/machines/lib.sh
+tests/e2e/machines/bare.sh "$top/build/bare" && tests/vm/image.sh "$vm" || exit 1
+machines_begin machinevm
+trap 'end; finish' EXIT
+guest=root@192.0.2.1 root=$LAB_DATA/root
+
+prepare() {
+    tests/deb.sh "$home/wherry.deb" && apt_repository "$home/debian" "$(dpkg-deb -f "$home/wherry.deb" Depends)" &&
+        cp -a build/bare "$root" || return 1
+    echo vm >"$root/etc/hostname"
+    : >"$root/etc/resolv.conf"
+    echo 'deb [trusted=yes] http://192.0.2.254/ ./' >"$root/etc/apt/sources.list"
+    printf '[Service]\nExecStartPre=-/bin/sh -c "ip addr add 192.0.2.1/24 dev eth0; ip link set eth0 up"\n' |
+        install -Dm 644 /dev/stdin "$root/etc/systemd/system/ssh.service.d/lan.conf"
+    for unit in getty.target timers.target systemd-firstboot.service; do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
+    install -Dm 600 "$home/.ssh/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
+    echo "192.0.2.1 $(<"$root/etc/ssh/ssh_host_ed25519_key.pub")" >>"$home/.ssh/known_hosts"
+    mke2fs -q -t ext4 -O ^has_journal -d "$root" "$LAB_DATA/disk" 4G
+}
+variant() { # variant NAME COMMAND: the package after that command in its folder
+    dpkg-deb -R "$home/wherry.deb" "$home/$1" && (cd "$home/$1" && sh -c "$2; echo $1 >>usr/lib/wherry/wherry-shim") &&
+        dpkg-deb -Znone -b "$home/$1" "$home/$1.deb" >/dev/null
+}
+there() { on 9 ssh -o ConnectTimeout=30 $guest "$@"; }
+
+test_case "a disk is made" prepare
+[ $failed = 0 ] || exit
+on 9 sh -c 'ip tuntap add vm mode tap; ip addr add 192.0.2.254/24 dev vm; ip link set vm up; busybox httpd -h /root/debian'
+within=(nsenter --net="/run/netns/$LAB-9") devices=(-nic tap,ifname=vm,script=no,downscript=no,model=virtio-net-pci)
+boot installed "file=$LAB_DATA/disk,cache=unsafe"
+test_case "it boots" wait_for 200 sshd there true
+echo '{name: app, services: {web: {image: "demo/busybox:1", pull_policy: never, command: [sleep, 1d]}}}' >"$home/compose.yaml"
+begun=$SECONDS
+test_case "it is added" laptop machine add --minimal --from wherry.deb $guest
+test_case "and runs an application" on 9 sh -c "wherry image load $images/busybox.tar && wherry deploy"
+echo "     From a bare, emulated machine to a deployed application: $((SECONDS - begun)) s"
+test_case "systemd runs the daemon, also after a boot" there 'systemctl is-active wherry && systemctl is-enabled wherry'
+container=$(there pidof sleep)
+
+variant broken "sed -i 's/wherry node/& --unheard-of/' usr/lib/systemd/system/wherry.service"
+variant next true
+test_case "a package that does not start goes back" says 'went back.*unheard-of' laptop upgrade --from broken.deb
+test_case "another is installed" prints 'upgraded to' laptop upgrade --from next.deb
+test_case "the container ran on" [ "$(there pidof sleep)" = "${container:-none}" ]
+test_case "it is removed" laptop machine rm --yes vm
+test_case "nothing is left" there '! pidof sleep && ! find /etc /usr /var /run -iname "*wherry*" | grep .'
