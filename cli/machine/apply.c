@@ -160,6 +160,23 @@ static void print_plan(struct cli *cli, const struct plan_reply *plan, bool comp
     fflush(stdout);
 }
 
+/* Settings must not land on a cluster that only happens to be the current one. */
+static int check_cluster(const struct fleet *fleet, const struct access *a, struct err *err)
+{
+    size_t failed = 0;
+    for (size_t i = 0; i < fleet->n; i++) {
+        const struct machine *m = fleet->machines[i];
+        if (*str_or_empty(m->facts.cluster) && !str_equal(m->facts.cluster, a->cluster))
+            return err_set(err, ERR_EXISTS,
+                           "nothing was changed: the file seems to be for another cluster; name: "
+                           "or --context says which");
+        failed += m->err.code != 0;
+    }
+    if (failed > 0 && failed == fleet->n)
+        return err_set(err, fleet->machines[0]->err.code, "nothing was changed");
+    return 0;
+}
+
 static int list_changes(struct fleet *fleet, struct applying *p, struct err *err)
 {
     const struct definition *d = p->definition;
@@ -172,7 +189,8 @@ static int list_changes(struct fleet *fleet, struct applying *p, struct err *err
         machine_do(fleet->machines[i], compare, p);
     progress_clear(&fleet->progress);
     fleet->silent = false;
-    if (apply_settings(p, err) < 0 || prune_machines(p, err) < 0)
+    if (check_cluster(fleet, p->access, err) < 0 || apply_settings(p, err) < 0 ||
+        prune_machines(p, err) < 0)
         return err->code;
     print_plan(fleet->cli, &p->plan, !fleet_failure(fleet));
     return 0;

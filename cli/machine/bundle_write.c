@@ -45,7 +45,7 @@ static bool is_listed(const struct buf *indexes, const char *image)
 {
     static const char *const prefixes[] = {"docker.io/library/", "docker.io/", ""};
     size_t i = 0;
-    while (!str_starts(image, prefixes[i]))
+    while (i + 1 < ARRAY_SIZE(prefixes) && !str_starts(image, prefixes[i]))
         i++;
     image += strlen(prefixes[i]);
     const char *last = strrchr(image, '/'), *digest = strchr(image, '@');

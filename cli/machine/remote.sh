@@ -19,9 +19,25 @@ option() { # option NAME DEFAULT: its value among the daemon's
     printf '%s\n' "$value"
 }
 
+# read_settings value|rest: WHERRY_NODE_OPTIONS, or the other lines. The file is systemd's, and not always valid shell.
+read_settings() {
+    [ ! -e $settings ] || awk -v wanted="$1" '
+        !more && sub(/^[ \t]*WHERRY_NODE_OPTIONS[ \t]*=[ \t]*/, "") {
+            more = 1; value = quote = ""
+            if (/^["\047]/) { quote = substr($0, 1, 1); $0 = substr($0, 2) }
+        }
+        !more { if (wanted == "rest") print; next }
+        {
+            gsub(/[\t\r]/, " ")
+            if (sub(/\\ ?$/, "")) { value = value $0; next }
+            more = quote != "" && !sub(quote " *(#.*)?$", "")
+            value = value $0 (more ? " " : "")
+        }
+        END { if (wanted == "value") print value }' $settings
+}
+
 look() {
-    # shellcheck disable=SC1090
-    options=$([ ! -e $settings ] || . $settings; printf '%s' "${WHERRY_NODE_OPTIONS-}" | tr '\n\t\r' '   ')
+    options=$(read_settings value)
     data=$(option --data /var/lib/wherry) run=$(option --run /run/wherry)
     kind= prefix=/usr/local
     if [ -x /usr/local/lib/wherry/wherry ]; then
@@ -101,9 +117,7 @@ write_options() {
     [ "$options" != "$1" ] || return 0
     mkdir -p ${settings%/*}
     {
-        # The old value may go on for several lines.
-        [ ! -e $settings ] || awk '/^[ \t]*WHERRY_NODE_OPTIONS=/ || more {
-            quotes += gsub(/["\047]/, ""); more = quotes % 2 || /\\$/; next } 1' $settings
+        read_settings rest
         printf 'WHERRY_NODE_OPTIONS="%s"\n' "$1"
     } >$settings.new
     sync $settings.new

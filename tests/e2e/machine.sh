@@ -28,7 +28,7 @@ test_case "none of it changed the machine" untouched 1
 
 # --- add ------------------------------------------------------------------------------------------
 on 3 mount -t tmpfs -o size=20m small /usr/local
-on 2 sh -c "echo 'WHERRY_NODE_OPTIONS=\"--http off\"' >/etc/default/wherry"
+on 2 sh -c "echo 'WHERRY_NODE_OPTIONS=--http off' >/etc/default/wherry"
 test_case "no space on one of three" says "$c: only 20 MiB are free on /usr/local" laptop machine add "$a" "$b" "$c"
 test_case "the others are a cluster, one through sudo, and the laptop is logged in" members_are a b
 on 3 umount /usr/local
@@ -124,6 +124,7 @@ on 3 ip route del default
 test_case "it is installed without a default route" laptop machine add --bundle shop.bundle
 test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
 test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
+test_case "nor is its file applied" says 'seems to be for another cluster' apply
 test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
 test_case "the last member goes, with its container" laptop machine rm --yes far
 test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
