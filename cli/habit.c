@@ -23,7 +23,6 @@ static const struct same {
     {"node ps", "ps"},
     {"port", "ls"},
     {"pull", "image pull"},
-    {"push", "image push"},
     {"rmi", "image rm"},
     {"save", "image save"},
     {"service inspect", "inspect"},

@@ -27,6 +27,7 @@
 #include "cluster/api_notify.h"
 #include "cluster/api_page.h"
 #include "cluster/api_port.h"
+#include "cluster/api_push.h"
 #include "cluster/api_registry.h"
 #include "cluster/api_service.h"
 #include "cluster/api_site.h"
@@ -112,6 +113,7 @@
     X("ingress.address", addresses_request, empty)                                                 \
     X("site.inspect", name_request, site_reply)                                                    \
     X("site.renew", name_request, empty)                                                           \
+    PUSH_VERBS(X)                                                                                  \
     FILES_VERBS(X)                                                                                 \
     BUILD_VERBS(X)                                                                                 \
     X("registry.set", registry_set_request, empty)                                                 \

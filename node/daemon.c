@@ -61,6 +61,7 @@
 #include "node/pulse.h"
 #include "node/reach/addresses.h"
 #include "node/reach/forward.h"
+#include "node/registry/upkeep.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
 #include "node/task/lease.h"
@@ -142,6 +143,7 @@ static void on_watch(void *arg, unsigned tables)
     if (tables & 1U << TABLE_REGISTRY)
         registries_on_change(d->trust->registries);
     if (!d->witness) {
+        upkeep_on_change(d, tables);
         reconcile_on_change(d->task->reconcile, tables);
         netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
@@ -352,6 +354,7 @@ int daemon_start_member(struct daemon *d, bool bootstrap, struct err *err)
     if (!d->witness)
         d->backup->schedule = backup_schedule_new(d);
     d->waiters = waiters_new(&d->loop);
+    upkeep_on_change(d, 1U << TABLE_PUSHED);
     blobs_on_member(d->images->blobs);
     members_on_change(d->member->members);
     keys_on_change(d->trust->keys);
@@ -424,10 +427,11 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->notify_jobs, &d->update_jobs,  &d->jobs,
-                             &d->call_jobs,   &d->image_jobs,   &d->images->build_jobs,
-                             &d->copy_jobs,   &d->check_jobs,   &d->resolve_jobs,
-                             &d->blob_jobs,   &d->network_jobs, &d->ingress_jobs};
+    struct jobs **kinds[] = {&d->notify_jobs,       &d->update_jobs, &d->jobs,
+                             &d->call_jobs,         &d->image_jobs,  &d->images->build_jobs,
+                             &d->copy_jobs,         &d->check_jobs,  &d->resolve_jobs,
+                             &d->images->push_jobs, &d->blob_jobs,   &d->network_jobs,
+                             &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);
@@ -453,6 +457,7 @@ static void stop_parts(struct daemon *d)
         lease_stop(d->task->lease);
         reconcile_stop(d->task->reconcile);
         netsync_stop(d->task->netsync);
+        upkeep_stop(d);
         imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));
         floating_free(steal(&d->floating));

@@ -18,6 +18,7 @@
 
 #include "store/model.h"
 #include "store/notifier.h"
+#include "store/pushed.h"
 #include "store/site.h"
 
 #include "base/err.h"
@@ -49,6 +50,8 @@
     X(TOKEN_CREATE, 35, token_create)                                                              \
     X(TOKEN_ROTATE, 36, token_rotate)                                                              \
     X(TOKEN_DELETE, 37, token_delete)                                                              \
+    X(PUSHED_ADD, 68, pushed_add)                                                                  \
+    X(PUSHED_REMOVE, 69, pushed_remove)                                                            \
     X(NOTIFIER_ADD, 90, notifier_add)                                                              \
     X(NOTIFIER_REMOVE, 91, notifier_remove)                                                        \
     X(NOTIFIER_MARK, 92, notifier_mark)                                                            \

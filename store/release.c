@@ -12,6 +12,8 @@ const struct schema_addition schema_additions[] = {
         " record BLOB NOT NULL)"},
     {9, "CREATE TABLE secret_key(id INTEGER PRIMARY KEY, generation INTEGER NOT NULL,"
         " sealed BLOB NOT NULL)"},
+    {9, "CREATE TABLE pushed(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
+        " record BLOB NOT NULL)"},
     {0},
 };
 

@@ -26,6 +26,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_TOKEN] = {INFO(token), .named = true},
     [TABLE_EVENT] = {INFO(event)},
     [TABLE_NOTIFIER] = {INFO(notifier), .named = true},
+    [TABLE_PUSHED] = {INFO(pushed), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
     [TABLE_CERTIFICATE] = {INFO(certificate), .named = true},
@@ -69,6 +70,8 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct volume *)row)->name));
     case TABLE_NOTIFIER:
         return str_copy(str_or_empty(((const struct notifier *)row)->name));
+    case TABLE_PUSHED:
+        return str_copy(str_or_empty(((const struct pushed *)row)->name));
     case TABLE_REGISTRY:
         return str_copy(str_or_empty(((const struct registry *)row)->name));
     case TABLE_CERTIFICATE:

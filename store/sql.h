@@ -53,6 +53,8 @@ enum {
     X(SECRET_KEY_ADD, "INSERT INTO secret_key VALUES(?1, ?2, ?3)")                                 \
     X(SECRET_KEY_SET, "UPDATE secret_key SET generation = ?2, sealed = ?3 WHERE id = ?1")          \
     X(SECRET_KEY_DROP, "DELETE FROM secret_key WHERE id = ?1")                                     \
+    X(PUSHED_PREFIX,                                                                               \
+      "SELECT record FROM pushed WHERE name BETWEEN ?1 AND ?1 || '~' ORDER BY name")               \
     X(MENTION_PUT, "INSERT OR IGNORE INTO temp.mention(word, id) VALUES(?1, ?2)")                  \
     X(MENTION_DROP, "DELETE FROM temp.mention WHERE id = ?1")                                      \
     X(MENTION_ALL, "SELECT id FROM temp.mention WHERE word = ?1 ORDER BY id")                      \

@@ -38,6 +38,7 @@ enum table {
     TABLE_ISSUER,
     TABLE_CERTIFICATE,
     TABLE_NOTIFIER,
+    TABLE_PUSHED,
     TABLE_MAX
 };
 

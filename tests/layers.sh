@@ -13,6 +13,7 @@ while IFS='|' read -r folder _ list; do
 done <<'END'
 cli            | the program: runs a command, or the daemon                | cli cluster/wire cluster/client cluster/api cluster/backup store/model store/options store/route base
 cli/machine    | installs and upgrades machines through ssh; bundles       | cli
+cli/push       | sends this machine's images to the cluster                | cli
 cli/import     | takes over what runs in Docker                            | cli
 cli/cluster    | commands about members, keys, backups                     | cli
 cli/resource   | commands about images, volumes, networks, secrets         | cli
@@ -26,6 +27,7 @@ node           | the daemon itself: it wires the others                    | nod
 node/docker    | Docker's Engine API, translated to the verbs              | node
 node/http      | the HTTP API and the metrics                              | node
 node/verbs     | one file for each noun that can be called                 | node
+node/registry  | pushed images: stored twice, listed, found again          | node/images node/member node/call node/reach node/base
 node/ingress   | web sites: routes, and the HAProxy that serves them       | node/acme node/status node/task node/trust node/base
 node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/reach node/base
 node/page      | the web page (app/), its samples, links and pasted files  | node/call node/base

@@ -11,6 +11,7 @@ struct command;
     X(deploy)                                                                                      \
     X(plan)                                                                                        \
     X(build)                                                                                       \
+    X(push)                                                                                        \
     X(rm)                                                                                          \
     X(import)                                                                                      \
     X(ls)                                                                                          \

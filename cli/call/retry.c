@@ -37,7 +37,8 @@ static const struct {
     {"container.wait", RETRY_READ},  {"container.diff", RETRY_READ},
     {"container.look", RETRY_READ},  {"event.list", RETRY_READ},
     {"cluster.health", RETRY_READ},  {"backup.list", RETRY_READ},
-    {"build.find", RETRY_READ},
+    {"build.find", RETRY_READ},      {"push.offer", RETRY_READ},
+    {"push.list", RETRY_READ},
 };
 
 enum retry_kind retry_kind_of(const char *verb)

@@ -55,7 +55,7 @@ static int start(const char *const *command, int in, int out, pid_t *ret, struct
                           &actions, NULL, (char *const *)command, environ);
     posix_spawn_file_actions_destroy(&actions);
     if (rv == ENOENT)
-        return err_set(err, ERR_NOTFOUND, "an import needs the program '%s', which is not in PATH",
+        return err_set(err, ERR_NOTFOUND, "this needs the program '%s', which is not in PATH",
                        command[0]);
     return rv ? err_errno(err, rv, "run %s", command[0]) : 0;
 }
@@ -111,6 +111,11 @@ int step_run(const char *const *command, struct buf *out, struct err *err)
     if (out->len > OUTPUT_MAX)
         return err_set(err, ERR_TOOBIG, "'%s %s' prints more than 64 MiB", command[0], command[1]);
     return rv;
+}
+
+int step_filter(const char *const *command, int in, int out, struct err *err)
+{
+    return run(command, in, out, err);
 }
 
 int step_run_quietly(const char *const *command, struct err *err)

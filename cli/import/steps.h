@@ -32,6 +32,9 @@ int step_run(const char *const *command, struct buf *out, struct err *err);
 /* As step_run(), but its output is dropped. */
 int step_run_quietly(const char *const *command, struct err *err);
 
+/* Run @command with the files @in and @out as its input and output. */
+int step_filter(const char *const *command, int in, int out, struct err *err);
+
 /* Run @from | @to, dropping the output of @to. Both must succeed. */
 int step_pipe(const char *const *from, const char *const *to, struct err *err);
 

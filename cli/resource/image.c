@@ -168,6 +168,7 @@ static const struct command image_push = {
 
 struct node_options {
     const char *node;
+    bool pushed;
 };
 
 /* "2 containers", "by a service", "no". */
@@ -223,6 +224,8 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     struct image_list_reply reply;
     (void)words_n;
     (void)words;
+    if (o->pushed)
+        return image_pushed_list(cli, o->node, err);
     if (cli_call(cli, "image.list", &request, &reply, err) < 0 ||
         cli_filter(cli, "image.list", &reply, err) < 0)
         return err->code;
@@ -236,7 +239,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 
 static const struct command image_ls = {
     .name = "ls",
-    .usage = "[--node NODE] [--filter KEY=VALUE] [--json] [-q]",
+    .usage = "[--node NODE | --pushed] [--filter KEY=VALUE] [--json] [-q]",
     .summary = "list the images of a member",
     .details =
         "IN USE says how many containers are made from an image, or that a service of the cluster\n"
@@ -245,6 +248,8 @@ static const struct command image_ls = {
                 "  wherry image ls --node n2\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct node_options, ARG_FLAG, pushed, 0, "pushed", NULL,
+                       "list the tags that were pushed to the cluster"),
             IMAGE_NODE_OPTION(struct node_options),
             ARG_END,
         },
@@ -295,6 +300,8 @@ static const struct command image_tag = {
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct node_options *o = options;
+    if (o->pushed)
+        return image_pushed_remove(cli, o->node, words_n, words, err);
     for (int i = 0; i < words_n; i++) {
         struct image_request request = {.name = words[i], .node = (char *)(uintptr_t)o->node};
         struct image_names_reply reply;
@@ -312,7 +319,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 
 static const struct command image_rm = {
     .name = "rm",
-    .usage = "[--node NODE] IMAGE...",
+    .usage = "[--node NODE | --pushed] IMAGE...",
     .summary = "remove images from a member",
     .details =
         "Take names off images. What no name and no container uses goes from the disk. With a\n"
@@ -321,6 +328,8 @@ static const struct command image_rm = {
                 "  wherry image rm 3f5c2a\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct node_options, ARG_FLAG, pushed, 0, "pushed", NULL,
+                       "remove a pushed tag or NAME@DIGEST from the whole cluster"),
             IMAGE_NODE_OPTION(struct node_options),
             ARG_END,
         },

@@ -16,4 +16,8 @@ extern const struct command command_image_inspect, command_image_history, comman
                "the member that is asked (default: the "                                           \
                "one that is called)")
 
+/* `image ls --pushed` and `image rm --pushed` (image_pushed.c). @node is refused. */
+int image_pushed_list(struct cli *cli, const char *node, struct err *err);
+int image_pushed_remove(struct cli *cli, const char *node, int n, char **names, struct err *err);
+
 #endif

@@ -454,6 +454,8 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
         return 0;
     if (caller->token.role != TOKEN_DEPLOYER)
         return refuse_change(caller, kind, err);
+    if (kind == CHANGE_PUSHED_ADD || kind == CHANGE_PUSHED_REMOVE)
+        return caller->token.stacks_n > 0 ? refuse_change(caller, kind, err) : 0;
     if (kind == CHANGE_STACK_DEPLOY)
         return check_deploy(store, caller, body, err);
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)

@@ -23,7 +23,7 @@ static bool is_question(const struct verb *verb)
 {
     static const char *const words[] = {"read",    "write",    "upload", "list", "inspect",
                                         "diff",    "look",     "job",    "idle", "ports",
-                                        "connect", "progress", "stalls", "end"};
+                                        "connect", "progress", "stalls", "end",  "offer"};
     const char *word = strchr(verb->name, '.') + 1;
     if (verb->flags & (VERB_READ | VERB_VIEWER))
         return true;

@@ -123,6 +123,9 @@ void http_pause(struct http_request *r, bool paused);
 /* Begin an answer of unknown length to a watched request. */
 void http_stream(struct http_request *r, int status, const char *type);
 
+/* The same for exactly @len bytes. For HEAD, http_end() follows at once. */
+void http_stream_sized(struct http_request *r, int status, const char *type, long long len);
+
 /* True when the client asks to switch to @protocol. */
 bool http_wants_upgrade(const struct http_request *r, const char *protocol);
 

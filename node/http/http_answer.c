@@ -48,9 +48,9 @@ static void add_usual_headers(struct http_request *r, int status, const char *ty
     http_add_header(r, "X-Content-Type-Options", "nosniff");
     if (!r->own_caching)
         http_add_header(r, "Cache-Control", "no-store");
-    if (status == HTTP_STATUS_UNAUTHORIZED)
+    if (status == HTTP_STATUS_UNAUTHORIZED && !strstr(r->answer_headers.data, "WWW-Authenticate: "))
         http_add_header(r, "WWW-Authenticate", "Bearer");
-    if (status == HTTP_STATUS_METHOD_NOT_ALLOWED)
+    if (status == HTTP_STATUS_METHOD_NOT_ALLOWED && !strstr(r->answer_headers.data, "Allow: "))
         http_add_header(r, "Allow", "GET, POST");
     r->keep_alive &= r->whole; /* the rest of a body must not be read as a request */
     if (!r->keep_alive || r->parser.http_minor == 0)
@@ -156,6 +156,15 @@ void http_stream(struct http_request *r, int status, const char *type)
     add_usual_headers(r, status, type);
     put_head(r, status);
     r->mode = mode;
+}
+
+void http_stream_sized(struct http_request *r, int status, const char *type, long long len)
+{
+    check(r->events && r->connection);
+    add_usual_headers(r, status, type);
+    buf_printf(&r->answer_headers, "Content-Length: %lld\r\n", len);
+    put_head(r, status);
+    r->mode = HTTP_MODE_PLAIN;
 }
 
 void http_upgrade(struct http_request *r, const char *protocol)

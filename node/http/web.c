@@ -9,6 +9,7 @@
 #include "node/base/rights.h"
 #include "node/http/guard.h"
 #include "node/http/http.h"
+#include "node/http/oci.h"
 #include "node/http/site.h"
 #include "node/page/parts.h"
 #include "node/verbs/api.h"
@@ -296,6 +297,8 @@ static void on_request(void *arg, struct http_request *r)
     struct err err;
     if (guard_check(web->site, r, &err) < 0)
         web_refuse(r, &err);
+    else if (oci_is_asked(r))
+        oci_serve(web->daemon, r);
     else if (!web_page(web->daemon, r))
         route(web, r);
 }
@@ -313,6 +316,7 @@ static int listen_now(struct web *web, struct err *err)
     struct http_config config = {.loop = &web->daemon->loop,
                                  .listen = web->listen,
                                  .new_tls = site_has_tls(web->site) ? new_tls : NULL,
+                                 .is_upload = oci_is_upload,
                                  .on_request = on_request,
                                  .arg = web};
     if (!site_is_ready(web->site))

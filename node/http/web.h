@@ -5,6 +5,7 @@
  *     POST /v1/VERB          {"field": …}: the verb's request, its reply as JSON
  *     GET  /v1/VERB?field=…  the same of a request without lists; a change should be sent by POST
  *     GET  /v1/openapi.json  all of that described (OpenAPI 3.0), made of the table of verbs
+ *          /v2/…             the registry (oci.h)
  *     GET  /metrics          Prometheus' text format
  *     GET  /healthz          this daemon answers
  *     GET  /readyz           … and its member is in touch with its cluster

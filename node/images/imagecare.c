@@ -9,6 +9,7 @@
 #include "node/images/filecare.h"
 #include "runtime/builder/builder.h"
 #include "runtime/image/image.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_name.h"
 
 enum {
@@ -74,6 +75,9 @@ static void add_spec(struct keep_job *job, const struct spec *spec)
     add_ref(job, image_ref_format(&ref));
     ref.tag[0] = '\0';
     add_ref(job, image_ref_format(&ref));
+    struct image_listing listed; /* its holders know a pushed image without the host */
+    if (image_catalog_find(job->care->daemon->runtime, &ref, &listed))
+        add_ref(job, image_ref_format(&listed.ref));
 }
 
 static void work_keep(void *arg)

@@ -10,6 +10,7 @@
 #include "node/leader/pin_rules.h"
 #include "runtime/base/peers.h"
 #include "runtime/image/image.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_name.h"
 #include "store/level.h"
 
@@ -34,6 +35,7 @@ struct lookup {
     bool wants_architectures;
     bool done;            /* loop only */
     pthread_mutex_t lock; /* for the rest */
+    bool hidden;          /* a pushed image counts before a newer one of this member */
     char of_members[72];
     char of_registry[72];
     char architectures[IMAGE_ARCHITECTURES_SIZE]; /* of the registry's image */
@@ -118,12 +120,27 @@ static void find_here(struct lookup *l, char digest[72])
         digest[0] = '\0';
 }
 
+static bool find_pushed(struct lookup *l)
+{
+    struct image_listing listed;
+    if (!image_catalog_lookup(l->runtime, l->image, &listed))
+        return false;
+    bool hidden = image_catalog_hides(l->runtime, &listed);
+    pthread_mutex_lock(&l->lock);
+    l->hidden = hidden;
+    l->err = (struct err){0};
+    str_fill(l->of_registry, sizeof(l->of_registry), listed.ref.digest);
+    str_fill(l->architectures, sizeof(l->architectures), listed.architectures);
+    pthread_mutex_unlock(&l->lock);
+    return true;
+}
+
 static void work(void *arg)
 {
     struct lookup *l = arg;
     char digest[72] = "";
     struct err err = {0};
-    if (atomic_load(l->giving_up))
+    if (atomic_load(l->giving_up) || find_pushed(l))
         return;
     if (l->members)
         find_here(l, digest);
@@ -276,6 +293,10 @@ static int conclude_one(struct pins *p, size_t i, struct err *err)
     if (rv < 0)
         return refuse(service, &why, err);
     add_warning(p, warning);
+    if (l->done && l->hidden)
+        add_warning(p, str_printf("%s: the pushed image is used, not the one loaded later; 'wherry "
+                                  "image rm --pushed' removes its tag",
+                                  l->image));
     if (*digest)
         rv = pin_name(l->image, digest, &service->spec.image_digest, &why);
     return rv < 0 ? refuse(service, &why, err) : 0;

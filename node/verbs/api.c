@@ -18,6 +18,7 @@
 #include "node/member/space.h"
 #include "node/reach/parts.h"
 #include "node/reach/read.h"
+#include "node/registry/push.h"
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
@@ -141,6 +142,15 @@ static const struct verb verbs[] = {
          VERB_READ | VERB_SEE),
     VERB("image.check", image_check_request, job_reply, api_image_check,
          VERB_IMAGE | VERB_DEPLOYER),
+    VERB("push.login", push_login_request, empty, push_login, VERB_READ | VERB_VIEWER),
+    VERB("push.offer", push_offer, push_offer, push_offer, VERB_MEMBERS | VERB_DEPLOYER),
+    VERB("push.blob", push_blob_request, empty, push_blob, VERB_DEPLOYER),
+    VERB("push.manifest", push_manifest_request, push_manifest_reply, push_manifest,
+         VERB_FRESH | VERB_DEPLOYER),
+    VERB("push.list", empty, push_list_reply, push_list, VERB_READ | VERB_VIEWER),
+    VERB("push.remove", name_request, empty, push_remove, VERB_FRESH | VERB_DEPLOYER),
+    VERB("push.keep", name_request, empty, push_keep, VERB_MEMBERS),
+    VERB("push.rename", name_request, empty, push_rename, VERB_FRESH | VERB_MEMBERS),
     VERB("issuer.inspect", empty, issuer_reply, api_issuer_inspect, VERB_READ | VERB_VIEWER),
     VERB("issuer.set", issuer_request, empty, api_issuer_set, VERB_FRESH),
     VERB("issuer.key", empty, site_key_reply, api_issuer_key, VERB_READ),

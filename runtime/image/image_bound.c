@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/index.h"
 
 /* Did what @row stands for come by its digest? Then it has the name REPOSITORY@DIGEST as well. */
@@ -27,7 +28,8 @@ int image_name_bound(struct runtime *rt, const char *bound, const char *name, st
     struct err why = {0};
     bool ours = true;
     int rv = image_name_parse(name, &normal, err);
-    if (rv < 0 || strchr(normal, '@'))
+    if (rv < 0 || strchr(normal, '@') ||
+        image_catalog_lookup(rt, normal, &(struct image_listing){0}))
         return rv;
     rv = index_name_find(rt->index, normal, &row, &why);
     if (rv == 0) {

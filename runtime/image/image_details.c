@@ -156,8 +156,13 @@ static int read_details(struct runtime *rt, struct image_details *d, struct err 
 {
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free struct documents *doc = mem_alloc(1, sizeof(*doc));
-    int rv = index_names_of(rt->index, d->image.digest, &d->names, err);
-    if (rv < 0 || (rv = index_holders(rt->index, d->image.digest, &d->holders, err)) < 0 ||
+    cleanup_free struct index_layer *layers = NULL;
+    char config[INDEX_DIGEST_SIZE];
+    size_t n;
+    /* First, because it tells when the document is not an image's (image_adopt.h). */
+    int rv = index_manifest_layers(rt->index, d->image.digest, config, &layers, &n, err);
+    if (rv < 0 || (rv = index_names_of(rt->index, d->image.digest, &d->names, err)) < 0 ||
+        (rv = index_holders(rt->index, d->image.digest, &d->holders, err)) < 0 ||
         (rv = image_store_read(rt, d->image.digest, &text, err)) < 0 ||
         (rv = image_manifest_parse(text.data, text.len, &doc->manifest, err)) < 0)
         return rv;

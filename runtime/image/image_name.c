@@ -200,6 +200,12 @@ int image_ref_parse(const char *text, struct image_ref *ret_ref, struct err *err
     return 0;
 }
 
+char *image_ref_key(const struct image_ref *ref)
+{
+    return ref->digest[0] ? str_printf("%s/%s@%s", ref->registry, ref->repository, ref->digest)
+                          : image_ref_format(ref);
+}
+
 char *image_ref_format(const struct image_ref *ref)
 {
     return str_printf("%s/%s%s%s%s%s", ref->registry, ref->repository, ref->tag[0] ? ":" : "",

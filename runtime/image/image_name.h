@@ -28,6 +28,9 @@ int image_ref_parse(const char *text, struct image_ref *ret_ref, struct err *err
 /* The normalized name, which the caller frees. Never NULL. */
 char *image_ref_format(const struct image_ref *ref);
 
+/* The same, but without the tag when there is a digest. */
+char *image_ref_key(const struct image_ref *ref);
+
 /* True for "sha256:" and 64 lower-case hexadecimal digits. */
 bool image_digest_valid(const char *digest);
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/registry_settings.h"
 
@@ -115,12 +116,23 @@ static int ask(struct runtime *rt, const char *mode, struct question *q, struct 
     return image_helper_run(rt, &job, err);
 }
 
+/* By its tag; or by its digest, since a removed tag must not lead to a stranger's image. */
+static bool was_pushed(struct runtime *rt, const struct image_ref *ref, struct image_listing *ret)
+{
+    struct image_ref tag = *ref;
+    tag.digest[0] = '\0';
+    return image_catalog_find(rt, &tag, ret) || image_catalog_find(rt, ref, ret);
+}
+
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
                          struct image_versions *ret, struct err *err)
 {
     struct question q = {.ref = ref, .cancel = cancel};
     struct version version;
-    if (parse(ref->tag, &version) && ask(rt, "tags", &q, err) < 0)
+    struct image_listing listed;
+    if (was_pushed(rt, ref, &listed))
+        image_catalog_versions(rt, &listed, &q.versions);
+    else if (parse(ref->tag, &version) && ask(rt, "tags", &q, err) < 0)
         return err->code;
     *ret = q.versions;
     return 0;
@@ -130,7 +142,10 @@ int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const at
                        char ret[IMAGE_DIGEST_SIZE], struct err *err)
 {
     struct question q = {.ref = ref, .cancel = cancel};
-    if (ask(rt, "moved", &q, err) < 0)
+    struct image_listing listed;
+    if (was_pushed(rt, ref, &listed))
+        str_fill(q.digest, sizeof(q.digest), listed.ref.digest);
+    else if (ask(rt, "moved", &q, err) < 0)
         return err->code;
     if (!*q.digest)
         return err_set(err, ERR_INTERNAL, "wherry-image has named no digest");

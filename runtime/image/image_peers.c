@@ -204,6 +204,13 @@ static int fetch(struct image_supply *s, const struct image_blob *blob, bool wan
     return rv;
 }
 
+int image_supply_blob(struct image_supply *s, const struct image_blob *blob, struct err *err)
+{
+    if (!s->rt->peers.blob)
+        return err_set(err, ERR_NOTFOUND, "it is not on this machine");
+    return fetch(s, blob, false, err);
+}
+
 int image_supply_fetch(struct image_supply *s, bool last, struct err *err)
 {
     for (size_t i = 0; i < s->n; i++) {
@@ -253,9 +260,7 @@ static int read_document(struct image_supply *s, const char *digest, struct buf 
     if (image_store_read(s->rt, digest, out, NULL) == 0)
         return 0;
     buf_reset(out);
-    if (!s->rt->peers.blob)
-        return err_set(err, ERR_NOTFOUND, "it is not on this machine");
-    int rv = fetch(s, &blob, false, err);
+    int rv = image_supply_blob(s, &blob, err);
     return rv < 0 ? rv : image_store_read(s->rt, digest, out, err);
 }
 

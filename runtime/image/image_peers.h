@@ -57,6 +57,9 @@ void image_supply_filed(struct image_supply *s, const char *digest);
  * registry will be asked: nobody is waited for. */
 int image_supply_fetch(struct image_supply *s, bool last, struct err *err);
 
+/* Get @blob from peers now. Its size may be -1 if it is a document. ERR_NOTFOUND. */
+int image_supply_blob(struct image_supply *s, const struct image_blob *blob, struct err *err);
+
 /* How many blobs are the registry's to give. */
 size_t image_supply_missing(const struct image_supply *s);
 

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_sweep.h"
 #include "runtime/image/index.h"
@@ -196,12 +197,12 @@ static int forecast(struct runtime *rt, const struct index_image *images, size_t
 }
 
 /* Leave those that have a user's name out. */
-static size_t without_named(struct index_image *images, size_t n)
+static size_t without_named(struct runtime *rt, struct index_image *images, size_t n)
 {
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
         struct index_image image = images[i];
-        if (image.named)
+        if (image.named || image_catalog_tags(rt, image.digest))
             continue;
         images[i] = images[kept];
         images[kept++] = image;
@@ -217,7 +218,7 @@ static int prune(struct runtime *rt, bool all, bool dry_run, struct image_pruned
     int rv = index_unused(rt->index, &images, &all_n, err);
     if (rv < 0)
         return rv;
-    size_t n = all ? all_n : without_named(images, all_n);
+    size_t n = all ? all_n : without_named(rt, images, all_n);
     if (dry_run)
         rv = forecast(rt, images, n, pruned, err);
     for (size_t i = 0; rv == 0 && !dry_run && i < n; i++)

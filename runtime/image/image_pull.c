@@ -13,6 +13,7 @@
 #include "base/fileset.h"
 #include "base/log.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_fetch.h"
 #include "runtime/image/image_peers.h"
 #include "runtime/image/index.h"
@@ -32,6 +33,7 @@ struct pull {
     const struct image_pull_options *options;
     struct image_listener listener;
     char manifest[IMAGE_DIGEST_SIZE]; /* "": not known yet */
+    bool pushed;                      /* to the cluster, which is its registry */
 };
 
 /* Have the registry give what it is asked for (image_supply_have). Asked again, it is for the same
@@ -101,7 +103,8 @@ static int gather_from_peers(struct pull *p, struct err *err)
     struct image_listener listener = p->listener;
     cleanup_free char *label = str_printf("%.60s (without its registry)", listener.label);
     struct err why = {0};
-    listener.label = label;
+    if (!p->pushed)
+        listener.label = label;
     if (!p->manifest[0]) { /* what it began with may be other bits than peers have */
         image_supply_release(&p->supply);
         image_supply_init(&p->supply, p->fetch.rt, &listener);
@@ -110,7 +113,7 @@ static int gather_from_peers(struct pull *p, struct err *err)
     int rv = take_from_peers(p, &why);
     p->supply.listener = &p->listener;
     if (rv == 0) {
-        if (!str_starts(p->name, FILESET_NAME "@"))
+        if (!p->pushed && !str_starts(p->name, FILESET_NAME "@"))
             log_info("image", "%.100s came from other members, its registry did not give it: %s",
                      p->name, err->msg);
         return 0;
@@ -139,12 +142,15 @@ static bool registry_failed(const struct pull *p, int code)
 
 static int pull(struct pull *p, struct err *err)
 {
-    bool peers_only = p->options->peers_only || str_starts(p->name, FILESET_NAME "@");
+    bool peers_only = p->pushed || p->options->peers_only || str_starts(p->name, FILESET_NAME "@");
     struct err why = {0};
     int rv = 0;
     if (p->ref.digest[0])
         image_supply_manifest(&p->supply, p->ref.digest, &p->platform, p->manifest, NULL);
-    if (peers_only)
+    if (p->pushed)
+        rv = err_set(&why, ERR_NOTFOUND,
+                     "no member that is up has it for this platform; push it again");
+    else if (peers_only)
         rv = err_set(&why, ERR_NOTFOUND,
                      "no member has it, and no registry is to be asked: load it on one of them "
                      "('wherry image load')");
@@ -191,6 +197,10 @@ int image_pull_with(struct runtime *rt, const char *ref, const struct image_pull
         p.ref.tag[0] = '\0';
     cleanup_free char *name = image_ref_format(&p.ref);
     p.name = name;
+    struct image_listing listed;
+    p.pushed = image_catalog_find(rt, &p.ref, &listed);
+    if (p.pushed)
+        p.ref = listed.ref;
     rv = pull_once(&p, err);
     if (image_made_room(rt, rv))
         rv = pull_once(&p, err);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "runtime/base/internal.h"
 #include "runtime/image/image_store.h"
+#include "runtime/image/image_upload.h"
 #include "runtime/image/index.h"
 
 #include <dirent.h>
@@ -91,9 +92,9 @@ static int judge_leftover_blob(struct runtime *rt, int dir_fd, const char *name,
 {
     bool known = false;
     cleanup_free char *digest = str_printf("sha256:%s", name);
-    (void)dir_fd;
     int rv = index_blob_known(rt->index, digest, &known, err);
-    *ret_delete = !known;
+    /* A pushed blob is dated ahead while it waits for its manifest (image_upload.c). */
+    *ret_delete = !known && older_than(dir_fd, name, -60);
     return rv;
 }
 
@@ -130,6 +131,7 @@ static int sweep_folder(struct runtime *rt, const char *folder, wanted_cb judge,
 
 int image_sweep(struct runtime *rt, struct err *err)
 {
+    image_upload_sweep(rt);
     int rv = sweep_folder(rt, "layers", judge_layer, false, NULL, err);
     if (rv == 0)
         rv = sweep_folder(rt, "ingest/pull", judge_part, false, NULL, err);
@@ -142,6 +144,8 @@ int image_sweep(struct runtime *rt, struct err *err)
 
 int image_sweep_leftovers(struct runtime *rt, bool dry_run, int64_t *bytes, struct err *err)
 {
+    if (!dry_run)
+        image_upload_sweep(rt);
     if (image_flight_busy(&index_content(rt->index)->flight))
         return 0;
     int rv = sweep_folder(rt, "ingest/pull", judge_leftover_part, dry_run, bytes, err);

@@ -9,6 +9,7 @@
 #include "runtime/image/image_store.h"
 
 #include "base/base.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/image/image_helper.h"
@@ -219,7 +220,10 @@ static int run_helper(struct runtime *rt, const char *path, const struct image_b
                                    .on_tick = on_tick,
                                    .arg = notes};
     int rv = image_helper_run(rt, &job, err);
-    if (rv == ERR_CORRUPT) /* it may be our copy that is damaged: the next pull fetches it anew */
+    /* The next pull replaces a damaged copy. A sound one stays: other images may need it. */
+    char found[DIGEST_TEXT];
+    if (rv == ERR_CORRUPT &&
+        (digest_file_text(fd, found, NULL) < 0 || !str_equal(found, blob->digest)))
         unlink(blob_path);
     return rv;
 }

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/index_db.h"
 
 static int make_folder(const char *path, struct err *err)
@@ -20,6 +21,7 @@ int index_open(const char *path, struct index **ret_index, struct err *err)
     index->path = str_copy(path);
     check(pthread_mutex_init(&index->lock, NULL) == 0);
     check(pthread_mutex_init(&index->content.lock, NULL) == 0);
+    check(pthread_mutex_init(&index->content.catalog_lock, NULL) == 0);
     image_flight_init(&index->content.flight);
     atomic_init(&index->content.garbage, true);
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_FULLMUTEX;
@@ -47,6 +49,8 @@ void index_close(struct index *index)
     sqlite3_close(index->db);
     pthread_mutex_destroy(&index->lock);
     pthread_mutex_destroy(&index->content.lock);
+    pthread_mutex_destroy(&index->content.catalog_lock);
+    image_catalog_free(index->content.catalog, index->content.catalog_n);
     image_flight_release(&index->content.flight);
     free(index->path);
     free(index);

@@ -88,6 +88,9 @@ struct index_content {
     bool swept;           /* leftovers of earlier runs are gone; under the lock */
     atomic_bool garbage;  /* index_collect may find something */
     struct image_flight flight;
+    pthread_mutex_t catalog_lock;
+    struct image_catalog_entry *catalog; /* image_catalog.h */
+    size_t catalog_n;
 };
 
 /* Open or make the index, with its folder. ERR_CORRUPT names the file when it is damaged. */
@@ -181,6 +184,25 @@ int index_users_of_layer(struct index *index, const char *chain_id, char ***ret_
 
 /* ERR_CORRUPT when the file itself is damaged (PRAGMA quick_check). */
 int index_integrity(struct index *index, struct err *err);
+
+/* --- what was pushed (index_holding.c) -------------------------------------------------------- */
+
+struct index_holding {
+    const char *digest; /* of an unpacked manifest; any other gets a row without a config */
+    const char *name;
+    const char *subject; /* images that have this blob keep the blobs too; may be "" */
+    const struct image_blob *blobs;
+    size_t blobs_n;
+    int64_t size_bytes;
+};
+
+/* Give a manifest further blobs and a name, in one transaction. */
+int index_record_holding(struct index *index, const struct index_holding *h, int64_t now_ms,
+                         struct err *err);
+
+/* Have @name stand for the same manifest as the name @bound, or take it off if there is no such
+ * name. A name by digest stays while a service needs it. */
+int index_follow(struct index *index, const char *name, const char *bound, struct err *err);
 
 /* --- use (index_use.c) ------------------------------------------------------------------------ */
 

@@ -156,6 +156,9 @@ int index_manifest_layers(struct index *index, const char *digest,
         return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", digest);
     if (rv < 0)
         return rv;
+    if (!*index_text(st, 0))
+        return err_set(err, ERR_NOTFOUND,
+                       "%s is stored here, but is no image that this machine can run", digest);
     cleanup_stmt sqlite3_stmt *layers = NULL;
     rv = index_prepare(index, &layers, err,
                        "SELECT m.chain_id, l.number, l.tree, l.bytes, l.entries, l.damaged"

@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/image/image.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_name.h"
 #include "runtime/image/registry_settings.h"
@@ -32,7 +33,7 @@ static int on_digest(void *arg, char **words, size_t n, enum image_answer *ret_a
                      struct err *err)
 {
     char *digest = arg;
-    (void)ret_answer;
+    *ret_answer = IMAGE_ANSWER_NONE;
     if (!digest || n != 2 || strcmp(words[0], "digest") != 0 || !image_digest_valid(words[1]))
         return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
     str_fill(digest, IMAGE_DIGEST_SIZE, words[1]);
@@ -45,7 +46,7 @@ static int on_architecture(void *arg, char **words, size_t n, enum image_answer 
 {
     char *list = arg;
     const char *variant;
-    (void)ret_answer;
+    *ret_answer = IMAGE_ANSWER_NONE;
     if (n != 2 || strcmp(words[0], "architecture") != 0)
         return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
     const char *name = architecture_of(words[1], &variant);
@@ -60,7 +61,7 @@ static int on_architecture(void *arg, char **words, size_t n, enum image_answer 
 
 /* Run the helper's @mode, which writes no file, on @what. */
 static int run_helper(struct runtime *rt, const char *mode, const char *what, int settings_fd,
-                      char *answer, struct err *err)
+                      void *answer, struct err *err)
 {
     cleanup_free char *folder = str_printf("%s/images/ingest/pull", rt->data_dir);
     const char *const argv[] = {mode, folder, "0", what, NULL};
@@ -94,6 +95,9 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
         return rv;
     cleanup_free char *name = image_ref_format(&parsed);
     struct registry_wish wish = {.registry = parsed.registry, .mirrors = true};
+    struct image_listing listed;
+    if (image_catalog_find(rt, &parsed, &listed))
+        parsed = listed.ref;
     if (parsed.digest[0])
         str_fill(digest, sizeof(digest), parsed.digest);
     else if ((rv = registry_settings(rt, &wish, &fd, err)) == 0)
@@ -116,6 +120,11 @@ int image_architectures(struct runtime *rt, const char *ref, const char *digest,
     if (rv < 0)
         return rv;
     str_fill(parsed.digest, sizeof(parsed.digest), digest);
+    struct image_listing listed;
+    if (image_catalog_find(rt, &parsed, &listed)) {
+        str_fill(ret, IMAGE_ARCHITECTURES_SIZE, listed.architectures);
+        return 0;
+    }
     cleanup_free char *name = image_ref_format(&parsed);
     struct registry_wish wish = {.registry = parsed.registry, .mirrors = true};
     if ((rv = registry_settings(rt, &wish, &fd, err)) < 0 ||

@@ -484,6 +484,11 @@ static void change_sites(int n)
                 &(struct change_notifier_add){.notifier = {.name = "chat", .address = sealed}});
     measure(CHANGE_NOTIFIER_MARK, &(struct change_notifier_mark){.notifier_id = id});
     measure(CHANGE_NOTIFIER_REMOVE, &(struct change_notifier_remove){"chat"});
+
+    struct change_pushed_add push = {{.name = "a/b@sha256:1", .digest = "sha256:1"}, "a/b:1"};
+    measure(CHANGE_PUSHED_ADD, &push);
+    measure(CHANGE_PUSHED_REMOVE,
+            &(struct change_pushed_remove){&push.manifest.name, 1, INT64_MAX});
 }
 
 /* Of the last round: it takes out what the others need. */

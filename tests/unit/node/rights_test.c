@@ -139,6 +139,14 @@ static const struct {
     {"image.prune", "ynnn"},
     {"image.outdated", "yyyy"},
     {"image.check", "ynnn"},
+    {"push.login", "ynyn"},
+    {"push.offer", "ynnn"},
+    {"push.blob", "ynnn"},
+    {"push.manifest", "ynnn"},
+    {"push.list", "ynyn"},
+    {"push.remove", "ynnn"},
+    {"push.keep", "nnnn"},
+    {"push.rename", "nnnn"},
     {"build.find", "yyyy"},
     {"build.start", "yynn"},
     {"build.read", "yynn"},
@@ -260,7 +268,8 @@ static int expected_change(enum who who, int kind)
                   kind == CHANGE_INGRESS_WEIGHT;
     bool by_hand = kind == CHANGE_CONTENT_ADD || kind == CHANGE_CONTENT_REMOVE ||
                    kind == CHANGE_NETWORK_CREATE || kind == CHANGE_NETWORK_REMOVE ||
-                   kind == CHANGE_VOLUME_CREATE;
+                   kind == CHANGE_VOLUME_CREATE || kind == CHANGE_PUSHED_ADD ||
+                   kind == CHANGE_PUSHED_REMOVE;
     if (machines)
         return ERR_DENIED;
     if (by_hand)

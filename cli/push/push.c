@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* push: an image of this machine into the cluster, without the layers that a member has. */
+#include "base/base.h"
+#include "base/digest.h"
+#include "cli/call/cli.h"
+#include "cli/call/commands.h"
+#include "cli/call/image_transfer.h"
+#include "cli/push/saved.h"
+#include "cli/text/progress.h"
+#include "cli/text/units.h"
+
+#include <unistd.h>
+
+#define OCI "application/vnd.oci.image."
+
+struct push_options {
+    const char *file;
+    const char *name;
+};
+
+struct push {
+    struct cli *cli;
+    struct saved saved;
+    struct push_offer found; /* the cluster's answer, and what was sent since */
+    struct push_layer config;
+    struct push_manifest_reply stored;
+    struct push_result result; /* borrows */
+};
+
+static void tell(const struct push *p, const char *what)
+{
+    if (!p->cli->quiet && progress_is_terminal(stderr))
+        fprintf(stderr, "%s: %s\n", p->result.name, what);
+}
+
+static int send_blob(struct push *p, int fd, struct push_layer *blob, struct err *err)
+{
+    cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
+    cleanup_free char *upload = NULL;
+    char digest[DIGEST_TEXT];
+    if (digest_file_text(fd, digest, err) < 0 || image_upload(p->cli, path, &upload, err) < 0)
+        return err->code;
+    free(blob->digest);
+    blob->digest = str_copy(digest);
+    blob->size = lseek(fd, 0, SEEK_END);
+    p->result.sent_bytes += blob->size;
+    return cli_call_within(p->cli, "push.blob", &(struct push_blob_request){upload, digest},
+                           &(struct empty){0}, PUSH_STORE_MS, err);
+}
+
+static int send_layer(struct push *p, size_t i, struct err *err)
+{
+    cleanup_free char *what = str_printf("sending layer %zu of %zu", i + 1, p->found.layers_n);
+    struct push_layer *layer = &p->found.layers[i];
+    const char *compression;
+    tell(p, what);
+    if (saved_compress(&p->saved.fds[i + 1], &compression, err) < 0)
+        return err->code;
+    free(layer->compression);
+    layer->compression = str_copy(compression);
+    p->result.sent_layers++;
+    return send_blob(p, p->saved.fds[i + 1], layer, err);
+}
+
+static void describe(struct buf *out, const char *type, const struct push_layer *blob)
+{
+    const char *compression = str_or_empty(blob->compression);
+    buf_printf(out, "{\"mediaType\":\"" OCI "%s%s%s\",\"digest\":\"%s\",\"size\":%" PRId64 "}",
+               type, *compression ? "+" : "", compression, str_or_empty(blob->digest), blob->size);
+}
+
+static int send_manifest(struct push *p, struct err *err)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    buf_puts(&text, "{\"schemaVersion\":2,\"mediaType\":\"" OCI "manifest.v1+json\",\"config\":");
+    describe(&text, "config.v1+json", &p->config);
+    for (size_t i = 0; i < p->found.layers_n; i++) {
+        buf_puts(&text, i == 0 ? ",\"layers\":[" : ",");
+        describe(&text, "layer.v1.tar", &p->found.layers[i]);
+    }
+    buf_puts(&text, "]}");
+    const struct push_manifest_request request = {
+        .name = p->result.name, .manifest = {(unsigned char *)text.data, text.len}};
+    tell(p, "the members store it");
+    return cli_call_within(p->cli, "push.manifest", &request, &p->stored, 2LL * PUSH_STORE_MS, err);
+}
+
+static void report(struct push *p)
+{
+    struct push_result *r = &p->result;
+    char size[UNITS_TEXT];
+    r->digest = p->stored.digest;
+    r->members = p->stored.members;
+    r->members_n = p->stored.members_n;
+    r->layers = (int64_t)p->found.layers_n;
+    if (*str_or_empty(p->stored.warning))
+        cli_warn("%s: %s", r->name, p->stored.warning);
+    if (p->cli->json) {
+        cli_print_json_one(p->cli, &push_result_type, r);
+    } else if (p->cli->quiet) {
+        puts(str_or_empty(r->digest));
+    } else {
+        printf("%s is", r->name);
+        for (size_t i = 0; i < r->members_n; i++)
+            printf(" %s %s", i ? "and" : "on", r->members[i]);
+        printf(": sent %" PRId64 " of %" PRId64 " layers, %s\n", r->sent_layers, r->layers,
+               units_size(r->sent_bytes, size));
+    }
+}
+
+static int push(struct push *p, const char *image, const char *archive, struct err *err)
+{
+    /* Saving takes a while: first see that the name and the login are good. */
+    p->saved.offer.name = str_copy(p->result.name);
+    cleanup_of(push_offer) struct push_offer nothing = {0};
+    if (cli_call(p->cli, "push.offer", &p->saved.offer, &nothing, err) < 0)
+        return err->code;
+    tell(p, "reading the image");
+    if (saved_open(&p->saved, image, archive, err) < 0 ||
+        cli_call(p->cli, "push.offer", &p->saved.offer, &p->found, err) < 0)
+        return err->code;
+    if (p->found.layers_n != p->saved.offer.layers_n)
+        return err_set(err, ERR_CORRUPT, "the member answers about other layers");
+    for (size_t i = 0; i < p->found.layers_n; i++)
+        if (p->found.layers[i].size == 0 && send_layer(p, i, err) < 0)
+            return err->code;
+    if (send_blob(p, p->saved.fds[0], &p->config, err) < 0 || send_manifest(p, err) < 0)
+        return err->code;
+    report(p);
+    return 0;
+}
+
+static int run(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct push_options *o = options;
+    struct push p = {.cli = cli, .result.name = o->name ? (char *)(uintptr_t)o->name : words[0]};
+    (void)words_n;
+    if (strchr(p.result.name, '@') || str_starts(p.result.name, "sha256:"))
+        return err_set(err, ERR_INVALID, "give the image a name and a tag: --name shop:2");
+    int rv = push(&p, words[0], o->file, err);
+    saved_release(&p.saved);
+    push_offer_cleanup(&p.found);
+    push_layer_cleanup(&p.config);
+    push_manifest_reply_cleanup(&p.stored);
+    return rv < 0 ? err_wrap(err, "push %.100s", words[0]) : 0;
+}
+
+const struct command command_push = {
+    .name = "push",
+    .usage = "[-f FILE] [--name NAME] [--json] [-q] IMAGE",
+    .summary = "send an image from Docker or Podman to the cluster",
+    .details =
+        "Only layers that no member has are sent. Two members store the image before this ends.\n"
+        "Compose files can then name it, and no other registry is asked for that tag. After you\n"
+        "push a tag again, 'wherry deploy --pull' updates the services that use it.\n"
+        "\n"
+        "The image is unpacked below $TMPDIR (default /var/tmp) meanwhile. To send a member's\n"
+        "image to another registry, use 'wherry image push'.",
+    .examples = "  wherry push shop:2\n"
+                "  wherry push --file shop.tar shop:2\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct push_options, ARG_TEXT, file, 'f', "file", "FILE",
+                       "take the image from this docker or OCI archive; '-' is standard input"),
+            ARG_OPTION(struct push_options, ARG_TEXT, name, 0, "name", "NAME",
+                       "its name in the cluster, instead of IMAGE"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct push_options),
+    .words_min = 1,
+    .words_max = 1,
+    .json = true,
+    .quiet = true,
+    .run = run,
+};

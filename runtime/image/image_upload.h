@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * image_upload - blobs that clients push, before a manifest names them.
+ *
+ * An upload is the file images/push/ID and nothing else, so it outlives the daemon. One that rests
+ * for IMAGE_UPLOAD_S is given up, and a finished blob is safe from pruning for as long. Blocking;
+ * any thread.
+ */
+#ifndef WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
+#define WHERRY_RUNTIME_IMAGE_IMAGE_UPLOAD_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct err;
+struct runtime;
+
+enum {
+    IMAGE_UPLOAD_ID = 37, /* a UUID and its terminator */
+    IMAGE_UPLOAD_S = 3600,
+    IMAGE_UPLOADS_MAX = 1024,
+};
+
+struct image_upload {
+    char id[IMAGE_UPLOAD_ID];
+    int fd; /* locked; -1: closed */
+    int64_t size;
+};
+
+/* Open the upload @id, or a new one if that is NULL. ERR_NOTFOUND; ERR_BUSY: somebody else has it
+ * open, or there are too many. */
+int image_upload_open(struct runtime *rt, const char *id, struct image_upload *ret,
+                      struct err *err);
+
+/* Let others open it. Fine when it is closed. */
+void image_upload_close(struct image_upload *u);
+
+/* Append to it. On a full disk unused images make way; else the upload is deleted: ERR_NOSPACE. */
+int image_upload_write(struct runtime *rt, struct image_upload *u, const void *data, size_t len,
+                       struct err *err);
+
+/* Make it the blob @digest, durably. ERR_INVALID: it has another digest. It is gone either way. */
+int image_upload_finish(struct runtime *rt, const struct image_upload *u, const char *digest,
+                        struct err *err);
+
+/* Delete it. */
+void image_upload_cancel(struct runtime *rt, const struct image_upload *u);
+
+/* All steps at once, for @len bytes. */
+int image_upload_bytes(struct runtime *rt, const void *data, size_t len, const char *digest,
+                       struct err *err);
+
+/* The same for the rest of the file @fd. */
+int image_upload_file(struct runtime *rt, int fd, const char *digest, struct err *err);
+
+/* Delete the uploads that were given up. Returns how many are left. */
+size_t image_upload_sweep(const struct runtime *rt);
+
+#endif
