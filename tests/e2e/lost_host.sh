@@ -5,7 +5,6 @@
 
 begin lost 3
 load busybox 1 2 3
-w 1 cluster set rebalance=off >/dev/null
 
 file=$(compose app <<'YAML'
 name: app
@@ -78,7 +77,9 @@ test_case "it comes back too" wait_for 30 "up" members_up "$f" 3
 test_case "without duplicates again" wait_for 30 "nine processes" really_in_all 9
 
 # Its link is cut and heals: its containers ran on meanwhile, the surplus ends.
-wait_for 30 "the global service" running_is 1 app.every 3
+w 1 cluster set rebalance=off >/dev/null # no task is to move while they are counted
+at_rest() { running_is 1 app 9 && really_in_all 9 && tasks 1 app | jq -e 'map(select(.state != "ended")) | length == 9'; }
+wait_for 30 "all tasks at rest" at_rest
 roles 1 2 3
 before=$(really "$f")
 host_cut "$f"
