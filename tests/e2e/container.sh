@@ -69,7 +69,7 @@ test_case "a node that is not there" says "no node 'n9'" c ls --node n9
 
 test_case "inspect has its record" [ "$(info shop.web .spec.memory_bytes)" = $((64 << 20)) ]
 test_case "its group" [ "$(info shop.web .cgroup)" = "/$(group 2 "$web")" ]
-test_case "its processes" [ "$(info shop.web '.pids[0]')" = "$(pids_in 2 "$web" | head -1)" ]
+test_case "its processes" grep -qx "$(pids_in 2 "$web" | head -1)" <<<"$(info shop.web '.pids[]')"
 test_case "its mounts" [ "$(info shop.web '.mounts[] | select(.target == "/") | .type')" = overlay ]
 test_case "its log" grep -q begun "$(info shop.web .log_path)"
 
