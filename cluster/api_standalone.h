@@ -10,7 +10,7 @@
 #ifndef WHERRY_CLUSTER_API_STANDALONE_H
 #define WHERRY_CLUSTER_API_STANDALONE_H
 
-#include "store/model.h"
+#include "store/solo.h"
 
 /* name, request, reply */
 #define STANDALONE_VERBS(X)                                                                        \
@@ -18,6 +18,7 @@
     X("container.start", container_request, empty)                                                 \
     X("container.stop", container_stop_request, empty)                                             \
     X("container.remove", container_remove_request, empty)                                         \
+    X("container.act", change_solo_act, container_create_reply)                                    \
     X("container.idle", container_request, container_idle_reply)                                   \
     X("volume.list", volume_request, volume_list_reply)                                            \
     X("volume.inspect", volume_request, volume_list_reply)                                         \
@@ -33,7 +34,7 @@
     X("snapshot.restore", snapshot_request, empty)
 
 /* The image is to be on the machine already: ERR_NOTFOUND says that it is not. Of the spec counts
- * what makes a container; its networks are none, or with options.network_host the machine's. */
+ * what makes a container; with networks it becomes one of the cluster (store/solo.h). */
 struct container_create_request {
     char *node;
     char *container; /* its name: at most 30 of a-z, 0-9 and -; "": one is made up */

@@ -26,7 +26,8 @@ const struct task *companion_host(const struct planner *planner, const struct se
     size_t place;
     for (size_t i = 0; host && i < host->n; i++) {
         const struct task *task = host->tasks[i];
-        if (task->slot == slot && task->desired == DESIRED_RUN && task->state == TASK_RUNNING &&
+        if (task->slot == slot && task->desired == DESIRED_RUN &&
+            (task->state == TASK_RUNNING || spec_is_solo(&service->spec)) &&
             lookup_node(lookup, task->node_id, &place) && !is_ended(planner, task))
             found = task; /* they are in order of their ids */
     }

@@ -14,7 +14,7 @@ static bool may_leave(const struct service *service)
     bool rolling = service->rollout != ROLLOUT_NONE && service->rollout != ROLLOUT_DONE &&
                    service->rollout != ROLLOUT_ROLLED_BACK;
     if (spec->mode != MODE_REPLICATED || service->removed || service->stopped || rolling ||
-        service_is_companion(service))
+        service_is_companion(service) || spec_is_solo(spec))
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))

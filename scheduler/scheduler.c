@@ -37,6 +37,15 @@ static void wind_up(struct planner *planner, const struct service_tasks *service
         planner_remove_service(planner, service->service);
 }
 
+/* A single container has its files on its member, and stays there while that exists. */
+static bool stays_put(const struct planner *planner, const struct service_tasks *service)
+{
+    size_t place;
+    return spec_is_solo(&service->service->spec) && service->n == 1 &&
+           !task_is_terminal(service->tasks[0]->state) &&
+           lookup_node(&planner->lookup, service->tasks[0]->node_id, &place);
+}
+
 static void plan_service(struct planner *planner, const struct service_tasks *service)
 {
     struct placement placement;
@@ -62,7 +71,7 @@ void scheduler_plan(const struct view *view, struct plan *plan)
             wind_up(&planner, service);
         else if (mode_is_job(service->service->spec.mode))
             jobs_plan(&planner, service);
-        else
+        else if (!stays_put(&planner, service))
             plan_service(&planner, service);
     }
     wind_up(&planner, &planner.lookup.orphans);

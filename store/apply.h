@@ -241,7 +241,19 @@ void contents_collect(struct apply *apply, const char *stack);
 void contents_collect_later(struct apply *apply, const char *stack);
 void contents_collect_now(struct apply *apply);
 
+/* --- apply_solo.c -------------------------------------------------------------------------- */
+
+/* @task says that it is ready. If that ends the run of a single container, its ports are free. */
+void solo_on_ready(struct apply *apply, const struct task *task);
+
+/* Refuse (ERR_INVALID) to treat a single container as a service. */
+int solo_refuse(const struct service *service, struct err *err);
+
 /* --- apply_task.c -------------------------------------------------------------------------- */
+
+/* Append an address in the network of @attachment to those of @task, which have room for it. */
+int task_take_address(struct apply *apply, struct task *task, const struct attachment *attachment,
+                      struct err *err);
 
 /* Delete @task: free its addresses, and the revision it ran if it was the last to. */
 void task_delete(struct apply *apply, const struct task *task);

@@ -21,7 +21,8 @@ int apply_service_stop(struct apply *apply, const struct change_service_stop *ch
                        struct err *err)
 {
     cleanup_of(service) struct service service = {0};
-    if (find_service(apply, change->stack, change->service, &service, err) < 0)
+    if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
+        solo_refuse(&service, err) < 0)
         return err->code;
     if (service.stopped == change->start) {
         cleanup_free char *title = service_title(&service);
@@ -37,7 +38,8 @@ int apply_service_restart(struct apply *apply, const struct change_service_resta
                           struct err *err)
 {
     cleanup_of(service) struct service service = {0};
-    if (find_service(apply, change->stack, change->service, &service, err) < 0)
+    if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
+        solo_refuse(&service, err) < 0)
         return err->code;
     cleanup_of(spec) struct spec spec;
     record_copy(&spec_type, &service.spec, &spec);
@@ -95,6 +97,8 @@ static int move_task(struct apply *apply, struct task *task, const struct change
         return err_set(err, ERR_CONFLICT, "task %s is to end already", title);
     if (store_get(apply->store, TABLE_SERVICE, task->service_id, &service) < 0)
         return err_set(err, ERR_NOTFOUND, "the service of task %s does not exist", title);
+    if (solo_refuse(&service, err) < 0)
+        return err->code;
     if (mode_is_job(service.spec.mode) && change->node_id != 0)
         return err_set(err, ERR_INVALID, "task %s is of a job: it runs to its end where it is",
                        title);

@@ -118,6 +118,8 @@ static void observe(struct apply *apply, const struct node *node,
         take_observation(&task, seen, apply->now_ms);
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);
+        if (task.ready && task.desired == DESIRED_RUN)
+            solo_on_ready(apply, &task);
     }
     record_release(&task_type, &task);
 }

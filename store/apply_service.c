@@ -90,6 +90,8 @@ static int scale(struct apply *apply, struct service *service, int64_t replicas,
     cleanup_free char *title = service_title(service);
     if (service->removed)
         return err_set(err, ERR_NOTFOUND, "service %s is being removed", title);
+    if (solo_refuse(service, err) < 0)
+        return err->code;
     if (mode_is_global(service->spec.mode))
         return err_set(err, ERR_INVALID,
                        "service %s is global: it runs once on every member and has no replicas",

@@ -73,6 +73,10 @@ static int check_precondition(const struct deploy *deploy, bool exists, struct e
                        change->name, change->expected_revision);
     if (!exists)
         return 0;
+    if (str_equal(stack->name, SOLO_STACK) && str_equal(stack->project, SOLO_PROJECT) &&
+        store_level(deploy->apply->store) > LEVEL_FIRST)
+        return err_set(err, ERR_EXISTS, "stack %s holds single containers; choose another name",
+                       stack->name);
     if (strcmp(str_or_empty(stack->project), str_or_empty(change->project)) != 0 && !change->adopt)
         return err_set(err, ERR_EXISTS,
                        "stack %s was deployed from another project; choose another name, or take "
@@ -221,6 +225,8 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
 {
     cleanup_free char *title = str_printf("%s.%s", deploy->stack.name, given->name);
     cleanup_free char *object = str_printf("service %s", title);
+    if (spec_is_solo(&given->spec))
+        return err_set(err, ERR_INVALID, "%s: a single container cannot be deployed", object);
     int rv = spec_validate(&given->spec, object, err);
     if (rv == 0)
         rv = check_references(deploy, &given->spec, object, err);

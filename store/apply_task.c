@@ -19,7 +19,7 @@ static int check_service(const struct service *service, const struct change_task
     if (service->removed)
         return err_set(err, ERR_CONFLICT, "service %s.%s is being removed", service->stack,
                        service->name);
-    if (service->stopped)
+    if (service->stopped && !spec_is_solo(&service->spec))
         return err_set(err, ERR_CONFLICT, "service %s.%s is stopped", service->stack,
                        service->name);
     if (service->modified_index != change->service_index)
@@ -137,8 +137,8 @@ static int settle_volumes(struct apply *apply, const struct service *service,
 }
 
 /* What its service keeps for it, or the next free one. */
-static int take_address(struct apply *apply, struct task *task, const struct attachment *attachment,
-                        struct err *err)
+int task_take_address(struct apply *apply, struct task *task, const struct attachment *attachment,
+                      struct err *err)
 {
     cleanup_free char *name = attachment_network(task->stack, attachment);
     cleanup_of(network) struct network network = {0};
@@ -201,7 +201,7 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .state_ms = apply->now_ms};
     int rv = 0;
     for (size_t i = 0; i < spec->networks_n && rv == 0; i++)
-        rv = take_address(apply, &task, &spec->networks[i], err);
+        rv = task_take_address(apply, &task, &spec->networks[i], err);
     if (rv == 0) {
         cleanup_free char *title = task_title(&task);
         apply_put(apply, TABLE_TASK, &task);

@@ -20,6 +20,7 @@
 #include "store/notifier.h"
 #include "store/pushed.h"
 #include "store/site.h"
+#include "store/solo.h"
 
 #include "base/err.h"
 
@@ -70,6 +71,7 @@
     X(AUTO_UPDATE, 93, auto_update)                                                                \
     X(ROLLOUT_SET, 46, rollout_set)                                                                \
     X(TASK_MOVE, 47, task_move)                                                                    \
+    X(SOLO_ACT, 60, solo_act)                                                                      \
     X(TASK_RELEASE, 48, task_release)                                                              \
     X(JOB_START, 49, job_start)                                                                    \
     X(JOB_END, 50, job_end)                                                                        \

@@ -261,6 +261,21 @@ struct built_image {
     bool whole_context; /* as in its recipe */
 } RECORD(built_image);
 
+#define SOLO_STACK "docker-run"
+
+/* Set when a service is a single container, as `docker run` makes it (solo.h). */
+struct solo_spec {
+    char *name;
+    char *id;                /* 64 hexadecimal digits */
+    int64_t run;             /* it is to be in this run or a later one; 0: it is to rest */
+    int64_t grace_ms;        /* of the last stop; 0: the spec's; -1: it is killed at once */
+    int64_t remove_ms;       /* it is removed so long after its end; 0: it stays */
+    struct port_spec *ports; /* the spec has them only while it runs */
+    size_t ports_n;
+    bool stdin_once;
+    char *given; /* JSON that Docker's clients want to see again */
+} RECORD_AS(solo_spec, "solo");
+
 struct spec {
     char *image;
     char **entrypoint; /* with entrypoint_set: instead of the image's */
@@ -342,7 +357,14 @@ struct spec {
     /* Each task is in the network of the task in the same slot of this service of the stack, on its
      * node, and has none of its own. "": not so. */
     char *network_of;
+    struct solo_spec solo FIELD(.since = 9);
 } RECORD(spec);
+
+/* True for a single container. */
+static inline bool spec_is_solo(const struct spec *spec)
+{
+    return spec->solo.name && *spec->solo.name;
+}
 
 /* --- rows of the state ------------------------------------------------------------------- */
 

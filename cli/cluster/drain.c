@@ -42,7 +42,8 @@ static bool is_over(const struct task_info *t)
 
 static bool is_here(const struct draining *d, const struct task_info *t)
 {
-    return t->id != 0 && str_equal(t->node, d->node) && !is_over(t);
+    bool stays = str_starts(str_or_empty(t->name), SOLO_STACK ".");
+    return t->id != 0 && !stays && str_equal(t->node, d->node) && !is_over(t);
 }
 
 static struct mover *mover_of(struct draining *d, const char *name)

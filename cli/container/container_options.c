@@ -159,6 +159,7 @@ static void take_all(struct reader *r, const struct run_options *o)
     take_list(r, "--sysctl", &o->sysctls, "sysctls");
     take_list(r, "--security-opt", &o->security, "security_opt");
     take_list(r, "--label", &o->labels, "labels");
+    take_list(r, "--publish", &o->publish, "ports");
     take_ulimits(r, &o->ulimits);
     take_logging(r, o);
     take_text(r, "--memory", o->memory, "mem_limit");
@@ -207,6 +208,8 @@ static int read_keys(const struct run_options *o, struct spec *spec, struct err 
                        .drafts_n = 1,
                        .directory = getcwd(NULL, 0),
                        .text_left = COMPOSE_TEXTS_MAX};
+    cleanup_free bool *published = mem_alloc((PROTOCOL_UDP + 1) << 16, sizeof(bool));
+    r.published = published;
     take_all(&r, o);
     compose_settle_environment(&r, &draft); /* the labels */
     *spec = service.spec;
@@ -291,13 +294,11 @@ static int read_restart(const char *text, struct container_create_request *ret, 
 
 static int read_network(const struct run_options *o, struct spec *spec, struct err *err)
 {
-    const char *network = o->network ? o->network : "none";
+    const char *network = o->network ? o->network : o->publish.n > 0 ? SOLO_NETWORK : "none";
     spec->options.network_host = strcmp(network, "host") == 0;
-    if (o->publish.n > 0)
+    if (o->publish.n > 0 && (spec->options.network_host || strcmp(network, "none") == 0))
         return err_set(err, ERR_INVALID,
-                       "--publish: a container of no stack has no ports to publish: take "
-                       "--network host, where it listens on the machine itself, or deploy a "
-                       "Compose file with ports:");
+                       "--publish: with --network %s there are no ports to publish", network);
     if (spec->options.network_host || strcmp(network, "none") == 0)
         return 0;
     if (!content_name_is_valid(network))
@@ -306,16 +307,6 @@ static int read_network(const struct run_options *o, struct spec *spec, struct e
     spec->networks[0] = (struct attachment){.network = str_copy(network), .full = true};
     spec->networks_n = 1;
     return 0;
-}
-
-int run_options_check_alone(const struct spec *spec, struct err *err)
-{
-    if (spec->networks_n == 0)
-        return 0;
-    return err_set(err, ERR_INVALID,
-                   "--network: a container of no stack has none, or with host the machine's; "
-                   "'wherry run --network %.100s' runs one in it",
-                   spec->networks[0].network);
 }
 
 static int read_process(const struct run_options *o, int words_n, char **words, struct spec *spec,

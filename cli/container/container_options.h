@@ -24,7 +24,7 @@ struct run_options {
     const char *pid, *ipc, *uts, *userns, *cgroupns;
     const char *log_driver, *restart, *stop_signal, *pull, *platform, *runtime;
     struct arg_number stop_s;
-    struct arg_texts publish; /* refused */
+    struct arg_texts publish;
 };
 
 /* For both commands; `run` has further ones before it. */
@@ -55,7 +55,7 @@ struct run_options {
         ARG_OPTION(struct run_options, ARG_TEXTS, hosts, 0, "add-host", "NAME:ADDRESS",            \
                    "a line of its /etc/hosts"),                                                    \
         ARG_OPTION(struct run_options, ARG_TEXT, network, 0, "network", "none|host|NAME",          \
-                   "no network, the machine's, or one of the cluster's (wherry run)"),             \
+                   "no network, the machine's, or one of the cluster's"),                          \
         ARG_OPTION(struct run_options, ARG_TEXT, memory, 'm', "memory", "SIZE",                    \
                    "the most memory: 512m"),                                                       \
         ARG_OPTION(struct run_options, ARG_TEXT, memory_swap, 0, "memory-swap", "SIZE",            \
@@ -117,7 +117,8 @@ struct run_options {
                    "of the image: linux/arm64"),                                                   \
         ARG_OPTION(struct run_options, ARG_TEXT, runtime, 0, "runtime", "NAME",                    \
                    "the OCI runtime: runc, crun..."),                                              \
-        ARG_OPTION(struct run_options, ARG_TEXTS, publish, 'p', "publish", "PORT", NULL),          \
+        ARG_OPTION(struct run_options, ARG_TEXTS, publish, 'p', "publish", "[HOST:]PORT",          \
+                   "publish a port on every member (container run)"),                              \
         ARG_OPTION(struct run_options, ARG_TEXT, node, 0, "node", "NAME",                          \
                    "the member to run it on")
 
@@ -125,8 +126,5 @@ struct run_options {
  * IMAGE [COMMAND...]. ERR_INVALID names the option. */
 int run_options_read(const struct run_options *o, int words_n, char **words,
                      struct container_create_request *ret, struct err *err);
-
-/* Check what containers of no stack lack: networks. */
-int run_options_check_alone(const struct spec *spec, struct err *err);
 
 #endif

@@ -121,8 +121,7 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     struct container_create_reply made;
     struct err ignored;
     if (container_check_terminal(!o->detach && o->interactive && o->tty, err) < 0 ||
-        run_options_read(o, words_n, words, &request, err) < 0 ||
-        run_options_check_alone(&request.spec, err) < 0)
+        run_options_read(o, words_n, words, &request, err) < 0)
         return err->code;
     int rv = create(cli, &request, &made, err);
     if (rv == 0) {
@@ -147,8 +146,7 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 {
     struct container_create_request request;
     struct container_create_reply made;
-    if (run_options_read(options, words_n, words, &request, err) < 0 ||
-        run_options_check_alone(&request.spec, err) < 0)
+    if (run_options_read(options, words_n, words, &request, err) < 0)
         return err->code;
     request.held = false;
     int rv = create(cli, &request, &made, err);
@@ -164,8 +162,8 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
     "A container of its own belongs to no stack: it stays on its machine, the called one or the\n" \
     "one that --node names, which need not be a member of a cluster. Its restart policy brings\n"  \
     "it back after the daemon's restart and the machine's; one that was stopped by hand stays\n"   \
-    "so. Its network is none, or with --network host the machine's: networks, published ports\n"   \
-    "and names are those of stacks (wherry deploy). Only admins may."
+    "so. Its network is none, or with --network host the machine's. With -p or --network NAME\n"   \
+    "it belongs to the cluster, and lands on any member that fits. Only admins may."
 
 const struct command command_container_run = {
     .name = "run",

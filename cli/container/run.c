@@ -227,6 +227,9 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     const struct run_options *o = options;
     struct container_create_request request;
     bool detached = false;
+    if (o->publish.n > 0)
+        return err_set(err, ERR_INVALID,
+                       "--publish: a job has no ports to publish; use 'wherry container run'");
     if (o->detach && o->remove)
         return err_set(err, ERR_INVALID,
                        "--rm removes it at its end, which -d does not wait for: use one of them, "

@@ -180,7 +180,14 @@ static void take_aliases(struct names *names, const struct service *row, struct 
 {
     for (size_t i = 0; i < row->spec.networks_n; i++) {
         const struct attachment *a = &row->spec.networks[i];
-        int64_t id = a->aliases_n > 0 ? network_id(names, row->stack, a) : 0;
+        bool solo = spec_is_solo(&row->spec);
+        int64_t id = a->aliases_n > 0 || solo ? network_id(names, row->stack, a) : 0;
+        if (solo && id) {
+            *list = mem_resize(*list, *n + 2, sizeof(**list));
+            (*list)[(*n)++] = (struct alias_of){lower(row->spec.solo.name), id, row->id};
+            (*list)[(*n)++] =
+                (struct alias_of){str_printf("%.12s", row->spec.solo.id), id, row->id};
+        }
         for (size_t k = 0; k < a->aliases_n && id; k++) {
             *list = mem_resize(*list, *n + 1, sizeof(**list));
             (*list)[(*n)++] = (struct alias_of){lower(a->aliases[k]), id, row->id};

@@ -3,6 +3,8 @@
 
 #include "base/base.h"
 
+#include <time.h>
+
 enum {
     MATCHED_MAX = 512, /* bytes of a name that a pattern sees */
 };
@@ -113,4 +115,39 @@ bool docker_filter_labels(const json_t *filters, const json_t *labels)
     const json_t *unwanted = json_object_get(filters, "label!");
     return has_all(json_object_get(filters, "label"), labels) &&
            (json_array_size(unwanted) == 0 || !has_all(unwanted, labels));
+}
+
+/* Seconds since 1970; negative: @text is not a time. */
+static double parse_moment(const char *text, double now)
+{
+    static const char *const forms[] = {"%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d"};
+    for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+        struct tm tm = {0};
+        const char *rest = strptime(text, forms[i], &tm);
+        long offset = tm.tm_gmtoff;
+        if (rest && !*rest)
+            return (double)(timegm(&tm) - offset);
+    }
+    for (const char *at = text;;) {
+        char *unit;
+        double number = strtod(at, &unit);
+        if (unit == at || !strchr("hms", *unit))
+            return -1;
+        if (!*unit)
+            return at == text ? number : -1;
+        now -= number * (*unit == 'h' ? 3600 : *unit == 'm' ? 60 : 1);
+        at = unit + 1;
+        if (!*at)
+            return now;
+    }
+}
+
+int docker_filter_until(const json_t *filters, int64_t now_ms, int64_t *ret_ms, struct err *err)
+{
+    const char *text = json_string_value(json_array_get(json_object_get(filters, "until"), 0));
+    double seconds = text ? parse_moment(text, (double)now_ms / 1000) : 0;
+    if (!(seconds >= 0 && seconds < 1e12))
+        return err_set(err, ERR_INVALID, "invalid filter 'until': expected 24h or 2026-01-31");
+    *ret_ms = text ? (int64_t)(seconds * 1000) : INT64_MAX;
+    return 0;
 }

@@ -25,4 +25,8 @@ bool docker_filter(const json_t *filters, const char *key, enum docker_match how
 /* True when the object @labels has every "label", and not every "label!". */
 bool docker_filter_labels(const json_t *filters, const json_t *labels);
 
+/* The wall time that "until" names: "1h30m" before @now_ms, seconds since 1970, or RFC 3339.
+ * INT64_MAX when it is not given. */
+int docker_filter_until(const json_t *filters, int64_t now_ms, int64_t *ret_ms, struct err *err);
+
 #endif

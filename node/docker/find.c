@@ -34,6 +34,11 @@ void docker_container_of(struct daemon *d, const struct task *task, struct docke
     store_task_spec(d->store, task, &ret->spec);
     daemon_node_name(d, task->node_id, ret->node, sizeof(ret->node));
     snprintf(ret->local, sizeof(ret->local), "t%lld", (long long)task->id);
+    if (spec_is_solo(&ret->spec)) {
+        str_fill(ret->id, sizeof(ret->id), ret->spec.solo.id);
+        str_fill(ret->name, sizeof(ret->name), ret->spec.solo.name);
+        return;
+    }
     docker_id(d, "container", task->id, ret->id);
     snprintf(ret->name, sizeof(ret->name), "%s_%s.%lld.%lld", task->stack, task->service,
              (long long)task->slot, (long long)task->id);
@@ -58,8 +63,8 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
 {
     const struct task *t = &c->task;
     json_t *labels = docker_pairs(c->spec.labels, c->spec.labels_n);
-    json_object_set_new(labels, "wherry.node", docker_text(c->node));
-    if (t->id == 0)
+    json_object_set_new(labels, SOLO_NODE_LABEL, docker_text(c->node));
+    if (t->id == 0 || spec_is_solo(&c->spec))
         return labels;
     json_object_set_new(labels, "com.docker.stack.namespace", docker_text(t->stack));
     json_object_set_new(labels, "com.docker.swarm.service.name",
@@ -90,6 +95,12 @@ void docker_find_release(struct docker_request *q)
     free(steal(&q->container));
 }
 
+/* A removed single container has given up its name, even while its member is down. */
+static bool is_gone(const struct task *t)
+{
+    return t->state == TASK_ENDED || (str_equal(t->stack, SOLO_STACK) && t->desired == DESIRED_END);
+}
+
 /* Begin with what the state has. */
 static struct docker_search *search_new(struct docker_request *q)
 {
@@ -102,7 +113,7 @@ static struct docker_search *search_new(struct docker_request *q)
     store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
     s->all = mem_alloc(n, sizeof(*s->all));
     for (size_t i = 0; i < n; i++)
-        if (tasks[i].state != TASK_ENDED && caller_sees(&q->caller, tasks[i].stack))
+        if (!is_gone(&tasks[i]) && caller_sees(&q->caller, tasks[i].stack))
             docker_container_of(q->daemon, &tasks[i], &s->all[s->n++]);
     record_free_list(&task_type, tasks, n);
     return s;
@@ -173,6 +184,20 @@ static bool is_called(const struct docker_container *c, const char *text)
             : NULL;
     return str_equal(c->name, text) || str_equal(own, text) ||
            (strlen(text) >= 12 && str_starts(c->id, text));
+}
+
+int docker_find_now(struct docker_request *q, const char *text, struct docker_container *ret,
+                    struct err *err)
+{
+    struct docker_search *s = search_new(q);
+    for (size_t i = 0; i < s->n; i++) {
+        if (!is_called(&s->all[i], text + (*text == '/')))
+            continue;
+        *ret = s->all[i];
+        s->all[i] = (struct docker_container){0};
+        return 0;
+    }
+    return err_set(err, ERR_NOTFOUND, "No such container: %.200s", text);
 }
 
 /* False: none matches, and @q is not answered. */

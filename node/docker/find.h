@@ -37,6 +37,10 @@ void docker_container_release(struct docker_container *c);
 /* Its labels as an object, with those that Swarm gives a task. */
 json_t *docker_container_labels(struct daemon *d, const struct docker_container *c);
 
+/* Fill @ret with the container of the state that has @text as its name or id. ERR_NOTFOUND. */
+int docker_find_now(struct docker_request *q, const char *text, struct docker_container *ret,
+                    struct err *err);
+
 /* Set q->container to the one that has @text as its id, its name or the beginning of its id, and
  * call @cb, perhaps at once. If the caller sees none, or several, @q is answered instead. */
 void docker_find(struct docker_request *q, const char *text, docker_step_cb cb);

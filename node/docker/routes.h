@@ -11,6 +11,8 @@
 #define DOCKER_TABLES(X) \
     X(version) \
     /* containers */ \
+    X(container_list) X(container_inspect) X(container_create) \
+    X(container_life) X(container_change) X(container_wait) \
     /* what streams, and images */ \
     X(logs) X(attach) X(exec) X(files) X(stats) X(events) \
     X(images) X(image_names) X(image_archives) X(registries) X(commit) X(build) \

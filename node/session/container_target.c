@@ -6,6 +6,7 @@
 #include "node/call/call.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
+#include "node/task/parts.h"
 #include "node/task/standalone.h"
 #include "runtime/image/image.h"
 #include "runtime/run/container.h"
@@ -21,6 +22,30 @@ static bool task_of_id(struct daemon *d, const char *id, struct task *ret)
         return false;
     long long number = strtoll(id + 1, &end, 10);
     return store_get(d->store, TABLE_TASK, number, ret) == 0;
+}
+
+/* The task of the cluster's single container @name. Ids and this machine's own containers win. */
+static bool task_of_solo(struct daemon *d, const char *name, struct task *ret)
+{
+    cleanup_of(service) struct service s = {0};
+    cleanup_of(task) struct task by_id = {0};
+    return d->store && !task_of_id(d, name, &by_id) && !standalone_is_id(name) &&
+           !standalone_has(d->task->standalone, name) && solo_find(d->store, name, &s) == 0 &&
+           spec_is_solo(&s.spec) && solo_task(d->store, s.id, ret) == 0;
+}
+
+int64_t container_solo(struct daemon *d, const struct container_request *r)
+{
+    cleanup_of(task) struct task task = {0};
+    cleanup_of(spec) struct spec spec = {0};
+    const char *text = str_or_empty(r->container);
+    char node[64];
+    if (!task_of_id(d, text, &task) && !task_of_solo(d, text, &task))
+        return 0;
+    daemon_node_name(d, task.node_id, node, sizeof(node));
+    store_task_spec(d->store, &task, &spec);
+    bool there = !*str_or_empty(r->node) || str_equal(r->node, node);
+    return there && spec_is_solo(&spec) ? task.service_id : 0;
 }
 
 /* Of the tasks in a slot that one is meant which is to run, else the newest. */
@@ -112,6 +137,10 @@ bool container_target_of(struct api_call *c, const char *id, struct container_ta
     bool sees = caller_sees(&c->caller, task.stack);
     snprintf(ret->name, sizeof(ret->name), "%s.%s.%lld", task.stack, task.service,
              (long long)task.slot);
+    cleanup_of(spec) struct spec spec = {0};
+    if (str_equal(task.stack, SOLO_STACK) && store_task_spec(c->daemon->store, &task, &spec) == 0 &&
+        spec_is_solo(&spec))
+        str_fill(ret->name, sizeof(ret->name), spec.solo.name);
     record_release(&task_type, &task);
     return sees;
 }
@@ -165,9 +194,10 @@ static int find_here(struct api_call *c, const char *text, struct container_targ
                        c->daemon->name);
     if (!*text)
         return err_set(err, ERR_INVALID, "no container was named");
-    if (!strchr(text, '.'))
+    bool solo = task_of_solo(c->daemon, text, &task);
+    if (!solo && !strchr(text, '.'))
         return find_id(c, text, ret, err);
-    int rv = find_task(c, text, &task, err);
+    int rv = solo ? 0 : find_task(c, text, &task, err);
     if (rv < 0)
         return rv;
     snprintf(id, sizeof(id), "t%lld", (long long)task.id);
@@ -242,13 +272,13 @@ static int find_member(struct api_call *c, const struct container_request *r, in
         return 0;
     if (*str_or_empty(r->node))
         return find_node(c->daemon, r->node, ret_id, err);
-    bool found = false;
-    if (strchr(text, '.')) {
+    bool found = task_of_solo(c->daemon, text, &task);
+    if (!found && strchr(text, '.')) {
         int rv = find_task(c, text, &task, err);
         if (rv < 0)
             return rv;
         found = true;
-    } else if (task_of_id(c->daemon, text, &task)) {
+    } else if (!found && task_of_id(c->daemon, text, &task)) {
         found = true;
     }
     if (found)

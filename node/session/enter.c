@@ -70,6 +70,12 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
 {
     struct task task;
     struct container_target target;
+    struct container_request named = {(char *)(uintptr_t)node, (char *)(uintptr_t)container};
+    int64_t solo = task_id == 0 ? container_solo(c->daemon, &named) : 0;
+    if (solo != 0 && solo_task(c->daemon->store, solo, &task) == 0) {
+        task_id = task.id;
+        record_release(&task_type, &task);
+    }
     if (task_id == 0) {
         if (!*str_or_empty(container)) {
             api_fail_with(c, ERR_INVALID, "%s names no task and no container", c->verb->name);

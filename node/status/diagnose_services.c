@@ -192,7 +192,7 @@ static void judge(const struct view *view, const struct plan *plan, const struct
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
     cleanup_free char *start = str_printf("'wherry start %s'", name);
     struct looked l = {.view = view, .service = s, .name = name};
-    if (s->removed)
+    if (s->removed || (s->stopped && spec_is_solo(&s->spec)))
         return;
     if (s->stopped) {
         diagnose_add(to, FINDING_NOTE, "service", name, start, "stopped by hand");

@@ -50,6 +50,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->sequence = task->sequence;
     a->exit_code = task->exit_code;
     a->state_ms = task->state_ms;
+    a->ready = a->said_ready = spec_is_solo(spec) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
     str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
@@ -91,6 +92,8 @@ static bool should_end(const struct agent *a)
 
 static int64_t grace_ms(const struct agent *a)
 {
+    if (spec_is_solo(&a->spec) && a->spec.solo.grace_ms > 0)
+        return a->spec.solo.grace_ms;
     return a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
 }
 
@@ -141,7 +144,8 @@ void agent_set_task(struct agent *a, const struct task *task)
 {
     a->row_gone = !task;
     if (task) {
-        if (task->revision != a->task.revision)
+        if (task->revision != a->task.revision ||
+            (spec_is_solo(&a->spec) && task->modified_index != a->task.modified_index))
             take_spec(a, task);
         record_release(&task_type, &a->task);
         record_copy(&task_type, task, &a->task);
@@ -280,6 +284,10 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, cons
     a->exit_code = exit_code;
     if (rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window))
         a->attempts = 0;
+    if (agent_solo_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
+        agent_solo_rest(a, message);
+        return;
+    }
     if (!may_restart(a, exit_code)) {
         a->phase = AGENT_DONE;
         a->due_ms = 0;
@@ -295,7 +303,11 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, cons
 
 void agent_on_started(struct agent *a, const struct err *err)
 {
-    if (err->code == ERR_NOTFOUND || err->code == ERR_CORRUPT) {
+    if (err->code != 0 && spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
+        cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
+        a->exit_code = EXIT_NOT_STARTED;
+        agent_solo_rest(a, message);
+    } else if (err->code == ERR_NOTFOUND || err->code == ERR_CORRUPT) {
         /* Its image or files went away under it, or a power cut emptied them: from the top, and at
          * first at once. */
         retry_later(a, err);
@@ -390,7 +402,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
         err->code == 0 && state->status == CONTAINER_EXITED ? state->exit_code : EXIT_UNKNOWN;
     if (rebooted)
         str_fill(message, sizeof(message), "its machine was restarted");
-    else if ((ending || anew) && a->killed)
+    else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0)
         say_killed(a, message, sizeof(message));
     else if (err->code != 0 || state->status != CONTAINER_EXITED)
         str_fill(message, sizeof(message), "its processes were killed from outside");
@@ -409,7 +421,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
             str_fill(a->last_words, sizeof(a->last_words), message);
         a->phase = AGENT_REMOVE;
         a->due_ms = 0; /* the rest of its grace is not needed */
-    } else if (anew) {
+    } else if (anew && !spec_is_solo(&a->spec)) {
         on_run_ended(a, code ? code : EXIT_UNHEALTHY, rebooted, a->ailment);
     } else {
         on_run_ended(a, code, rebooted, message);
@@ -574,6 +586,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
     /* They may have changed meanwhile. */
     a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec);
     a->known = true;
+    a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
     if (state->run > a->run)
         a->run = state->run;
     /* As told last, but never the last straw: failures of before the start are among them. */
@@ -584,7 +597,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->attempts = a->spec.restart.max_attempts - 1;
     if (task_is_terminal(a->state)) {
         a->phase = AGENT_DONE;
-    } else if (state->status == CONTAINER_CREATED) {
+    } else if (state->status == CONTAINER_CREATED || a->ready) {
         a->phase = AGENT_FETCH;
     } else {
         /* Running or ended: the next look tells. */
@@ -661,7 +674,8 @@ static bool has_lease(const struct agent *a)
 static bool has_network(const struct agent *a)
 {
     const struct agent *host = agent_host(a);
-    return a->task.network_task == 0 || (host && host->has_netns && host->phase == AGENT_RUN);
+    return a->task.network_task == 0 ||
+           (host && host->has_netns && (host->phase == AGENT_RUN || spec_is_solo(&a->spec)));
 }
 
 /* Begin the job that this phase asks for. */
@@ -681,6 +695,8 @@ static void step_work(struct agent *a, int64_t now)
         agent_run_create(a);
         break;
     case AGENT_START:
+        if (spec_is_solo(&a->spec) && agent_solo_waits(a, now))
+            break;
         if (a->ready && a->task.desired != DESIRED_READY && has_own_address(&a->spec)) {
             /* The task before had it until now. */
             a->ready = false;
@@ -754,6 +770,7 @@ void agent_step(struct agent *a)
         a->quiet_ms = 0;
         agent_report(a);
     }
+    agent_solo_step(a, now);
     if (should_end(a) && a->phase < AGENT_DRAIN)
         begin_end(a);
     if (a->busy)

@@ -278,7 +278,7 @@ void reconcile_read(struct reconcile *r)
 void reconcile_halt(struct reconcile *r, int64_t task_id)
 {
     struct agent *a = find_agent(r, task_id);
-    if (!a)
+    if (!a || spec_is_solo(&a->spec)) /* it would lose its files */
         return;
     if (!a->halted)
         log_info("node", "%s is ended by request, as the disk is full", a->id);

@@ -36,6 +36,12 @@ bool standalone_is_id(const char *id);
 /* ERR_INVALID says what a name looks like. */
 int standalone_check_name(const char *name, struct err *err);
 
+/* Make up a name: "nginx-3f2a1c" for "docker.io/library/nginx:1.25". */
+void standalone_make_name(const char *image, char *out, size_t size);
+
+/* True when this machine has one called @name. @all may be NULL. */
+bool standalone_has(const struct standalone *all, const char *name);
+
 /* True while one is being made: what it will use is not in use yet. */
 bool standalone_is_creating(const struct standalone *all);
 

@@ -47,8 +47,7 @@ static void done_create(void *arg)
     free(t);
 }
 
-/* "nginx-3f2a1c" for "docker.io/library/nginx:1.25". */
-static void make_name(const char *image, char *out, size_t size)
+void standalone_make_name(const char *image, char *out, size_t size)
 {
     unsigned char raw[3];
     char hex[2 * sizeof(raw) + 1], base[NAME_IMAGE_LEN + 1];
@@ -62,6 +61,12 @@ static void make_name(const char *image, char *out, size_t size)
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), hex);
     snprintf(out, size, "%s-%s", n ? base : "container", hex);
+}
+
+bool standalone_has(const struct standalone *all, const char *name)
+{
+    cleanup_free char *id = str_printf("c-%s", name);
+    return all && standalone_find(all, id);
 }
 
 int standalone_check_name(const char *name, struct err *err)
@@ -117,7 +122,7 @@ void standalone_create(struct standalone *all, struct api_call *c,
     for (const struct standalone_item *it = all->items; it; it = it->next)
         n++;
     if (!*str_or_empty(r->container))
-        make_name(str_or_empty(r->spec.image), name, sizeof(name));
+        standalone_make_name(str_or_empty(r->spec.image), name, sizeof(name));
     else if (!str_fill(name, sizeof(name), r->container))
         standalone_check_name(r->container, &err);
     cleanup_free char *id = str_printf("c-%s", name);

@@ -235,6 +235,7 @@ static const struct verb verbs[] = {
     VERB("container.start", container_request, empty, api_container_start, VERB_CONTAINER),
     VERB("container.stop", container_stop_request, empty, api_container_stop, VERB_CONTAINER),
     VERB("container.remove", container_remove_request, empty, api_container_remove, VERB_CONTAINER),
+    VERB("container.act", change_solo_act, container_create_reply, api_container_act, VERB_FRESH),
     VERB("container.idle", container_request, container_idle_reply, api_container_idle,
          VERB_CONTAINER),
     VERB("volume.list", volume_request, volume_list_reply, api_volume_list, VERB_CONTAINER),

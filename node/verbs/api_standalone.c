@@ -6,18 +6,32 @@
 #include "node/session/container_target.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
-#include "node/verbs/api.h"
+#include "node/verbs/api_solo.h"
 
 enum {
     FORWARD_MS = 60000,
     STOP_MAX_MS = 24 * 3600 * 1000,
 };
 
+/* False: @request does not name a single container of the cluster, and @c is not answered. */
+static bool act_on_solo(struct api_call *c, const void *request, enum solo_action action,
+                        int64_t grace_ms)
+{
+    struct change_solo_act change = {.action = action,
+                                     .service_id = container_solo(c->daemon, request),
+                                     .spec.solo.grace_ms = grace_ms};
+    if (change.service_id != 0)
+        solo_act(c, &change);
+    return change.service_id != 0;
+}
+
 void api_container_create(struct api_call *c, const void *request)
 {
     const struct container_create_request *r = request;
     struct err err;
-    if (standalone_check_name(str_or_empty(r->container), &err) < 0)
+    if (r->spec.networks_n > 0)
+        solo_create(c, r);
+    else if (standalone_check_name(str_or_empty(r->container), &err) < 0)
         api_fail(c, &err); /* before a dot in it leads to a task's machine */
     else if (container_route_node(c, request, FORWARD_MS))
         standalone_create(c->daemon->task->standalone, c, request);
@@ -26,7 +40,7 @@ void api_container_create(struct api_call *c, const void *request)
 void api_container_start(struct api_call *c, const void *request)
 {
     struct container_target target;
-    if (container_route(c, request, FORWARD_MS, &target))
+    if (!act_on_solo(c, request, SOLO_START, 0) && container_route(c, request, FORWARD_MS, &target))
         standalone_begin(c->daemon->task->standalone, c, target.id);
 }
 
@@ -35,7 +49,9 @@ void api_container_stop(struct api_call *c, const void *request)
     const struct container_stop_request *r = request;
     struct container_target target;
     int64_t grace = r->grace_ms > 0 && r->grace_ms < STOP_MAX_MS ? r->grace_ms : 0;
-    if (container_route(c, request, FORWARD_MS + grace, &target))
+    if (!act_on_solo(c, request, r->restart ? SOLO_RESTART : SOLO_STOP,
+                     r->has_grace && grace == 0 ? -1 : grace) &&
+        container_route(c, request, FORWARD_MS + grace, &target))
         standalone_end(c->daemon->task->standalone, c, target.id, r);
 }
 
@@ -43,7 +59,8 @@ void api_container_remove(struct api_call *c, const void *request)
 {
     const struct container_remove_request *r = request;
     struct container_target target;
-    if (container_route(c, request, FORWARD_MS, &target))
+    if (!act_on_solo(c, request, SOLO_REMOVE, r->force ? -1 : 0) &&
+        container_route(c, request, FORWARD_MS, &target))
         standalone_remove(c->daemon->task->standalone, c, target.id, r->force);
 }
 

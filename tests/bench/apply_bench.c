@@ -456,6 +456,9 @@ static void change_sites(int n)
             &(struct change_ingress_pause){.stack = "site", .host = "site.example"});
     measure(CHANGE_INGRESS_WEIGHT,
             &(struct change_ingress_weight){"site", &(struct service_weight){"next", 50}, 1});
+    cleanup_free char *hex = str_printf("%064d", 1);
+    measure(CHANGE_SOLO_ACT, &(struct change_solo_act){
+                                 .spec = {.image = "web:1", .solo = {.name = "one", .id = hex}}});
     struct service web = service_named("site.web");
     measure(CHANGE_AUTO_UPDATE, &(struct change_auto_update){.service_id = web.id,
                                                              .revision = web.revision,

@@ -1,0 +1,86 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Docker's own client and Compose make and run containers on two members.
+# DOCKER and COMPOSE name other clients.
+. "$(dirname "$0")/lib.sh"
+begin docker 2
+export DOCKER_HOST=unix://$LAB_RUN/1/docker.sock DOCKER_CONFIG=$LAB_RUN/docker-config
+image=demo/busybox:1
+load busybox 1
+
+d() { timeout 120 "${DOCKER:-/usr/bin/docker}" "$@"; }
+dc() { timeout 240 "${COMPOSE:-/usr/bin/docker-compose}" -f "$file" "$@"; }
+api() { curl -sS -m 60 -w ' %{http_code}' --unix-socket "$LAB_RUN/1/docker.sock" "${@:2}" "http://docker$1" | tr -d '\n'; }
+prints() { # prints PATTERN COMMAND...
+    local out
+    out=$("${@:2}" 2>&1)
+    grep -qE -- "$1" <<<"$out" || { echo "it said: $out"; return 1; }
+}
+soon() { wait_for 20 "$1" prints "$@" || prints "$@"; }
+state() { d inspect -f '{{.State.Status}} {{.State.ExitCode}}' "$1"; }
+page() { curl -fsS -m 2 "http://$PREFIX.1:$1/starts"; }
+inside() { w 1 exec "$@"; }
+serve='mkdir -p /www; printf x >>/www/starts; trap "exit 7" TERM; httpd -p 80 -h /www; sleep 9999 & wait'
+
+# --- one container's life -------------------------------------------------------------------------
+
+test_case "create on a member that lacks the image" d create --name Web.1 -l wherry.node=n2 -p 8080:80 --restart always $image sh -c "$serve"
+id=$(d inspect -f '{{.Id}}' Web.1)
+test_case "it is created there" prints "^Web.1 n2 Created" d ps -a --format '{{.Names}} {{.Label "wherry.node"}} {{.Status}}'
+test_case "its name is taken" says "already in use by container .$id" d create --name Web.1 $image true
+test_case "start by a part of the id" d start "${id:0:6}"
+test_case "its port is on the other member too" soon '^x$' page 8080
+test_case "and listed" prints "0.0.0.0:8080->80/tcp" d ps -f 'name=^/Web.*1$'
+test_case "a second one gets the port only at its start" d create --name second -p 8080:80 $image sh -c "$serve"
+test_case "where it is refused" says "8080/tcp is published" d start second
+test_case "rm spares what runs" says "is running" d rm Web.1
+test_case "stop" d stop Web.1
+test_case "its exit code is kept" prints "^exited 7" state Web.1
+test_case "which frees the port" d start second
+test_case "kill" prints "^exited 137" eval 'd kill second && state second'
+test_case "rename" d rename Web.1 web
+test_case "start keeps its id and files" eval "d start $id && soon '^xx$' page 8080"
+test_case "restart" eval "d restart web && soon '^xxx$' page 8080"
+test_case "the restart policy" eval "d kill -s TERM web && soon '^xxxx$' page 8080"
+test_case "pause" prints "^paused" eval 'd pause web && state web'
+test_case "unpause" prints "^running" eval 'd unpause web && state web'
+test_case "update" prints "^77$" eval 'd update --pids-limit 77 web && inside web cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max'
+test_case "wait" prints "^3$" eval "d run -d --name three -l old $image sh -c 'exit 3' && d wait three"
+test_case "a missing command" prints "^127$" eval "d run -d --name none $image nothing; echo \$?"
+test_case "--rm" eval "d run -d --rm --name gone $image true && soon 'No such' d container inspect gone"
+test_case "prune by label" prints "^none second web $" eval "d container prune -f --filter label=old && d ps -a --format '{{.Names}}' | tr '\n' ' '"
+test_case "stopped containers are no trouble" not prints "docker-run.(second|none)" w 1 status
+
+# --- networks -------------------------------------------------------------------------------------
+
+w 1 network create back >/dev/null
+test_case "connect while it runs" d network connect --alias api back web
+test_case "wherry's own run has networks and ports" w 1 container run -d --pull never --name own --node n1 --network back -p 8081:80 $image sh -c "$serve"
+test_case "its port" soon '^x$' page 8081
+test_case "an alias on another member" soon '^xxxx' inside own wget -qO- http://api/starts
+test_case "a name" soon '^x$' inside web wget -qO- http://own/starts
+test_case "disconnect" eval 'd network disconnect back web && soon "bad address" inside own wget -qO- http://api/starts'
+test_case "another container's network" prints '^0$' eval "d wait \$(d run -d --network container:web $image wget -qO- http://127.0.0.1/starts)"
+test_case "wherry's stop and rm" eval 'w 2 container stop own && prints "^exited 7" state own && w 2 container rm own'
+
+# --- a member's reboot ----------------------------------------------------------------------------
+
+d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
+host_kill 2
+host_boot 2
+test_case "after a reboot it runs again, with its files" soon '^xxxxx$' page 8080
+test_case "what had ended stays so" soon "^exited 4" state once
+
+# --- bad input ------------------------------------------------------------------------------------
+
+test_case "an unknown path" prints '^\{"message":"page not found"\} 404' api /v1.41/nothing
+test_case "a version too new" prints 'too new.* 400' api /v1.99/version
+test_case "a version too old" prints 'too old.* 400' api /v1.12/version
+test_case "broken JSON" prints 'invalid JSON: line 1.* 400' api /containers/create -d '{"Image":'
+test_case "a wrong type" prints 'Tty has the wrong type.* 400' api /containers/create -d "{\"image\":\"$image\",\"Tty\":3}"
+test_case "a missing image" prints 'No such image.* 404' api /containers/create -d '{"Image":"demo/none:1"}'
+test_case "a broken filter" prints 'invalid filter.* 400' api '/containers/json?filters=%7B'
+test_case "a bad name" says "Invalid container name" d create --name a/b $image true
+test_case "an unknown member" says "no member 'n9'" d create -l wherry.node=n9 $image true
+test_case "what is not there" says "no plugins" d plugin enable some
+finish
