@@ -5,6 +5,7 @@
 #include "base/container/container_options.h"
 #include "base/container/option_forms.h"
 #include "base/file.h"
+#include "runtime/base/oci_json.h"
 #include "runtime/run/exec.h"
 #include "runtime/spec/capability.h"
 #include "runtime/spec/rootfs.h"
@@ -124,13 +125,13 @@ int exec_process_json(const char *config_path, const struct container_options *o
     int rv = file_read(config_path, CONFIG_MAX, &text, err);
     if (rv < 0)
         return rv;
-    json_t *config = json_loads(text.data, 0, NULL);
+    json_t *config = oci_json_parse(text.data);
     json_t *process = json_object_get(config, "process");
     if (!json_is_object(process))
         rv = err_set(err, ERR_CORRUPT, "%s is no OCI bundle's", config_path);
     else
         rv = fill(process, options, spec, root_fd, err);
-    cleanup_free char *json = rv == 0 ? json_dumps(process, JSON_COMPACT) : NULL;
+    cleanup_free char *json = rv == 0 ? oci_json_text(process) : NULL;
     if (rv == 0 && !json)
         rv = err_set(err, ERR_INVALID, "the command is not valid UTF-8");
     json_decref(config);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/base/oci_json.h"
 #include "runtime/run/container.h"
 
 #include <fcntl.h>
@@ -62,7 +63,7 @@ static char *path_in_bundle(const char *state_dir)
     cleanup_buf struct buf text = BUF_INIT;
     if (file_read(path, CONFIG_MAX, &text, NULL) < 0)
         return NULL;
-    json_t *config = json_loads(text.data, 0, NULL);
+    json_t *config = oci_json_parse(text.data);
     const char *root = json_string_value(json_object_get(json_object_get(config, "root"), "path"));
     char *found = root && root[0] == '/' ? str_copy(root) : NULL;
     json_decref(config);

@@ -2,6 +2,7 @@
 #include "runtime/spec/bundle.h"
 
 #include "base/base.h"
+#include "runtime/base/oci_json.h"
 #include "runtime/image/image.h"
 #include "runtime/spec/bundle_parts.h"
 #include "runtime/spec/capability.h"
@@ -48,18 +49,6 @@ static json_t *annotations_json(const struct bundle *b)
     return object;
 }
 
-/* Put the number in that BUNDLE_UNLIMITED stands for; both have 20 letters. A quote inside a string
- * has a backslash before it, so only keys are found. */
-static void write_unlimited(char *text)
-{
-    static const char *const places[] = {"\"hard\":-9223372036854775807",
-                                         "\"soft\":-9223372036854775807"};
-    for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
-        for (char *p = text; (p = strstr(p, places[i]));)
-            memcpy(p + strlen("\"hard\":"), "18446744073709551615", 20);
-    }
-}
-
 int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
 {
     uint64_t capabilities;
@@ -85,12 +74,11 @@ int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
         json_object_set_new(config, "hostname", json_string(b->spec->hostname));
     if (config && (b->spec->options.annotations_n > 0 || b->seccomp_program))
         json_object_set_new(config, "annotations", annotations_json(b));
-    cleanup_free char *text = config ? json_dumps(config, JSON_COMPACT) : NULL;
+    cleanup_free char *text = oci_json_text(config);
     json_decref(config);
     if (!text)
         return err_set(err, ERR_INVALID, "image %s: its config is not valid UTF-8",
                        str_or_empty(b->image->name));
-    write_unlimited(text);
     buf_puts(out, text);
     return 0;
 }
