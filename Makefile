@@ -1,7 +1,7 @@
 # Wherry: build, demo, tests.
 #
 #   make deps       install the packages of Debian or Ubuntu that it needs (root); make deps-test: those of the tests
-#   make            wherry, wherry-shim, wherry-image
+#   make            wherry, wherry-shim, wherry-image, wherry-vm
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
 #   sudo make check all tests; make check-unit, check-sim, check-e2e, check-fault: one layer;
 #                   make check-long: many more seeds, kills and members, for some hours
@@ -18,6 +18,8 @@ TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-
   docker-registry e2fsprogs xfsprogs iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
+# Debian 12 has it in QEMU's package.
+TEST_PACKAGES += $$(apt-cache pkgnames virtiofsd | grep -x virtiofsd)
 # Tests build release 0.8.0.
 TEST_PACKAGES += libmicrohttpd-dev
 
@@ -51,13 +53,13 @@ V ?= 0
 Q = $(if $(filter 0,$(V)),@,)
 say = $(if $(filter 0,$(V)),@echo "  $(1)",)
 
-# Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim and the image helper, which are
-# programs of their own.
+# Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim, the image helper and wherry-vm,
+# which are programs of their own.
 BASE = $(wildcard base/*.c base/*/*.c)
 STORE = $(wildcard store/*.c)
 CLUSTER = $(wildcard cluster/*.c)
 SCHEDULER = $(wildcard scheduler/*.c)
-RUNTIME = $(filter-out runtime/shim/% runtime/fetch/%,$(wildcard runtime/*.c runtime/*/*.c))
+RUNTIME = $(filter-out runtime/shim/% runtime/fetch/% runtime/vm/%,$(wildcard runtime/*.c runtime/*/*.c))
 NODE = $(wildcard node/*.c node/*/*.c)
 CLI = $(wildcard cli/*.c cli/*/*.c)
 SHIM = $(wildcard runtime/shim/*.c)
@@ -65,6 +67,9 @@ SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
 FETCH = $(wildcard runtime/fetch/*.c)
 FETCH_SHARED = runtime/image/image_name.c runtime/image/image_manifest.c runtime/image/platform.c \
   runtime/image/machine32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
+VM_SRC = $(wildcard runtime/vm/*.c)
+VM_SHARED = $(addprefix runtime/,base/oci_json.c base/process.c base/vm_frame.c net/netdial.c net/netlink.c) \
+  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c shorten.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \
@@ -83,10 +88,10 @@ obj = $(patsubst %.c,$(O)/%.o,$(1))
 .DELETE_ON_ERROR:
 .PHONY: all as-root deps deps-test demo demo-down format layers clean
 
-all: $(if $(CROSS),static,wherry wherry-shim wherry-image)
+all: $(if $(CROSS),static,wherry wherry-shim wherry-image wherry-vm)
 
 # The programs at the top are those of the release build; others stay in their build folder.
-wherry wherry-shim wherry-image: %: $(O)/bin/%
+wherry wherry-shim wherry-image wherry-vm: %: $(O)/bin/%
 	cp $< $@
 
 $(O)/bin/wherry: $(call obj,$(LIB_SRC) cli/main.c)
@@ -98,6 +103,11 @@ $(O)/bin/wherry-image: $(call obj,$(FETCH) $(FETCH_SHARED))
 	@mkdir -p $(@D)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(FETCH_LIBS)
+
+$(O)/bin/wherry-vm: $(call obj,$(VM_SRC) $(VM_SHARED))
+	@mkdir -p $(@D)
+	$(call say,LD $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ -ljansson -lmnl
 
 # Nothing but libc, static, no sanitizer: it must be tiny and outlive everything.
 $(O)/bin/wherry-shim: $(SHIM) $(wildcard runtime/shim/*.h) | $(CROSS)
@@ -149,7 +159,7 @@ layers:
 	tests/layers.sh
 
 clean:
-	rm -rf build wherry wherry-shim wherry-image
+	rm -rf build wherry wherry-shim wherry-image wherry-vm
 
 include deploy/static/static.mk
 include node/page/page.mk

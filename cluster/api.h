@@ -212,6 +212,8 @@ struct cluster_info {
     struct backup_policy backup; /* as it holds: nothing is left to defaults but the folder */
     int64_t vxlan_id;
     int64_t created_ms;
+    char **isolate; /* as in struct cluster */
+    size_t isolate_n;
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -224,6 +226,9 @@ struct cluster_set_request {
     bool set_rebalance;
     bool rebalance;
     struct backup_policy backup; /* as in struct change_cluster_set */
+    bool set_isolate;
+    char **isolate;
+    size_t isolate_n;
 } RECORD(cluster_set_request);
 
 struct wait_request {

@@ -57,6 +57,10 @@ install() {
     put 755 "$lib" "$PROGRAMS/wherry" "$PROGRAMS/wherry-shim" "$PROGRAMS/wherry-image"
     mkdir -p "$DESTDIR$PREFIX/bin"
     ln -sf ../lib/wherry/wherry "$DESTDIR$PREFIX/bin/wherry"
+    if [ -e "$PROGRAMS/wherry-vm" ]; then
+        put 755 "$lib" "$PROGRAMS/wherry-vm"
+        ln -sf ../lib/wherry/wherry-vm "$DESTDIR$PREFIX/bin/wherry-vm"
+    fi
     sed "s,/usr/lib/wherry,$PREFIX/lib/wherry,; s,/usr/share/doc,$PREFIX/share/doc," deploy/systemd/wherry.service |
         write "$unit"
     write "$sysusers" <deploy/systemd/sysusers.conf
@@ -87,7 +91,7 @@ uninstall() {
     fi
     rm -rf "$lib" "$unit" "$sysusers" "$networkd" "$settings" "$DESTDIR$PREFIX/bin/wherry" "$share/doc/wherry" "$share/wherry" \
         "$share/bash-completion/completions/wherry" "$zsh/_wherry" "$share/zsh/vendor-completions/_wherry" \
-        "$share/fish/vendor_completions.d/wherry.fish" "$share/man/man1/wherry.1.gz"
+        "$share/fish/vendor_completions.d/wherry.fish" "$share/man/man1/wherry.1.gz" "$DESTDIR$PREFIX/bin/wherry-vm"
     ! live || systemctl daemon-reload
 }
 

@@ -3,6 +3,7 @@
 #   make install [DESTDIR=…] [PREFIX=/usr/local]    programs, unit, completion, manual page, documents
 #   make uninstall                                  … away again; 'wherry uninstall' first
 #   make deb                                        build/wherry_VERSION_ARCH.deb, for this release of Debian
+#   make deb-vm                                     build/wherry-vm_VERSION_amd64.deb, for "runtime: vm"
 #   make tarball                                    build/wherry-VERSION-linux-ARCH.tar.xz, for any Linux
 #   make deb ARCH=arm64, make tarball ARCH=arm64    the same for another kind of machine, with no library needed
 #
@@ -15,7 +16,7 @@ VERSION = $(shell sed -n 's/.*WHERRY_VERSION "\(.*\)"/\1/p' node/node.h)
 STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
-.PHONY: install uninstall deb tarball
+.PHONY: install uninstall deb deb-vm tarball
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
@@ -39,6 +40,9 @@ deb: $(if $(CROSS),static,all)
 	$(call stripped,$(if $(CROSS),$(STATIC),$(O)/bin),$(STAGE).programs)
 	PREFIX=/usr DESTDIR=$(abspath $(STAGE)) PROGRAMS=$(abspath $(STAGE).programs) RUN='$(RUN)' deploy/install.sh
 	deploy/debian/build.sh $(STAGE) $(VERSION) $(ARCH) build/wherry_$(VERSION)_$(ARCH).deb
+
+deb-vm: $(O)/bin/wherry-vm
+	deploy/debian/build-vm.sh $< $(VERSION) build/wherry-vm_$(VERSION)_amd64.deb
 
 # What is linked into the programs has its licenses with it.
 tarball: static

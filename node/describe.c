@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/container/architecture.h"
+#include "base/container/vm_options.h"
 #include "cluster/authority.h"
 #include "cluster/identity.h"
 #include "runtime/image/machine32.h"
@@ -178,31 +179,33 @@ static void put_label(struct node *node, const char *key, const char *value)
     node->labels[node->labels_n++] = (struct pair){str_copy(key), str_copy(value)};
 }
 
-/* "crun,runc": those that work. */
-static char *list_runtimes(const struct daemon *d)
+/* Those that work, "crun,runc", and why virtual machines don't. */
+static void put_runtimes(const struct daemon *d, struct node *node)
 {
-    struct buf out = BUF_INIT;
+    cleanup_buf struct buf out = BUF_INIT;
     struct runtime_oci *list;
     size_t n;
     runtime_oci_list(d->runtime, &list, &n);
     for (size_t i = 0; i < n; i++)
         if (list[i].works)
             buf_printf(&out, "%s%s", out.len ? "," : "", list[i].name);
+        else if (str_equal(list[i].name, VM_RUNTIME))
+            put_label(node, NODE_LABEL_NO_VM, list[i].reason);
     runtime_oci_list_free(list, n);
-    return buf_take(&out);
+    put_label(node, NODE_LABEL_RUNTIMES, str_or_empty(out.data));
 }
 
 /* The labels of the daemon's options, and what the scheduler is to know of this machine. */
 static void put_labels(const struct daemon *d, struct node *node)
 {
-    node->labels = mem_alloc(d->labels_n + 2, sizeof(*node->labels));
+    node->labels = mem_alloc(d->labels_n + 3, sizeof(*node->labels));
     for (size_t i = 0; i < d->labels_n; i++)
         if (strcmp(d->labels[i].key, NODE_LABEL_RUNTIMES) != 0 &&
+            strcmp(d->labels[i].key, NODE_LABEL_NO_VM) != 0 &&
             strcmp(d->labels[i].key, NODE_LABEL_RUNS_TOO) != 0)
             put_label(node, d->labels[i].key, d->labels[i].value);
     if (d->runtime && !d->witness && runtime_oci_all_tried(d->runtime)) {
-        cleanup_free char *runtimes = list_runtimes(d);
-        put_label(node, NODE_LABEL_RUNTIMES, runtimes);
+        put_runtimes(d, node);
         if (machine_runs_32_bits())
             put_label(node, NODE_LABEL_RUNS_TOO, architecture_in_32_bits(node->arch));
     }

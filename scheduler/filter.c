@@ -178,7 +178,8 @@ enum refusal filter_room(const struct demand *demand, const struct node_ledger *
     const struct resources *needs = &demand->spec->reservations;
     if (needs->cpu_milli > 0 && needs->cpu_milli > page->cpu_left)
         return REFUSED_CPU;
-    if (needs->memory_bytes > 0 && needs->memory_bytes > page->memory_left)
+    int64_t memory_bytes = ledger_memory_of(demand->spec);
+    if (memory_bytes > 0 && memory_bytes > page->memory_left)
         return REFUSED_MEMORY;
     for (size_t i = 0; i < demand->spec->resources_n; i++) {
         const struct resource *r = &demand->spec->resources[i];

@@ -8,6 +8,7 @@
 #include "scheduler/ledger.h"
 
 /* What members say of themselves as labels, each a list such as "crun,runc". */
+#define NODE_LABEL_NO_VM    "wherry.no-vm"    /* why its virtual machines do not work */
 #define NODE_LABEL_RUNTIMES "wherry.runtimes" /* the OCI runtimes that work there */
 #define NODE_LABEL_RUNS_TOO "wherry.runs-too" /* architectures besides its own, "386" */
 

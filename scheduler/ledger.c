@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/ledger.h"
 
+#include "base/container/vm_options.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -57,13 +58,22 @@ int64_t ledger_resource_left(const struct node_ledger *page, const char *name)
                                  : 0;
 }
 
+int64_t ledger_memory_of(const struct spec *spec)
+{
+    int64_t bytes = spec->reservations.memory_bytes;
+    if (!options_have_vm(&spec->options))
+        return bytes;
+    struct vm_memory vm = vm_memory_of(spec->limits.memory_bytes, bytes);
+    return minus(bytes, vm.program_bytes - vm.host_bytes);
+}
+
 static void page_enter(struct node_ledger *page, const struct spec *spec, int sign)
 {
     page->tasks += sign;
     if (!spec)
         return;
     page->cpu_left = minus(page->cpu_left, sign * reserved(spec->reservations.cpu_milli));
-    page->memory_left = minus(page->memory_left, sign * reserved(spec->reservations.memory_bytes));
+    page->memory_left = minus(page->memory_left, sign * reserved(ledger_memory_of(spec)));
     for (size_t i = 0; i < spec->resources_n; i++) {
         size_t place = resource_place(page->node, spec->resources[i].name);
         if (place < RESOURCES_MAX)

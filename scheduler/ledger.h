@@ -52,4 +52,8 @@ void ledger_take(struct node_ledger *page, const struct spec *spec);
 /* Strike a task of @spec out again, of the service in focus. */
 void ledger_return(struct node_ledger *page, const struct spec *spec);
 
+/* The bytes that a task of @spec reserves: the spec's, and what its virtual machine itself takes.
+ */
+int64_t ledger_memory_of(const struct spec *spec);
+
 #endif

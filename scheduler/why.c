@@ -4,6 +4,7 @@
 #include "scheduler/filter.h"
 
 #include "base/base.h"
+#include "base/container/vm_options.h"
 
 enum {
     MIB = 1 << 20,
@@ -44,6 +45,18 @@ static void say_resource(const struct spec *spec, const struct node_ledger *page
     }
 }
 
+static void say_runtime(const struct spec *spec, const struct node *node, struct buf *out)
+{
+    const char *reason = pair_get(node->labels, node->labels_n, NODE_LABEL_NO_VM);
+    if (options_have_vm(&spec->options))
+        buf_printf(out, "cannot run virtual machines: %s",
+                   reason ? reason : "run 'wherry-vm setup' there, then restart its daemon");
+    else
+        buf_printf(out, "has no OCI runtime %s that works, only %s",
+                   str_or_empty(spec->options.runtime),
+                   str_or_empty(pair_get(node->labels, node->labels_n, NODE_LABEL_RUNTIMES)));
+}
+
 static int64_t at_least_zero(int64_t n)
 {
     return n > 0 ? n : 0;
@@ -69,10 +82,7 @@ static void say(const struct view *view, const struct demand *demand,
                        str_or_empty(page->node->arch), str_or_empty(demand->spec->platform));
         break;
     case REFUSED_RUNTIME:
-        buf_printf(
-            out, "has no OCI runtime %s that works, only %s",
-            str_or_empty(demand->spec->options.runtime),
-            str_or_empty(pair_get(page->node->labels, page->node->labels_n, NODE_LABEL_RUNTIMES)));
+        say_runtime(demand->spec, page->node, out);
         break;
     case REFUSED_CONSTRAINT:
         say_constraint(demand->spec, page->node, out);
@@ -89,7 +99,10 @@ static void say(const struct view *view, const struct demand *demand,
         break;
     case REFUSED_MEMORY:
         buf_printf(out, "%" PRId64 " MiB of memory unreserved, %" PRId64 " are asked for",
-                   at_least_zero(page->memory_left) / MIB, (asked->memory_bytes + MIB - 1) / MIB);
+                   at_least_zero(page->memory_left) / MIB,
+                   (ledger_memory_of(demand->spec) + MIB - 1) / MIB);
+        if (options_have_vm(&demand->spec->options))
+            buf_puts(out, ", its virtual machine included");
         break;
     case REFUSED_RESOURCE:
         say_resource(demand->spec, page, out);

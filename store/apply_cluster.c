@@ -78,6 +78,38 @@ static void set_backup(struct apply *apply, struct cluster *cluster,
     }
 }
 
+/* --- isolation -------------------------------------------------------------------------------- */
+
+static int check_isolate(const struct change_cluster_set *change, struct err *err)
+{
+    enum {
+        RULES_MAX = 1000,
+    };
+    if (change->isolate_n > RULES_MAX)
+        return err_set(err, ERR_INVALID, "isolate: more than %d rules", RULES_MAX);
+    for (size_t i = 0; i < change->isolate_n; i++) {
+        const char *rule = str_or_empty(change->isolate[i]);
+        if (!str_equal(rule, "token:deployer") && !str_equal(rule, "token:admin") &&
+            !(str_starts(rule, "stack:") && name_is_valid(rule + strlen("stack:"))))
+            return err_set(err, ERR_INVALID,
+                           "isolate: '%.80s' is not token:deployer, token:admin or stack:NAME",
+                           rule);
+    }
+    return 0;
+}
+
+static void set_isolate(struct apply *apply, const struct cluster *cluster,
+                        const struct change_cluster_set *change)
+{
+    struct cluster changed = *cluster;
+    changed.isolate = change->isolate;
+    changed.isolate_n = change->isolate_n;
+    if (!change->set_isolate || record_equal(&cluster_type, cluster, &changed))
+        return;
+    apply_put(apply, TABLE_CLUSTER, &changed);
+    apply_event(apply, "cluster", cluster->uuid, "the isolation rules changed");
+}
+
 /* --- all of it -------------------------------------------------------------------------------- */
 
 int apply_cluster_set(struct apply *apply, const struct change_cluster_set *change, struct err *err)
@@ -88,7 +120,7 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         return err_set(err, ERR_INVALID,
                        "'%.80s' is no key of a label: 1 to 63 printable characters without '='",
                        spread);
-    if (check_backup(&change->backup, err) < 0)
+    if (check_backup(&change->backup, err) < 0 || check_isolate(change, err) < 0)
         return err->code;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
         return err_set(err, ERR_NOTFOUND, "there is no cluster");
@@ -108,5 +140,6 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
                     change->no_rebalance ? "off" : "on");
     }
     set_backup(apply, &cluster, &change->backup);
+    set_isolate(apply, &cluster, change);
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "store/apply.h"
 
 #include "base/base.h"
+#include "store/level.h"
 #include "store/spec_change.h"
 
 /* --- what is kept -------------------------------------------------------------------------- */
@@ -92,7 +93,7 @@ static int64_t take_over(struct apply *apply, const struct service *service)
             asked = tasks[i].revision;
             change = SPEC_REPLACE;
             if (revision_spec(apply, service, asked, &spec, &err) == 0) {
-                change = spec_change(&spec, &service->spec);
+                change = spec_change_at(store_level(apply->store), &spec, &service->spec);
                 record_release(&spec_type, &spec);
             }
         }
@@ -141,7 +142,7 @@ bool service_revise(struct apply *apply, struct service *service, const struct s
                     const char *cause)
 {
     cleanup_free char *title = service_title(service);
-    enum spec_change change = spec_change(&service->spec, spec);
+    enum spec_change change = spec_change_at(store_level(apply->store), &service->spec, spec);
     if (!service->removed && change == SPEC_SAME)
         return false;
     if (!service->removed && change == SPEC_SCALED) {

@@ -242,7 +242,8 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
         struct spec spec = given->spec; /* borrowed */
         spec.restarts = service->spec.restarts;
         deploy->renewed[service - deploy->services] =
-            service->removed || spec_change(&service->spec, &spec) == SPEC_REPLACE;
+            service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
+                                               &spec) == SPEC_REPLACE;
         if (!str_equal(spec.image, service->spec.image))
             record_release(&auto_update_state_type, &service->auto_update);
         if (service_revise(deploy->apply, service, &spec, "deployed"))

@@ -105,6 +105,9 @@ struct change_cluster_set {
     bool no_rebalance;
     /* What is not empty is set; folder "default": that of the member's data again. */
     struct backup_policy backup;
+    bool set_isolate FIELD(.since = 9);
+    char **isolate FIELD(.since = 9);
+    size_t isolate_n;
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

@@ -416,6 +416,8 @@ struct cluster {
     bool no_rebalance; /* tasks stay where they are when there is more room elsewhere */
     struct backup_policy backup;
     struct ingress_settings ingress FIELD(.since = 9);
+    char **isolate FIELD(.since = 9); /* who gets virtual machines: "token:ROLE", "stack:NAME" */
+    size_t isolate_n;
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/option_forms.h"
+#include "base/container/vm_options.h"
 
 #include <errno.h>
 
@@ -78,6 +79,16 @@ int options_validate(const struct spec *spec, struct err *err)
     if (rv == 0)
         rv = check_network(spec, err);
     return rv == 0 ? check_network_of(spec, err) : rv;
+}
+
+const char *options_refused_in_vm(const struct spec *spec)
+{
+    if (!options_have_vm(&spec->options))
+        return NULL;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (vm_refuses_propagation(spec->mounts[i].propagation))
+            return "volumes";
+    return *str_or_empty(spec->network_of) ? "network_mode" : vm_refused_option(&spec->options);
 }
 
 static bool is_volume_key(const char *key)

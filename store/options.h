@@ -17,6 +17,9 @@ struct err;
  * field's name as Compose has it: "cap_add: \"FLY\" is not a capability of Linux, …". */
 int options_validate(const struct spec *spec, struct err *err);
 
+/* The Compose key that keeps @spec from running in the virtual machine it asks for, or NULL. */
+const char *options_refused_in_vm(const struct spec *spec);
+
 /* Check the options of a volume: type, device and o, as Docker's driver "local" has them, and size.
  * ERR_INVALID. */
 int volume_options_check(const struct pair *options, size_t n, struct err *err);

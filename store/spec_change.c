@@ -2,6 +2,8 @@
 #include "store/spec_change.h"
 
 #include "base/base.h"
+#include "base/container/vm_options.h"
+#include "store/level.h"
 
 static const struct {
     const char *field;
@@ -89,4 +91,13 @@ enum spec_change spec_change(const struct spec *from, const struct spec *to)
             most = change;
     }
     return most;
+}
+
+enum spec_change spec_change_at(int64_t level, const struct spec *from, const struct spec *to)
+{
+    if (options_have_vm(&to->options) && level > LEVEL_FIRST &&
+        (!record_equal(&resources_type, &from->limits, &to->limits) ||
+         from->reservations.memory_bytes != to->reservations.memory_bytes))
+        return SPEC_REPLACE;
+    return spec_change(from, to);
 }

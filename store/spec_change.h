@@ -24,4 +24,7 @@ enum spec_change {
 /* What going from @from to @to asks for: the most that any field does. */
 enum spec_change spec_change(const struct spec *from, const struct spec *to);
 
+/* The same in a cluster at @level. Since level 9, a virtual machine is replaced to resize it. */
+enum spec_change spec_change_at(int64_t level, const struct spec *from, const struct spec *to);
+
 #endif

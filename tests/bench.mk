@@ -114,8 +114,9 @@ bench-peers: deps-test
 	tests/bench/peers.sh
 
 # The runtime core beside its peers; an image from another member is bench-peers.
-BENCH_PACKAGES = containerd docker.io iptables podman containernetworking-plugins
+BENCH_PACKAGES = containerd docker.io iptables podman containernetworking-plugins runsc
 bench-runtime: deps-test
 	$(call install,$(BENCH_PACKAGES))
 	$(MAKE) all $(O)/tests/bench/runtime_bench
 	tests/bench/runtime.sh
+	tests/bench/vm.sh

@@ -56,6 +56,7 @@ runtime/files  | files of containers: copied, compared, saved              | run
 runtime/volume | volumes and their snapshots                               | runtime/run runtime/spec runtime/image runtime/base
 runtime/run    | a container's life                                        | runtime
 runtime/spec   | from a container's options to an OCI bundle               | runtime/image runtime/shim runtime/base
+runtime/vm     | the program that runs a container in a virtual machine    | runtime/net runtime/base
 runtime/net    | the machine's part of the networks                        | runtime/base
 runtime/fetch  | the program that pulls, pushes and unpacks images         | runtime/image
 runtime/image  | images of this machine                                    | runtime/base

@@ -8,7 +8,7 @@ FETCH_LIB_SRC = $(filter-out runtime/fetch/main.c,$(FETCH))
 .PHONY: unit sim check-unit check-sim
 .SECONDARY:
 
-$(TEST_LIB): $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC))
+$(TEST_LIB): $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,$(VM_SRC)))
 	$(Q)rm -f $@; ar rcs $@ $^
 
 $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
@@ -65,6 +65,7 @@ include tests/fuzz.mk
 COUNTS = $(CURDIR)/build/counts
 # In check-long alone.
 ONLY_LONG = tests/e2e/build_long.sh tests/e2e/machine_long.sh tests/e2e/twenty.sh
+ONLY_LONG += $(wildcard tests/e2e/vm_*.sh)
 E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/systemd.sh tests/vm/check.sh

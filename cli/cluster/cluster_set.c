@@ -55,11 +55,20 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     return 0;
 }
 
+struct set_options {
+    struct arg_texts isolate;
+};
+
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
-    struct cluster_set_request request = {0};
+    const struct arg_texts *rules = &((const struct set_options *)options)->isolate;
+    bool none = rules->n == 1 && str_equal(rules->items[0], "none");
+    struct cluster_set_request request = {.set_isolate = rules->n > 0,
+                                          .isolate = (char **)(uintptr_t)rules->items,
+                                          .isolate_n = none ? 0 : rules->n};
     struct empty reply;
-    (void)options;
+    if (words_n == 0 && !request.set_isolate)
+        return err_set(err, ERR_INVALID, "give SETTING=VALUE, such as spread=zone, or --isolate");
     for (int i = 0; i < words_n; i++)
         if (parse(words[i], &request, err) < 0)
             return err->code;
@@ -72,12 +81,17 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     if (request.set_rebalance)
         printf(request.rebalance ? "Tasks move to where there is more room.\n"
                                  : "Tasks stay where they are.\n");
+    for (size_t i = 0; i < request.isolate_n; i++)
+        printf("Services of %s run in virtual machines from their next deploy on.\n",
+               request.isolate[i]);
+    if (request.set_isolate)
+        printf("%s get a virtual machine only with 'runtime: vm'.\n", none ? "Services" : "Others");
     return 0;
 }
 
 static const struct command cluster_set = {
     .name = "set",
-    .usage = "SETTING=VALUE...",
+    .usage = "[--isolate RULE]... [SETTING=VALUE...]",
     .summary = "change a setting of the cluster",
     .details =
         "Change settings of the cluster:\n\n"
@@ -87,8 +101,16 @@ static const struct command cluster_set = {
         "  rebalance=on|off  whether tasks move to members that joined or came back (on)\n\n"
         "'wherry backup schedule' sets when members write backups.",
     .examples = "  wherry cluster set spread=zone\n"
-                "  wherry cluster set rebalance=off\n",
-    .words_min = 1,
+                "  wherry cluster set rebalance=off\n"
+                "  wherry cluster set --isolate token:deployer --isolate stack:shop\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct set_options, ARG_TEXTS, isolate, 0, "isolate", "RULE",
+                       "deploy token:ROLE or stack:NAME into virtual machines, or none; may be "
+                       "given several times, and replaces the earlier rules"),
+            {0},
+        },
+    .options_size = sizeof(struct set_options),
     .words_max = -1,
     .run = run_set,
 };

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/container/signals.h"
+#include "base/container/vm_options.h"
 #include "store/options.h"
 
 static struct spec *spec_of(void *object)
@@ -300,6 +301,12 @@ static void check_together(struct reader *r, const struct compose_draft *draft, 
     struct err err;
     if (r->errs->n == errors && options_validate(&draft->service->spec, &err) < 0)
         compose_error(r, draft->key, "%s", err.msg);
+    const char *key = options_refused_in_vm(&draft->service->spec);
+    if (key) {
+        const struct yaml *value = yaml_get(draft->node, key);
+        vm_refuse(key, &err);
+        compose_error(r, value ? value : draft->key, "%s", err.msg);
+    }
 }
 
 void compose_read_service(struct reader *r, const struct yaml *node, struct compose_draft *draft)

@@ -78,6 +78,9 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
     local options=() address=(--address "$PREFIX.$n")
     [ ! -e "$LAB_RUN/$n.readdressed" ] || address=()
     [ ! -e "$LAB_RUN/$n.options" ] || mapfile -t options <"$LAB_RUN/$n.options"
+    # Tests: LAB_VM is a folder of 'wherry-vm setup', LAB_RUNTIME the default OCI runtime.
+    [ -z "${LAB_VM:-}" ] || ln -sfn "$LAB_VM" "$LAB_DATA/$n/vm"
+    [ -z "${LAB_RUNTIME:-}" ] || options+=(--oci-runtime "$LAB_RUNTIME")
     # A simple command: $! is the daemon itself once these have called exec.
     setsid nsenter --net="/run/netns/$LAB-$n" "$WHERRY" node --name "n$n" --data "$LAB_DATA/$n" --run "$LAB_RUN/$n" \
         "${address[@]}" "${options[@]}" >>"$LAB_RUN/$n.log" 2>&1 </dev/null &

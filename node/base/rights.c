@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "cluster/identity.h"
+#include "node/base/isolation.h"
 #include "node/base/privilege.h"
 #include "store/route.h"
 #include "store/store.h"
@@ -240,6 +241,8 @@ static int check_rollback(struct store *store, const struct caller *caller,
     if (store_task_spec(store, &run, &old.spec) == 0) {
         rv = privilege_check(&old.spec, old.name, err);
         if (rv == 0)
+            rv = isolation_check(store, caller, change->stack, &old.spec, err);
+        if (rv == 0)
             rv = check_mounts(store, caller, str_or_empty(change->stack), &old, err);
         record_release(&spec_type, &old.spec);
     }
@@ -368,6 +371,8 @@ static int check_deploy(struct store *store, const struct caller *caller,
         rv = check_volume(store, caller, stack, change->volumes[i], err);
     for (size_t i = 0; i < change->services_n && rv == 0; i++)
         rv = privilege_check(&change->services[i].spec, change->services[i].name, err);
+    for (size_t i = 0; i < change->services_n && rv == 0; i++)
+        rv = isolation_check(store, caller, stack, &change->services[i].spec, err);
     for (size_t i = 0; i < change->own_volumes_n && rv == 0; i++)
         rv = check_own_volume(store, caller, stack, &change->own_volumes[i], err);
     for (size_t i = 0; i < change->own_networks_n && rv == 0; i++)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pin_rules.h"
+#include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
 
@@ -107,7 +108,7 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
     } else if (new->revision != old->revision) {
         cleanup_buf struct buf changed = BUF_INIT;
         differences(&spec_type, &old->spec, &new->spec, &changed);
-        if (spec_change(&old->spec, &new->spec) < SPEC_REPLACE)
+        if (spec_change_at(LEVEL_KNOWN, &old->spec, &new->spec) < SPEC_REPLACE)
             buf_puts(&changed, "; no task is replaced");
         add(reply, "update", object, "", changed.data);
     } else if (new->spec.replicas != old->spec.replicas) {

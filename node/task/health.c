@@ -14,6 +14,7 @@
 #include "node/task/parts.h"
 #include "node/task/probe.h"
 #include "node/task/reconcile.h"
+#include "runtime/run/guest.h"
 
 enum {
     INTERVAL_DEFAULT_MS = 30000,
@@ -171,6 +172,7 @@ static void aim(const struct agent *a, struct probe *probe)
     *probe = (struct probe){
         .kind = health->probe,
         .netns = a->spec.options.network_host ? NULL : str_copy(a->netns),
+        .guest = guest_dir(a->daemon->runtime, a->id),
         .address = str_copy(own ? a->task.addresses[0].address : "127.0.0.1"),
         .port = health->port,
         .path = str_copy(str_or_empty(health->path)),

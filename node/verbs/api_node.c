@@ -10,6 +10,7 @@
 #include "node/member/propose.h"
 #include "node/member/space.h"
 #include "node/verbs/api.h"
+#include "scheduler/ledger.h"
 
 static const char *role_of(struct daemon *d, int64_t id, bool *ret_votes)
 {
@@ -42,7 +43,7 @@ static void count_tasks(struct daemon *d, struct node_info *info)
         if (task_is_terminal(tasks[i].state) || store_task_spec(d->store, &tasks[i], &spec) < 0)
             continue;
         info->cpu_reserved_milli += spec.reservations.cpu_milli;
-        info->memory_reserved_bytes += spec.reservations.memory_bytes;
+        info->memory_reserved_bytes += ledger_memory_of(&spec);
         for (size_t k = 0; k < spec.resources_n; k++)
             for (size_t j = 0; j < info->resources_n; j++)
                 if (str_equal(info->resources[j].name, spec.resources[k].name))

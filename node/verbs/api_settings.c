@@ -20,6 +20,8 @@ void api_cluster_inspect(struct api_call *c, const void *request)
                                 .spread = cluster.spread,
                                 .rebalance = !cluster.no_rebalance,
                                 .backup = backup_policy_of(&cluster),
+                                .isolate = cluster.isolate,
+                                .isolate_n = cluster.isolate_n,
                                 .vxlan_id = cluster.vxlan_id,
                                 .created_ms = cluster.created_ms};
     api_reply(c, &info);
@@ -33,6 +35,9 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .spread = r->spread,
                                         .set_rebalance = r->set_rebalance,
                                         .no_rebalance = r->set_rebalance && !r->rebalance,
+                                        .set_isolate = r->set_isolate,
+                                        .isolate = r->isolate,
+                                        .isolate_n = r->isolate_n,
                                         .backup = r->backup};
     api_propose(c, CHANGE_CLUSTER_SET, &change);
 }

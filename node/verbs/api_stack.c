@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/base/daemon.h"
+#include "node/base/isolation.h"
 #include "node/base/job.h"
 #include "node/ingress/route_report.h"
 #include "node/leader/arrange.h"
@@ -213,9 +214,23 @@ static void on_ports(void *arg, const struct err *failed, const char *warning)
     deploying_free(w);
 }
 
+/* Copy @request to @ret under the cluster's isolation rules. False after the call failed. */
+static bool isolate(struct api_call *c, const void *request, struct deploy_request *ret)
+{
+    struct err err = {0};
+    record_copy(&deploy_request_type, request, ret);
+    if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0)
+        return true;
+    api_fail(c, &err);
+    return false;
+}
+
 void api_deploy(struct api_call *c, const void *request)
 {
-    const struct deploy_request *r = request;
+    cleanup_of(deploy_request) struct deploy_request isolated = {0};
+    if (!isolate(c, request, &isolated))
+        return;
+    const struct deploy_request *r = &isolated;
     struct change_stack_deploy change = change_of(c->daemon, r);
     int64_t revision = r->next_revision > 0 ? r->next_revision - 1 : change.expected_revision;
     bool may = api_may_change(c, CHANGE_STACK_DEPLOY, &change);
@@ -294,11 +309,12 @@ void api_plan(struct api_call *c, const void *request)
                       str_or_empty(r->name));
         return;
     }
-    if (!may_run(c, r))
+    cleanup_of(deploy_request) struct deploy_request isolated = {0};
+    if (!may_run(c, r) || !isolate(c, r, &isolated))
         return;
     /* Viewers have no member call whatever host they name. */
     bool ask = c->caller.trusted || c->caller.token.role != TOKEN_VIEWER;
-    struct deploying *w = deploying_new(c, r, 0);
+    struct deploying *w = deploying_new(c, &isolated, 0);
     pins_resolve(c->daemon, &w->request, ask, on_plan_pinned, w);
 }
 

@@ -6,6 +6,7 @@
 #include "runtime/base/internal.h"
 #include "runtime/base/quota.h"
 #include "runtime/image/image.h"
+#include "runtime/run/guest.h"
 #include "runtime/run/oci.h"
 #include "runtime/run/snapshot.h"
 #include "runtime/run/state.h"
@@ -47,6 +48,8 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
     int rv = machine_check(&machine, spec, err);
     if (rv == 0)
         rv = oci_find(rt, spec->options.runtime, &oci, err);
+    if (rv == 0 && oci->vm)
+        rv = guest_check(spec, err);
     /* It enters the user namespace before the network's, which is not that one's own. */
     if (rv == 0 && options_have_userns(&spec->options) && *str_or_empty(spec->netns) &&
         str_starts(oci->version, "runc "))

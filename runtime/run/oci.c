@@ -32,6 +32,10 @@ static char **start_argv(const struct runtime *rt, const struct oci_runtime *oci
     add(&argv, n, oci->path);
     add(&argv, n, "--root");
     add(&argv, n, root);
+    if (oci->vm) {
+        add(&argv, n, "--data");
+        add(&argv, n, rt->data_dir);
+    }
     if (log) {
         add(&argv, n, "--log");
         add(&argv, n, log);
@@ -95,7 +99,7 @@ static void forget(const struct runtime *rt, const struct oci_runtime *oci, cons
     cleanup_free char *state = str_printf("%s/oci/%s", rt->run_dir, id);
     if (!file_exists(state))
         return;
-    if (oci->path && !is_known(oci)) {
+    if (oci->path && !oci->vm && !is_known(oci)) {
         size_t n = 0;
         char **argv = start_argv(rt, oci, &n, NULL);
         add(&argv, &n, "delete");

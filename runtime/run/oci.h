@@ -53,6 +53,7 @@ struct oci_runtime {
     char *version;    /* "crun 1.8.1"; NULL until it works */
     const char *hide; /* mount it must not see: crun refuses hybrid cgroups; NULL: none */
     bool rro;         /* it and the kernel can mount something read-only with all below it */
+    bool vm;          /* it is wherry-vm */
     char *reason;     /* why it does not work */
 };
 

@@ -150,6 +150,25 @@ static bool try_hidden(const struct runtime *rt, struct oci_runtime *oci, struct
     return try_run(rt, oci, said);
 }
 
+/* A boot would hold up the daemon's start for seconds, so it is only asked. */
+static int probe_vm(const struct runtime *rt, struct oci_runtime *oci)
+{
+    const char *argv[] = {oci->path, "--data", rt->data_dir, "check", NULL};
+    cleanup_buf struct buf said = BUF_INIT;
+    int code = -1;
+    oci->vm = true;
+    if (process_run(argv, NULL, PROBE_TIMEOUT_MS, OUTPUT_MAX, &said, &code, NULL) < 0 ||
+        code != 0) {
+        const char *text = said.len ? said.data : "failed without a word";
+        oci->reason = str_printf("%.200s", text);
+        oci->reason[strcspn(oci->reason, "\n")] = '\0';
+        return ERR_UNAVAILABLE;
+    }
+    oci->hide = second_hierarchy(rt);
+    oci->version = ask_version(oci->path);
+    return 0;
+}
+
 int oci_probe(const struct runtime *rt, struct oci_runtime *oci)
 {
     oci->path = find_program(oci->wanted);
@@ -157,6 +176,8 @@ int oci_probe(const struct runtime *rt, struct oci_runtime *oci)
         oci->reason = str_copy("not installed");
         return ERR_NOTFOUND;
     }
+    if (str_ends(oci->path, "/wherry-vm"))
+        return probe_vm(rt, oci);
     cleanup_buf struct buf said = BUF_INIT;
     oci->rro = true;
     bool works = try_hidden(rt, oci, &said);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "base/container/vm_options.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/base/vm_frame.h"
 #include "runtime/run/oci.h"
 
 #include <pthread.h>
@@ -108,7 +110,7 @@ static int choose(struct runtime *rt, const char *wanted, struct err *err)
     struct oci_runtime *only = wanted ? wanted_default(list, wanted) : NULL;
     for (size_t i = 0; i < list->n; i++) {
         struct oci_runtime *oci = &list->all[i];
-        if (only && oci != only)
+        if (only ? oci != only : str_ends(oci->wanted, "wherry-vm"))
             continue;
         try(rt, oci);
         if (oci->health == OCI_WORKS) {
@@ -131,6 +133,10 @@ int oci_open(struct runtime *rt, const char *wanted, const char *const *more, st
     pthread_mutex_init(&list->known, NULL);
     add(list, "crun", "crun");
     add(list, "runc", "runc");
+    cleanup_free char *vm_dir = str_printf("%s/" VM_DIR, rt->data_dir);
+    cleanup_free char *vm_program = str_printf("%s/wherry-vm", rt->program_dir);
+    if (file_exists(vm_dir))
+        add(list, VM_RUNTIME, file_exists(vm_program) ? vm_program : "wherry-vm");
     for (const char *const *c = more; c && *c; c++) {
         int rv = add_configured(list, *c, err);
         if (rv < 0)
@@ -175,6 +181,10 @@ int oci_find(struct runtime *rt, const char *name, const struct oci_runtime **re
         return 0;
     }
     struct oci_runtime *oci = find(list, name);
+    if (!oci && str_equal(name, VM_RUNTIME))
+        return err_set(err, ERR_NOTFOUND,
+                       "this machine cannot run virtual machines yet: run 'wherry-vm setup', then "
+                       "restart the daemon");
     if (!oci) {
         cleanup_buf struct buf names = BUF_INIT;
         for (size_t i = 0; i < list->n; i++)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "runtime/base/internal.h"
 #include "runtime/run/container.h"
+#include "runtime/run/guest.h"
 #include "runtime/run/root.h"
 #include "runtime/spec/rootfs.h"
 
@@ -106,6 +107,9 @@ int processes_parse(const char *stat, const char *status, int64_t boot_ms,
                         "%lld %*d %lld %*u %lld",
                         &state, &parent, &user, &system, &threads, &start, &rss) != 7)
         return -1;
+    /* A virtual machine can say anything. */
+    if ((unsigned long long)(user | system | start | rss) >> 46 || state < 'A' || state > 'z')
+        return -1;
     long tick = sysconf(_SC_CLK_TCK);
     p->pid = strtoll(stat, NULL, 10);
     p->parent_pid = parent;
@@ -127,15 +131,15 @@ int processes_parse(const char *stat, const char *status, int64_t boot_ms,
     return 0;
 }
 
-/* Arguments end with a 0 each. */
-static char *command_of(struct buf *cmdline, const char *stat)
+char *processes_command(struct buf *cmdline, const char *stat)
 {
     const char *open = strchr(stat, '('), *close = strrchr(stat, ')');
     while (cmdline->len > 0 && cmdline->data[cmdline->len - 1] == '\0')
         cmdline->len--;
     if (cmdline->len == 0) {
-        bool named = open && close && close > open;
-        return named ? str_printf("[%.*s]", (int)(close - open - 1), open + 1) : str_copy("");
+        if (!open || !close || close < open)
+            return str_copy("");
+        buf_printf(cmdline, "[%.*s]", (int)(close - open - 1), open + 1);
     }
     for (size_t i = 0; i < cmdline->len; i++)
         if ((unsigned char)cmdline->data[i] < ' ' || cmdline->data[i] == 0x7f)
@@ -159,7 +163,7 @@ static void add_process(struct list *list, const char *group, pid_t pid, int roo
         processes_parse(text.data, status.data, boot_ms, &p) < 0)
         return;
     rootfs_user_name(root_fd, p.uid, p.user, sizeof(p.user));
-    p.command = command_of(&cmdline, text.data);
+    p.command = processes_command(&cmdline, text.data);
     list->items[list->n++] = p;
 }
 
@@ -175,6 +179,12 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
     cleanup_free char *group = container_group(rt, id);
     struct container_root root = CONTAINER_ROOT_NONE; /* without it users have no names */
     container_root_find(rt, id, &root, NULL);
+    cleanup_free char *guest = guest_dir(rt, id);
+    if (guest) {
+        rv = guest_processes(guest, root.fd, ret, ret_n, err);
+        container_root_release(&root);
+        return rv;
+    }
     struct list list = {.pids = mem_alloc(PROCESSES_MAX, sizeof(pid_t))};
     /* Version 2, or any hierarchy of version 1: it is in the same group on all of them. */
     const char *controller = rt->cgroup_mode == CGROUP_V2 ? NULL : "pids";

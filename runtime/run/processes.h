@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct buf;
 struct err;
 struct runtime;
 
@@ -41,10 +42,13 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
 /* Free an array as container_processes() gives it. */
 void container_processes_free(struct container_process *processes, size_t n);
 
-/* --- for tests -------------------------------------------------------------------------------- */
+/* --- for guest.c, and tests ------------------------------------------------------------------- */
 
 /* Fill @p from the texts of /proc/PID/stat and /proc/PID/status. False when they make no sense. */
 int processes_parse(const char *stat, const char *status, int64_t boot_ms,
                     struct container_process *p);
+
+/* A process's command as it is shown, made from @cmdline, which is used up. The caller frees it. */
+char *processes_command(struct buf *cmdline, const char *stat);
 
 #endif

@@ -13,9 +13,11 @@
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/process.h"
+#include "runtime/base/vm_frame.h"
 #include "runtime/image/image.h"
 #include "runtime/run/container.h"
 #include "runtime/run/exec.h"
+#include "runtime/run/guest.h"
 #include "runtime/run/mount_points.h"
 #include "runtime/run/oci.h"
 #include "runtime/run/root.h"
@@ -112,6 +114,9 @@ static int clear_leftovers(struct start *s, struct err *err)
         return rv;
     oci_forget(s->rt, s->id);
     exec_sweep(s->rt, s->id);
+    cleanup_free char *guest = guest_dir(s->rt, s->id);
+    if (guest && (rv = file_remove_tree(guest, err)) < 0)
+        return rv;
     if ((rv = file_mkdirs(s->rootfs, 0700, err)) < 0)
         return rv;
     /* Through here the OCI runtime comes as the user namespace's root, and nobody else. */
@@ -202,7 +207,7 @@ static int make_seccomp(const struct start *s, const struct machine *machine, st
                                             : s->rt->seccomp ? s->rt->seccomp
                                                              : seccomp_default();
     bundle->seccomp = seccomp_json(profile, capabilities, seccomp_kernel());
-    if (!own && str_starts(s->oci->version, "crun "))
+    if (!own && (s->oci->vm || str_starts(s->oci->version, "crun ")))
         bundle->seccomp_program =
             seccomp_program(s->rt->seccomp_cache, profile, capabilities, seccomp_kernel());
     seccomp_profile_free(own);
@@ -355,7 +360,8 @@ static int launch(struct start *s, int status_fd, struct err *err)
     cleanup_free char *run = str_printf("%lld", (long long)s->run);
     cleanup_free char *log = log_argument(&s->record.spec);
     const char *oom_name = s->rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
-    cleanup_free char *oom = cgroup_file(s->rt, "memory", s->group, oom_name);
+    cleanup_free char *oom = s->oci->vm ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
+                                        : cgroup_file(s->rt, "memory", s->group, oom_name);
     cleanup_free char *join = NULL;
     if (s->oci->hide)
         join = str_printf("%s%s/cgroup.procs", s->oci->hide, s->group);

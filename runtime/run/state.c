@@ -22,6 +22,7 @@
 #include "runtime/base/internal.h"
 #include "runtime/run/container.h"
 #include "runtime/run/freeze.h"
+#include "runtime/run/guest.h"
 #include "runtime/shim/protocol.h"
 #include "runtime/spec/container_record.h"
 
@@ -165,7 +166,9 @@ static int64_t count_oom_kills(const struct runtime *rt, const char *id)
 {
     cleanup_free char *group = container_group(rt, id);
     const char *name = rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
-    cleanup_free char *path = cgroup_file(rt, "memory", group, name);
+    cleanup_free char *path = guest_usage_file(rt, id);
+    if (!path)
+        path = cgroup_file(rt, "memory", group, name);
     cleanup_buf struct buf text = BUF_INIT;
     if (!path || file_read(path, 4096, &text, NULL) < 0)
         return 0;

@@ -5,7 +5,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/base/vm_frame.h"
 #include "runtime/run/container.h"
+#include "runtime/run/guest.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -197,7 +199,7 @@ void stats_parse_network(const char *text, struct container_stats *s)
                    &rx, &rx_packets, &rx_dropped, &tx, &tx_packets, &tx_dropped) != 7)
             continue;
         s->network_known = true;
-        if (strcmp(name, "lo") == 0)
+        if (strcmp(name, "lo") == 0 || str_starts(name, VM_TAP))
             continue;
         s->rx_bytes += (int64_t)rx;
         s->rx_packets += (int64_t)rx_packets;
@@ -238,6 +240,23 @@ static void read_network(pid_t pid, struct container_stats *s)
         stats_parse_network(str_or_empty(text.data), s);
 }
 
+/* In a virtual machine, the limits of memory and processes are the guest kernel's. */
+static void read_guest(const struct runtime *rt, const char *id, struct container_stats *s)
+{
+    cleanup_free char *path = guest_usage_file(rt, id);
+    cleanup_buf struct buf text = BUF_INIT;
+    if (!path || file_read(path, FILE_MAX, &text, NULL) < 0)
+        return;
+    s->memory_bytes = value_of(text.data, "memory");
+    s->memory_working_bytes = value_of(text.data, "working");
+    s->memory_file_bytes = value_of(text.data, "file");
+    s->memory_peak_bytes = value_of(text.data, "peak");
+    s->memory_limit_bytes = value_of(text.data, "memory_limit");
+    s->oom_kills = value_of(text.data, "oom_kill");
+    s->pids = value_of(text.data, "pids");
+    s->pids_limit = value_of(text.data, "pids_limit");
+}
+
 int container_stats(struct runtime *rt, const char *id, struct container_stats *ret,
                     struct err *err)
 {
@@ -252,6 +271,7 @@ int container_stats(struct runtime *rt, const char *id, struct container_stats *
     stats.time_ns = clock_mono_ns();
     stats.run = state.run;
     stats_read_group(rt, group, &stats);
+    read_guest(rt, id, &stats);
     read_network(state.pid, &stats);
     /* It may have ended meanwhile, and its number be another's. */
     struct container_state after;

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/run/guest.h"
 #include "runtime/run/oci.h"
 #include "runtime/run/stats.h"
 #include "runtime/spec/container_check.h"
@@ -341,6 +342,13 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
     cleanup_free char *dir = container_data_dir(rt, id);
     cleanup_free char *path = str_printf("%s/spec.json", dir);
     bool runs = state.status == CONTAINER_RUNNING;
+    cleanup_free char *guest = runs ? guest_dir(rt, id) : NULL;
+    if (guest && record_equal(&container_spec_type, &spec, &record.spec))
+        return 0;
+    if (guest)
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "container %s runs in a virtual machine, which cannot be resized: stop it first", id);
     rv = check_new(rt, &spec, set, err);
     if (rv == 0 && runs)
         rv = update_group(rt, group, &record.spec, &spec, set, err);

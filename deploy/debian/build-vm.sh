@@ -1,0 +1,29 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The package wherry-vm: build-vm.sh PROGRAM VERSION OUT.deb
+set -e
+umask 022
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+root=$work/root
+mkdir -p "$work/debian" "$root/DEBIAN" "$root/usr/bin"
+install -Ds "$1" "$root/usr/lib/wherry/wherry-vm"
+ln -s ../lib/wherry/wherry-vm "$root/usr/bin/"
+install -Dm 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/wherry-vm/copyright"
+touch "$work/debian/control" # dpkg-shlibdeps wants one
+libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/lib/wherry/wherry-vm")
+cat >"$root/DEBIAN/control" <<CONTROL
+Package: wherry-vm
+Version: $2
+Architecture: amd64
+Maintainer: The Wherry developers <wherry@localhost>
+Section: admin
+Priority: optional
+Depends: ${libraries#shlibs:Depends=}, wherry (= $2), crun, qemu-system-x86, virtiofsd | qemu-system-common (<< 1:8), xz-utils
+Installed-Size: $(du -sk "$root/usr" | cut -f1)
+Description: virtual machines for Wherry's tasks
+ With "runtime: vm" each task of a service gets its own kernel.
+ Run "wherry-vm setup" after the installation.
+CONTROL
+dpkg-deb --root-owner-group -Zxz --build "$root" "$3" >/dev/null
+echo "$3"

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * isolation - the cluster's rules for who must run in virtual machines ('wherry cluster set
+ * --isolate').
+ *
+ * The member that takes a deploy writes "runtime: vm" into its services. The leader checks a
+ * deployer's specs again, also the old ones that a rollback brings back. Loop thread.
+ */
+#ifndef WHERRY_NODE_BASE_ISOLATION_H
+#define WHERRY_NODE_BASE_ISOLATION_H
+
+struct caller;
+struct deploy_request;
+struct err;
+struct spec;
+struct store;
+
+/* Put the services of @request into virtual machines if a rule covers it. ERR_UNSUPPORTED when a
+ * service in one, by a rule or by its own wish, has a key that cannot work there. */
+int isolation_apply(struct store *store, const struct caller *caller,
+                    struct deploy_request *request, struct err *err);
+
+/* ERR_DENIED when a rule covers @caller or @stack, and @spec has no virtual machine. */
+int isolation_check(struct store *store, const struct caller *caller, const char *stack,
+                    const struct spec *spec, struct err *err);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * netdial - a TCP connection to a port in the calling thread's network namespace.
+ */
+#ifndef WHERRY_RUNTIME_NET_NETDIAL_H
+#define WHERRY_RUNTIME_NET_NETDIAL_H
+
+#include <stdint.h>
+
+/* Try 127.0.0.1, ::1, then the other local addresses. *@ret_fd does not block, and may still be
+ * connecting. Returns 0 or -errno. */
+int netdial(uint16_t port, int *ret_fd);
+
+#endif
