@@ -24,6 +24,7 @@ voters_are() { [ "$(w "$1" node ls --json | jq '[.[] | select(.votes)] | length'
 wait_for 20 "three voters" voters_are 1 3
 
 # --- a planned stop: the others need not miss the leader first ------------------------------------
+favour 1 2 3
 roles 1 2 3
 term() { w "$1" status --json | jq '.[0].term'; }
 before=$(term "$f")
