@@ -88,6 +88,8 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
     disown
     wait_for 20 "daemon of host $n" daemon_listens_or_ended "$n" "$stale" || return 1
     [ -S "$LAB_RUN/$n/wherry.sock" ] || { echo "the daemon of host $n has ended: see $LAB_RUN/$n.log" >&2; return 1; }
+    # The daemon raises its own priority, but the kernel shares processors among sessions first.
+    { echo -10 >"/proc/$(daemon_pid "$n")/autogroup"; } 2>/dev/null || true
 }
 
 daemon_socket() { stat -c %i "$LAB_RUN/$1/wherry.sock" 2>/dev/null || true; }
