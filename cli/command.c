@@ -190,6 +190,10 @@ static int choose(const struct program *program, int *argc, char **argv, struct 
         if (at == *argc)
             return 0;
         const struct command *found = command_find(commands, argv[at]);
+        /* "wherry docker ps" is a habit, and gets its advice. */
+        if (found && !ret->command && found->subcommands && habit_tool(*argc - at, argv + at) &&
+            *argv[at + 1] != '-' && !command_find(found->subcommands, argv[at + 1]))
+            found = NULL;
         if (!found && ret->command && ret->command->run && (ret->command->words_max != 0 || at > 0))
             return 0; /* a word for the command itself, or behind an option to complain of */
         if (!found)

@@ -140,7 +140,6 @@ static const struct habit {
     {"discover",
      "services find each other by name ('wherry help networking'); a machine joins with "
      "'wherry join ADDRESS --token TOKEN'"},
-    {"docker", "'wherry ls' and 'wherry ps' show what runs"},
     {"down", "'wherry rm STACK' removes a stack"},
     {"expose", "publish a port with ports: in the Compose file, then 'wherry deploy'"},
     {"gc", "'wherry image prune', 'wherry container prune' and 'wherry volume prune'"},

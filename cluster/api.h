@@ -16,6 +16,7 @@
 #include "cluster/api_build.h"
 #include "cluster/api_container.h"
 #include "cluster/api_content.h"
+#include "cluster/api_docker.h"
 #include "cluster/api_event.h"
 #include "cluster/api_exec.h"
 #include "cluster/api_files.h"
@@ -135,6 +136,7 @@
     X("backup.read", backup_read_request, backup_read_reply)                                       \
     X("backup.list", backup_list_request, backup_list_reply)                                       \
     CONTAINER_VERBS(X)                                                                             \
+    DOCKER_VERBS(X)                                                                                \
     STANDALONE_VERBS(X)                                                                            \
     X("debug.stalls", empty, stalls_reply)
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/base/daemon.h"
 #include "node/ingress/haproxy.h"
+#include "node/task/docker_socket.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/run/container.h"
@@ -116,6 +117,8 @@ static void remove_but_volumes(struct undoing *u)
 static void remove_folders(struct undoing *u)
 {
     struct err err;
+    if (docker_socket_link(u->data_dir, u->run_dir, "", &err) < 0)
+        note(u, &err);
     /* What is still mounted there would be emptied. */
     unmount_all(u);
     if (u->options->keep_volumes)

@@ -35,6 +35,7 @@ struct daemon_options {
     struct arg_texts http_names;
     const char *http_cert;
     const char *http_key;
+    const char *docker_tls;
     const char *cgroup_parent;
     const char *log_format;
     bool witness;

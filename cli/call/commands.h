@@ -42,6 +42,7 @@ struct command;
     X(network)                                                                                     \
     X(ingress)                                                                                     \
     X(dns)                                                                                         \
+    X(docker)                                                                                      \
     X(container)                                                                                   \
     X(image)                                                                                       \
     X(status)                                                                                      \

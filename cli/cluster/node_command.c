@@ -190,6 +190,8 @@ const struct command command_node = {
                        "the control group that all others are made below (default /wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",
                        "how the log is written: a sentence or a JSON object a line (default text)"),
+            ARG_OPTION(struct daemon_options, ARG_TEXT, docker_tls, 0, "docker-tls", "ADDRESS:PORT",
+                       "serve Docker's API there, to holders of a 'wherry docker cert'"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
                        "a registry that speaks HTTP without TLS; may be given several times"),
             ARG_OPTION(struct daemon_options, ARG_DURATION, drain_ms, 0, "drain-on-stop",

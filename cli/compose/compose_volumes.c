@@ -95,8 +95,8 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
                                 str_copy(e->source));
         if (r->project.file && str_ends(e->source, "/docker.sock"))
             compose_warn(r, e->at,
-                         "Docker's socket shows nothing of the cluster, and is left out on a "
-                         "member without Docker");
+                         "this socket makes the service an admin of the cluster; a "
+                         "member that runs Docker mounts Docker's instead");
         add_mount(r, draft, e, MOUNT_BIND);
     } else if (!r->project.file) { /* an option of 'wherry run' */
         compose_error(r, e->at, "'%.100s': a path on the machine must be absolute", e->source);

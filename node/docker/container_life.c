@@ -9,6 +9,7 @@
 
 enum {
     STOP_MAX_S = 23 * 3600,
+    GRACE_MS = 10000,
 };
 
 static bool is_task(const struct docker_container *c)
@@ -95,9 +96,46 @@ static void stop(struct docker_request *q)
         end_run(q, false);
 }
 
+static void kill_task(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, NULL},
+                docker_on_done, NULL);
+}
+
+static void await_end(struct docker_request *q)
+{
+    const struct task *was = &q->container->task;
+    cleanup_of(task) struct task now = {0};
+    if (store_get(q->daemon->store, TABLE_TASK, was->id, &now) < 0 || now.run > was->run ||
+        now.state != TASK_RUNNING)
+        docker_answer(q, 204, NULL);
+    else
+        docker_after(q, 1U << TABLE_TASK, -1, await_end);
+}
+
+/* End its run: its restart policy begins the next. */
+static void restart_task(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
+    int64_t given_s = strtol(docker_query(q, "t"), NULL, 10),
+            own_ms = c->spec.stop_grace_ms ? c->spec.stop_grace_ms : GRACE_MS;
+    bool given = *docker_query(q, "t") && given_s >= 0 && given_s < STOP_MAX_S;
+    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, name},
+                NULL, NULL);
+    docker_after(q, 0, given ? given_s * 1000 : own_ms, kill_task);
+    await_end(q);
+}
+
 static void restart(struct docker_request *q)
 {
-    if (is_task(q->container))
+    const struct spec *spec = &q->container->spec;
+    bool returns = spec->restart.condition == RESTART_ANY && spec->restart.max_attempts == 0 &&
+                   !mode_is_job(spec->mode);
+    if (is_task(q->container) && returns)
+        restart_task(q);
+    else if (is_task(q->container))
         refuse_task(q, "restart");
     else
         end_run(q, true);
@@ -230,7 +268,7 @@ static void prune(struct docker_request *q)
 const struct docker_route docker_container_life_routes[] = {
     {"POST", "/containers/{}/start", start, "container.start", DOCKER_CONTAINER},
     {"POST", "/containers/{}/stop", stop, "container.stop", DOCKER_CONTAINER},
-    {"POST", "/containers/{}/restart", restart, "container.stop", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/restart", restart, "container.signal", DOCKER_CONTAINER},
     {"POST", "/containers/{}/kill", kill_it, "container.signal", DOCKER_CONTAINER},
     {"POST", "/containers/{}/pause", pause_or_resume, "container.pause", DOCKER_CONTAINER},
     {"POST", "/containers/{}/unpause", pause_or_resume, "container.resume", DOCKER_CONTAINER},

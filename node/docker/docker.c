@@ -3,25 +3,105 @@
 
 #include "base/log.h"
 #include "node/docker/internal.h"
+#include "node/http/site.h"
+#include "node/task/docker_socket.h"
+
+#include <openssl/ssl.h>
+
+enum {
+    LOOK_MS = 1000, /* for a certificate, until the machine is a member */
+    AGAIN_MS = 60000,
+};
+
+/* The token in it is what counts. */
+static int accept_any_issuer(int verified, X509_STORE_CTX *chain)
+{
+    (void)verified;
+    (void)chain;
+    return 1;
+}
+
+static struct ssl_st *new_tls(void *arg)
+{
+    const struct docker *docker = arg;
+    SSL *tls = site_new_tls(docker->site);
+    check(tls && SSL_set_min_proto_version(tls, TLS1_3_VERSION) == 1);
+    SSL_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, accept_any_issuer);
+    SSL_set_num_tickets(tls, 0);
+    return tls;
+}
+
+char *docker_client_token(const struct http_request *r)
+{
+    const X509 *cert = http_tls(r) ? SSL_get0_peer_certificate(http_tls(r)) : NULL;
+    char token[256] = "";
+    if (cert)
+        X509_NAME_get_text_by_NID(X509_get_subject_name(cert), NID_description, token,
+                                  sizeof(token));
+    return str_copy(token);
+}
+
+static int listen_at(struct docker *docker, const char *address, bool tls, struct err *err)
+{
+    struct http_config config = {.loop = &docker->daemon->loop,
+                                 .listen = address,
+                                 .new_tls = tls ? new_tls : NULL,
+                                 .is_upload = docker_is_upload,
+                                 .on_request = docker_on_request,
+                                 .flat_errors = true,
+                                 .arg = docker};
+    return http_start(&config, tls ? &docker->port : &docker->socket, err);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct docker *docker = timer->data;
+    struct err err;
+    if (!site_is_ready(docker->site))
+        return;
+    uv_timer_stop(timer);
+    if (listen_at(docker, docker->daemon->options.docker_tls, true, &err) == 0)
+        return;
+    log_warn("docker", "--docker-tls: %s; trying again in a minute", err.msg);
+    uv_timer_start(timer, on_timer, AGAIN_MS, LOOK_MS);
+}
+
+static int open_port(struct docker *docker, struct err *err)
+{
+    const struct node_options *o = &docker->daemon->options;
+    /* With the names of the HTTP API, both share one certificate. */
+    bool shared = o->http && !str_equal(o->http, "off") && !http_is_local_address(o->http);
+    if (str_starts(o->docker_tls, "unix:") || http_check_address(o->docker_tls, err) < 0)
+        return err_set(err, ERR_INVALID, "--docker-tls: expected an address like 0.0.0.0:2376");
+    if (site_new(docker->daemon, shared ? o->http : "0.0.0.0:0", &docker->site, err) < 0)
+        return err->code;
+    site_use_members(docker->site);
+    uv_timer_start(&docker->timer, on_timer, 0, LOOK_MS);
+    return 0;
+}
+
+/* With "--run /run" our socket would take the place of Docker's. */
+static int open_socket(struct docker *docker, struct err *err)
+{
+    cleanup_free char *path = docker_socket_path(docker->daemon->run_dir);
+    cleanup_free char *address = str_printf("unix:%s", path);
+    if (str_equal(path, "/run/docker.sock"))
+        return err_set(err, ERR_EXISTS, "%s is Docker's: give --run a folder of its own", path);
+    return listen_at(docker, address, false, err);
+}
 
 int docker_start(struct daemon *d, struct err *err)
 {
     struct docker *docker = mem_alloc(1, sizeof(*docker));
-    cleanup_free char *listen = str_printf("unix:%s/docker.sock", d->run_dir);
-    struct http_config config = {.loop = &d->loop,
-                                 .listen = listen,
-                                 .is_upload = docker_is_upload,
-                                 .on_request = docker_on_request,
-                                 .flat_errors = true,
-                                 .patience_ms = 3600 * 1000, /* for `docker logs | less` */
-                                 .arg = docker};
     struct err failed;
-    (void)err;
     docker->daemon = d;
     d->docker = docker;
-    if (http_start(&config, &docker->socket, &failed) < 0)
-        log_warn("docker", "Docker's tools cannot call this member: %s", failed.msg);
-    return 0;
+    uv_timer_init(&d->loop, &docker->timer);
+    docker->timer.data = docker;
+    if (open_socket(docker, &failed) < 0 ||
+        docker_socket_relink(d->data_dir, d->run_dir, &failed) < 0)
+        log_warn("docker", "%s", failed.msg);
+    return d->options.docker_tls ? open_port(docker, err) : 0;
 }
 
 void docker_free(struct docker *docker)
@@ -36,5 +116,9 @@ void docker_free(struct docker *docker)
     }
     if (docker->socket)
         http_stop(docker->socket);
-    free(docker);
+    if (docker->port)
+        http_stop(docker->port);
+    if (docker->site)
+        site_free(docker->site);
+    uv_close((uv_handle_t *)&docker->timer, free_closed);
 }

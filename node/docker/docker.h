@@ -3,7 +3,10 @@
  * docker - Docker's Engine API for the whole cluster, at docker.sock in the run folder.
  *
  * It only translates: it reads the state and calls the verbs with its caller's rights. Each noun
- * has a file with a table of routes (request.h). Loop thread.
+ * has a file with a table of routes (request.h).
+ *
+ * Over TLS a client's certificate carries a token of the cluster, which gives it its role, its end
+ * and its revocation. That takes TLS 1.3, where certificates are encrypted. Loop thread.
  */
 #ifndef WHERRY_NODE_DOCKER_DOCKER_H
 #define WHERRY_NODE_DOCKER_DOCKER_H

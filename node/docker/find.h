@@ -16,11 +16,11 @@
 
 struct docker_container {
     char id[DOCKER_ID_TEXT];
-    char name[256];   /* without the slash */
-    char node[64];    /* with @local, what the verbs about containers take */
-    char local[40];   /* "t42", "c-cache" */
-    struct task task; /* zeroed for a machine's own */
-    struct spec spec; /* of a machine's own: image, options.tty and options.stdin_open at most */
+    char name[256];             /* without the slash */
+    char node[64];              /* with @local, what the verbs about containers take */
+    char local[40];             /* "t42", "c-cache" */
+    struct task task;           /* zeroed for a machine's own */
+    struct spec spec;           /* of a machine's own: only the image */
     struct container_info info; /* what its member said to docker_list(); else state is NULL */
 };
 

@@ -10,11 +10,17 @@
 struct docker {
     struct daemon *daemon;
     struct http *socket;
+    struct http *port; /* NULL until this member has a certificate */
+    struct site *site; /* NULL: no port is wanted */
+    uv_timer_t timer;
     struct docker_request *requests;
 };
 
 /* A request without rights. @r may be NULL. */
 struct docker_request *docker_request_new(struct docker *docker, struct http_request *r);
+
+/* The token in the client's certificate, or "". The caller frees it. */
+char *docker_client_token(const struct http_request *r);
 
 /* Drop the calls and timers of @q. */
 void docker_waits_cancel(struct docker_request *q);

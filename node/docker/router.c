@@ -119,12 +119,34 @@ static void on_fresh(struct docker_request *q, const struct err *err, const void
         handle(q);
 }
 
+/* The verbs have checked the token, and have slowed down who guesses. */
+static void on_admitted(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    cleanup_free char *token = steal(&q->caller.secret);
+    struct err why;
+    (void)reply;
+    (void)arg;
+    if (err && err->code == ERR_DENIED)
+        docker_refuse(q, 403,
+                      "this certificate is unknown, expired or revoked: 'wherry docker cert' makes "
+                      "a new one");
+    else if (err || caller_from_token(q->daemon->store, token, daemon_now_ms(q->daemon), &q->caller,
+                                      &why) < 0)
+        docker_fail(q, err ? err : &why);
+    else
+        handle(q);
+}
+
 static void admit(struct docker_request *q)
 {
     const struct daemon *d = q->daemon;
     q->caller.trusted = http_is_local(q->http);
+    q->caller.secret = q->caller.trusted ? NULL : docker_client_token(q->http);
     if (d->stopping)
         docker_refuse(q, 503, "this member is stopping");
+    else if (!q->caller.trusted)
+        docker_call(q, "cluster.inspect", NULL, on_admitted, NULL);
     else if ((q->route->flags & DOCKER_ANYTIME) || (d->waiters && !consensus_leader(d->consensus)))
         handle(q);
     else /* for its read barrier */

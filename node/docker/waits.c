@@ -63,8 +63,12 @@ void docker_waits_cancel(struct docker_request *q)
 static void on_due(uv_timer_t *timer)
 {
     struct docker_wait *w = timer->data;
+    struct docker_request *q = w->request;
     wait_close(w);
-    if (w->step)
+    if (q->caller.token.id != 0 &&
+        !caller_is_valid(q->daemon->store, &q->caller, daemon_now_ms(q->daemon)))
+        docker_abort(q);
+    else if (w->step)
         w->step(w->request);
     else if (w->err.code != 0)
         w->cb(w->request, &w->err, NULL, w->arg);

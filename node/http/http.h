@@ -93,6 +93,8 @@ const char *http_key(const struct http_request *r);
 bool http_is_browser(const struct http_request *r);
 /* The client's address, "10.0.0.7"; "" of a unix socket. */
 const char *http_source(const struct http_request *r);
+/* Its TLS session, in on_request; NULL: it has none. */
+const struct ssl_st *http_tls(const struct http_request *r);
 /* It came over a unix socket, whose owner and group are the check. */
 bool http_is_local(const struct http_request *r);
 

@@ -80,3 +80,8 @@ bool http_is_local(const struct http_request *r)
 {
     return r->local;
 }
+
+const struct ssl_st *http_tls(const struct http_request *r)
+{
+    return r->connection ? r->connection->tls : NULL;
+}

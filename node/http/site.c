@@ -32,6 +32,7 @@ struct site {
     char *chain; /* that @tls shows */
     int64_t next_look_ms;
     bool warned;
+    bool members_only;
 };
 
 /* --- names --------------------------------------------------------------------------------- */
@@ -228,10 +229,16 @@ static void refresh(struct site *site)
     if (clock_boot_ms() < site->next_look_ms)
         return;
     site->next_look_ms = clock_boot_ms() + LOOK_MS;
-    int rv = site->daemon->options.http_cert ? show_users(site, &err) : show_members(site, &err);
+    int rv = site->daemon->options.http_cert && !site->members_only ? show_users(site, &err)
+                                                                    : show_members(site, &err);
     if (rv < 0 && !site->warned)
         log_warn("http", "%s; the last good certificate stays in use", err.msg);
     site->warned = rv < 0;
+}
+
+void site_use_members(struct site *site)
+{
+    site->members_only = true;
 }
 
 bool site_has_tls(const struct site *site)

@@ -26,6 +26,9 @@ void site_free(struct site *site);
 /* True when @name is one of ours, in any case. */
 bool site_has_name(const struct site *site, const char *name);
 
+/* Show the member's certificate even when the user gave one. */
+void site_use_members(struct site *site);
+
 /* True when it speaks TLS: with the user's certificate, or where other machines reach it. */
 bool site_has_tls(const struct site *site);
 

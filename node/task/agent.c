@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/shorten.h"
 #include "node/base/daemon.h"
+#include "node/task/docker_socket.h"
 #include "node/task/hooks.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
@@ -584,7 +585,8 @@ void agent_on_removed(struct agent *a, const struct err *err)
 void agent_adopt(struct agent *a, const struct container_state *state)
 {
     /* They may have changed meanwhile. */
-    a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec);
+    a->files_due = a->spec.configs_n + a->spec.secrets_n > 0 || task_files_are_live(&a->spec) ||
+                   docker_socket_is_wanted(&a->spec);
     a->known = true;
     a->ready &= state->run <= a->run && state->status != CONTAINER_RUNNING;
     if (state->run > a->run)

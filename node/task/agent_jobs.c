@@ -8,6 +8,7 @@
 #include "node/base/job.h"
 #include "node/task/agent.h"
 #include "node/task/container_of.h"
+#include "node/task/docker_socket.h"
 #include "node/task/image_check.h"
 #include "node/task/kept_logs.h"
 #include "node/task/parts.h"
@@ -297,10 +298,8 @@ static int prepare_mounts(struct agent_job *job, char **paths)
         } else if (m->kind == MOUNT_VOLUME) {
             cleanup_free char *name = volume_name(job, m, i);
             rv = prepare_volume(job, i, name, &paths[i]);
-        } else if (str_ends(m->source, "/docker.sock") && !file_exists(m->source)) {
-            /* Published files take Docker for granted, mostly for an extra. */
-            log_warn("node", "%s runs without %s: there is no Docker here", job->id, m->source);
-            paths[i] = str_copy("");
+        } else if (docker_socket_serves(job->run_dir, m)) {
+            paths[i] = docker_socket_path(job->run_dir);
         } else if (m->create_source) {
             rv = make_source(m->source, &job->err);
         }
@@ -419,6 +418,9 @@ static void work_files(void *arg)
     const char *signal = str_or_empty(job->spec.on_change);
     int number = *signal ? container_signal_number(signal) : 0;
     bool changed;
+    struct err err;
+    if (docker_socket_remount(job->runtime, job->run_dir, job->id, &job->spec, &err) < 0)
+        log_warn("node", "%s needs a restart to reach Docker's API: %s", job->id, err.msg);
     if (task_files_prepare(&job->beside, &job->err) == 0 && place_files(job, &changed) == 0 &&
         (task_files_note(&job->beside) || changed) && number > 0)
         container_signal(job->runtime, job->id, number, &job->err);

@@ -238,6 +238,8 @@ static const struct verb verbs[] = {
     VERB("container.act", change_solo_act, container_create_reply, api_container_act, VERB_FRESH),
     VERB("container.idle", container_request, container_idle_reply, api_container_idle,
          VERB_CONTAINER),
+    VERB("docker.link", docker_link_request, empty, api_docker_link, VERB_ANYTIME | VERB_LOCAL),
+    VERB("docker.inspect", empty, docker_access, api_docker_inspect, 0),
     VERB("volume.list", volume_request, volume_list_reply, api_volume_list, VERB_CONTAINER),
     VERB("volume.inspect", volume_request, volume_list_reply, api_volume_inspect, VERB_CONTAINER),
     VERB("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER | VERB_CATCH_UP),

@@ -110,6 +110,7 @@ void api_clean_uploads(struct daemon *d);
     X(container_commit) X(container_checkpoint) X(container_job) \
     X(container_create) X(container_start) X(container_stop)     \
     X(container_remove) X(container_idle) X(container_act)       \
+    X(docker_link) X(docker_inspect)                             \
     X(volume_list) X(volume_inspect) X(volume_create)            \
     X(volume_remove) X(volume_prune)                             \
     X(volume_pack) X(volume_unpack) X(volume_home)               \

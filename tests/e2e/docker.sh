@@ -63,6 +63,71 @@ test_case "disconnect" eval 'd network disconnect back web && soon "bad address"
 test_case "another container's network" prints '^0$' eval "d wait \$(d run -d --network container:web $image wget -qO- http://127.0.0.1/starts)"
 test_case "wherry's stop and rm" eval 'w 2 container stop own && prints "^exited 7" state own && w 2 container rm own'
 
+# --- Compose --------------------------------------------------------------------------------------
+
+file=$(compose shop <<YAML
+services:
+  db:
+    image: $image
+    command: [sh, -c, '$serve']
+    labels: {wherry.node: n2}
+    environment: [VERSION]
+    ports: ["8082:80"]
+    volumes: [/www, "data:/data"]
+    networks: [default, inner]
+    healthcheck: {test: [CMD, test, -e, /www/starts], interval: 1s, retries: 100}
+  app:
+    image: $image
+    container_name: app
+    command: [sh, -c, '$serve']
+    volumes: [".:/project:ro"]
+    networks: [inner]
+    depends_on: {db: {condition: service_healthy}}
+networks: {inner: {}}
+volumes: {data: {}}
+YAML
+)
+test_case "compose up" dc up -d
+test_case "ps" prints "shop.db.1.*healthy" dc ps
+test_case "a service by its name" soon '^x$' inside app wget -qO- http://db/starts
+test_case "a folder keeps a container on the called member" prints '^app$' d ps -f label=wherry.node=n1 --format '{{.Names}}'
+test_case "a change keeps port and anonymous volume" eval 'VERSION=2 dc up -d && soon "^xx$" page 8082'
+test_case "down" dc down -v
+test_case "leaves nothing" not prints 'shop|[0-9a-f]{64}' eval 'd ps -a; d network ls; d volume ls'
+
+# --- the socket in a container, at another path, and TLS ------------------------------------------
+
+file=$(compose tools <<YAML
+services:
+  agent:
+    image: $image
+    pull_policy: never
+    command: [sh, -c, '$serve']
+    volumes: ["$LAB_RUN/none/docker.sock:/docker.sock:ro"]
+    deploy: {placement: {constraints: [node.hostname == n1]}}
+YAML
+)
+mounted() { curl -fsS -m 10 --unix-socket "/proc/$(d inspect -f '{{.State.Pid}}' tools.agent.1)/root/docker.sock" http://docker/containers/json; }
+remote() { DOCKER_HOST=tcp://$PREFIX.1:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$LAB_RUN/viewer d "$@"; }
+link=$LAB_RUN/link.sock
+test_case "a service mounts the socket" w 1 deploy -f "$file"
+test_case "and sees the cluster" soon '"/tools_agent.1' mounted
+test_case "a task is not stopped by hand" says "wherry stop tools.agent" d stop tools.agent.1
+test_case "but restarted" eval 'soon "^x$" inside tools.agent cat /www/starts && d restart tools.agent.1 && soon "^xx$" inside tools.agent cat /www/starts'
+test_case "enable spares another socket" says "may be Docker's" w 1 docker enable --path "$LAB_RUN/2/docker.sock"
+test_case "enable" w 1 docker enable --path "$link"
+test_case "a certificate" w 1 docker cert --role viewer --out "$LAB_RUN/viewer" laptop
+daemon_stop 1
+rm "$link"
+daemon_start 1 --docker-tls "$PREFIX.1:2376"
+test_case "the mounted socket outlives the daemon" soon '"/tools_agent.1' mounted
+test_case "so does the link" soon " web$" d -H "unix://$link" ps
+test_case "disable" eval "w 1 docker disable && [ ! -L $link ]"
+test_case "a viewer lists over TLS" soon " web$" remote ps
+test_case "and may not stop" soon "admin" remote stop web
+test_case "no answer without a certificate" not curl -sS -m 20 --cacert "$LAB_RUN/viewer/ca.pem" "https://$PREFIX.1:2376/_ping"
+test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
+
 # --- a member's reboot ----------------------------------------------------------------------------
 
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null

@@ -198,7 +198,7 @@ test_case "an unknown service" says "no service 'ap' in" w 1 deploy -f "$file" -
 test_case "--service does not prune" says 'would remove all other' w 1 deploy -f "$file" --service app --prune
 test_case "one service is deployed" w 1 deploy -f "$file" --service app
 test_case "with what it needs" [ "$(w 1 ls -q | grep ^part | sort | xargs)" = "part.app part.cache part.db" ]
-test_case "a missing socket of Docker is left out" w 1 exec part.db test ! -e /var/run/docker.sock
+test_case "a missing socket of Docker is the member's" w 1 exec part.db test -S /var/run/docker.sock
 test_case "and not created" [ ! -e "$LAB_RUN/docker.sock" ]
 w 1 rm part >/dev/null
 

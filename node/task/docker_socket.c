@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/docker_socket.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "runtime/run/root.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+char *docker_socket_path(const char *run_dir)
+{
+    cleanup_free char *real = realpath(run_dir, NULL);
+    return str_printf("%s/docker.sock", real ? real : run_dir);
+}
+
+static bool is_link_to(const char *path, const char *socket)
+{
+    char target[PATH_MAX] = "";
+    return readlink(path, target, sizeof(target) - 1) > 0 && str_equal(target, socket);
+}
+
+static int make_link(const char *path, const char *socket, struct err *err)
+{
+    if (*path != '/')
+        return err_set(err, ERR_INVALID, "'%.150s' is not an absolute path", path);
+    if (is_link_to(path, socket) || symlink(socket, path) == 0)
+        return 0;
+    if (errno != EEXIST)
+        return err_errno(err, errno, "make the link %s", path);
+    return err_set(
+        err, ERR_EXISTS,
+        "%s exists, and may be Docker's: remove Docker first, or set DOCKER_HOST=unix://%s", path,
+        socket);
+}
+
+int docker_socket_link(const char *data_dir, const char *run_dir, const char *path, struct err *err)
+{
+    cleanup_free char *socket = docker_socket_path(run_dir);
+    cleanup_free char *note = str_printf("%s/docker-link", data_dir);
+    cleanup_buf struct buf before = BUF_INIT;
+    file_read(note, PATH_MAX, &before, NULL);
+    if (*path && make_link(path, socket, err) < 0)
+        return err->code;
+    if (before.len > 0 && !str_equal(before.data, path) && is_link_to(before.data, socket))
+        unlink(before.data);
+    if (!*path)
+        return unlink(note) == 0 ? file_sync_parent(note, err) : 0;
+    /* Again: /run and /var/run are two names of one folder. */
+    return make_link(path, socket, err) < 0 ? err->code
+                                            : file_write(note, path, strlen(path), 0644, err);
+}
+
+int docker_socket_relink(const char *data_dir, const char *run_dir, struct err *err)
+{
+    cleanup_free char *socket = docker_socket_path(run_dir);
+    cleanup_free char *note = str_printf("%s/docker-link", data_dir);
+    cleanup_buf struct buf path = BUF_INIT;
+    file_read(note, PATH_MAX, &path, NULL);
+    return path.len > 0 ? make_link(path.data, socket, err) : 0;
+}
+
+static bool names_socket(const struct mount_spec *mount)
+{
+    return mount->kind == MOUNT_BIND && !mount_travels(mount) &&
+           str_ends(mount->source, "/docker.sock");
+}
+
+bool docker_socket_is_wanted(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (names_socket(&spec->mounts[i]))
+            return true;
+    return false;
+}
+
+bool docker_socket_serves(const char *run_dir, const struct mount_spec *mount)
+{
+    if (!names_socket(mount))
+        return false;
+    cleanup_free char *socket = docker_socket_path(run_dir);
+    cleanup_free char *real = realpath(mount->source, NULL);
+    return !real || str_equal(real, socket);
+}
+
+/* In a child, since threads cannot change their mount namespace. Returns an errno. Only a socket
+ * that was mounted and has been deleted is replaced. */
+static int replace(const struct container_root *root, const char *socket, const char *target)
+{
+    struct stat old;
+    int tree = open_tree(AT_FDCWD, socket, OPEN_TREE_CLONE);
+    if (tree < 0 || setns(openat(root->process_fd, "ns/mnt", O_RDONLY), CLONE_NEWNS) < 0)
+        return errno;
+    if (lstat(target, &old) < 0 || !S_ISSOCK(old.st_mode) || old.st_nlink > 0)
+        return 0;
+    if (umount2(target, MNT_DETACH | UMOUNT_NOFOLLOW) < 0 ||
+        move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH) < 0)
+        return errno;
+    return 0;
+}
+
+int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
+                          const struct spec *spec, struct err *err)
+{
+    cleanup_free char *socket = docker_socket_path(run_dir);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        struct container_root root = CONTAINER_ROOT_NONE;
+        int status = 0;
+        if (!docker_socket_serves(run_dir, &spec->mounts[i]) ||
+            container_root_find(rt, id, &root, NULL) < 0)
+            continue;
+        pid_t pid = fork();
+        if (pid == 0)
+            _exit(root.apart ? ENOTSUP : replace(&root, socket, spec->mounts[i].target));
+        int failure = pid < 0 || TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0
+                          ? errno
+                          : WEXITSTATUS(status);
+        container_root_release(&root);
+        if (failure != 0)
+            return err_errno(err, failure, "mount %s again", spec->mounts[i].target);
+    }
+    return 0;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * docker_socket - this member's docker.sock where tools look for Docker's: as a link on the
+ * machine, and mounted in containers. A real Docker's socket is never replaced. Blocking; any
+ * thread.
+ */
+#ifndef WHERRY_NODE_TASK_DOCKER_SOCKET_H
+#define WHERRY_NODE_TASK_DOCKER_SOCKET_H
+
+#include "store/model.h"
+
+struct runtime;
+
+/* The socket's absolute path. The caller frees it. */
+char *docker_socket_path(const char *run_dir);
+
+/* Put the link at @path, or nowhere if that is "", and remember it. ERR_EXISTS: something is there.
+ */
+int docker_socket_link(const char *data_dir, const char *run_dir, const char *path,
+                       struct err *err);
+
+/* Make the remembered link again, as after a reboot. */
+int docker_socket_relink(const char *data_dir, const char *run_dir, struct err *err);
+
+/* True when @spec mounts a docker.sock. Pure. */
+bool docker_socket_is_wanted(const struct spec *spec);
+
+/* True when @mount gets our socket: it names that, or a docker.sock that is not there. */
+bool docker_socket_serves(const char *run_dir, const struct mount_spec *mount);
+
+/* A mount keeps the socket of the daemon that made it. Give the running container @id the present
+ * one. */
+int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
+                          const struct spec *spec, struct err *err);
+
+#endif
