@@ -195,14 +195,24 @@ const char *docker_familiar(const char *name)
     return official ? name + strlen("library/") : name;
 }
 
+/* A push keeps the digest, so every tag stands for a name by digest as well. */
+static char *shown_name(const struct image_copy *copy, bool as_tag)
+{
+    const char *name = docker_familiar(copy->info.name);
+    if (!docker_is_tag(copy))
+        return !as_tag && *name && !str_starts(name, "wherry.invalid/") ? str_copy(name) : NULL;
+    int len = (int)(basename(name) - name) + (int)strcspn(basename(name), ":");
+    return as_tag ? str_copy(name) : str_printf("%.*s@%s", len, name, copy->info.digest);
+}
+
 json_t *docker_catalog_names(const struct docker_catalog *c, const char *digest, bool tags)
 {
     json_t *names = json_array();
     for (size_t i = 0; i < c->copies_n; i++) {
         const struct image_copy *copy = &c->copies[i];
-        const char *name = docker_familiar(copy->info.name);
-        bool by_digest = strchr(name, '@') && !str_starts(name, "wherry.invalid/");
-        if (!str_equal(copy->info.digest, digest) || !(tags ? docker_is_tag(copy) : by_digest))
+        cleanup_free char *name =
+            str_equal(copy->info.digest, digest) ? shown_name(copy, tags) : NULL;
+        if (!name)
             continue;
         size_t at = 0;
         while (at < json_array_size(names) &&

@@ -67,6 +67,7 @@ logins() {
 test_case "push takes the client's login" logins
 pulls() {
     d rmi "$remote" && d pull "$remote" | grep 'Downloaded newer' && d pull "$remote" | grep 'up to date' &&
+        field "$remote" '{{.RepoDigests}}' | grep "$registry/shop@sha256:" &&
         says . d pull "$registry/none" && d rmi "$remote" &&
         curl -sS --unix-socket "$LAB_RUN/1/docker.sock" "http://localhost/distribution/$remote/json" \
             -H "X-Registry-Auth: $(base64 <<<'{"username":"ann","password":"secret"}')" | grep "$(digest_on 1 shop:1)"
