@@ -17,6 +17,7 @@ struct waiter {
 struct waiters {
     uv_timer_t timer;
     struct waiter *list;
+    int count;
 };
 
 enum {
@@ -33,6 +34,7 @@ static void ask_all(struct waiters *w, bool last)
         next = list->next;
         if (list->poll(list->arg, last || now >= list->deadline_ms)) {
             free(list);
+            w->count--;
         } else {
             list->next = w->list;
             w->list = list;
@@ -77,8 +79,14 @@ void waiters_add(struct waiters *w, int64_t wait_ms, waiter_poll poll, void *arg
     waiter->arg = arg;
     waiter->next = w->list;
     w->list = waiter;
+    w->count++;
     if (!uv_is_active((uv_handle_t *)&w->timer))
         uv_timer_start(&w->timer, on_timer, POLL_MS, POLL_MS);
+}
+
+int waiters_count(const struct waiters *w)
+{
+    return w->count;
 }
 
 void waiters_wake(struct waiters *w)

@@ -32,6 +32,9 @@ void waiters_free(struct waiters *w);
 /* Ask @poll now, and if it is not done for at most @wait_ms (capped at WAIT_MAX_MS). */
 void waiters_add(struct waiters *w, int64_t wait_ms, waiter_poll poll, void *arg);
 
+/* How many wait. */
+int waiters_count(const struct waiters *w);
+
 /* Something may have changed: ask all. */
 void waiters_wake(struct waiters *w);
 

@@ -15,6 +15,8 @@ enum {
     FORWARD_MS = 30000,       /* for the reply of another member */
     FORWARD_EXTRA_MS = 10000, /* … beyond what that one waits itself */
     LOOK_MS = 100,            /* between two runs for one caller */
+    LOOK_EACH_MS = 5,         /* … or so long for each caller, when many wait */
+    LOOK_MAX_MS = 500,
 };
 
 /* A call that waits for something. */
@@ -24,7 +26,8 @@ struct wait {
     bool running; /* a job is under way */
     bool fresh;   /* … has ended since we last looked */
     bool over;    /* the caller was answered */
-    int64_t next_ms;
+    int64_t looked_ms;
+    int64_t looked_index; /* of the state */
 };
 
 static bool init_work(struct container_work *w, struct api_call *c, const void *request,
@@ -99,6 +102,21 @@ static void on_looked(void *arg)
         waiters_wake(w->daemon->session->asking);
 }
 
+static int64_t index_of(const struct daemon *d)
+{
+    return d->store ? store_index(d->store) : 0;
+}
+
+/* A change of the state may be the container's end, and its log is removed soon after. */
+static int64_t pause_ms(const struct wait *w)
+{
+    const struct daemon *d = w->daemon;
+    if (!d->session->asking || index_of(d) != w->looked_index)
+        return LOOK_MS;
+    int64_t ms = (int64_t)waiters_count(d->session->asking) * LOOK_EACH_MS;
+    return ms < LOOK_MS ? LOOK_MS : ms < LOOK_MAX_MS ? ms : LOOK_MAX_MS;
+}
+
 static bool poll_wait(void *arg, bool last)
 {
     struct wait *w = arg;
@@ -111,9 +129,10 @@ static bool poll_wait(void *arg, bool last)
         return true;
     }
     if (!w->fresh) {
-        if (!w->running && (last || clock_boot_ms() >= w->next_ms)) {
+        if (!w->running && (last || clock_boot_ms() >= w->looked_ms + pause_ms(w))) {
             w->running = true;
-            w->next_ms = clock_boot_ms() + LOOK_MS;
+            w->looked_ms = clock_boot_ms();
+            w->looked_index = index_of(w->daemon);
             jobs_run(w->daemon->call_jobs, on_look, on_looked, w);
         }
         return false; /* asked again when it has looked */

@@ -161,6 +161,24 @@ static void read_started(const char *dir, struct container_state *state)
     state->started_ms = started;
 }
 
+pid_t container_first_process(const struct runtime *rt, const char *id, int64_t *ret_run)
+{
+    if (!container_record_id_ok(id) || !has_shim(rt, id))
+        return 0;
+    cleanup_free char *dir = container_state_dir(rt, id);
+    struct container_state state = {.run = run_of_this_boot(rt, id)};
+    read_started(dir, &state);
+    *ret_run = state.run;
+    return state.pid;
+}
+
+bool container_run_has_ended(const struct runtime *rt, const char *id, int64_t run)
+{
+    cleanup_free char *dir = container_state_dir(rt, id);
+    struct container_state state = {0};
+    return read_exit(dir, 0, &state) && state.run >= run;
+}
+
 /* So far, of a run that goes on (memory.txt and cgroup-v2.rst of the kernel: "oom_kill"). */
 static int64_t count_oom_kills(const struct runtime *rt, const char *id)
 {

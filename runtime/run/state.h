@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct err;
 struct runtime;
@@ -27,5 +28,12 @@ int64_t container_stop_due(const char *dir, int64_t run);
 
 /* At the opening of the runtime: finish removals and creations that a crash cut short. */
 void container_sweep(struct runtime *rt);
+
+/* The first process of container @id and its run, or 0 when it does not run. Cheaper than
+ * container_state(). */
+pid_t container_first_process(const struct runtime *rt, const char *id, int64_t *ret_run);
+
+/* True when @run has ended: the number of its first process may be another's by now. */
+bool container_run_has_ended(const struct runtime *rt, const char *id, int64_t run);
 
 #endif

@@ -8,6 +8,7 @@
 #include "runtime/base/vm_frame.h"
 #include "runtime/run/container.h"
 #include "runtime/run/guest.h"
+#include "runtime/run/state.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -262,23 +263,18 @@ int container_stats(struct runtime *rt, const char *id, struct container_stats *
 {
     struct container_state state;
     struct container_stats stats = {0};
+    pid_t pid = container_first_process(rt, id, &stats.run);
+    if (pid > 0) {
+        cleanup_free char *group = container_group(rt, id);
+        stats.time_ns = clock_mono_ns();
+        stats_read_group(rt, group, &stats);
+        read_guest(rt, id, &stats);
+        read_network(pid, &stats);
+    }
+    if (pid > 0 && !container_run_has_ended(rt, id, stats.run)) {
+        *ret = stats;
+        return 0;
+    }
     int rv = container_state(rt, id, &state, err);
-    if (rv < 0)
-        return rv;
-    if (state.status != CONTAINER_RUNNING || state.pid <= 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
-    cleanup_free char *group = container_group(rt, id);
-    stats.time_ns = clock_mono_ns();
-    stats.run = state.run;
-    stats_read_group(rt, group, &stats);
-    read_guest(rt, id, &stats);
-    read_network(state.pid, &stats);
-    /* It may have ended meanwhile, and its number be another's. */
-    struct container_state after;
-    if ((rv = container_state(rt, id, &after, err)) < 0)
-        return rv;
-    if (after.status != CONTAINER_RUNNING || after.pid != state.pid)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
-    *ret = stats;
-    return 0;
+    return rv < 0 ? rv : err_set(err, ERR_NOTFOUND, "container %s does not run", id);
 }
