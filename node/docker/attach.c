@@ -35,7 +35,7 @@ static void on_attached(struct docker_request *q, const struct err *err, const v
     if (err)
         return docker_fail(q, err);
     bool tty = started->tty || spec->options.tty;
-    bool once = q->container->task.id == 0 && !tty;
+    bool once = spec->solo.stdin_once && !tty;
     struct docker_relay relay = {.tty = tty,
                                  .input = docker_flag(q, "stdin") &&
                                           (started->has_input || spec->options.stdin_open),

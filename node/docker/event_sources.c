@@ -136,7 +136,10 @@ static void compare_service(const struct comparison *c, const struct service *s)
 {
     cleanup_free char *name = str_printf("%s_%s", s->stack, s->name);
     json_t *note = note_of(c, "service", s->id, s->stack);
-    compare_row(c, note, s->id, s->modified_index, NULL, name);
+    if (spec_is_solo(&s->spec))
+        set(note, "index", s->modified_index);
+    else
+        compare_row(c, note, s->id, s->modified_index, NULL, name);
 }
 
 static void compare_tables(const struct comparison *c, struct store *store)

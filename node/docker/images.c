@@ -92,43 +92,24 @@ static bool read_bound(struct docker_request *q, const char *key, int64_t *ret_n
     return !name || copy;
 }
 
-/* A time, a date, or an age such as "1h30m". */
-static bool parse_until(const char *text, int64_t *ret_ns)
-{
-    cleanup_free char *midnight = str_printf("%sT00:00:00Z", text);
-    double seconds = 0;
-    if (docker_parse_time(text, ret_ns) || docker_parse_time(midnight, ret_ns))
-        return true;
-    for (char *unit; *text; text = unit + 1) {
-        double n = strtod(text, &unit);
-        if (unit == text || !*unit || !strchr("hms", *unit))
-            return false;
-        seconds += n * (*unit == 'h' ? 3600 : *unit == 'm' ? 60 : 1);
-    }
-    if (!(seconds >= 0 && seconds < INT32_MAX))
-        return false;
-    *ret_ns = (clock_wall_ms() - (int64_t)(seconds * 1000)) * 1000000;
-    return true;
-}
-
 json_t *docker_images_of(struct docker_request *q)
 {
     const struct docker_catalog *c = q->state;
-    int64_t since_ns = -1, before_ns = INT64_MAX, until_ns = INT64_MAX;
-    const char *until = filter_value(q, "until");
+    int64_t since_ns = -1, before_ns = INT64_MAX, until_ms;
+    struct err err;
     if (!read_bound(q, "since", &since_ns) || !read_bound(q, "before", &before_ns))
         return NULL;
-    if (until && !parse_until(until, &until_ns)) {
-        docker_refuse(q, 400, "invalid filter 'until=%s': give a time, or an age such as 24h",
-                      until);
+    if (docker_filter_until(q->filters, clock_wall_ms(), &until_ms, &err) < 0) {
+        docker_fail(q, &err);
         return NULL;
     }
     json_t *list = json_array();
     for (size_t i = 0; i < c->copies_n; i++) {
         const struct image_record *r = &c->copies[i].details;
         int64_t ns = created_ns(r->created);
-        json_t *one =
-            r->os && ns > since_ns && ns < before_ns && ns < until_ns ? summary_of(q, r) : NULL;
+        json_t *one = r->os && ns > since_ns && ns < before_ns && ns / 1000000 < until_ms
+                          ? summary_of(q, r)
+                          : NULL;
         size_t at = 0;
         if (!one)
             continue;
