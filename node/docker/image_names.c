@@ -5,6 +5,7 @@
 #include "node/docker/images.h"
 #include "node/docker/routes.h"
 #include "runtime/image/image.h"
+#include "store/pushed.h"
 
 static void tagged(struct docker_request *q)
 {
@@ -156,6 +157,15 @@ static void remove_chosen(struct docker_request *q)
     report(q);
 }
 
+/* True when the cluster's registry lists the name of @copy. Clients clean up after a push, and must
+ * not delete what they pushed. */
+static bool is_pushed(const struct docker_request *q, const struct image_copy *copy)
+{
+    cleanup_of(pushed) struct pushed row = {0};
+    return !q->daemon->waiters ||
+           store_find(q->daemon->store, TABLE_PUSHED, copy->info.name, &row) == 0;
+}
+
 static void remove_found(struct docker_request *q)
 {
     struct docker_catalog *c = q->state;
@@ -176,6 +186,16 @@ static void remove_found(struct docker_request *q)
         c->copies[i].chosen = named && str_equal(c->copies[i].info.name, name);
     if (!named || !stays(c, found->info.digest, true))
         choose_image(c, found->info.digest);
+    bool any = false;
+    for (size_t i = 0; i < c->copies_n; i++) {
+        c->copies[i].chosen = c->copies[i].chosen && !is_pushed(q, &c->copies[i]);
+        any |= c->copies[i].chosen;
+    }
+    if (!any || (named && !found->chosen))
+        return docker_refuse(
+            q, 409,
+            "conflict: %s is in the cluster's registry: 'wherry image rm --pushed' removes it",
+            q->name);
     bool may_force = json_array_size(tags) > 0;
     for (size_t i = 0; i < c->copies_n && !(force && may_force); i++) {
         const struct image_copy *copy = &c->copies[i];
@@ -194,11 +214,13 @@ static void remove_image(struct docker_request *q)
     docker_catalog_list(q, remove_found);
 }
 
-static bool is_needed(const struct docker_catalog *c, const char *digest)
+static bool is_needed(const struct docker_request *q, const char *digest)
 {
+    const struct docker_catalog *c = q->state;
     for (size_t i = 0; i < c->copies_n; i++) {
         const struct image_info *info = &c->copies[i].info;
-        if (str_equal(info->digest, digest) && (info->kept || info->containers > 0))
+        if (str_equal(info->digest, digest) &&
+            (info->kept || info->containers > 0 || is_pushed(q, &c->copies[i])))
             return true;
     }
     return false;
@@ -211,7 +233,7 @@ static void prune_described(struct docker_request *q)
         return;
     for (size_t i = 0; i < json_array_size(images); i++) {
         const char *digest = docker_string(json_array_get(images, i), "Id");
-        if (!is_needed(q->state, digest))
+        if (!is_needed(q, digest))
             choose_image(q->state, digest);
     }
     remove_chosen(q);

@@ -90,5 +90,9 @@ prunes() {
         wait_for 20 "only what is used" is $box eval 'd image prune -af >&2; listed' && d builder prune -f | grep -E 'space: [1-9]'
 }
 test_case "prune" prunes
+keeps_pushed() {
+    w 1 push -q -f "$dir/shop.tar" shop:1 && says "cluster's registry" d rmi shop:1 && d image prune -af && is shop:1 listed shop
+}
+test_case "cleaning up leaves what was pushed to the cluster" keeps_pushed
 registry_stop
 finish
