@@ -40,8 +40,9 @@ void docker_container_of(struct daemon *d, const struct task *task, struct docke
         return;
     }
     docker_id(d, "container", task->id, ret->id);
-    snprintf(ret->name, sizeof(ret->name), "%s_%s.%lld.%lld", task->stack, task->service,
-             (long long)task->slot, (long long)task->id);
+    cleanup_free char *service = swarm_service_name(task->stack, task->service, &ret->spec);
+    snprintf(ret->name, sizeof(ret->name), "%s.%lld.%s", service, (long long)task->slot,
+             swarm_id(d, TABLE_TASK, task->id).text);
 }
 
 void docker_container_release(struct docker_container *c)
@@ -66,9 +67,10 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
     json_object_set_new(labels, SOLO_NODE_LABEL, docker_text(c->node));
     if (t->id == 0 || spec_is_solo(&c->spec))
         return labels;
-    json_object_set_new(labels, "com.docker.stack.namespace", docker_text(t->stack));
-    json_object_set_new(labels, "com.docker.swarm.service.name",
-                        json_sprintf("%s_%s", t->stack, t->service));
+    cleanup_free char *service = swarm_service_name(t->stack, t->service, &c->spec);
+    if (str_starts(service, SWARM_LOOSE_STACK "_") || !str_equal(t->stack, SWARM_LOOSE_STACK))
+        json_object_set_new(labels, SWARM_STACK_LABEL, docker_text(t->stack));
+    json_object_set_new(labels, "com.docker.swarm.service.name", docker_text(service));
     json_object_set_new(labels, "com.docker.swarm.task.name", docker_text(c->name));
     label_id(d, labels, "service", t->service_id);
     label_id(d, labels, "task", t->id);

@@ -3,7 +3,7 @@
  * find - the cluster's containers under the ids and names that Docker's clients know.
  *
  *     what it is                            name           kept
- *     a task of a service                   shop_web.2.42  in the state
+ *     a task of a service                   shop_web.2.ID  in the state
  *     made by `docker run`                  as given       in the state: a service with one task
  *     a machine's own (standalone.h)        as given       by its member, which is asked
  *

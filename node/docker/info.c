@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This member and its cluster: `docker info`, `docker swarm`. */
+#include "node/docker/catalog.h"
 #include "node/docker/find.h"
 #include "node/docker/routes.h"
 #include "node/docker/swarm_id.h"
@@ -90,55 +91,56 @@ static json_t *machine_json(struct daemon *d)
     return json;
 }
 
-struct counts {
-    int containers, running, paused, images;
-};
-
-static void answer_info(struct docker_request *q)
+static void answer_info(struct docker_request *q, int containers, int running, int paused)
 {
-    const struct counts *c = q->state;
+    const struct docker_catalog *c = q->state;
+    json_auto_t *images = json_object();
     json_t *json = machine_json(q->daemon);
-    json_object_update_new(json,
-                           json_pack("{si si si si si so}", "Containers", c->containers,
-                                     "ContainersRunning", c->running, "ContainersPaused", c->paused,
-                                     "ContainersStopped", c->containers - c->running - c->paused,
-                                     "Images", c->images, "Swarm", swarm_json(q->daemon)));
+    for (size_t i = 0; i < c->copies_n; i++)
+        json_object_set_new(images, c->copies[i].info.digest, json_true());
+    json_object_update_new(json, json_pack("{si si si si si so}", "Containers", containers,
+                                           "ContainersRunning", running, "ContainersPaused", paused,
+                                           "ContainersStopped", containers - running - paused,
+                                           "Images", (int)json_object_size(images), "Swarm",
+                                           swarm_json(q->daemon)));
     docker_answer(q, 200, json);
 }
 
 static void on_containers(struct docker_request *q, const struct docker_container *all, size_t n)
 {
-    struct counts *c = q->state;
-    *c = (struct counts){.containers = (int)n, .images = c->images};
+    int running = 0, paused = 0;
     for (size_t i = 0; i < n; i++) {
-        c->running += str_equal(all[i].info.state, "running");
-        c->paused += str_equal(all[i].info.state, "paused");
+        running += str_equal(all[i].info.state, "running");
+        paused += str_equal(all[i].info.state, "paused");
     }
-    answer_info(q);
+    answer_info(q, (int)n, running, paused);
 }
 
-static void on_images(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+static void on_images(struct docker_request *q)
 {
-    struct counts *c = q->state;
-    (void)arg;
-    c->images = err ? 0 : (int)((const struct image_list_reply *)reply)->images_n;
     docker_list(q, on_containers);
+}
+
+static void count_from_state(struct docker_request *q)
+{
+    struct task *tasks;
+    size_t n;
+    int containers = 0, running = 0;
+    store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        if (caller_sees(&q->caller, tasks[i].stack)) {
+            containers++;
+            running += tasks[i].state == TASK_RUNNING;
+        }
+    record_free_list(&task_type, tasks, n);
+    answer_info(q, containers, running, 0);
 }
 
 static void info(struct docker_request *q)
 {
-    struct counts *c = docker_state(q, sizeof(*c), NULL);
-    struct task *tasks;
-    size_t n;
-    store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        if (caller_sees(&q->caller, tasks[i].stack)) {
-            c->containers++;
-            c->running += tasks[i].state == TASK_RUNNING;
-        }
-    record_free_list(&task_type, tasks, n);
-    docker_after(q, 0, COUNT_MS, answer_info);
-    docker_call(q, "image.list", NULL, on_images, NULL);
+    docker_catalog_new(q);
+    docker_after(q, 0, COUNT_MS, count_from_state);
+    docker_catalog_list(q, on_images);
 }
 
 /* The state has only the hashes of tokens. Clients print this text in their place. */

@@ -167,8 +167,13 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
 static void prune(struct docker_request *q)
 {
     int64_t until_ms = INT64_MAX;
-    if (!swarm_filters_known(q, "label label!"))
+    struct err err;
+    if (!swarm_filters_known(q, "label label! until"))
         return;
+    if (docker_filter_until(q->filters, daemon_now_ms(q->daemon), &until_ms, &err) < 0) {
+        docker_fail(q, &err);
+        return;
+    }
     struct pruning *p = docker_state(q, sizeof(*p), pruning_release);
     json_auto_t *uses = swarm_uses(q->daemon);
     struct network *rows;

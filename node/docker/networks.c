@@ -22,7 +22,7 @@ bool docker_network_is_builtin(const char *name)
 json_t *docker_row_labels(const struct pair *labels, size_t n, const char *stack)
 {
     json_t *json = json_object();
-    if (stack && !str_equal(stack, SWARM_LOOSE_STACK))
+    if (stack && !str_equal(stack, SWARM_LOOSE_STACK) && !str_equal(stack, SOLO_STACK))
         json_object_set_new(json, SWARM_STACK_LABEL, json_string(stack));
     for (size_t i = 0; i < n; i++)
         if (labels[i].key && !str_starts(labels[i].key, NOTE_PREFIX))

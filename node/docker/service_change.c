@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services, created, updated and removed. A write is a deploy of that one service to its stack. */
 #include "base/digest.h"
+#include "node/acme/jws.h"
 #include "node/docker/routes.h"
 #include "node/docker/swarm_id.h"
 #include "node/docker/swarm_spec.h"
+#include "runtime/image/image_name.h"
 #include "store/spec_change.h"
 
 #include <ctype.h>
@@ -79,6 +81,23 @@ static void on_deployed(struct docker_request *q, const struct err *err, const v
         on_written(q, err, NULL, arg);
 }
 
+/* Tasks are pulled long after the request, by any member, so only the cluster's login serves. */
+static void check_login(struct docker_request *q, const char *image, json_t *warnings)
+{
+    cleanup_of(registry) struct registry row = {0};
+    cleanup_buf struct buf text = BUF_INIT;
+    struct image_ref ref;
+    base64url_decode(str_or_empty(http_header(q->http, "X-Registry-Auth")), &text);
+    json_auto_t *sent = json_loads(str_or_empty(text.data), 0, NULL);
+    if (!*docker_string(sent, "password") || image_ref_parse(image, &ref, NULL) < 0)
+        return;
+    store_find(q->daemon->store, TABLE_REGISTRY, ref.registry, &row);
+    if (!*str_or_empty(row.username))
+        json_array_append_new(warnings, json_sprintf("the client's login is not kept; for private "
+                                                     "images use 'wherry registry login %s' once",
+                                                     ref.registry));
+}
+
 static void deploy(struct docker_request *q, const char *stack_name, const char *service,
                    const struct spec *stored)
 {
@@ -97,6 +116,7 @@ static void deploy(struct docker_request *q, const char *stack_name, const char 
     r.next_revision = stack.revision + 1;
     w->stack_revision = stack.revision;
     w->created = !stored;
+    check_login(q, r.services->spec.image, w->warnings);
     /* A deploy never counts a restart, so --force is a step of its own unless tasks are replaced
      * anyway. */
     struct spec *spec = &r.services->spec, compared = *spec; /* borrowed */

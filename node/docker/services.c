@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Services, listed and inspected. */
+/* Services, listed and inspected, and their logs. */
 #include "node/docker/filters.h"
+#include "node/docker/logs.h"
 #include "node/docker/networks.h"
 #include "node/docker/routes.h"
 #include "node/docker/swarm_id.h"
@@ -142,7 +143,32 @@ static void inspect(struct docker_request *q)
         docker_answer(q, 200, describe(q, &row));
 }
 
+/* The client makes each line's prefix of these. */
+static char *details_of(struct daemon *d, const struct task *t)
+{
+    return str_printf(
+        "com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,com.docker.swarm.task.id=%s",
+        swarm_id(d, TABLE_NODE, t->node_id).text, swarm_id(d, TABLE_SERVICE, t->service_id).text,
+        swarm_id(d, TABLE_TASK, t->id).text);
+}
+
+static void service_logs(struct docker_request *q)
+{
+    cleanup_of(service) struct service row = {0};
+    if (swarm_get(q, TABLE_SERVICE, &row))
+        docker_logs_of_tasks(q, row.id, 0, details_of);
+}
+
+static void task_logs(struct docker_request *q)
+{
+    cleanup_of(task) struct task row = {0};
+    if (swarm_get(q, TABLE_TASK, &row))
+        docker_logs_of_tasks(q, row.service_id, row.id, details_of);
+}
+
 const struct docker_route docker_services_routes[] = {
+    {"GET", "/services/{}/logs", service_logs, "logs.read", 0},
+    {"GET", "/tasks/{}/logs", task_logs, "logs.read", 0},
     {"GET", "/services", list, "service.list", 0},
     {"GET", "/services/{}", inspect, "service.inspect", 0},
     {0},

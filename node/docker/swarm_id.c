@@ -31,7 +31,7 @@ char *swarm_service_name(const char *stack, const char *service, const struct sp
 
 bool swarm_is_service(const struct service *service)
 {
-    return !service->removed;
+    return !service->removed && !spec_is_solo(&service->spec);
 }
 
 static bool is_called(const struct service *service, const char *text)

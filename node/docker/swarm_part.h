@@ -39,6 +39,7 @@ struct swarm_part {
     int64_t usual;            /* what 0 in the field stands for */
     int64_t zero;             /* what the field has for Docker's 0 */
     int since;                /* the API version that added it */
+    bool with_zero;           /* a number that Docker shows when it is 0 too */
     bool unordered;           /* a list that clients sort */
     bool always;              /* empty objects and zeros count in it, so it is always read */
     bool noted;               /* may be kept in spec.swarm: reading checks all of its types */

@@ -59,10 +59,11 @@ json_t *swarm_spec_show(const struct swarm_scope *scope, const struct spec *spec
     for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
         for (const struct swarm_part *part = tables[i]; part->path; part++) {
             json_auto_t *value = show_part(scope, part, spec);
-            if (!swarm_is_empty(value) || json_is_number(value) || json_object_size(value) > 0)
+            if (!swarm_is_empty(value) || part->zero || part->with_zero ||
+                json_object_size(value) > 0)
                 swarm_put(json, part->path, json_incref(value));
         }
-    static const char *const objects[] = {"Labels", IN_TASK "Placement"};
+    static const char *const objects[] = {"Labels", IN_TASK "Placement", IN_TASK "Resources"};
     for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
         if (!swarm_at(json, objects[i], NULL))
             swarm_put(json, objects[i], json_object());

@@ -8,6 +8,7 @@
 #include "node/docker/swarm_id.h"
 #include "node/docker/swarm_spec.h"
 #include "node/docker/swarm_use.h"
+#include "store/solo.h"
 
 #define ANONYMOUS "com.docker.volume.anonymous"
 
@@ -208,7 +209,7 @@ static void prune(struct docker_request *q)
     r->volumes = docker_volumes(q);
     r->pruned = json_array();
     for (size_t i = json_array_size(r->volumes); !named && i-- > 0;)
-        if (!json_object_get(docker_get(json_array_get(r->volumes, i), "Labels"), ANONYMOUS))
+        if (!solo_volume_is_anonymous(docker_string(json_array_get(r->volumes, i), "Name")))
             json_array_remove(r->volumes, i);
     remove_next(q);
 }
