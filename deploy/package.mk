@@ -20,8 +20,10 @@ ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
-# "wherry machine add" has these built in.
-$(O)/cli/machine/script.o: deploy/install.sh $(wildcard cli/machine/*.sh deploy/systemd/*)
+# "wherry machine add" has these built in. The assembler reads them, so only the checksum tells ccache of a change.
+EMBEDDED = deploy/install.sh $(sort $(wildcard cli/machine/*.sh deploy/systemd/*))
+$(O)/cli/machine/script.o: $(EMBEDDED)
+$(O)/cli/machine/script.o: ALL_CFLAGS += -DEMBEDDED_SUM=$(firstword $(shell cat $(EMBEDDED) | cksum))
 
 install: all
 	$(INSTALL) install

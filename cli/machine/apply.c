@@ -36,11 +36,14 @@ static int restart(struct machine *m, const char *options, struct err *err)
 {
     const struct service_list_reply none = {0};
     machine_say(m, "restarting its daemon");
-    int rv = enroll_runtime(m, err);
-    if (rv == 0)
-        rv = ssh_step(m, LIST("configure", m->fleet->seconds, options), err);
+    if (health_ask_key(m, err) < 0 || enroll_runtime(m, err) < 0)
+        return err->code;
+    if (ssh_step(m, LIST("configure", m->fleet->seconds, options), err) < 0) {
+        health_await(m, &none, 0, &(struct err){0}); /* it went back, and may be locked */
+        return err->code;
+    }
     /* Not for services: a new label may be meant to move them. */
-    if (rv < 0 || health_await(m, &none, 0, err) < 0)
+    if (health_await(m, &none, 0, err) < 0)
         return err->code;
     machine_say(m, "updated");
     return 0;

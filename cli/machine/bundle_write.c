@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/fileset.h"
 #include "base/tar_write.h"
 #include "cli/builds/project_build.h"
 #include "cli/call/commands.h"
@@ -11,6 +12,7 @@
 #include "cli/machine/definition.h"
 #include "cli/machine/programs.h"
 #include "cli/machine/script.h"
+#include "cli/service/beside_parts.h"
 #include "cli/service/project.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
@@ -143,12 +145,27 @@ static int add_images(struct cli *cli, const struct bundle_options *o, struct co
 
 /* --- the rest --------------------------------------------------------------------------------- */
 
+/* "${PWD}/conf" is a part of the project too. */
+static void make_relative(struct mount_spec *mount, const char *folder)
+{
+    const char *part =
+        beside_may_claim(mount) && folder[1] ? fileset_below(mount->source, folder) : NULL;
+    if (!part)
+        return;
+    char *name = *part ? str_printf("./%s", part) : str_copy(".");
+    free(mount->source);
+    mount->source = name;
+    mount->kind = MOUNT_FILES;
+    mount->create_source = mount->no_copy = true;
+}
+
 static int add_mounts(const struct compose_project *p, const struct spec *spec, const char *root,
                       struct err *err)
 {
     cleanup_free char *file = str_copy(p->file);
     const char *folder = dirname(file);
     for (size_t i = 0; i < spec->mounts_n; i++) {
+        make_relative(&spec->mounts[i], folder);
         const char *source = spec->mounts[i].source;
         if (spec->mounts[i].kind != MOUNT_FILES)
             continue;

@@ -32,6 +32,7 @@ void fleet_release(struct fleet *fleet)
         free(m->name);
         free(m->control);
         secret_free(m->password);
+        secret_free(m->unlock_key);
         free(m->address);
         machine_facts_cleanup(&m->facts);
         free(m->options);

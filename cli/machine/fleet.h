@@ -48,6 +48,7 @@ struct machine_facts {
     char *kind;    /* installed from: "package", "archive", "" */
     char *version; /* of the daemon; "": none answers */
     char *cluster; /* "": it is in none */
+    char *lock;    /* as in struct status_reply */
     char *pid;
     char *apt;  /* "": it has none */
     char *free; /* "MIB MOUNT-POINT" of the fullest file system that we write to */
@@ -69,8 +70,9 @@ struct machine {
     char *name;    /* NULL until it is known */
     char *control; /* the socket of its ssh connection */
     bool connected, sudo;
-    char *password; /* for sudo, or NULL */
-    char *address;  /* its own end of that connection */
+    char *password;   /* for sudo, or NULL */
+    char *unlock_key; /* of a locked cluster, kept over a restart */
+    char *address;    /* its own end of that connection */
     struct machine_facts facts;
     const struct machine_spec *spec; /* what a definition says of it, or NULL */
     char *options;                   /* that its daemon is to have */

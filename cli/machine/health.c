@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 
 #include <unistd.h>
@@ -44,6 +45,24 @@ static int is_up(struct machine *m, const void *arg, struct err *err)
 int health_await_member(struct machine *m, struct err *err)
 {
     return ssh_probe(m, err) < 0 ? err->code : await(m, is_up, NULL, 0, err);
+}
+
+int health_ask_key(struct machine *m, struct err *err)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    if (!str_equal(m->facts.lock, "on") || strstr(m->facts.options, "--witness"))
+        return 0;
+    if (ssh_exchange(m, LIST("unlock_key"), NULL, &out, err) < 0)
+        return err_wrap(err, "a restart would leave it locked");
+    m->unlock_key = script_value(&out, "key");
+    return 0;
+}
+
+static int unlock(struct machine *m, struct err *err)
+{
+    if (!m->unlock_key || ssh_step(m, LIST("unlock", m->unlock_key), err) == 0)
+        return 0;
+    return err_wrap(err, "it is locked until you run 'wherry unlock' there");
 }
 
 int health_note(struct cli *cli, struct service_list_reply *ret, struct err *err)
@@ -92,7 +111,7 @@ int health_await(struct machine *m, const struct service_list_reply *before, int
     if (ssh_probe(m, err) < 0)
         return err->code;
     cleanup_free char *pid = str_copy(m->facts.pid);
-    if (await(m, has_caught_up, NULL, 0, err) < 0 ||
+    if (await(m, has_caught_up, NULL, 0, err) < 0 || unlock(m, err) < 0 ||
         await(m, all_is_well, before, steady_ms, err) < 0 || ssh_probe(m, err) < 0)
         return err->code;
     if (!*pid || !str_equal(pid, m->facts.pid))

@@ -10,6 +10,9 @@
 /* Wait until the cluster has @m as a member that is up, in the version that it runs. */
 int health_await_member(struct machine *m, struct err *err);
 
+/* Before a restart in a locked cluster: get the key from @m. health_await() unlocks with it. */
+int health_ask_key(struct machine *m, struct err *err);
+
 /* List the services, to compare with later. */
 int health_note(struct cli *cli, struct service_list_reply *ret, struct err *err);
 

@@ -171,7 +171,7 @@ step_probe() {
     echo "name=$(status '{node}' | grep . || option --name "$(uname -n)")"
     printf 'options=%s\n' "$options"
     echo "kind=$kind"
-    echo "version=$(status '{version}')"
+    status "$(printf 'version={version}\nlock={lock}')" || true
     echo "cluster=$(grep -oE '[0-9a-f]{32}' "$data/identity/member" 2>/dev/null | head -n 1)"
     echo "pid=$(daemon_pid)"
     echo "apt=$(command -v apt-get)"
@@ -305,6 +305,9 @@ step_configure() { # SECONDS OPTIONS
 
 step_call() { call "$@"; }
 step_join() { printf '%s\n' "$2" | call join "$1" --token -; } # no list of processes shows the token
+
+step_unlock_key() { printf key= && call lock key; }
+step_unlock() { printf '%s\n' "$1" | call unlock; }
 
 step_keep() { # what step_back goes back to
     is_ours

@@ -10,6 +10,10 @@
     __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
     extern const char(name)[] __attribute__((visibility("hidden")))
 
+#ifdef EMBEDDED_SUM
+_Static_assert(EMBEDDED_SUM >= 0, "makes the preprocessed source change with the files");
+#endif
+
 EMBED(common_sh, "cli/machine/common.sh");
 EMBED(local_sh, "cli/machine/local.sh");
 EMBED(remote_sh, "cli/machine/remote.sh");

@@ -161,8 +161,14 @@ static int try_sudo(struct machine *m, struct err *err)
                        : "sudo wants a password: run this on a terminal, or log in as root");
 }
 
+/* One command may connect to a host twice, for a tunnel and for its work, and asks only once. */
 static int ask_sudo(struct machine *m, struct err *err)
 {
+    static struct pair known[FLEET_MAX];
+    static size_t known_n;
+    m->password = str_copy(pair_get(known, known_n, m->host));
+    if (m->password)
+        return try_sudo(m, err);
     cleanup_free char *prompt = str_printf("Password for sudo on %s", m->host);
     int rv = ERR_DENIED;
     for (int i = 0; i < PASSWORD_TRIES && rv == ERR_DENIED; i++) {
@@ -171,6 +177,8 @@ static int ask_sudo(struct machine *m, struct err *err)
         if (rv == 0)
             rv = try_sudo(m, err);
     }
+    if (rv == 0 && known_n < FLEET_MAX)
+        known[known_n++] = (struct pair){str_copy(m->host), str_copy(m->password)};
     return rv;
 }
 

@@ -59,7 +59,7 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
     if (!strstr(m->facts.options, "--witness") &&
         ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
         return err_wrap(err, "back the state up");
-    if (ssh_step(m, LIST("keep"), err) < 0 ||
+    if (health_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
         (!o->no_drain && health_vacate(m, &u->before, err) < 0))
         return err->code;
     machine_say(m, "restarting with %s", m->staged->version);

@@ -30,7 +30,7 @@ test_case "none of it changed the machine" untouched 1
 on 3 mount -t tmpfs -o size=20m small /usr/local
 on 2 sh -c "echo 'WHERRY_NODE_OPTIONS=--http off' >/etc/default/wherry"
 test_case "no space on one of three" says "$c: only 20 MiB are free on /usr/local" laptop machine add "$a" "$b" "$c"
-test_case "the others are a cluster, one through sudo, and the laptop is logged in" members_are a b
+test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
 on 3 umount /usr/local
 before=$(daemons 1 2)
 test_case "the same command goes on" prints 'has 3 members' laptop machine add "$a" "$b" "$c"
@@ -90,9 +90,10 @@ cat >"$home/broken/wherry" <<SH
 exec "$WHERRY" "\$@"
 SH
 chmod +x "$home/broken/wherry"
+wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {nodes_up}'
 test_case "a release that does not start stops the upgrade" says 'went back.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
-test_case "and all run the old programs again" all_current
+test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
 
 # --- rm, and a bundle -----------------------------------------------------------------------------
 test_case "rm asks" says 'deletes all containers, images and volumes' laptop machine rm c

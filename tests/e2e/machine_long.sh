@@ -85,7 +85,7 @@ on 9 ip route add unreachable "$PREFIX.5"
 printf 'Host walled\n HostName %s\n ProxyJump %s\n' "$PREFIX.5" "$PREFIX.1" >>"$home/.ssh/config"
 typing() { # the password, on a terminal, when it is asked for
     : >"$home/screen"
-    on 9 sh -c "{ timeout 120 sh -c 'until grep -q Password screen; do sleep 0.2; done'; sleep 1; echo sesame; } | script -qefc 'wherry $*' screen"
+    on 9 sh -c "{ timeout 120 sh -c 'until grep -q Password screen; do sleep 0.2; done'; sleep 1; echo sesame; } | timeout --foreground 600 script -qefc 'wherry $*' screen"
 }
 test_case "without a terminal nobody is asked" says 'sudo wants a password' laptop --context walled machine add ops@walled
 test_case "with one it is added, through ssh alone" prints 'has 1 member' typing --context walled machine add --open-firewall ops@walled
@@ -94,6 +94,12 @@ test_case "the password is not shown or kept" not grep -r sesame "$home/screen" 
 on 5 sh -c "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers"
 mkdir "$LAB_DATA/2"
 test_case "a witness joins through it" laptop machine add --witness --from www/wherry.tar.xz "$PREFIX.2"
+laptop machine export | sed 's/^  walled:/&\n    runtime: runc/' >"$home/cluster.yaml"
+on 5 wherry lock on >/dev/null
+test_case "another runtime, in a locked cluster" prints 'oci-runtime runc' laptop machine apply
+test_case "the member has it, and is open again" prints '^on runc' on 5 wherry status --format '{lock} {oci_runtime}'
+sed -i s/runc/none/ "$home/cluster.yaml"
+test_case "options that do not work are taken back" says 'back on its old options' laptop machine apply
 test_case "both are removed" laptop machine rm --yes walled n2
 test_case "and the firewall is closed again" not prints 740 on 5 ufw status
 finish
