@@ -4,6 +4,7 @@
  *
  *     push.login      may the caller pull, or push?
  *     push.offer      which of these layers does a member have, however it is compressed?
+ *     push.similar    the chunks (base/chunks.h) of a layer here that a new one may resemble
  *     push.blob       verify an upload (image.upload) and keep it for a manifest
  *     push.manifest   store an image on two members, then list it
  *     push.list       the tags
@@ -20,6 +21,7 @@
 #define PUSH_VERBS(X)                                                                              \
     X("push.login", push_login_request, empty)                                                     \
     X("push.offer", push_offer, push_offer)                                                        \
+    X("push.similar", push_similar_request, push_similar_reply)                                    \
     X("push.blob", push_blob_request, empty)                                                       \
     X("push.manifest", push_manifest_request, push_manifest_reply)                                 \
     X("push.list", empty, push_list_reply)                                                         \
@@ -29,6 +31,7 @@
 
 enum {
     PUSH_STORE_MS = 3600 * 1000, /* for one member to fetch and unpack an image */
+    PUSH_RUNS_MAX = 30000,
 };
 
 struct push_login_request {
@@ -48,9 +51,29 @@ struct push_offer {
     char *name; /* of the image: a bad one is refused before anything is sent */
 } RECORD(push_offer);
 
+struct push_similar_request {
+    char *name;   /* of the image */
+    int64_t size; /* of its new layer */
+    char *digest; /* from the first reply */
+    int64_t offset;
+} RECORD(push_similar_request);
+
+struct push_similar_reply {
+    char *digest;
+    struct bytes chunks; /* of one window; empty at the end, and when there is no such layer */
+} RECORD(push_similar_reply);
+
+struct push_run {
+    int64_t from; /* in the similar blob; -1: the next bytes of the upload */
+    int64_t size;
+} RECORD(push_run);
+
 struct push_blob_request {
     char *upload;
     char *digest;
+    char *similar;         /* a digest */
+    struct push_run *runs; /* that make the blob; none: the upload is all of it */
+    size_t runs_n;
 } RECORD(push_blob_request);
 
 struct push_manifest_request {

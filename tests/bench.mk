@@ -112,6 +112,7 @@ bench-members: deps
 bench-peers: deps-test
 	$(MAKE) all
 	tests/bench/peers.sh
+	tests/bench/difference.sh
 
 # The runtime core beside its peers; an image from another member is bench-peers.
 BENCH_PACKAGES = containerd docker.io iptables podman containernetworking-plugins runsc

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* push: an image of this machine into the cluster, without the layers that a member has. */
 #include "base/base.h"
-#include "base/digest.h"
 #include "cli/call/cli.h"
 #include "cli/call/commands.h"
-#include "cli/call/image_transfer.h"
 #include "cli/push/saved.h"
+#include "cli/push/send.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
-
-#include <unistd.h>
 
 #define OCI "application/vnd.oci.image."
 
@@ -35,17 +32,7 @@ static void tell(const struct push *p, const char *what)
 
 static int send_blob(struct push *p, int fd, struct push_layer *blob, struct err *err)
 {
-    cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
-    cleanup_free char *upload = NULL;
-    char digest[DIGEST_TEXT];
-    if (digest_file_text(fd, digest, err) < 0 || image_upload(p->cli, path, &upload, err) < 0)
-        return err->code;
-    free(blob->digest);
-    blob->digest = str_copy(digest);
-    blob->size = lseek(fd, 0, SEEK_END);
-    p->result.sent_bytes += blob->size;
-    return cli_call_within(p->cli, "push.blob", &(struct push_blob_request){upload, digest},
-                           &(struct empty){0}, PUSH_STORE_MS, err);
+    return push_send(p->cli, p->result.name, fd, blob, &p->result.sent_bytes, err);
 }
 
 static int send_layer(struct push *p, size_t i, struct err *err)
@@ -150,7 +137,9 @@ const struct command command_push = {
     .usage = "[-f FILE] [--name NAME] [--json] [-q] IMAGE",
     .summary = "send an image from Docker or Podman to the cluster",
     .details =
-        "Only layers that no member has are sent. Two members store the image before this ends.\n"
+        "Only layers that no member has are sent, and of a layer that has changed since the last\n"
+        "push only the changes. Two members store the image before this ends.\n"
+        "\n"
         "Compose files can then name it, and no other registry is asked for that tag. After you\n"
         "push a tag again, 'wherry deploy --pull' updates the services that use it.\n"
         "\n"

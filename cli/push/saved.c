@@ -173,6 +173,17 @@ void saved_release(struct saved *saved)
     push_offer_cleanup(&saved->offer);
 }
 
+int saved_scratch(int *ret_fd, struct err *err)
+{
+    cleanup_free char *path = scratch_name();
+    int fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0)
+        return err_errno(err, errno, "make %s", path);
+    unlink(path);
+    *ret_fd = fd;
+    return 0;
+}
+
 int saved_compress(int *fd, const char **ret_compression, struct err *err)
 {
     char magic[5] = "";
@@ -182,12 +193,14 @@ int saved_compress(int *fd, const char **ret_compression, struct err *err)
     *ret_compression = zstd ? "zstd" : "gzip";
     if (zstd || str_starts(magic, "\x1f\x8b"))
         return 0;
-    cleanup_free char *path = scratch_name();
-    cleanup_close int packed = mkostemp(path, O_CLOEXEC);
-    if (packed < 0)
-        return err_errno(err, errno, "make %s", path);
-    unlink(path);
-    if (step_filter(STEP(is_installed("pigz") ? "pigz" : "gzip", "-n"), *fd, packed, err) < 0)
+    /* With --rsyncable a change spoils only the bytes near it. BusyBox's gzip lacks that. */
+    const char *gzip = is_installed("pigz") ? "pigz" : "gzip";
+    bool syncs = str_equal(gzip, "pigz") ||
+                 step_run_quietly(STEP("sh", "-c", "gzip --rsyncable </dev/null 2>&1"),
+                                  &(struct err){0}) == 0;
+    cleanup_close int packed = -1;
+    if (saved_scratch(&packed, err) < 0 ||
+        step_filter(STEP(gzip, "-n", syncs ? "--rsyncable" : NULL), *fd, packed, err) < 0)
         return err->code;
     close(*fd);
     *fd = steal_fd(&packed);

@@ -27,6 +27,9 @@ int saved_open(struct saved *saved, const char *name, const char *archive, struc
 /* Close and free what it holds. */
 void saved_release(struct saved *saved);
 
+/* Open a new file without a name below $TMPDIR. */
+int saved_scratch(int *ret_fd, struct err *err);
+
 /* Replace the layer *@fd by a compressed one, unless it is. Says "gzip" or "zstd". */
 int saved_compress(int *fd, const char **ret_compression, struct err *err);
 

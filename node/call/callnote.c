@@ -21,9 +21,9 @@ void callnote_begin(struct api_call *c, const struct call *call)
 
 static bool is_question(const struct verb *verb)
 {
-    static const char *const words[] = {"read",    "write",    "upload", "list", "inspect",
-                                        "diff",    "look",     "job",    "idle", "ports",
-                                        "connect", "progress", "stalls", "end",  "offer"};
+    static const char *const words[] = {
+        "read", "write", "upload",  "list",     "inspect", "diff", "look",  "job",
+        "idle", "ports", "connect", "progress", "stalls",  "end",  "offer", "similar"};
     const char *word = strchr(verb->name, '.') + 1;
     if (verb->flags & (VERB_READ | VERB_VIEWER))
         return true;

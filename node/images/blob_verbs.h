@@ -4,6 +4,8 @@
  *
  *     blob.have    who has these blobs whole, or is getting them; the asker may claim them
  *     blob.read    a piece of one; the answer comes on the bulk connection
+ *     blob.ranges  the same for many small pieces, end to end
+ *     blob.chunks  the same, but the list of the piece's chunks (base/chunks.h)
  *     image.name   what a name stands for there
  */
 #ifndef WHERRY_NODE_IMAGES_BLOB_VERBS_H
@@ -13,6 +15,7 @@
 
 enum {
     BLOB_HAVE_MAX = 256, /* digests in one question */
+    BLOB_RANGES_MAX = 1024,
 };
 
 struct blob_have_request {
@@ -33,10 +36,17 @@ struct blob_have_reply {
     size_t blobs_n;
 } RECORD(blob_have_reply);
 
+struct blob_range {
+    int64_t offset;
+    int64_t len;
+} RECORD(blob_range);
+
 struct blob_read_request {
     char *digest;
     int64_t offset;
-    int64_t len; /* at most BLOB_PIECE_MAX */
+    int64_t len;               /* at most BLOB_PIECE_MAX; for blob.chunks CHUNKS_WINDOW */
+    struct blob_range *ranges; /* for blob.ranges; @len is their sum */
+    size_t ranges_n;
 } RECORD(blob_read_request);
 
 struct blob_read_reply {

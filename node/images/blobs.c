@@ -2,6 +2,7 @@
 #include "node/images/blobs.h"
 
 #include "base/base.h"
+#include "base/chunks.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/images/blob_plan.h"
@@ -11,6 +12,7 @@
 #include "node/reach/exchange.h"
 #include "runtime/base/peers.h"
 #include "runtime/image/image_name.h"
+#include "runtime/image/image_similar.h"
 
 #include <stdatomic.h>
 
@@ -66,16 +68,45 @@ static void work_have(void *arg)
     record_encode(&blob_have_reply_type, &q->found, &q->body);
 }
 
+static void give(struct question *q, const struct buf *data)
+{
+    struct blob_read_reply reply = {.data = {(unsigned char *)data->data, data->len}};
+    record_encode(&blob_read_reply_type, &reply, &q->body);
+}
+
 static void work_read(void *arg)
 {
     struct question *q = arg;
     const struct blob_read_request *r = &q->request.read;
     cleanup_buf struct buf data = BUF_INIT;
     mem_reuse();
-    if (image_blob_read(q->runtime, r->digest, r->offset, (size_t)r->len, &data, &q->err) < 0)
-        return;
-    struct blob_read_reply reply = {.data = {(unsigned char *)data.data, data.len}};
-    record_encode(&blob_read_reply_type, &reply, &q->body);
+    if (image_blob_read(q->runtime, r->digest, r->offset, (size_t)r->len, &data, &q->err) == 0)
+        give(q, &data);
+}
+
+static void work_ranges(void *arg)
+{
+    struct question *q = arg;
+    const struct blob_read_request *r = &q->request.read;
+    cleanup_buf struct buf data = BUF_INIT;
+    for (size_t i = 0; i < r->ranges_n && q->err.code == 0; i++) {
+        const struct blob_range *range = &r->ranges[i];
+        if (i == BLOB_RANGES_MAX || range->len < 1 || range->len > r->len - (int64_t)data.len)
+            err_set(&q->err, ERR_INVALID, "the ranges are too many or too long");
+        else
+            image_blob_read(q->runtime, r->digest, range->offset, (size_t)range->len, &data,
+                            &q->err);
+    }
+    give(q, &data);
+}
+
+static void work_chunks(void *arg)
+{
+    struct question *q = arg;
+    const struct blob_read_request *r = &q->request.read;
+    cleanup_buf struct buf list = BUF_INIT;
+    if (image_blob_chunks(q->runtime, r->digest, r->offset, (size_t)r->len, &list, &q->err) == 0)
+        give(q, &list);
 }
 
 static void work_name(void *arg)
@@ -171,11 +202,10 @@ static int check_have(struct question *q)
     return 0;
 }
 
-static int check_read(struct question *q)
+static int check_read(struct question *q, int64_t max)
 {
     const struct blob_read_request *r = &q->request.read;
-    if (!image_digest_valid(str_or_empty(r->digest)) || r->offset < 0 || r->len < 1 ||
-        r->len > BLOB_PIECE_MAX)
+    if (!image_digest_valid(str_or_empty(r->digest)) || r->offset < 0 || r->len < 1 || r->len > max)
         return refuse(q, ERR_INVALID, "that is no piece of a blob");
     return 0;
 }
@@ -193,7 +223,8 @@ static int begin(struct question *q, const struct call *call)
     if (rv == 0 && q->type == &blob_have_request_type)
         rv = check_have(q);
     else if (rv == 0 && q->type == &blob_read_request_type)
-        rv = check_read(q);
+        rv = check_read(q,
+                        str_equal(call->verb, "blob.chunks") ? (int)CHUNKS_WINDOW : BLOB_PIECE_MAX);
     return rv;
 }
 
@@ -207,6 +238,8 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
     } verbs[] = {
         {"blob.have", &blob_have_request_type, work_have},
         {"blob.read", &blob_read_request_type, work_read},
+        {"blob.ranges", &blob_read_request_type, work_ranges},
+        {"blob.chunks", &blob_read_request_type, work_chunks},
         {"image.name", &image_name_request_type, work_name},
     };
     size_t i = 0;

@@ -298,6 +298,7 @@ void blobs_fill_peers(struct blobs *blobs, struct runtime_peers *ret)
 {
     *ret = (struct runtime_peers){.want = on_want,
                                   .blob = on_blob,
+                                  .patch = blob_patch,
                                   .release = on_release,
                                   .resolve = on_resolve,
                                   .arg = blobs};

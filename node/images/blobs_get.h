@@ -4,6 +4,7 @@
  *
  *     blobs_get.c       who has a blob, who is getting it, is it for us to get
  *     blob_transfer.c   a blob from those that have it, in pieces, checked
+ *     blob_patch.c      before that: what a similar blob here has of it
  */
 #ifndef WHERRY_NODE_IMAGES_BLOBS_GET_H
 #define WHERRY_NODE_IMAGES_BLOBS_GET_H
@@ -52,5 +53,8 @@ void blob_search_ban(struct blob_search *s, int64_t id);
  * it did not come whole. ERR_CORRUPT: what came is wrong. ERR_CANCELED. */
 int blob_transfer(struct blobs *blobs, struct blob_search *s, int fd, peers_progress_cb progress,
                   void *progress_arg, struct err *err);
+
+/* runtime_peers.patch, for these @blobs. */
+void blob_patch(void *blobs, const struct peers_patch *job);
 
 #endif

@@ -110,7 +110,7 @@ int holders_read(struct daemon *d, struct held_blob *blob, int64_t offset, int64
                  struct buf *out, struct err *err)
 {
     int64_t len = end - offset < BLOB_PIECE_MAX ? end - offset : BLOB_PIECE_MAX;
-    const struct blob_read_request request = {blob->digest, offset, len};
+    const struct blob_read_request request = {.digest = blob->digest, .offset = offset, .len = len};
     int64_t until_ms = clock_boot_ms() + READ_MS;
     size_t before = out->len;
     mem_reuse();

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs around a push; commit.c has the manifest's. */
+/* The verbs around a push; receive.c has those of blobs, commit.c the manifest's. */
 #include "node/registry/push.h"
 
 #include "base/base.h"
-#include "base/digest.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/call/call.h"
@@ -15,15 +14,10 @@
 #include "node/registry/holders.h"
 #include "runtime/image/image_adopt.h"
 #include "runtime/image/image_catalog.h"
-#include "runtime/image/image_upload.h"
 #include "store/level.h"
-
-#include <fcntl.h>
-#include <unistd.h>
 
 enum {
     MEMBERS_MS = 10000,
-    UPLOAD_ID_BYTES = 8,
 };
 
 struct work {
@@ -160,29 +154,6 @@ void push_offer(struct api_call *c, const void *request)
     else if (push_admit(c)) /* apart, so that two members never wait for each other's threads */
         jobs_run(c->from ? c->daemon->call_jobs : holders_jobs(c->daemon), work_offer, on_done,
                  work_new(c, r));
-}
-
-static void work_blob(void *arg)
-{
-    struct work *w = arg;
-    const struct push_blob_request *r = w->request;
-    cleanup_free char *path = str_printf("%s/upload/%s", w->daemon->data_dir, r->upload);
-    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    unlink(path);
-    if (fd < 0)
-        err_set(&w->err, ERR_NOTFOUND, "the upload is not here any more; try again");
-    else
-        image_upload_file(w->daemon->runtime, fd, str_or_empty(r->digest), &w->err);
-}
-
-void push_blob(struct api_call *c, const void *request)
-{
-    const struct push_blob_request *r = request;
-    unsigned char id[UPLOAD_ID_BYTES];
-    if (!hex_decode(str_or_empty(r->upload), id, sizeof(id)))
-        api_fail_with(c, ERR_INVALID, "not an upload");
-    else if (push_admit(c))
-        jobs_run(holders_jobs(c->daemon), work_blob, on_done, work_new(c, r));
 }
 
 /* --- between members -------------------------------------------------------------------------- */

@@ -14,6 +14,7 @@ struct daemon;
 /* Each answers the verb of its name. */
 void push_login(struct api_call *c, const void *request);
 void push_offer(struct api_call *c, const void *request);
+void push_similar(struct api_call *c, const void *request);
 void push_blob(struct api_call *c, const void *request);
 void push_manifest(struct api_call *c, const void *request);
 void push_list(struct api_call *c, const void *request);

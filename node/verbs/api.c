@@ -144,6 +144,7 @@ static const struct verb verbs[] = {
          VERB_IMAGE | VERB_DEPLOYER),
     VERB("push.login", push_login_request, empty, push_login, VERB_READ | VERB_VIEWER),
     VERB("push.offer", push_offer, push_offer, push_offer, VERB_MEMBERS | VERB_DEPLOYER),
+    VERB("push.similar", push_similar_request, push_similar_reply, push_similar, VERB_DEPLOYER),
     VERB("push.blob", push_blob_request, empty, push_blob, VERB_DEPLOYER),
     VERB("push.manifest", push_manifest_request, push_manifest_reply, push_manifest,
          VERB_FRESH | VERB_DEPLOYER),

@@ -21,6 +21,15 @@ struct runtime;
  * them is waited for). Return false to cancel. */
 typedef bool (*peers_progress_cb)(void *arg, int64_t done, const char *from);
 
+/* A blob to get, and an older one here that may have most of it. */
+struct peers_patch {
+    const char *digest;
+    int64_t size;
+    int fd, old_fd;
+    peers_progress_cb progress;
+    void *progress_arg;
+};
+
 /* All functions are called from threads that may block, several at once. */
 struct runtime_peers {
     /* We need blob @digest of @size bytes. True: a peer has it, or is getting it from the registry
@@ -36,6 +45,9 @@ struct runtime_peers {
      * want() had said so. */
     int (*blob)(void *arg, const char *digest, int64_t size, bool wanted, int fd,
                 peers_progress_cb progress, void *progress_arg, struct err *err);
+
+    /* Before blob(): write as much of the blob's start as can be had cheaply. May be NULL. */
+    void (*patch)(void *arg, const struct peers_patch *job);
 
     /* Blob @digest is here, or given up: want() is over. @ours: it was for us to get. */
     void (*release)(void *arg, const char *digest, bool ours);

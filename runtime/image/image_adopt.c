@@ -164,7 +164,7 @@ int image_adopt(struct runtime *rt, const char *name, const struct image_listene
     int rv = image_store_fetch_begin(rt, listener, err);
     if (rv < 0)
         return rv;
-    image_supply_init(&a.supply, rt, listener);
+    image_supply_init(&a.supply, rt, name, listener);
     rv = adopt(&a, &ref, &why);
     image_supply_release(&a.supply);
     image_store_fetch_end(rt);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/peers.h"
+#include "runtime/image/image_similar.h"
 #include "runtime/image/platform.h"
 
 #include <errno.h>
@@ -25,10 +26,10 @@ void runtime_on_peers(struct runtime *rt, const struct runtime_peers *peers)
     rt->peers = *peers;
 }
 
-void image_supply_init(struct image_supply *s, struct runtime *rt,
+void image_supply_init(struct image_supply *s, struct runtime *rt, const char *name,
                        const struct image_listener *listener)
 {
-    *s = (struct image_supply){.rt = rt, .listener = listener};
+    *s = (struct image_supply){.rt = rt, .name = name, .listener = listener};
 }
 
 /* It is over for @b. */
@@ -177,6 +178,19 @@ static int lock_part(struct arrival *a, const struct image_blob *blob, const cha
     }
 }
 
+static void patch(struct arrival *a, const struct image_blob *blob, int fd)
+{
+    struct runtime *rt = a->supply->rt;
+    struct image_blob old;
+    if (!rt->peers.patch || !image_similar_layer(rt, a->supply->name, blob->size, &old))
+        return;
+    cleanup_free char *path = image_store_blob_path(rt, old.digest);
+    cleanup_close int old_fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (old_fd >= 0)
+        rt->peers.patch(rt->peers.arg, &(struct peers_patch){blob->digest, blob->size, fd, old_fd,
+                                                             on_progress, a});
+}
+
 /* Get @blob from peers and file it. Its size may be -1, unknown. */
 static int fetch(struct image_supply *s, const struct image_blob *blob, bool wanted,
                  struct err *err)
@@ -192,6 +206,7 @@ static int fetch(struct image_supply *s, const struct image_blob *blob, bool wan
     int rv = lock_part(&a, blob, path, &fd, err);
     if (rv < 0 || fd < 0)
         return rv;
+    patch(&a, blob, fd);
     rv = peers->blob(peers->arg, blob->digest, blob->size, wanted, fd, on_progress, &a, err);
     if (rv == 0 && fstat(fd, &st) < 0)
         rv = err_errno(err, errno, "look at %s", path);

@@ -2,7 +2,7 @@
 /*
  * image_peers - where the blobs of one pull come from: this machine, its peers, the registry.
  *
- *     image_supply_init(&supply, rt, &listener);
+ *     image_supply_init(&supply, rt, name, &listener);
  *     image_supply_have(&supply, digest, size)     for each blob: true, and the registry is not
  *                                                  asked for it
  *     image_supply_fetch(&supply, &err);           gets from peers what they have
@@ -35,13 +35,14 @@ struct supply_blob {
 struct image_supply {
     struct runtime *rt;
     const struct image_listener *listener;
+    const char *name; /* of the image: its older versions save bytes */
     struct supply_blob *blobs;
     size_t n;
     int64_t total; /* bytes of all blobs */
     int64_t done;  /* … that are here */
 };
 
-void image_supply_init(struct image_supply *s, struct runtime *rt,
+void image_supply_init(struct image_supply *s, struct runtime *rt, const char *name,
                        const struct image_listener *listener);
 
 /* Give up what is still wanted and free what @s holds. */

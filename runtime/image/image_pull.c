@@ -107,7 +107,7 @@ static int gather_from_peers(struct pull *p, struct err *err)
         listener.label = label;
     if (!p->manifest[0]) { /* what it began with may be other bits than peers have */
         image_supply_release(&p->supply);
-        image_supply_init(&p->supply, p->fetch.rt, &listener);
+        image_supply_init(&p->supply, p->fetch.rt, p->name, &listener);
     }
     p->supply.listener = &listener;
     int rv = take_from_peers(p, &why);
@@ -172,7 +172,7 @@ static int pull_once(struct pull *p, struct err *err)
     int rv = image_store_fetch_begin(rt, &p->listener, err);
     if (rv < 0)
         return rv;
-    image_supply_init(&p->supply, rt, &p->listener);
+    image_supply_init(&p->supply, rt, p->name, &p->listener);
     p->fetch.supply = &p->supply;
     p->manifest[0] = '\0';
     rv = pull(p, err);

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 enum {
-    COPY_BYTES = 256 << 10,
     SPARED_MS = 60000, /* an image that has just come does not make way for the next */
 };
 
@@ -153,20 +152,6 @@ int image_upload_bytes(struct runtime *rt, const void *data, size_t len, const c
     struct image_upload u = {.fd = -1};
     int rv = image_upload_open(rt, NULL, &u, err);
     if (rv == 0 && (rv = image_upload_write(rt, &u, data, len, err)) == 0)
-        rv = image_upload_finish(rt, &u, digest, err);
-    image_upload_close(&u);
-    return rv;
-}
-
-int image_upload_file(struct runtime *rt, int fd, const char *digest, struct err *err)
-{
-    cleanup_free char *piece = mem_alloc(1, COPY_BYTES);
-    struct image_upload u = {.fd = -1};
-    int rv = image_upload_open(rt, NULL, &u, err);
-    for (ssize_t n; rv == 0 && (n = read(fd, piece, COPY_BYTES)) != 0;)
-        rv = n < 0 ? err_errno(err, errno, "read an upload")
-                   : image_upload_write(rt, &u, piece, (size_t)n, err);
-    if (rv == 0)
         rv = image_upload_finish(rt, &u, digest, err);
     image_upload_close(&u);
     return rv;

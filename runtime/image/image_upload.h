@@ -50,9 +50,6 @@ void image_upload_cancel(struct runtime *rt, const struct image_upload *u);
 int image_upload_bytes(struct runtime *rt, const void *data, size_t len, const char *digest,
                        struct err *err);
 
-/* The same for the rest of the file @fd. */
-int image_upload_file(struct runtime *rt, int fd, const char *digest, struct err *err);
-
 /* Delete the uploads that were given up. Returns how many are left. */
 size_t image_upload_sweep(const struct runtime *rt);
 

@@ -141,6 +141,7 @@ static const struct {
     {"image.check", "ynnn"},
     {"push.login", "ynyn"},
     {"push.offer", "ynnn"},
+    {"push.similar", "ynnn"},
     {"push.blob", "ynnn"},
     {"push.manifest", "ynnn"},
     {"push.list", "ynyn"},

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/image/image_similar.h"
+
+#include "base/base.h"
+#include "base/chunks.h"
+#include "runtime/base/internal.h"
+#include "runtime/base/peers.h"
+#include "runtime/image/image_files.h"
+#include "runtime/image/index.h"
+
+enum {
+    NAMES_MAX = 4, /* that are looked at; an image often has two */
+};
+
+/* "shop" of "registry.example/team/shop:2". */
+static char *short_name(const char *name)
+{
+    const char *slash = strrchr(name, '/'), *last = slash ? slash + 1 : name;
+    return str_printf("%.*s", (int)strcspn(last, ":@"), last);
+}
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct index_image *x = a, *y = b;
+    return (x->created_ms < y->created_ms) - (x->created_ms > y->created_ms);
+}
+
+static void look_at(struct runtime *rt, const char *digest, int64_t size, struct image_blob *best)
+{
+    cleanup_free struct image_manifest *m = mem_alloc(1, sizeof(*m));
+    cleanup_buf struct buf text = BUF_INIT;
+    if (image_store_read(rt, digest, &text, NULL) < 0 ||
+        image_manifest_parse(text.data, text.len, m, NULL) < 0)
+        return;
+    for (size_t i = 0; i < m->layers_n; i++)
+        if (llabs(m->layers[i].size - size) < llabs(best->size - size))
+            *best = m->layers[i];
+}
+
+bool image_similar_layer(struct runtime *rt, const char *name, int64_t size, struct image_blob *ret)
+{
+    cleanup_free char *wanted = short_name(name);
+    struct image_blob best = {.size = size / 2};
+    struct index_image *rows;
+    size_t n;
+    /* All file sets have the same name. */
+    if (size < CHUNKS_WORTH || str_starts(name, FILESET_NAME "@") ||
+        index_names(rt->index, &rows, &n, NULL) < 0 || n == 0)
+        return false;
+    qsort(rows, n, sizeof(*rows), newest_first);
+    for (size_t i = 0, seen = 0; i < n && seen < NAMES_MAX; i++) {
+        cleanup_free char *called = short_name(str_or_empty(rows[i].name));
+        if (str_equal(called, wanted)) {
+            look_at(rt, rows[i].digest, size, &best);
+            seen++;
+        }
+    }
+    index_images_free(rows, n);
+    if (!*best.digest || image_blob_size(rt, best.digest) != best.size)
+        return false;
+    *ret = best;
+    return true;
+}
+
+int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,
+                      struct buf *out, struct err *err)
+{
+    cleanup_buf struct buf window = BUF_INIT;
+    int rv = image_blob_read(rt, digest, offset, len, &window, err);
+    if (rv == 0)
+        chunks_list(window.data, window.len, out);
+    return rv;
+}

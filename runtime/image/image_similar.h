@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * image_similar - the blob here that a new layer is probably a later version of. Blocking; any
+ * thread.
+ */
+#ifndef WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
+#define WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
+
+#include "runtime/image/image_json.h"
+
+struct buf;
+struct runtime;
+
+/* Among the newest images that are called like @name, whatever their registries and tags, find the
+ * layer whose size is nearest to @size. False: none is near, or @size is not worth it. */
+bool image_similar_layer(struct runtime *rt, const char *name, int64_t size,
+                         struct image_blob *ret);
+
+/* Append the chunks (base/chunks.h) of up to @len bytes of the blob @digest from @offset on. */
+int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,
+                      struct buf *out, struct err *err);
+
+#endif
