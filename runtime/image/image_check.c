@@ -15,6 +15,8 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/base/internal.h"
+#include "runtime/image/image_adopt.h"
+#include "runtime/image/image_catalog.h"
 #include "runtime/image/image_json.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_tree.h"
@@ -416,12 +418,34 @@ int image_heal(struct runtime *rt, const char *ref, image_progress_cb progress, 
     return rv < 0 ? err_wrap(err, "heal %.100s", ref) : 0;
 }
 
+/* A pushed image may have more blobs than its manifest names, or be nothing to unpack. */
+static int repair_finding(struct checking *c, const struct image_finding *f, struct err *err)
+{
+    struct image_adopted adopted = {0};
+    struct image_listing listed;
+    struct image image = {0};
+    char **names = NULL;
+    bool pushed = false;
+    int rv = 0;
+    if (!f->fatal && image_lookup(c->rt, f->image, &image, NULL) == 0)
+        index_names_of(c->rt->index, image.digest, &names, NULL);
+    for (size_t i = 0; rv == 0 && names && names[i]; i++) {
+        if (!strchr(names[i], '@') || !image_catalog_lookup(c->rt, names[i], &listed))
+            continue;
+        pushed = true;
+        rv = image_adopt(c->rt, names[i], &c->listener, &adopted, err);
+    }
+    image_strings_free(names);
+    image_release(&image);
+    return pushed ? rv : repair_ref(c, f->image, err);
+}
+
 static int repair(struct checking *c, struct err *err)
 {
     for (size_t i = 0; i < c->result->n; i++) {
         struct image_finding *f = &c->result->findings[i];
         struct err why;
-        int rv = repair_ref(c, f->image, &why);
+        int rv = repair_finding(c, f, &why);
         if (rv == ERR_CANCELED)
             return err_set(err, rv, "%s", why.msg);
         f->repaired = rv == 0;

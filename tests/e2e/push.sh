@@ -95,6 +95,8 @@ stored_twice() {
     copies "$(sum noise)" 2 && ask 200 3 GET data/manifests/a && cmp body artifact && w 1 image check
 }
 test_case "an artifact is stored twice, also with a prune in the middle of its push" stored_twice
+test_case "a lost blob is repaired from the other copy" eval \
+    'rm "$LAB_DATA/1/images/blobs/$(sum noise | tr : /)" && wait_for 10 repair w 1 image check --repair && copies "$(sum noise)" 2'
 test_case "a viewer gets only the blobs of a repository" eval \
     'token=$viewer; ask 200 2 GET "data/blobs/$(sum noise)" && ask 404 2 GET "other/blobs/$(sum noise)"'
 
