@@ -147,7 +147,8 @@ int content_next(struct daemon *d, const struct content *given, const char *stac
     if (given->kind == CONTENT_SECRET && keys_current(d->trust->keys, &key, err) < 0)
         return err_wrap(err, "a secret cannot be sealed here");
     bool exists = content_newest(d->store, given->kind, base, &newest, &none) == 0;
-    *ret_same = exists && str_equal(newest.stack, stack) && same_content(key, &newest, given);
+    *ret_same =
+        exists && str_equal(str_or_empty(newest.stack), stack) && same_content(key, &newest, given);
     int64_t bytes = store_contents_bytes(d->store) + (int64_t)given->data.len;
     if (!*ret_same && bytes > CONTENTS_BYTES_MAX) {
         record_release(&content_type, &newest);
