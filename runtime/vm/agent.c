@@ -210,6 +210,8 @@ int vm_agent(struct err *err)
     file_write_kernel("/proc/self/oom_score_adj", "-1000", NULL);
     /* As on a large host, a program may map more than its limit, as long as it does not use it. */
     file_write_kernel("/proc/sys/vm/overcommit_memory", "1", NULL);
+    /* The default reserve for huge pages would come out of the program's memory. */
+    file_write_kernel("/proc/sys/vm/min_free_kbytes", "4096", NULL);
     signal(SIGCHLD, SIG_IGN);
     vm_mux(line_fd, -1, on_open);
     return err_set(err, ERR_FAILED, "guest: the line to the host ended");

@@ -119,7 +119,7 @@ static void read_clocks(int64_t *ret_ticks, int64_t *ret_ns)
 static char *kernel_options(bool kvm)
 {
     static const char always[] = "console=ttyS0 quiet loglevel=1 panic=-1 oops=panic reboot=t "
-                                 "no_timer_check cryptomgr.notests";
+                                 "no_timer_check swiotlb=noforce cryptomgr.notests";
     int64_t ticks[2] = {0}, ns[2] = {0, 1};
     if (kvm)
         return str_copy(always);
