@@ -59,6 +59,18 @@ struct set_options {
     struct arg_texts isolate;
 };
 
+/* An older member skips the fields that it does not know, and reports success. */
+static int check_isolated(struct cli *cli, struct err *err)
+{
+    cleanup_of(cluster_info) struct cluster_info info = {0};
+    if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
+        return err->code;
+    return info.isolate_n > 0
+               ? 0
+               : err_set(err, ERR_UNSUPPORTED,
+                         "this cluster is too old for --isolate: upgrade all members");
+}
+
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct arg_texts *rules = &((const struct set_options *)options)->isolate;
@@ -72,7 +84,8 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     for (int i = 0; i < words_n; i++)
         if (parse(words[i], &request, err) < 0)
             return err->code;
-    if (cli_call(cli, "cluster.set", &request, &reply, err) < 0)
+    if (cli_call(cli, "cluster.set", &request, &reply, err) < 0 ||
+        (request.isolate_n > 0 && check_isolated(cli, err) < 0))
         return err->code;
     if (request.set_spread && *request.spread)
         printf("Voters are spread over the values of label %s.\n", request.spread);

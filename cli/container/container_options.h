@@ -116,7 +116,7 @@ struct run_options {
         ARG_OPTION(struct run_options, ARG_TEXT, platform, 0, "platform", "OS/ARCH",               \
                    "of the image: linux/arm64"),                                                   \
         ARG_OPTION(struct run_options, ARG_TEXT, runtime, 0, "runtime", "NAME",                    \
-                   "the OCI runtime: runc, crun..."),                                              \
+                   "OCI runtime: crun, runc, vm..."),                                              \
         ARG_OPTION(struct run_options, ARG_TEXTS, publish, 'p', "publish", "[HOST:]PORT",          \
                    "publish a port on every member (container run)"),                              \
         ARG_OPTION(struct run_options, ARG_TEXT, node, 0, "node", "NAME",                          \
