@@ -8,7 +8,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/securebits.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -94,6 +96,9 @@ _Noreturn static void run_virtiofsd(const char *path)
                               : "--shared-dir=" VM_SHARE
                                 " --cache=auto --xattr --announce-submounts --modcaps=-mknod "
                                 "--inode-file-handles=never --log-level=error";
+    /* It creates files as the guest's user, but without that user's other groups. The guest's
+     * kernel has checked the permission, so it keeps its capabilities meanwhile. */
+    prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
     run(str_printf("%s --fd=%d --rlimit-nofile=0 %s", path, FD_FILES, options), NULL);
 }
 

@@ -29,6 +29,7 @@ services:
     secrets: [word]
     read_only: true
     tmpfs: ["/tmp:size=4m"]
+    group_add: ["77"]
     cap_drop: [CHOWN]
     ulimits: {nofile: 777, core: -1}
     sysctls: {net.core.somaxconn: 333}
@@ -57,12 +58,14 @@ stats() { w 1 container stats --no-stream --json app.guest | jq "[.. | .$1? // e
 
 test_case "on the member that can" is "$(task node)" n2
 test_case "another kernel" inside "[ \$(uname -r) != $(uname -r) ]"
-test_case "logs" is "$(w 1 logs app.guest 2>&1 | grep -cE '(out|err)$')" 2
+test_case "logs" wait_for 20 "both" eval '[ "$(w 1 logs app.guest 2>&1 | grep -cE "(out|err)$")" = 2 ]'
 test_case "secret, ulimits, sysctl" is "$(inside 'cat /run/secrets/word /proc/sys/net/core/somaxconn; ulimit -n; ulimit -c' | xargs)" "sesame 333 777 unlimited"
 test_case "read_only" says "Read-only" inside 'touch /x'
 test_case "tmpfs, seccomp" inside 'grep " /tmp tmpfs .*size=4096k" /proc/mounts && grep "Seccomp:.2" /proc/1/status'
 test_case "capabilities" says "not permitted" inside 'touch /tmp/x && chown 5 /tmp/x'
 test_case "users" is "$(w 1 exec -u 12:34 app.guest sh -c 'id -u; id -g' | xargs)" "12 34"
+w 1 exec --privileged app.guest sh -c 'mkdir -m 770 /data/ours /data/roots && chgrp 77 /data/ours'
+test_case "groups decide who creates files" is "$(w 1 exec -u 12:34 app.guest sh -c 'touch /data/ours/x /data/roots/x' 2>&1)" "touch: /data/roots/x: Permission denied"
 test_case "the host keeps a volume read-only" says "touch.*Read-only" w 1 exec --privileged app.guest sh -c 'mount -o remount,rw /locked; touch /locked/x'
 test_case "and free of devices" says "not permitted" w 1 exec --privileged app.guest mknod /data/null c 1 3
 test_case "an exit code" is "$(inside 'exit 42'; echo $?)" 42
@@ -109,6 +112,8 @@ test_case "endless forks meet the limit" says "can't fork" inside 'trap "kill \$
 test_case "full memory kills the program" is "$(inside 'dd if=/dev/zero of=/dev/null bs=200M count=1' 2>/dev/null; echo $?)" 137
 test_case "and is counted" wait_for 20 "the count" eval '[ "$(stats oom_kills)" -ge 1 ]'
 test_case "the machine lives on" is "$(named wherry-vm) $(fetch "$PREFIX.2:8080")" "$before guest"
+metrics() { in_host 2 curl -fsS -H "Authorization: Bearer $(w 1 token create -q --role viewer)" http://127.0.0.1:7480/metrics; }
+test_case "metrics have the guest's limit" has "memory_limit.*guest.* 67108864" "$(metrics)"
 test_case "pause" eval 'w 1 container pause app.guest && ! fetch "$PREFIX.2:8080" 2'
 test_case "resume" eval 'w 1 container resume app.guest && wait_for 20 "the port" fetch "$PREFIX.2:8080"'
 
@@ -125,6 +130,7 @@ sed -i 's|64m|96m|; s|x-wherry: .*|healthcheck: {test: "touch /tmp/well", interv
 test_case "a new limit and a health check are deployed" w 1 deploy -f "$file" --timeout 200s
 test_case "by a new machine, after a clean stop" is "$(inside 'cat /tmp/well && cat /data/bye /sys/fs/cgroup/memory.max' | xargs)" "bye 100663296"
 
+test_case "wherry run, with input" is "$(echo 'grep -c " / virtiofs " /proc/mounts' | w 1 run --rm -i --pull never --runtime vm demo/busybox:1 sh)" 1
 run() { w 2 container run --pull never --runtime vm "$@"; }
 test_case "run: a program that is not there" says "/none.*(not found|No such)" run --rm demo/busybox:1 /none
 run -d --name hog --memory 32m demo/busybox:1 \
