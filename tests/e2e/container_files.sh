@@ -32,6 +32,7 @@ id=t$(tasks 1 box.box | jq -r '.[0].id')
 c() { w 1 container "$@"; }
 cp_() { c cp "$@"; }
 inside() { nsenter -t "$(pids_in 2 "$id" | head -1)" -m -p -u "$@"; }
+[ -z "${LAB_VM:-}" ] || inside() { sleep 1 && w 1 exec box.box "$@"; } # a guest caches for a second
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"; finish' EXIT
 
