@@ -79,6 +79,12 @@ static int take_name(struct apply *apply, struct service *s, const char *name, s
             "Invalid container name (%.80s): use at most %d letters, digits, '_', '.' and '-'",
             name, SOLO_NAME_MAX);
     if (solo_find(apply->store, name, &other) == 0) {
+        cleanup_of(task) struct task task = {0};
+        if (!other.removed && solo_task(apply->store, other.id, &task) < 0)
+            return err_set(err, ERR_EXISTS,
+                           "Conflict. The container name \"/%.60s\" is already in use by one that "
+                           "waits for a member: 'wherry container rm' removes it",
+                           name);
         if (!other.removed)
             return err_set(err, ERR_EXISTS,
                            "Conflict. The container name \"/%.80s\" is already in use by container "
@@ -177,6 +183,9 @@ static int start(struct apply *apply, struct service *s, const struct task *task
                  const struct spec *given, struct err *err)
 {
     cleanup_free char *web_ports = store_web_port_owner(apply->store);
+    cleanup_of(task) struct task host = {0};
+    if (task->network_task && store_get(apply->store, TABLE_TASK, task->network_task, &host) < 0)
+        return err_set(err, ERR_CONFLICT, "the container whose network it shares was removed");
     stop(apply, s);
     s->stopped = false;
     s->spec.solo.run = task->run + 1;
@@ -248,9 +257,10 @@ static int act(struct apply *apply, struct service *s, struct task *task,
         return 0;
     case SOLO_REMOVE:
         if (!s->stopped && given->solo.grace_ms >= 0)
-            return err_set(err, ERR_CONFLICT,
-                           "container %.100s is running: stop it first, or force the removal",
-                           s->spec.solo.name);
+            return err_set(
+                err, ERR_CONFLICT,
+                "container %.100s is running: stop the container before removing it, or force that",
+                s->spec.solo.name);
         s->spec.solo.grace_ms = given->solo.grace_ms;
         stop(apply, s);
         service_mark_removed(apply, s);

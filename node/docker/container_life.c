@@ -242,7 +242,9 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
             return;
         }
     }
-    docker_answer(q, 200, json_pack("{sO}", "ContainersDeleted", p->deleted));
+    /* Sizes are not measured, but clients need the key. */
+    docker_answer(q, 200,
+                  json_pack("{sO si}", "ContainersDeleted", p->deleted, "SpaceReclaimed", 0));
 }
 
 static void on_listed(struct docker_request *q, const struct docker_container *all, size_t n)

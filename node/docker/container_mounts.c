@@ -168,7 +168,8 @@ json_t *docker_mounts_show(const struct spec *spec)
                       volume ? docker_text(m->source) : NULL, "Driver", volume ? "local" : NULL,
                       "Source", docker_text(m->source), "Destination", docker_text(m->target),
                       "Mode", m->read_only ? "ro" : "rw", "RW", !m->read_only, "Propagation",
-                      docker_text(m->propagation)));
+                      docker_text(volume || *str_or_empty(m->propagation) ? m->propagation
+                                                                          : "rprivate")));
     }
     return list;
 }

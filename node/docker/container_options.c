@@ -59,9 +59,14 @@ static void read_logging(const json_t *given, struct logging_spec *logging, json
             json_sprintf("Wherry has no log driver %s: the member keeps the log", driver));
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
         const char *text = docker_string(docker_get(given, "Config"), sizes[i]);
+        int64_t value = docker_size(text);
+        if (i == 0 && value > OPTIONS_LOG_FILES_MAX) {
+            value = OPTIONS_LOG_FILES_MAX;
+            json_array_append_new(warnings, json_sprintf("max-file is cut to %d", (int)value));
+        }
         if (*text)
             LIST_ADD(logging->options) =
-                (struct pair){str_copy(sizes[i]), str_printf("%" PRId64, docker_size(text))};
+                (struct pair){str_copy(sizes[i]), str_printf("%" PRId64, value)};
     }
 }
 

@@ -7,6 +7,10 @@
 #include "node/docker/swarm_id.h"
 #include "node/task/standalone.h"
 
+enum {
+    ANSWER_MS = 5000, /* then the state alone speaks for a member */
+};
+
 struct docker_search {
     struct docker_container *all;
     size_t n;
@@ -103,8 +107,18 @@ static bool is_gone(const struct task *t)
     return t->state == TASK_ENDED || (str_equal(t->stack, SOLO_STACK) && t->desired == DESIRED_END);
 }
 
-/* Begin with what the state has. */
-static struct docker_search *search_new(struct docker_request *q)
+/* Spares reading the spec of every task, for tools that inspect them one by one. */
+static bool may_be(struct daemon *d, const struct task *t, const char *text)
+{
+    char id[DOCKER_ID_TEXT];
+    if (!text || str_equal(t->stack, SOLO_STACK) || str_starts(text, t->stack))
+        return true;
+    docker_id(d, "container", t->id, id);
+    return str_starts(id, text);
+}
+
+/* Begin with what the state has that may be called @text; NULL: with all. */
+static struct docker_search *search_new(struct docker_request *q, const char *text)
 {
     struct docker_search *s = mem_alloc(1, sizeof(*s));
     struct task *tasks;
@@ -115,7 +129,8 @@ static struct docker_search *search_new(struct docker_request *q)
     store_list(q->daemon->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
     s->all = mem_alloc(n, sizeof(*s->all));
     for (size_t i = 0; i < n; i++)
-        if (!is_gone(&tasks[i]) && caller_sees(&q->caller, tasks[i].stack))
+        if (!is_gone(&tasks[i]) && may_be(q->daemon, &tasks[i], text) &&
+            caller_sees(&q->caller, tasks[i].stack))
             docker_container_of(q->daemon, &tasks[i], &s->all[s->n++]);
     record_free_list(&task_type, tasks, n);
     return s;
@@ -141,6 +156,8 @@ static void take_info(struct docker_request *q, const struct container_info *inf
     record_copy(&container_info_type, info, &c->info);
 }
 
+static void end_asking(struct docker_request *q);
+
 static void on_member(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
     const struct container_list_reply *list = reply;
@@ -149,7 +166,15 @@ static void on_member(struct docker_request *q, const struct err *err, const voi
     for (size_t i = 0; !err && i < list->containers_n; i++)
         take_info(q, &list->containers[i]);
     if (--s->asked == 0)
-        s->listed(q, s->all, s->n);
+        end_asking(q);
+}
+
+static void end_asking(struct docker_request *q)
+{
+    struct docker_search *s = q->search;
+    docker_waits_drop(q, on_member, end_asking);
+    s->asked = 0;
+    s->listed(q, s->all, s->n);
 }
 
 static void ask_members(struct docker_request *q, docker_list_cb cb)
@@ -158,6 +183,7 @@ static void ask_members(struct docker_request *q, docker_list_cb cb)
     size_t n;
     q->search->listed = cb;
     q->search->asked = 1;
+    docker_after(q, 0, ANSWER_MS, end_asking);
     docker_call(q, "container.list", NULL, on_member, NULL);
     store_list(q->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
@@ -172,7 +198,7 @@ static void ask_members(struct docker_request *q, docker_list_cb cb)
 
 void docker_list(struct docker_request *q, docker_list_cb cb)
 {
-    search_new(q);
+    search_new(q, NULL);
     ask_members(q, cb);
 }
 
@@ -191,7 +217,7 @@ static bool is_called(const struct docker_container *c, const char *text)
 int docker_find_now(struct docker_request *q, const char *text, struct docker_container *ret,
                     struct err *err)
 {
-    struct docker_search *s = search_new(q);
+    struct docker_search *s = search_new(q, text + (*text == '/'));
     for (size_t i = 0; i < s->n; i++) {
         if (!is_called(&s->all[i], text + (*text == '/')))
             continue;
@@ -238,7 +264,7 @@ static void on_all(struct docker_request *q, const struct docker_container *all,
 void docker_find(struct docker_request *q, const char *text, docker_step_cb cb)
 {
     char *wanted = str_copy(text + (*text == '/'));
-    struct docker_search *s = search_new(q);
+    struct docker_search *s = search_new(q, wanted);
     s->text = wanted;
     s->found = cb;
     if (!choose(q, false))

@@ -25,6 +25,9 @@ char *docker_client_token(const struct http_request *r);
 /* Drop the calls and timers of @q. */
 void docker_waits_cancel(struct docker_request *q);
 
+/* Drop those that would call @cb or @step. */
+void docker_waits_drop(struct docker_request *q, docker_reply_cb cb, docker_step_cb step);
+
 /* Free q->search and q->container. */
 void docker_find_release(struct docker_request *q);
 

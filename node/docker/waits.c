@@ -60,6 +60,15 @@ void docker_waits_cancel(struct docker_request *q)
         wait_close(q->waits);
 }
 
+void docker_waits_drop(struct docker_request *q, docker_reply_cb cb, docker_step_cb step)
+{
+    for (struct docker_wait *w = q->waits, *next; w; w = next) {
+        next = w->next;
+        if (w->cb == cb || w->step == step)
+            wait_close(w);
+    }
+}
+
 static void on_due(uv_timer_t *timer)
 {
     struct docker_wait *w = timer->data;

@@ -48,7 +48,7 @@ static int64_t tasks_left(struct daemon *d)
     int64_t left = 0;
     store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &tasks, &n);
     for (size_t i = 0; i < n; i++)
-        left += !task_is_terminal(tasks[i].state);
+        left += !task_is_terminal(tasks[i].state) && !str_equal(tasks[i].stack, SOLO_STACK);
     record_free_list(&task_type, tasks, n);
     return left;
 }

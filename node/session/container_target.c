@@ -40,8 +40,13 @@ int64_t container_solo(struct daemon *d, const struct container_request *r)
     cleanup_of(spec) struct spec spec = {0};
     const char *text = str_or_empty(r->container);
     char node[64];
-    if (!task_of_id(d, text, &task) && !task_of_solo(d, text, &task))
-        return 0;
+    if (!task_of_id(d, text, &task) && !task_of_solo(d, text, &task)) {
+        cleanup_of(service) struct service s = {0};
+        bool unplaced = d->store && !*str_or_empty(r->node) &&
+                        !standalone_has(d->task->standalone, text) &&
+                        solo_find(d->store, text, &s) == 0 && solo_task(d->store, s.id, &task) < 0;
+        return unplaced ? s.id : 0;
+    }
     daemon_node_name(d, task.node_id, node, sizeof(node));
     store_task_spec(d->store, &task, &spec);
     bool there = !*str_or_empty(r->node) || str_equal(r->node, node);

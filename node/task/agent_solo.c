@@ -24,6 +24,9 @@ void agent_solo_step(struct agent *a, int64_t now)
         return;
     if (a->phase == AGENT_DELAY) {
         a->due_ms = now;
+    } else if (a->phase == AGENT_RETRY && a->run > 0 && a->spec.solo.run == 0) {
+        a->ready = true;
+        agent_say(a, TASK_WAITING, a->message);
     } else if (a->spec.solo.grace_ms < 0 && (a->phase == AGENT_RUN || a->phase == AGENT_ANEW)) {
         a->phase = AGENT_ANEW;
         a->due_ms = a->due_ms && a->due_ms < now + KILL_AGAIN_MS ? a->due_ms : now;

@@ -176,6 +176,15 @@ static void on_pinned(void *arg, const struct err *err, char *const *warnings, s
     on_checked(arg, err, NULL);
 }
 
+/* The checks of a deploy name a service, which the user has never heard of. */
+static const struct err *without_service(struct err *err)
+{
+    static const char prefix[] = "service " SOLO_STACK ".new: ";
+    if (str_starts(err->msg, prefix))
+        memmove(err->msg, err->msg + strlen(prefix), sizeof(err->msg) - strlen(prefix));
+    return err;
+}
+
 void solo_act(struct api_call *c, const struct change_solo_act *change)
 {
     struct daemon *d = c->daemon;
@@ -207,7 +216,7 @@ void solo_act(struct api_call *c, const struct change_solo_act *change)
              speccheck(&w->deploy, &err) == 0 && !*str_or_empty(spec->image_digest))
         pins_resolve(d, &w->deploy, true, on_pinned, w);
     else
-        on_checked(w, &err, NULL);
+        on_checked(w, without_service(&err), NULL);
 }
 
 void api_container_act(struct api_call *c, const void *request)

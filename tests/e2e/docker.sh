@@ -48,6 +48,7 @@ test_case "update" prints "^77$" eval 'd update --pids-limit 77 web && inside we
 test_case "wait" prints "^3$" eval "d run -d --name three -l old $image sh -c 'exit 3' && d wait three"
 test_case "a missing command" prints "^127$" eval "d run -d --name none $image nothing; echo \$?"
 test_case "--rm" eval "d run -d --rm --name gone $image true && soon 'No such' d container inspect gone"
+test_case "in the foreground" prints "^in5$" eval "printf in | d run -i --rm -l wherry.node=n2 $image sh -c 'cat; exit 5'; echo \$?"
 test_case "prune by label" prints "^none second web $" eval "d container prune -f --filter label=old && d ps -a --format '{{.Names}}' | tr '\n' ' '"
 test_case "stopped containers are no trouble" not prints "docker-run.(second|none)" w 1 status
 
@@ -91,6 +92,7 @@ test_case "compose up" dc up -d
 test_case "ps" prints "shop.db.1.*healthy" dc ps
 test_case "a service by its name" soon '^x$' inside app wget -qO- http://db/starts
 test_case "a folder keeps a container on the called member" prints '^app$' d ps -f label=wherry.node=n1 --format '{{.Names}}'
+test_case "compose run" prints '^x' dc run --rm -T --no-deps app wget -qO- http://db/starts </dev/null
 test_case "a change keeps port and anonymous volume" eval 'VERSION=2 dc up -d && soon "^xx$" page 8082'
 test_case "down" dc down -v
 test_case "leaves nothing" not prints 'shop|[0-9a-f]{64}' eval 'd ps -a; d network ls; d volume ls'
