@@ -146,6 +146,16 @@ static void ask(struct docker_request *q, char *node)
     docker_call(q, "image.inspect", &(struct image_request){name, node}, on_image, node ? NULL : q);
 }
 
+/* An image of another platform counts as missing, so the client pulls the right one. */
+static bool fits_platform(const char *platform, const struct image_record *image)
+{
+    const char *wanted = strstr(platform, "aarch64")  ? "arm64"
+                         : strstr(platform, "x86_64") ? "amd64"
+                                                      : platform;
+    return !*wanted || str_equal(wanted, "linux") ||
+           strstr(wanted, str_or_empty(image->architecture));
+}
+
 /* @arg is set for this member, which is asked before the others. */
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
@@ -154,7 +164,7 @@ static void on_image(struct docker_request *q, const struct err *err, const void
     size_t n = 0;
     if (w->found)
         return;
-    if (!err) {
+    if (!err && fits_platform(docker_query(q, "platform"), reply)) {
         create_from(q, reply);
         return;
     }

@@ -11,6 +11,22 @@ static const char *plural(size_t n)
     return n == 1 ? "" : "s";
 }
 
+/* A line for each single container on @node; for those that rest only with @all. */
+static void say_solos(struct daemon *d, const struct node *node, bool all, const char *fate,
+                      struct buf *out)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(d->store, TABLE_TASK, BY_NODE_ID, node->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(spec) struct spec spec = {0};
+        if (tasks[i].desired == DESIRED_RUN && (all || !tasks[i].ready) &&
+            store_task_spec(d->store, &tasks[i], &spec) == 0 && spec_is_solo(&spec))
+            buf_printf(out, "The container %s %s %s.\n", spec.solo.name, fate, node->name);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
 /* --- voters ------------------------------------------------------------------------------------
  */
 
@@ -42,6 +58,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                        "empty one.\n",
                        volumes[i].name, node->name);
     record_free_list(&volume_type, volumes, n);
+    say_solos(d, node, true, "would lose its files, which are on", out);
 }
 
 void impact_of_shape(struct daemon *d, struct buf *out)
@@ -90,7 +107,7 @@ static const struct service *service_of(const struct view *view, int64_t id)
 static void explain(const struct view *view, const struct unplaced *u, struct buf *out)
 {
     const struct service *s = service_of(view, u->service_id);
-    if (!s)
+    if (!s || spec_is_solo(&s->spec))
         return;
     buf_printf(out, "%s.%s.%" PRId64 " would stop, with nowhere to go: ", s->stack, s->name,
                u->slot);
@@ -123,6 +140,7 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     for (size_t i = 0; i < plan.unplaced_n; i++)
         if (had_slot(view.tasks, view.tasks_n, &plan.unplaced[i], node->id))
             explain(&view, &plan.unplaced[i], out);
+    say_solos(d, node, false, "does not move, and keeps running on", out);
     plan_release(&plan);
     free(nodes);
     free(tasks);

@@ -8,8 +8,8 @@ export DOCKER_HOST=unix://$LAB_RUN/1/docker.sock DOCKER_CONFIG=$LAB_RUN/docker-c
 image=demo/busybox:1
 load busybox 1
 
-d() { timeout 120 "${DOCKER:-/usr/bin/docker}" "$@"; }
-dc() { timeout 240 "${COMPOSE:-/usr/bin/docker-compose}" -f "$file" "$@"; }
+d() { timeout -k 5 120 "${DOCKER:-/usr/bin/docker}" "$@"; }
+dc() { timeout -k 5 240 "${COMPOSE:-/usr/bin/docker-compose}" -f "$file" "$@"; }
 api() { curl -sS -m 60 -w ' %{http_code}' --unix-socket "$LAB_RUN/1/docker.sock" "${@:2}" "http://docker$1" | tr -d '\n'; }
 prints() { # prints PATTERN COMMAND...
     local out
@@ -133,6 +133,7 @@ test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 # --- a member's reboot ----------------------------------------------------------------------------
 
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
+test_case "a drain says what stays" says "container web does not move" w 1 node drain n2 </dev/null
 host_kill 2
 host_boot 2
 test_case "after a reboot it runs again, with its files" soon '^xxxxx$' page 8080
@@ -146,6 +147,7 @@ test_case "a version too old" prints 'too old.* 400' api /v1.12/version
 test_case "broken JSON" prints 'invalid JSON: line 1.* 400' api /containers/create -d '{"Image":'
 test_case "a wrong type" prints 'Tty has the wrong type.* 400' api /containers/create -d "{\"image\":\"$image\",\"Tty\":3}"
 test_case "a missing image" prints 'No such image.* 404' api /containers/create -d '{"Image":"demo/none:1"}'
+test_case "another platform" prints 'No such image.* 404' api '/containers/create?platform=linux/s390x' -d "{\"Image\":\"$image\"}"
 test_case "a broken filter" prints 'invalid filter.* 400' api '/containers/json?filters=%7B'
 test_case "a bad name" says "Invalid container name" d create --name a/b $image true
 test_case "an unknown member" says "no member 'n9'" d create -l wherry.node=n9 $image true
