@@ -64,6 +64,9 @@ static bool mounts(const struct spec *spec, const char *volume)
 static void add_services(struct known *k, const struct service *services, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
+        /* `docker rm -v` may get here before the news that the container's service is gone. */
+        if (services[i].removed && spec_is_solo(&services[i].spec))
+            continue;
         if (!mounts(&services[i].spec, k->name))
             continue;
         k->services = mem_resize(k->services, k->services_n + 1, sizeof(*k->services));

@@ -132,6 +132,7 @@ test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 
 # --- a member's reboot ----------------------------------------------------------------------------
 
+wait_for 30 "both members" members_up 1 2
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
 test_case "a drain says what stays" says "container web does not move" w 1 node drain n2 </dev/null
 host_kill 2
