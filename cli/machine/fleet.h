@@ -50,7 +50,7 @@ struct machine_facts {
     char *cluster; /* "": it is in none */
     char *lock;    /* as in struct status_reply */
     char *pid;
-    char *apt;  /* "": it has none */
+    char *apt;  /* "-deb12" on Debian 12, "other"; "": it has no apt */
     char *free; /* "MIB MOUNT-POINT" of the fullest file system that we write to */
 } RECORD(machine_facts);
 

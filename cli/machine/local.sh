@@ -86,7 +86,8 @@ step_repository() {
 step_packages() {
     has apt-get || fail "this machine has no apt to fetch crun with"
     needs=$3
-    while read -r kind architecture _ file; do
+    while read -r kind architecture version file; do
+        case $version in *-deb*) [ "-deb${version##*-deb}" = "$(debian_suffix)" ] || continue ;; esac
         [ "$architecture" = "$(dpkg --print-architecture)" ] || { note "$architecture machines must have crun or runc already"; continue; }
         case $kind in
         package) more=$(dpkg-deb -f "$2/$file" Depends) ;;

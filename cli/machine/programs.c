@@ -199,6 +199,18 @@ static int check_space(const struct machine *m, struct err *err)
                    where, FREE_MIN_MIB);
 }
 
+/* A download folder has a package for each release of Debian. */
+static bool has_better(const struct programs *p, const struct offer *o, const struct machine *m)
+{
+    if (!strstr(o->version, "-deb") || str_ends(o->version, m->facts.apt))
+        return false;
+    for (size_t i = 0; i < p->n; i++)
+        if (str_equal(p->offers[i].architecture, o->architecture) &&
+            str_ends(p->offers[i].version, m->facts.apt))
+            return true;
+    return false;
+}
+
 int programs_stage(const struct programs *p, struct machine *m, struct err *err)
 {
     static const char *const kinds[] = {"package", "archive"};
@@ -213,7 +225,8 @@ int programs_stage(const struct programs *p, struct machine *m, struct err *err)
                 !str_equal(plain_architecture(o->architecture), architecture))
                 continue;
             runs = true;
-            if ((!only || str_equal(only, o->kind)) && send_offer(p, o, m, err) == 0)
+            if ((!only || str_equal(only, o->kind)) && !has_better(p, o, m) &&
+                send_offer(p, o, m, err) == 0)
                 return 0;
         }
     if (m->staged)

@@ -174,7 +174,7 @@ step_probe() {
     status "$(printf 'version={version}\nlock={lock}')" || true
     echo "cluster=$(grep -oE '[0-9a-f]{32}' "$data/identity/member" 2>/dev/null | head -n 1)"
     echo "pid=$(daemon_pid)"
-    echo "apt=$(command -v apt-get)"
+    echo "apt=$(! has apt-get || debian_suffix | grep . || echo other)"
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"
 }
 
