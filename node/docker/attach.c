@@ -43,6 +43,8 @@ static void on_attached(struct docker_request *q, const struct err *err, const v
                                  .errors = docker_flag(q, "stderr"),
                                  .closes_input = once,
                                  .ends_with_input = !once};
+    if (tty)
+        docker_detach_parse(docker_query(q, "detachKeys"), &relay.detach, NULL);
     struct docker_request *fork = fork_relay(q, &relay);
     docker_relay_connect(fork, q);
     docker_relay_start(fork, started);
@@ -57,7 +59,11 @@ static void attach(struct docker_request *q)
                                      .container = c->local,
                                      .place = logs ? ATTACH_FROM_KEPT : ATTACH_FROM_NOW,
                                      .lossless = true};
-    if (logs && (!stream || (has_run && !docker_flag(q, "stdin")))) {
+    struct docker_detach keys;
+    struct err err;
+    if (docker_detach_parse(docker_query(q, "detachKeys"), &keys, &err) < 0) {
+        docker_fail(q, &err);
+    } else if (logs && (!stream || (has_run && !docker_flag(q, "stdin")))) {
         docker_logs_attached(q);
     } else if (stream) {
         docker_call(q, "attach.start", &request, on_attached, NULL);

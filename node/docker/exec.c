@@ -99,10 +99,16 @@ static void on_state(struct docker_request *q, const struct err *err, const void
         return docker_refuse(q, 409, "container %s is %s", q->container->id,
                              str_equal(state, "paused") ? "paused: unpause it first"
                                                         : "not running");
+    struct docker_detach keys;
+    struct err bad;
+    if (docker_detach_parse(docker_string(q->body, "DetachKeys"), &keys, &bad) < 0)
+        return docker_fail(q, &bad);
     make_room(q);
     struct docker_request *fork = docker_fork(q);
     struct exec *e = docker_state(fork, sizeof(*e), release);
     read_exec(q, e);
+    if (e->request.tty)
+        e->relay.detach = keys;
     if (e->request.argv_n == 0) {
         docker_end(fork);
         return docker_refuse(q, 400, "No exec command specified");

@@ -6,6 +6,10 @@
 #include "node/docker/routes.h"
 #include "node/docker/stream.h"
 
+enum {
+    HEADERS_MS = 100, /* docker-py loses raw output that it reads together with the headers */
+};
+
 struct source {
     struct source *next;
     struct container_logs_request request;
@@ -267,7 +271,9 @@ static void of_container(struct docker_request *q, bool raw)
     if (!logs_new(q, raw))
         return;
     add_source(q, q->container);
-    step(q);
+    if (raw)
+        begin(q);
+    docker_after(q, 0, raw ? HEADERS_MS : 0, step);
 }
 
 void docker_logs_attached(struct docker_request *q)

@@ -190,7 +190,10 @@ static void on_data(void *client, const void *data, size_t len)
     struct docker_relay *r = fork_of(client)->state;
     if (!r->input)
         return;
-    buf_append(&r->pending, data, len);
+    if (r->detach.n == 0)
+        buf_append(&r->pending, data, len);
+    else if (docker_detach_scan(&r->detach, data, len, &r->pending))
+        return docker_end(client);
     http_pause(r->client->http, r->pending.len >= SESSION_INPUT_MAX);
     step(fork_of(client));
 }

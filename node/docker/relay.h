@@ -10,6 +10,7 @@
 #ifndef WHERRY_NODE_DOCKER_RELAY_H
 #define WHERRY_NODE_DOCKER_RELAY_H
 
+#include "node/docker/detach.h"
 #include "node/docker/stream.h"
 #include "runtime/shim/message.h"
 
@@ -19,7 +20,8 @@ struct docker_relay {
     bool closes_input;          /* the end of the client's input is the end of the process's */
     bool ends_with_input;       /* … or of the session */
     bool outlives_client;
-    docker_step_cb on_end; /* gets the fork, and may end it */
+    struct docker_detach detach; /* zeroed: there are no such keys */
+    docker_step_cb on_end;       /* gets the fork, and may end it */
     bool ended;
     int code; /* then; -1: not known */
 
