@@ -14,17 +14,18 @@ const char *docker_container_status(struct daemon *d, const struct docker_contai
 {
     const struct task *t = &c->task;
     const char *seen = str_equal(c->info.state, "lost") ? "exited" : c->info.state;
+    /* Its member says "running" a moment before a command can be run in it. */
+    if (t->id != 0 && (t->run == 0 || (t->run == 1 && t->state == TASK_STARTING)))
+        return "created";
     if (t->id == 0 || str_equal(seen, "paused") || str_equal(seen, "running"))
         return seen ? seen : "dead";
-    if (t->run == 0)
-        return "created";
     if (t->ready || task_is_terminal(t->state))
         return "exited";
     if (member_is_down(d, c))
         return "dead";
     if (t->state == TASK_RUNNING)
         return seen ? seen : "running";
-    return t->state == TASK_STARTING && t->run == 1 ? "created" : "restarting";
+    return "restarting";
 }
 
 static json_t *show_state(struct daemon *d, const struct docker_container *c)
