@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_json.h"
+#include "runtime/image/image_outline.h"
 #include "runtime/image/platform.h"
 
 #include <stddef.h>
@@ -24,6 +25,11 @@ static void manifest(const char *text, size_t len)
     enum image_document kind;
     struct err err;
     image_document_kind(text, len, &kind, &err);
+    struct image_outline outline = {0};
+    image_outline_parse(text, len, &outline, &err);
+    for (size_t i = 0; i < outline.parts_n; i++)
+        check(image_digest_valid(outline.parts[i].digest) && outline.parts[i].size >= 0);
+    free(outline.parts);
     if (image_manifest_parse(text, len, &m, &err) < 0)
         return;
     check(m.layers_n > 0 && m.layers_n <= IMAGE_LAYERS_MAX);
