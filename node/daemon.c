@@ -129,7 +129,8 @@ static void on_watch(void *arg, unsigned tables)
 {
     struct daemon *d = arg;
     if (!d->waiters)
-        return; /* still loading */
+        return;                  /* still loading */
+    upkeep_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     if (tables & 1U << TABLE_CLUSTER) {
         keys_on_change(d->trust->keys);
@@ -143,7 +144,6 @@ static void on_watch(void *arg, unsigned tables)
     if (tables & 1U << TABLE_REGISTRY)
         registries_on_change(d->trust->registries);
     if (!d->witness) {
-        upkeep_on_change(d, tables);
         reconcile_on_change(d->task->reconcile, tables);
         netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
