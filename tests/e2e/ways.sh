@@ -78,7 +78,8 @@ test_case "members whose containers are apart are named in the status" wait_for 
 switch_heal
 test_case "and no more when they are not" wait_for 20 "all well" w 3 status -q
 
-# A way for smaller packets than the link's.
+# A way for smaller packets than the link's. The switch must see single packets, as on a wire.
+for n in 1 2; do ip -n "$LAB-$n" link set eth0 gso_max_segs 1; done
 switch 'meta length > 1420 drop'
 test_case "the size that gets through is found" wait_for 60 "a smaller size" way_is .mtu 1370
 test_case "and known to routes" wait_for 20 "the routes" bash -c "ip netns exec $LAB-1 ip route show table all proto 87 | grep 'dev wherry0' | grep -q 'mtu 1370'"
