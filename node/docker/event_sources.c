@@ -4,6 +4,7 @@
 
 #include "node/docker/catalog.h"
 #include "node/docker/find.h"
+#include "node/docker/swarm_id.h"
 
 struct comparison {
     const struct docker_request *request;
@@ -134,7 +135,7 @@ static void compare_row(const struct comparison *c, json_t *note, int64_t number
 
 static void compare_service(const struct comparison *c, const struct service *s)
 {
-    cleanup_free char *name = str_printf("%s_%s", s->stack, s->name);
+    cleanup_free char *name = swarm_service_name(s->stack, s->name, &s->spec);
     json_t *note = note_of(c, "service", s->id, s->stack);
     if (spec_is_solo(&s->spec))
         set(note, "index", s->modified_index);

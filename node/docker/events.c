@@ -161,6 +161,7 @@ void docker_events_keep(const struct docker_request *q)
     struct docker_request *fork = NULL;
     if (!j) {
         fork = docker_fork(q);
+        caller_release(&fork->caller); /* it serves all callers, and outlives this one's token */
         j = docker_state(fork, sizeof(*j), release_journal);
     }
     j->used_ms = clock_boot_ms();

@@ -8,6 +8,8 @@
 
 enum {
     KEPT_MS = 5 * 60 * 1000, /* before its start, and after its end */
+    START_MS = 30000,        /* for a container that is being started */
+    START_LOOK_MS = 50,
     EXECS_MAX = 1024,
     STATUS_LOST = 125,
     STATUS_NOT_STARTED = 126,
@@ -88,17 +90,22 @@ static void read_exec(const struct docker_request *q, struct exec *e)
                         &e->request.environment_n);
 }
 
+static void ask_state(struct docker_request *q);
+
 static void on_state(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
     const struct container_list_reply *list = reply;
     const char *state = !err && list->containers_n == 1 ? list->containers[0].state : "";
-    (void)arg;
+    const int64_t *until_ms = arg;
     if (err && err->code != ERR_NOTFOUND)
         return docker_fail(q, err);
     if (!str_equal(state, "running"))
         return docker_refuse(q, 409, "container %s is %s", q->container->id,
                              str_equal(state, "paused") ? "paused: unpause it first"
                                                         : "not running");
+    /* A container counts as running a moment before it has a process. */
+    if (list->containers[0].pid == 0 && clock_boot_ms() < *until_ms)
+        return docker_after(q, 0, START_LOOK_MS, ask_state);
     struct docker_detach keys;
     struct err bad;
     if (docker_detach_parse(docker_string(q->body, "DetachKeys"), &keys, &bad) < 0)
@@ -118,10 +125,16 @@ static void on_state(struct docker_request *q, const struct err *err, const void
     docker_answer(q, 201, json_pack("{ss}", "Id", e->id));
 }
 
-static void create(struct docker_request *q)
+static void ask_state(struct docker_request *q)
 {
     struct container_request request = {q->container->node, q->container->local};
-    docker_call(q, "container.list", &request, on_state, NULL);
+    docker_call(q, "container.list", &request, on_state, q->state);
+}
+
+static void create(struct docker_request *q)
+{
+    *(int64_t *)docker_state(q, sizeof(int64_t), NULL) = clock_boot_ms() + START_MS;
+    ask_state(q);
 }
 
 /* NULL: @q was refused. */

@@ -111,7 +111,7 @@ static bool is_gone(const struct task *t)
 static bool may_be(struct daemon *d, const struct task *t, const char *text)
 {
     char id[DOCKER_ID_TEXT];
-    if (!text || str_equal(t->stack, SOLO_STACK) || str_starts(text, t->stack))
+    if (!text || str_equal(t->stack, SOLO_STACK) || strchr(text, '.'))
         return true;
     docker_id(d, "container", t->id, id);
     return str_starts(id, text);

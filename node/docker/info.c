@@ -140,7 +140,10 @@ static void info(struct docker_request *q)
 {
     docker_catalog_new(q);
     docker_after(q, 0, COUNT_MS, count_from_state);
-    docker_catalog_list(q, on_images);
+    if (q->caller.token.stacks_n > 0) /* such a token sees no images */
+        on_images(q);
+    else
+        docker_catalog_list(q, on_images);
 }
 
 /* The state has only the hashes of tokens. Clients print this text in their place. */

@@ -30,9 +30,21 @@ static void release_watcher(struct docker_request *q)
     free(w->before);
 }
 
+static struct docker_request *next_watcher(const struct docker_request *fork,
+                                           struct docker_request *q)
+{
+    do
+        q = docker_next_of(fork, q, release_watcher);
+    while (q && ((const struct watcher *)q->state)->sampler != fork);
+    return q;
+}
+
+/* Streams are left when the token that they share with it has ended. */
 static void release_sampler(struct docker_request *fork)
 {
     struct sampler *s = fork->state;
+    for (struct docker_request *q = NULL; (q = next_watcher(fork, q));)
+        docker_after(q, 0, 0, docker_abort);
     free(s->node);
 }
 
@@ -141,15 +153,6 @@ static void ask(struct docker_request *q)
     if (!w->asked)
         docker_call(q, "container.stats", &request, on_sample, w);
     w->asked = true;
-}
-
-static struct docker_request *next_watcher(const struct docker_request *fork,
-                                           struct docker_request *q)
-{
-    do
-        q = docker_next_of(fork, q, release_watcher);
-    while (q && ((const struct watcher *)q->state)->sampler != fork);
-    return q;
 }
 
 static void on_samples(struct docker_request *fork, const struct err *err, const void *reply,

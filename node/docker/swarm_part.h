@@ -44,6 +44,7 @@ struct swarm_part {
     bool always;              /* empty objects and zeros count in it, so it is always read */
     bool noted;               /* may be kept in spec.swarm: reading checks all of its types */
     bool ignored;             /* has no effect, and gets a warning */
+    bool templated;           /* a list in which Swarm fills in templates */
     /* Instead of what @kind shows. A new value, or NULL. */
     json_t *(*show)(const struct swarm_scope *scope, const struct spec *spec);
     /* After @kind has filled the field. @value is NULL when the part is absent. */

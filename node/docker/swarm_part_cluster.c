@@ -99,6 +99,11 @@ static char *trim(char *text)
     return text + strspn(text, " \t");
 }
 
+static const char *arch_name(const char *given)
+{
+    return str_equal(given, "x86_64") ? "amd64" : str_equal(given, "aarch64") ? "arm64" : given;
+}
+
 static void take_constraint(struct swarm_reading *r, const char *given)
 {
     cleanup_free char *text = str_copy(given);
@@ -117,9 +122,7 @@ static void take_constraint(struct swarm_reading *r, const char *given)
         return;
     }
     if (str_equal(key, "node.platform.arch"))
-        value = str_equal(value, "x86_64")    ? "amd64"
-                : str_equal(value, "aarch64") ? "arm64"
-                                              : value;
+        value = arch_name(value);
     const bool by_id = str_equal(key, "node.id") && strlen(value) == SWARM_ID_LEN &&
                        swarm_find(r->scope->daemon, TABLE_NODE, value, &node, NULL) == 0;
     r->spec->constraints[r->spec->constraints_n++] = (struct constraint){
@@ -135,6 +138,29 @@ static void take_constraints(struct swarm_reading *r, json_t *value)
     PART_RENEW(constraint, r->spec->constraints, n);
     for (size_t i = 0; i < n; i++)
         take_constraint(r, swarm_text(json_array_get(value, i), "", r->err));
+}
+
+/* Clients copy this list from the image, which the scheduler follows anyway. */
+static void check_platforms(struct swarm_reading *r, json_t *value)
+{
+    const size_t n = json_array_size(swarm_list(value, "", r->err));
+    struct node *nodes;
+    size_t nodes_n;
+    bool fits = true;
+    store_list(r->scope->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &nodes_n);
+    for (size_t i = 0; i < nodes_n && n > 0 && fits; i++) {
+        fits = nodes[i].witness;
+        for (size_t k = 0; k < n; k++) {
+            const char *arch = swarm_text(json_array_get(value, k), "Architecture", r->err);
+            const char *os = swarm_text(json_array_get(value, k), "OS", r->err);
+            fits |= (!*arch || str_equal(arch_name(arch), nodes[i].arch)) &&
+                    (!*os || str_equal(os, nodes[i].os));
+        }
+    }
+    record_free_list(&node_type, nodes, nodes_n);
+    if (!fits)
+        swarm_warn(r, "Placement.Platforms has no effect: tasks go to any member that can run "
+                      "the image; to narrow that, use a constraint on node.platform.arch");
 }
 
 static json_t *show_spread(const struct swarm_scope *scope, const struct spec *spec)
@@ -225,6 +251,7 @@ const struct swarm_part swarm_cluster_parts[] = {
     {IN_TASK "Placement.Constraints", .show = show_constraints, .take = take_constraints,
      .unordered = true, .noted = true},
     {IN_TASK "Placement.Preferences", .show = show_spread, .take = take_spread, .since = 27},
+    {IN_TASK "Placement.Platforms", .take = check_platforms},
     {IN_TASK "Placement.MaxReplicas", PART(NUMBER, max_per_node), .since = 40},
     ROLLOUT("UpdateConfig", update, 25),
     ROLLOUT("RollbackConfig", rollback, 28),

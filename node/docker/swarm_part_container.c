@@ -57,8 +57,6 @@ static void take_environment(struct swarm_reading *r, json_t *value)
         size_t len = strcspn(text, "=");
         if (text[len])
             json_object_setn(map, text, len, json_array_get(value, i));
-        if (strstr(text, "{{."))
-            swarm_warn(r, "%.*s: Swarm's templates are not filled in", (int)len, text);
     }
     spec->environment_n = 0;
     swarm_pairs(map, "", &pairs, &spec->environment_n, r->err);
@@ -292,7 +290,7 @@ const struct swarm_part swarm_container_parts[] = {
     {IN_CONTAINER "Command", PART_LIST(STRINGS, entrypoint), .take = take_entrypoint},
     {IN_CONTAINER "Args", PART_LIST(STRINGS, command), .take = take_command},
     {IN_CONTAINER "Env", PART_LIST(STRINGS, environment), .take = take_environment,
-     .unordered = true},
+     .templated = true, .unordered = true},
     {IN_CONTAINER "Hostname", PART(TEXT, hostname), .take = take_hostname, .noted = true},
     {IN_CONTAINER "Dir", PART(TEXT, working_dir)},
     {IN_CONTAINER "User", PART(TEXT, user)},

@@ -236,7 +236,8 @@ static void take_secrets(struct swarm_reading *r, json_t *value)
 }
 
 const struct swarm_part swarm_file_parts[] = {
-    {IN_CONTAINER "Mounts", .show = show_mounts, .take = take_mounts, .unordered = true},
+    {IN_CONTAINER "Mounts", .show = show_mounts, .take = take_mounts, .templated = true,
+     .unordered = true},
     {IN_CONTAINER "Configs", .show = show_configs, .take = take_configs, .unordered = true,
      .since = 30},
     {IN_CONTAINER "Secrets", .show = show_secrets, .take = take_secrets, .unordered = true,

@@ -152,6 +152,24 @@ static void take_field(struct swarm_reading *r, const struct swarm_part *part, j
     }
 }
 
+/* Refused, since `docker stack deploy` shows no warnings about new services. Other text in braces
+ * is the program's own, and so is what the service has already. */
+static void refuse_templates(struct swarm_reading *r, json_t *shown, json_t *given)
+{
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        json_t *item = json_array_get(given, i);
+        cleanup_free char *text = json_dumps(item, JSON_COMPACT | JSON_ENCODE_ANY);
+        const char *at = strstr(str_or_empty(text), "{{");
+        bool fresh =
+            at && (strstr(at, ".Service.") || strstr(at, ".Node.") || strstr(at, ".Task."));
+        for (size_t k = 0; fresh && k < json_array_size(shown); k++)
+            fresh = !is_alike(json_array_get(shown, k), item);
+        if (fresh)
+            swarm_refuse(r->err, "Swarm's templates are not filled in: replace %.*s}} with a value",
+                         (int)strcspn(at, "}"), at);
+    }
+}
+
 static int take_part(struct swarm_reading *r, const struct swarm_part *part, json_t *given)
 {
     json_t *value = swarm_at(given, part->path, r->err);
@@ -161,6 +179,8 @@ static int take_part(struct swarm_reading *r, const struct swarm_part *part, jso
     if ((value || part->since <= r->scope->version) &&
         (!r->stored->image || !is_same(part, shown, value))) {
         take_field(r, part, value);
+        if (part->templated)
+            refuse_templates(r, shown, value);
         if (part->take && r->err->code == 0)
             part->take(r, value);
         if (part->ignored && !swarm_is_empty(value))

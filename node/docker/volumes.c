@@ -197,6 +197,16 @@ static void remove_one(struct docker_request *q)
     }
 }
 
+/* Docker's prune is about one machine, and older clients take named volumes without saying so. It
+ * must not reach what stacks have left on all members, or what waits for its member's return. */
+static bool may_prune(struct daemon *d, const char *name, bool named)
+{
+    cleanup_of(volume) struct volume row = {0};
+    return (named || solo_volume_is_anonymous(name)) &&
+           store_find(d->store, TABLE_VOLUME, name, &row) == 0 && row.stack_id == 0 &&
+           !*str_or_empty(row.home_name);
+}
+
 static void prune(struct docker_request *q)
 {
     if (!swarm_filters_known(q, "label label! all"))
@@ -208,8 +218,8 @@ static void prune(struct docker_request *q)
     json_object_set_new(q->filters, "dangling", json_pack("[s]", "true"));
     r->volumes = docker_volumes(q);
     r->pruned = json_array();
-    for (size_t i = json_array_size(r->volumes); !named && i-- > 0;)
-        if (!solo_volume_is_anonymous(docker_string(json_array_get(r->volumes, i), "Name")))
+    for (size_t i = json_array_size(r->volumes); i-- > 0;)
+        if (!may_prune(q->daemon, docker_string(json_array_get(r->volumes, i), "Name"), named))
             json_array_remove(r->volumes, i);
     remove_next(q);
 }

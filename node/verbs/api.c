@@ -8,8 +8,10 @@
 #include "node/base/daemon.h"
 #include "node/builds/builds.h"
 #include "node/call/callnote.h"
+#include "node/call/elsewhere.h"
 #include "node/disk/copy.h"
 #include "node/images/blobs.h"
+#include "node/images/imagejob.h"
 #include "node/join/repair.h"
 #include "node/member/introduce.h"
 #include "node/member/members.h"
@@ -452,6 +454,21 @@ static void run_after_barrier(struct api_call *c, void *request)
     on_barrier(waiting, &err);
 }
 
+/* A witness passes on calls about another member's images, but never carries their content. */
+static void pass_image_call(struct api_call *c, const void *request)
+{
+    const struct record_type *type = c->verb->request;
+    const bool may = (c->verb->flags & VERB_MEMBERS) && !str_equal(c->verb->name, "image.save");
+    const char *node = NULL;
+    for (size_t i = 0; may && i < type->fields_n; i++)
+        if (type->fields[i].kind == FIELD_KIND_STRING && str_equal(type->fields[i].name, "node"))
+            memcpy(&node, (const char *)request + type->fields[i].offset, sizeof(node));
+    if (!call_elsewhere(c, node, request, IMAGE_JOB_WAIT_MS))
+        api_fail_with(c, ERR_UNSUPPORTED,
+                      "%s is a witness and has no images: call another member (-H ADDRESS)",
+                      c->daemon->name);
+}
+
 void api_dispatch(struct api_call *c, const struct call *call)
 {
     struct err err = {0};
@@ -494,12 +511,6 @@ void api_dispatch(struct api_call *c, const struct call *call)
                       "'wherry join ADDRESS --token T' joins one");
         return;
     }
-    if (d->witness && str_starts(c->verb->name, "image.")) {
-        api_fail_with(c, ERR_UNSUPPORTED,
-                      "%s is a witness and has no images: call another member (-H ADDRESS)",
-                      d->name);
-        return;
-    }
     if (!(c->verb->flags & VERB_ANYTIME) && d->removed) {
         api_fail_with(c, ERR_DENIED,
                       "this machine was removed from the cluster: stop its daemon, delete %s and "
@@ -525,6 +536,9 @@ void api_dispatch(struct api_call *c, const struct call *call)
     if (record_decode(type, body, call->body.len ? call->body.len : 1, true, request, &err) < 0) {
         err_wrap(&err, "the request of %s", c->verb->name);
         api_fail(c, &err);
+    } else if (d->witness && str_starts(c->verb->name, "image.")) {
+        pass_image_call(c, request);
+        record_release(type, request);
     } else if (needs_barrier(c, call)) {
         run_after_barrier(c, request);
         return;

@@ -10,7 +10,7 @@ head -c 3000000 /dev/urandom >"$dir/noise"
 load busybox 2
 
 d() { timeout 120 docker "$@"; }
-api() { curl -sS -m 120 --unix-socket "$LAB_RUN/1/docker.sock" "http://localhost$1" "${@:2}"; }
+api() { curl -sS -m 120 --expect100-timeout 120 --unix-socket "$LAB_RUN/1/docker.sock" "http://localhost$1" "${@:2}"; }
 is() { diff <(echo "$1") <("${@:2}"); }
 status() { api "$@" -o /dev/null -w '%{http_code}\n'; }
 exits() { "${@:2}"; is "$1" echo $?; }

@@ -61,6 +61,7 @@ life() {
     local before
     create -q --name Web -p 8081:80 -e SAY=one demo/busybox:1 sh -c 'echo $SAY | tee /tmp/index.html; exec httpd -f -h /tmp' &&
         wait_for 20 "the page" is one page 8081 && wait_for 20 "its log" shows 'Web\.1\..*\| one' d service logs Web &&
+        wait_for 20 "its container, by name" eval 'd exec "$(d ps -f name=Web --format {{.Names}})" true' &&
         d service scale Web=2 && running_is 1 swarm.web 2 && is "Web 2/2" d service ls --format '{{.Name}} {{.Replicas}}' &&
         update -q --update-parallelism 0 --env-add SAY=two Web && wait_for 20 "the update" is two page 8081 &&
         d service rollback -d Web && wait_for 30 "the rollback" is rollback_completed d service inspect Web -f '{{.UpdateStatus.State}}' &&
@@ -170,6 +171,10 @@ bad_input() {
     refused 'Env.*must be a list.* 400$' ', "Env": "A=1"' && refused 'Labels.* 400$' '' ', "Labels": {"a": 1}' &&
         refused 'replicas is -1.* 400$' '' ', "Mode": {"Replicated": {"Replicas": -1}}' &&
         refused 'use bind, volume or tmpfs.* 400$' ', "Mounts": [{"Type": "npipe"}]' &&
+        refused 'templates.* 400$' ', "Env": ["A={{ .Task.Slot }}"]' &&
+        refused 'templates.* 400$' ', "Mounts": [{"Source": "/{{.Node.ID}}", "Target": "/a"}]' &&
+        shows 'Platforms has no effect.* 201$' api services/create -d '{"Name": "far", "Mode": {"Replicated": {"Replicas": 0}},
+            "TaskTemplate": {"ContainerSpec": {"Image": "demo/busybox:1"}, "Placement": {"Platforms": [{"OS": "windows"}]}}}' &&
         refused 'network far not found.* 404$' '' ', "Networks": [{"Target": "far"}]' &&
         shows 'out of sequence' api 'services/own_web/update?version=0' -d '{}' && shows ' 404$' api tasks/none &&
         says 'nvalid filter' d service ls -f colour=red && says 'belongs to stack own' d network rm own_default && d stack rm own
