@@ -32,6 +32,7 @@ struct draining {
     struct progress progress;
     int64_t index;
     int64_t away_since_ms; /* 0: the member answers */
+    bool knows_solo, solo; /* SOLO_STACK holds single containers */
 };
 
 static bool is_over(const struct task_info *t)
@@ -40,10 +41,24 @@ static bool is_over(const struct task_info *t)
            str_equal(t->state, "ended");
 }
 
-static bool is_here(const struct draining *d, const struct task_info *t)
+/* Single containers do not move. But a user's stack may have the name of theirs. */
+static bool stays(struct draining *d, const struct task_info *t)
 {
-    bool stays = str_starts(str_or_empty(t->name), SOLO_STACK ".");
-    return t->id != 0 && !stays && str_equal(t->node, d->node) && !is_over(t);
+    cleanup_of(service_info) struct service_info info = {0};
+    struct err err;
+    if (!str_starts(str_or_empty(t->name), SOLO_STACK "."))
+        return false;
+    if (!d->knows_solo && cli_call(d->cli, "service.inspect",
+                                   &(struct name_request){.name = t->service}, &info, &err) == 0) {
+        d->knows_solo = true;
+        d->solo = spec_is_solo(&info.spec);
+    }
+    return d->solo;
+}
+
+static bool is_here(struct draining *d, const struct task_info *t)
+{
+    return t->id != 0 && str_equal(t->node, d->node) && !is_over(t) && !stays(d, t);
 }
 
 static struct mover *mover_of(struct draining *d, const char *name)

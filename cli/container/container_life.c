@@ -151,7 +151,8 @@ const struct command command_container_restart = {
     .usage = "[-t SECONDS] [--node NAME] CONTAINER...",
     .summary = "stop containers and start them again",
     .details = "Stop as 'wherry container stop' does, then start; what does not run is "
-               "started.\n\n" OWN_NAMES,
+               "started.\n\nA service's task ('shop.web.2') is replaced by a new one instead, in "
+               "the background.",
     .examples = "  wherry container restart cache\n",
     .options = stop_options,
     .options_size = sizeof(struct life_options),
@@ -186,7 +187,8 @@ const struct command command_container_prune = {
     .usage = "[--dry-run] [--node NAME]",
     .summary = "remove all containers of no stack that do not run",
     .details = "Remove them as 'wherry container rm' does, and print their ids. Those that run, "
-               "or wait\nfor their next start, stay.",
+               "or wait\nfor their next start, stay. Without --node this includes the cluster's "
+               "containers\n(docker run) on all members.",
     .examples = "  wherry container prune --dry-run\n",
     .options =
         (const struct arg_option[]){

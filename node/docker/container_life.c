@@ -10,6 +10,7 @@
 enum {
     STOP_MAX_S = 23 * 3600,
     GRACE_MS = 10000,
+    PATIENCE_MS = 120000, /* for the report of an end, besides the time to stop in */
 };
 
 static bool is_task(const struct docker_container *c)
@@ -20,8 +21,8 @@ static bool is_task(const struct docker_container *c)
 static void refuse_task(struct docker_request *q, const char *command)
 {
     const struct docker_container *c = q->container;
-    docker_refuse(q, 409, "%s is a task, which its service would replace: use 'wherry %s %s.%s'",
-                  c->name, command, c->task.stack, c->task.service);
+    docker_refuse(q, 409, "%s is a task of a service: use 'wherry %s %s.%s'", c->name, command,
+                  c->task.stack, c->task.service);
 }
 
 static bool rests(struct docker_request *q)
@@ -44,6 +45,17 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
         docker_on_done(q, err, reply, arg);
 }
 
+/* `docker run --rm` waits for the removal, even when the start fails. */
+static void on_first_start(struct docker_request *q, const struct err *err, const void *reply,
+                           void *arg)
+{
+    struct docker_container *c = q->container;
+    if (err && c->spec.solo.remove_ms > 0)
+        docker_call(q, "container.remove",
+                    &(struct container_remove_request){c->node, c->local, true}, NULL, NULL);
+    on_started(q, err, reply, arg);
+}
+
 static void start(struct docker_request *q)
 {
     struct docker_container *c = q->container;
@@ -53,7 +65,7 @@ static void start(struct docker_request *q)
         refuse_task(q, "restart");
     else
         docker_call(q, "container.start", &(struct container_request){c->node, c->local},
-                    on_started, NULL);
+                    on_first_start, NULL);
 }
 
 static void send_signal(struct docker_request *q, docker_reply_cb cb)
@@ -86,57 +98,91 @@ static void end_run(struct docker_request *q, bool again)
                 on_started, NULL);
 }
 
-static void stop(struct docker_request *q)
-{
-    if (rests(q))
-        docker_answer(q, 304, NULL);
-    else if (is_task(q->container))
-        refuse_task(q, "stop");
-    else
-        end_run(q, false);
-}
-
+/* It may have ended just now, so the outcome does not matter. */
 static void kill_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, NULL},
-                docker_on_done, NULL);
+                NULL, NULL);
+}
+
+static void give_up(struct docker_request *q)
+{
+    docker_refuse(q, 504, "%s has not reported the end of %s: see 'wherry ps'", q->container->node,
+                  q->container->name);
+}
+
+static bool is_removal(const struct docker_request *q)
+{
+    return str_equal(q->route->method, "DELETE");
+}
+
+/* A restart keeps the container, and so its id, if the restart policy is sure to bring it back. */
+static bool keeps_container(const struct docker_request *q)
+{
+    const struct docker_container *c = q->container;
+    return str_ends(q->route->path, "/restart") && c->task.state == TASK_RUNNING &&
+           c->spec.restart.condition == RESTART_ANY && c->spec.restart.max_attempts == 0;
 }
 
 static void await_end(struct docker_request *q)
 {
     const struct task *was = &q->container->task;
     cleanup_of(task) struct task now = {0};
-    if (store_get(q->daemon->store, TABLE_TASK, was->id, &now) < 0 || now.run > was->run ||
-        now.state != TASK_RUNNING)
+    if (store_get(q->daemon->store, TABLE_TASK, was->id, &now) < 0 || now.state == TASK_ENDED ||
+        (keeps_container(q) && (now.run > was->run || now.state != TASK_RUNNING)))
         docker_answer(q, 204, NULL);
     else
         docker_after(q, 1U << TABLE_TASK, -1, await_end);
 }
 
-/* End its run: its restart policy begins the next. */
-static void restart_task(struct docker_request *q)
+static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    const char *text = is_removal(q) ? "0" : docker_query(q, "t");
+    int64_t given_s = strtol(text, NULL, 10), own_ms = q->container->spec.stop_grace_ms;
+    bool given = *text && given_s >= 0 && given_s < STOP_MAX_S;
+    int64_t grace_ms = given ? given_s * 1000 : own_ms ? own_ms : GRACE_MS;
+    if (err) {
+        docker_on_done(q, err, reply, arg);
+        return;
+    }
+    if (given || keeps_container(q))
+        docker_after(q, 0, grace_ms, kill_task);
+    docker_after(q, 0, grace_ms + PATIENCE_MS, give_up);
+    await_end(q);
+}
+
+/* As in Swarm, its service makes up for it. */
+static void end_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
-    int64_t given_s = strtol(docker_query(q, "t"), NULL, 10),
-            own_ms = c->spec.stop_grace_ms ? c->spec.stop_grace_ms : GRACE_MS;
-    bool given = *docker_query(q, "t") && given_s >= 0 && given_s < STOP_MAX_S;
-    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, name},
-                NULL, NULL);
-    docker_after(q, 0, given ? given_s * 1000 : own_ms, kill_task);
-    await_end(q);
+    if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
+        refuse_task(q, is_removal(q) ? "rm" : basename(q->route->path));
+    else if (keeps_container(q))
+        docker_call(q, "container.signal",
+                    &(struct container_signal_request){c->node, c->local, name}, on_ending, NULL);
+    else
+        docker_call(q, "container.stop",
+                    &(struct container_stop_request){
+                        .node = c->node, .container = c->local, .restart = true},
+                    on_ending, NULL);
+}
+
+static void stop(struct docker_request *q)
+{
+    if (rests(q))
+        docker_answer(q, 304, NULL);
+    else if (is_task(q->container))
+        end_task(q);
+    else
+        end_run(q, false);
 }
 
 static void restart(struct docker_request *q)
 {
-    const struct spec *spec = &q->container->spec;
-    bool returns = spec->restart.condition == RESTART_ANY && spec->restart.max_attempts == 0 &&
-                   !mode_is_job(spec->mode);
-    if (is_task(q->container) && returns)
-        restart_task(q);
-    else if (is_task(q->container))
-        refuse_task(q, "restart");
+    if (is_task(q->container))
+        end_task(q);
     else
         end_run(q, true);
 }
@@ -199,6 +245,8 @@ static void remove_it(struct docker_request *q)
     docker_state(q, sizeof(size_t), NULL);
     if (docker_flag(q, "link"))
         docker_refuse(q, 501, "a link cannot be removed: make the container again without it");
+    else if (is_task(c) && docker_flag(q, "force"))
+        end_task(q);
     else if (is_task(c))
         refuse_task(q, "rm");
     else

@@ -7,6 +7,7 @@
 #include "node/task/docker_socket.h"
 
 #include <openssl/ssl.h>
+#include <sys/stat.h>
 
 enum {
     LOOK_MS = 1000, /* for a certificate, until the machine is a member */
@@ -87,7 +88,13 @@ static int open_socket(struct docker *docker, struct err *err)
     cleanup_free char *address = str_printf("unix:%s", path);
     if (str_equal(path, "/run/docker.sock"))
         return err_set(err, ERR_EXISTS, "%s is Docker's: give --run a folder of its own", path);
-    return listen_at(docker, address, false, err);
+    if (listen_at(docker, address, false, err) < 0)
+        return err->code;
+    /* As for the daemon's own socket, the group root is not enough. */
+    struct stat st;
+    if (stat(path, &st) == 0 && st.st_gid == 0)
+        chmod(path, 0600);
+    return 0;
 }
 
 int docker_start(struct daemon *d, struct err *err)

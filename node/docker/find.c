@@ -107,7 +107,8 @@ static bool is_gone(const struct task *t)
     return t->state == TASK_ENDED || (str_equal(t->stack, SOLO_STACK) && t->desired == DESIRED_END);
 }
 
-/* Spares reading the spec of every task, for tools that inspect them one by one. */
+/* Spares reading the spec of every task, for tools that inspect them one by one. Names of tasks
+ * have dots. */
 static bool may_be(struct daemon *d, const struct task *t, const char *text)
 {
     char id[DOCKER_ID_TEXT];

@@ -89,9 +89,12 @@ static int open_unix(const char *path, int *ret_fd, struct err *err)
     if (*ret_fd < 0)
         return err_errno(err, errno, "make a socket");
     unlink(path);
-    mode_t mask = umask(0117);
+    /* Not by umask, which other threads and their children would get too. */
+    if (fchmod(*ret_fd, 0600) < 0)
+        return err_errno(err, errno, "set the mode of %s", path);
     int rv = listen_on(*ret_fd, (const struct sockaddr *)&address, sizeof(address), path, err);
-    umask(mask);
+    if (rv == 0 && chmod(path, 0660) < 0)
+        return err_errno(err, errno, "set the mode of %s", path);
     const struct group *group = getgrnam("wherry");
     if (rv == 0 && group && chown(path, 0, group->gr_gid) < 0)
         log_warn("http", "give %s to the group wherry: %s", path, strerror(errno));

@@ -17,6 +17,7 @@
 #include "node/task/agent.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/standalone.h"
 #include "runtime/run/stats.h"
 #include "store/level.h"
 #include "store/store.h"
@@ -143,7 +144,7 @@ static void put_services(struct daemon *d, struct buf *out)
             put_service(out, "wherry_service_healthy_tasks", &services[i],
                         count_healthy(tasks, tasks_n, services[i].id));
     for (size_t i = 0; i < tasks_n; i++)
-        states[tasks[i].state]++;
+        states[standalone_task_rests(&tasks[i]) ? TASK_COMPLETE : tasks[i].state]++;
     describe(out, "wherry_tasks", "gauge", "Tasks of the cluster by their state.");
     for (int i = 0; task_state_names[i]; i++)
         put_of(out, "wherry_tasks", "state", task_state_names[i], states[i]);

@@ -47,8 +47,12 @@ static int64_t tasks_left(struct daemon *d)
     size_t n;
     int64_t left = 0;
     store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &tasks, &n);
-    for (size_t i = 0; i < n; i++)
-        left += !task_is_terminal(tasks[i].state) && !str_equal(tasks[i].stack, SOLO_STACK);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(spec) struct spec spec = {0};
+        if (str_equal(tasks[i].stack, SOLO_STACK)) /* or a user's stack of that name */
+            store_task_spec(d->store, &tasks[i], &spec);
+        left += !task_is_terminal(tasks[i].state) && !spec_is_solo(&spec);
+    }
     record_free_list(&task_type, tasks, n);
     return left;
 }

@@ -288,6 +288,20 @@ void reconcile_halt(struct reconcile *r, int64_t task_id)
     reconcile_wake(r);
 }
 
+bool reconcile_replace(struct reconcile *r, const char *id)
+{
+    struct agent *a = r->agents;
+    while (a && !str_equal(a->id, id))
+        a = a->next;
+    if (!a || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode) || task_is_terminal(a->state))
+        return false;
+    log_info("node", "%s is replaced by request", a->id);
+    a->halted = true;
+    agent_cancel_fetch(a);
+    reconcile_wake(r);
+    return true;
+}
+
 bool reconcile_has_single(const struct reconcile *r)
 {
     for (const struct agent *a = r->agents; a; a = a->next)

@@ -38,6 +38,10 @@ void reconcile_read(struct reconcile *r);
  * or some seconds after the last call: told at once, it would start a successor. */
 void reconcile_halt(struct reconcile *r, int64_t task_id);
 
+/* End the task of container @id, so that the leader replaces it. False: it is not a live task of a
+ * service. */
+bool reconcile_replace(struct reconcile *r, const char *id);
+
 /* True when a task of a single service is here, or is to be. */
 bool reconcile_has_single(const struct reconcile *r);
 

@@ -53,6 +53,10 @@ void standalone_begin(struct standalone *all, struct api_call *c, const char *id
 void standalone_end(struct standalone *all, struct api_call *c, const char *id,
                     const struct container_stop_request *r);
 void standalone_remove(struct standalone *all, struct api_call *c, const char *id, bool force);
-void standalone_idle(struct standalone *all, struct api_call *c);
+/* Also lists the cluster's single containers that rest here, or @anywhere. */
+void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere);
+
+/* True for the task of a single container (store/solo.h) that rests: it waits for nothing. */
+bool standalone_task_rests(const struct task *task);
 
 #endif

@@ -87,7 +87,26 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
     standalone_step(it);
 }
 
-void standalone_idle(struct standalone *all, struct api_call *c)
+bool standalone_task_rests(const struct task *task)
+{
+    return task->ready && task->desired == DESIRED_RUN && str_equal(task->stack, SOLO_STACK);
+}
+
+static void add_resting(struct daemon *d, bool anywhere, struct container_idle_reply *reply)
+{
+    struct task *tasks;
+    size_t n;
+    store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        if (!standalone_task_rests(&tasks[i]) || (!anywhere && tasks[i].node_id != d->id))
+            continue;
+        reply->ids = mem_resize(reply->ids, reply->ids_n + 1, sizeof(*reply->ids));
+        reply->ids[reply->ids_n++] = str_printf("t%lld", (long long)tasks[i].id);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
+void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
 {
     struct container_idle_reply reply = {0};
     if (!all->loaded) {
@@ -101,6 +120,8 @@ void standalone_idle(struct standalone *all, struct api_call *c)
         reply.ids = mem_resize(reply.ids, reply.ids_n + 1, sizeof(*reply.ids));
         reply.ids[reply.ids_n++] = str_copy(it->record.id);
     }
+    if (c->daemon->waiters)
+        add_resting(c->daemon, anywhere, &reply);
     api_reply(c, &reply);
     record_release(&container_idle_reply_type, &reply);
 }

@@ -16,6 +16,7 @@
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
+#include "node/task/standalone.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
 #include "node/verbs/api.h"
@@ -133,7 +134,8 @@ static void count_tasks(struct daemon *d, const struct caller *caller, struct st
     size_t n;
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
     for (size_t i = 0; i < n; i++) {
-        if (tasks[i].desired != DESIRED_RUN || !caller_sees(caller, tasks[i].stack))
+        if (tasks[i].desired != DESIRED_RUN || standalone_task_rests(&tasks[i]) ||
+            !caller_sees(caller, tasks[i].stack))
             continue;
         s->tasks++;
         s->tasks_running += tasks[i].state == TASK_RUNNING && is_up(d, tasks[i].node_id);

@@ -5,6 +5,7 @@
 #include "node/base/daemon.h"
 #include "node/session/container_target.h"
 #include "node/task/parts.h"
+#include "node/task/reconcile.h"
 #include "node/task/standalone.h"
 #include "node/verbs/api_solo.h"
 
@@ -49,9 +50,14 @@ void api_container_stop(struct api_call *c, const void *request)
     const struct container_stop_request *r = request;
     struct container_target target;
     int64_t grace = r->grace_ms > 0 && r->grace_ms < STOP_MAX_MS ? r->grace_ms : 0;
-    if (!act_on_solo(c, request, r->restart ? SOLO_RESTART : SOLO_STOP,
-                     r->has_grace && grace == 0 ? -1 : grace) &&
-        container_route(c, request, FORWARD_MS + grace, &target))
+    struct reconcile *reconcile = c->daemon->task->reconcile;
+    if (act_on_solo(c, request, r->restart ? SOLO_RESTART : SOLO_STOP,
+                    r->has_grace && grace == 0 ? -1 : grace) ||
+        !container_route(c, request, FORWARD_MS + grace, &target))
+        return;
+    if (r->restart && reconcile && reconcile_replace(reconcile, target.id))
+        api_reply(c, &(struct empty){0});
+    else
         standalone_end(c->daemon->task->standalone, c, target.id, r);
 }
 
@@ -66,6 +72,7 @@ void api_container_remove(struct api_call *c, const void *request)
 
 void api_container_idle(struct api_call *c, const void *request)
 {
+    const struct container_request *r = request;
     if (container_route_node(c, request, FORWARD_MS))
-        standalone_idle(c->daemon->task->standalone, c);
+        standalone_idle(c->daemon->task->standalone, c, !*str_or_empty(r->node));
 }

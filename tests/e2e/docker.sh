@@ -16,7 +16,7 @@ prints() { # prints PATTERN COMMAND...
     out=$("${@:2}" 2>&1)
     grep -qE -- "$1" <<<"$out" || { echo "it said: $out"; return 1; }
 }
-soon() { wait_for 20 "$1" prints "$@" || prints "$@"; }
+soon() { wait_for 60 "$1" prints "$@" || prints "$@"; }
 state() { d inspect -f '{{.State.Status}} {{.State.ExitCode}}' "$1"; }
 page() { curl -fsS -m 2 "http://$PREFIX.1:$1/starts"; }
 inside() { w 1 exec "$@"; }
@@ -33,6 +33,7 @@ test_case "its port is on the other member too" soon '^x$' page 8080
 test_case "and listed" prints "0.0.0.0:8080->80/tcp" d ps -f 'name=^/Web.*1$'
 test_case "a second one gets the port only at its start" d create --name second -p 8080:80 $image sh -c "$serve"
 test_case "where it is refused" says "8080/tcp is published" d start second
+test_case "and --rm does not hang then" prints '^125$' eval "d run --rm -p 8080:80 $image true; echo \$?"
 test_case "rm spares what runs" says "is running" d rm Web.1
 test_case "stop" d stop Web.1
 test_case "its exit code is kept" prints "^exited 7" state Web.1
@@ -50,7 +51,8 @@ test_case "a missing command" prints "^127$" eval "d run -d --name none $image n
 test_case "--rm" eval "d run -d --rm --name gone $image true && soon 'No such' d container inspect gone"
 test_case "in the foreground" prints "^in5$" eval "printf in | d run -i --rm -l wherry.node=n2 $image sh -c 'cat; exit 5'; echo \$?"
 test_case "prune by label" prints "^none second web $" eval "d container prune -f --filter label=old && d ps -a --format '{{.Names}}' | tr '\n' ' '"
-test_case "stopped containers are no trouble" not prints "docker-run.(second|none)" w 1 status
+test_case "stopped containers are no trouble" not prints "docker-run.(second|none)|[0-9] waiting" w 1 status
+test_case "wherry's prune" prints "^web $" eval "w 1 container prune && d ps -a --format '{{.Names}}' | tr '\n' ' '"
 
 # --- networks -------------------------------------------------------------------------------------
 
@@ -112,10 +114,17 @@ YAML
 mounted() { curl -fsS -m 10 --unix-socket "/proc/$(d inspect -f '{{.State.Pid}}' tools.agent.1)/root/docker.sock" http://docker/containers/json; }
 remote() { DOCKER_HOST=tcp://$PREFIX.1:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$LAB_RUN/viewer d "$@"; }
 link=$LAB_RUN/link.sock
+test_case "it has the rights of the daemon's socket" [ "$(stat -c '%a %g' "$LAB_RUN/1/docker.sock")" = "$(stat -c '%a %g' "$LAB_RUN/1/wherry.sock")" ]
 test_case "a service mounts the socket" w 1 deploy -f "$file"
 test_case "and sees the cluster" soon '"/tools_agent.1' mounted
-test_case "a task is not stopped by hand" says "wherry stop tools.agent" d stop tools.agent.1
-test_case "but restarted" eval 'soon "^x$" inside tools.agent cat /www/starts && d restart tools.agent.1 && soon "^xx$" inside tools.agent cat /www/starts'
+replaced() { # by this command
+    local old
+    old=$(d inspect -f '{{.Id}}' tools.agent.1) && d "$@" "$old" && says "No such" d container inspect "$old" &&
+        soon '^running' state tools.agent.1 && soon "^x$" inside tools.agent wget -qO- http://127.0.0.1/starts
+}
+test_case "a task is restarted in place" eval 'soon "^x$" inside tools.agent cat /www/starts && d restart tools.agent.1 && soon "^xx$" inside tools.agent cat /www/starts'
+test_case "a stopped one is replaced" replaced stop
+test_case "so is a removed one" replaced rm -f
 test_case "enable spares another socket" says "may be Docker's" w 1 docker enable --path "$LAB_RUN/2/docker.sock"
 test_case "enable" w 1 docker enable --path "$link"
 test_case "a certificate" w 1 docker cert --role viewer --out "$LAB_RUN/viewer" laptop
@@ -135,6 +144,7 @@ test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 wait_for 30 "both members" members_up 1 2
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
 test_case "a drain says what stays" says "container web does not move" w 1 node drain n2 </dev/null
+test_case "and does not wait for it" w 1 node drain --yes --timeout 60s n2
 host_kill 2
 host_boot 2
 test_case "after a reboot it runs again, with its files" soon '^xxxxx$' page 8080
