@@ -3,32 +3,8 @@
 # wherry import beside a real Docker on host 1: a Compose project, then a Swarm's stack.
 . "$(dirname "$0")/lib.sh"
 begin import 2
-export DOCKER_HOST=unix://$LAB_RUN/docker.sock DOCKER_CONFIG=$LAB_RUN/docker-config PATH=/usr/sbin:/usr/bin:$PATH
-unset DOCKER_CONTEXT
-
-# Its mounts end with it, and its containers are in the host's control group, which the lab clears.
-cat >"$LAB_RUN/containerd.toml" <<TOML
-version = 2
-root = "$LAB_DATA/containerd"
-state = "$LAB_RUN/containerd"
-disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]
-grpc = {address = "$LAB_RUN/containerd.sock"}
-TOML
-echo '{}' >"$LAB_RUN/docker.json"
-nsenter --net="/run/netns/$LAB-1" unshare --mount bash -c '
-    containerd -c "$0/containerd.toml" &
-    until [ -S "$0/containerd.sock" ]; do kill -0 $! && sleep 0.1 || exit; done
-    dockerd --config-file "$0/docker.json" --containerd "$0/containerd.sock" --data-root "$1/docker" \
-        --exec-root "$0/docker" --pidfile "$0/docker.pid" -H "$DOCKER_HOST" \
-        --exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$2-docker"
-    kill $!; wait' "$LAB_RUN" "$LAB_DATA" "$(host_cgroup 1)" >"$LAB_RUN/docker.log" 2>&1 &
-engine=$!
-end() {
-    kill "$(cat "$LAB_RUN/docker.pid")" && wait $engine
-    finish
-}
-trap end EXIT
-wait_for 30 Docker docker ps || { failed=1; exit; }
+. "$top/tests/e2e/registries/dockerd.sh"
+dockerd_start 1 || { failed=1; exit; }
 skopeo copy -q "oci-archive:$images/busybox.tar" "docker-archive:$LAB_RUN/app.tar:only/docker:1"
 docker load -q -i "$LAB_RUN/app.tar" >/dev/null
 
