@@ -6,6 +6,7 @@
 #include "cluster/identity.h"
 #include "node/base/isolation.h"
 #include "node/base/privilege.h"
+#include "runtime/image/image_name.h"
 #include "store/route.h"
 #include "store/store.h"
 
@@ -403,6 +404,58 @@ static int check_by_hand(const struct caller *caller, int kind, const void *body
     return 0;
 }
 
+static bool same_repository(const struct image_ref *a, const struct image_ref *b)
+{
+    return str_equal(a->registry, b->registry) && str_equal(a->repository, b->repository);
+}
+
+/* Any tag counts, since updates follow versions. So does any host before the name: the client says
+ * what the cluster's registry is called (image_catalog.h). */
+static bool follows(const char *image, const struct image_ref *pushed)
+{
+    struct image_ref ref, bare;
+    if (image_ref_parse(image, &ref, NULL) < 0 || !*ref.tag)
+        return false;
+    return same_repository(&ref, pushed) ||
+           (image_ref_parse(ref.repository, &bare, NULL) == 0 && same_repository(&bare, pushed));
+}
+
+/* A pushed tag wins over its registry, so the next update would run the pusher's program. */
+static int check_repository(struct store *store, const struct caller *caller, const char *name,
+                            struct err *err)
+{
+    struct image_ref pushed;
+    struct service *services;
+    struct err why;
+    size_t n;
+    int rv = 0;
+    if (image_ref_parse(str_or_empty(name), &pushed, NULL) < 0)
+        return 0;
+    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        if (follows(str_or_empty(services[i].spec.image), &pushed) &&
+            rights_check_enter(caller, &services[i].spec, false, &why) < 0)
+            rv = err_set(err, ERR_DENIED,
+                         "%.63s.%.63s uses this image and can reach its machine: only an admin may "
+                         "push or remove its tags",
+                         str_or_empty(services[i].stack), str_or_empty(services[i].name));
+    record_free_list(&service_type, services, n);
+    return rv;
+}
+
+static int check_pushed(struct store *store, const struct caller *caller, int kind,
+                        const void *body, struct err *err)
+{
+    const struct change_pushed_add *add = body;
+    const struct change_pushed_remove *gone = body;
+    int rv = 0;
+    if (kind == CHANGE_PUSHED_ADD)
+        return check_repository(store, caller, add->manifest.name, err);
+    for (size_t i = 0; i < gone->names_n && rv == 0; i++)
+        rv = check_repository(store, caller, gone->names[i], err);
+    return rv;
+}
+
 static int refuse_change(const struct caller *caller, int kind, struct err *err)
 {
     return err_set(err, ERR_DENIED, "a token of role %s does not allow the change %s",
@@ -460,7 +513,8 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
     if (caller->token.role != TOKEN_DEPLOYER)
         return refuse_change(caller, kind, err);
     if (kind == CHANGE_PUSHED_ADD || kind == CHANGE_PUSHED_REMOVE)
-        return caller->token.stacks_n > 0 ? refuse_change(caller, kind, err) : 0;
+        return caller->token.stacks_n > 0 ? refuse_change(caller, kind, err)
+                                          : check_pushed(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_DEPLOY)
         return check_deploy(store, caller, body, err);
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)

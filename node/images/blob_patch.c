@@ -31,6 +31,7 @@ struct patch {
     unsigned char *window;
     int64_t done; /* where the window begins */
     int64_t received;
+    int ask_ms;
     /* What the window lacks and was not asked for yet. */
     struct blob_range ranges[BLOB_RANGES_MAX];
     size_t ranges_n;
@@ -52,7 +53,7 @@ static bool ask(struct patch *p, const char *verb, struct blob_read_request requ
 {
     struct exchange_answer *a = NULL;
     request.digest = (char *)(uintptr_t)p->job->digest;
-    exchange_ask(p->exchange, p->holder->id, 0, verb, &blob_read_request_type, &request, ASK_MS);
+    exchange_ask(p->exchange, p->holder->id, 0, verb, &blob_read_request_type, &request, p->ask_ms);
     while (!a && exchange_is_open(p->exchange) && goes_on(p))
         a = exchange_next(p->exchange, LOOK_MS);
     if (!a)
@@ -160,7 +161,9 @@ void blob_patch(void *blobs, const struct peers_patch *job)
     p->exchange = exchange_open(blobs_exchanges(blobs));
     p->window = mem_alloc(1, CHUNKS_WINDOW);
     p->done = have / CHUNKS_WINDOW * CHUNKS_WINDOW;
+    p->ask_ms = BLOB_PATIENCE_MS; /* a silent holder must not hold up a plain transfer for long */
     bool good = is_similar(p);
+    p->ask_ms = ASK_MS;
     while (good && p->done < job->size)
         good = write_window(p);
     if (good)

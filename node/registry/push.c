@@ -147,7 +147,9 @@ void push_offer(struct api_call *c, const void *request)
     const struct push_offer *r = request;
     struct image_ref ref;
     struct err err;
-    if (image_ref_parse(str_or_empty(r->name), &ref, &err) < 0)
+    const struct change_pushed_add planned = {.manifest.name = r->name};
+    if (image_ref_parse(str_or_empty(r->name), &ref, &err) < 0 ||
+        rights_check_change(c->daemon->store, &c->caller, CHANGE_PUSHED_ADD, &planned, &err) < 0)
         api_fail(c, &err);
     else if (r->layers_n > IMAGE_LAYERS_MAX)
         api_fail_with(c, ERR_TOOBIG, "an image has at most %d layers", IMAGE_LAYERS_MAX);

@@ -16,6 +16,7 @@
 enum {
     DEPTH_MAX = 4, /* indexes in indexes */
     VISITS_MAX = 8192,
+    SEARCHES = 5,
 };
 
 struct adoption {
@@ -29,6 +30,15 @@ struct adoption {
     struct image_adopted result;
 };
 
+/* A search waits only a second, and the holder may be busy writing this very push. */
+static int from_peers(struct adoption *a, const struct image_blob *blob, struct err *err)
+{
+    int rv = ERR_NOTFOUND;
+    for (int i = 0; i < SEARCHES && rv == ERR_NOTFOUND; i++)
+        rv = image_supply_blob(&a->supply, blob, err);
+    return rv;
+}
+
 /* The size of @blob may be -1, unknown. */
 static int obtain(struct adoption *a, const struct image_blob *blob, struct err *err)
 {
@@ -41,7 +51,7 @@ static int obtain(struct adoption *a, const struct image_blob *blob, struct err 
     int rv = 0;
     if (!image_store_have(a->rt, blob->digest, size))
         rv = blob->size == 0 ? image_upload_bytes(a->rt, "", 0, blob->digest, err)
-                             : image_supply_blob(&a->supply, blob, err);
+                             : from_peers(a, blob, err);
     if (rv == ERR_NOTFOUND)
         return err_set(err, rv, "no member that is up has blob %s in that size; push again",
                        blob->digest);
@@ -189,6 +199,15 @@ static const char *compression_of(struct runtime *rt, const char *digest, const 
                                                         : NULL;
 }
 
+/* An image that could not be unpacked may be wrong about what its layers hold. */
+static bool is_unpacked(struct runtime *rt, const char *digest)
+{
+    cleanup_free struct index_layer *layers = NULL;
+    char config[INDEX_DIGEST_SIZE];
+    size_t n;
+    return index_manifest_layers(rt->index, digest, config, &layers, &n, NULL) == 0;
+}
+
 void image_each_layer(struct runtime *rt,
                       void (*on_layer)(void *arg, const char *diff_id,
                                        const struct image_blob *blob, const char *compression),
@@ -204,11 +223,12 @@ void image_each_layer(struct runtime *rt,
         cleanup_buf struct buf config = BUF_INIT;
         struct image image = {0};
         size_t n = 0;
-        bool good = image_store_read(rt, digests[i], &text, NULL) == 0 &&
-                    image_manifest_parse(text.data, text.len, m, NULL) == 0 &&
-                    image_store_read(rt, m->config.digest, &config, NULL) == 0 &&
-                    image_config_parse(str_or_empty(config.data), config.len, &image, diff_ids, &n,
-                                       NULL) == 0;
+        bool good =
+            is_unpacked(rt, digests[i]) && image_store_read(rt, digests[i], &text, NULL) == 0 &&
+            image_manifest_parse(text.data, text.len, m, NULL) == 0 &&
+            image_store_read(rt, m->config.digest, &config, NULL) == 0 &&
+            image_config_parse(str_or_empty(config.data), config.len, &image, diff_ids, &n, NULL) ==
+                0;
         image_release(&image);
         for (size_t k = 0; good && n == m->layers_n && k < n; k++) {
             const char *compression = compression_of(rt, m->layers[k].digest, diff_ids[k]);

@@ -24,8 +24,8 @@ struct image_adopted {
 int image_adopt(struct runtime *rt, const char *name, const struct image_listener *listener,
                 struct image_adopted *ret, struct err *err);
 
-/* Call @on_layer for each layer of each image here whose blob is present. @compression is "gzip",
- * "zstd" or "". */
+/* Call @on_layer for each layer of each unpacked image whose blob is present. @compression is
+ * "gzip", "zstd" or "". */
 void image_each_layer(struct runtime *rt,
                       void (*on_layer)(void *arg, const char *diff_id,
                                        const struct image_blob *blob, const char *compression),

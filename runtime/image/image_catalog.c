@@ -47,11 +47,15 @@ static bool find(const struct index_content *c, const struct image_ref *ref,
 static bool strip_host(const struct index_content *c, const struct image_ref *ref,
                        struct image_ref *ret)
 {
-    size_t i = 0;
-    while (i < c->catalog_n && strcasecmp(c->catalog[i].host, ref->registry) != 0)
-        i++;
     cleanup_free char *name = image_ref_format(ref);
-    return i < c->catalog_n && image_ref_parse(name + strlen(ref->registry) + 1, ret, NULL) == 0;
+    if (image_ref_parse(name + strlen(ref->registry) + 1, ret, NULL) < 0)
+        return false;
+    cleanup_free char *manifests = str_printf("%s/%s@", ret->registry, ret->repository);
+    for (size_t i = 0; i < c->catalog_n; i++)
+        if (strcasecmp(c->catalog[i].host, ref->registry) == 0 &&
+            str_starts(c->catalog[i].name, manifests))
+            return true;
+    return false;
 }
 
 bool image_catalog_find(struct runtime *rt, const struct image_ref *ref, struct image_listing *ret)

@@ -3,7 +3,7 @@
  * image_catalog - the names that were pushed to the cluster, as the daemon last said.
  *
  * For these names the catalog is the registry: nobody else is asked what a tag stands for, and the
- * content comes from peers. "HOST/shop:2" means "shop:2" if a client has pushed to HOST. In memory
+ * content comes from peers. "HOST/shop:2" means "shop:2" if shop was pushed to HOST. In memory
  * only; any thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_CATALOG_H

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 begin push 0
 for n in 1 2 3; do host_up $n --http "$PREFIX.$n:7480"; done
-cluster_form 1 2 3 || { failed=1; exit; }
+cluster_form 1 2 3 && wait_for 30 "three voters" survives_a_loss || { failed=1; exit; }
 cd "$LAB_RUN" || exit
 mkdir certs && cp "$LAB_DATA/1/identity/ca.crt" certs/
 deployer=$(w 1 token create -q --role deployer ci)
@@ -71,7 +71,7 @@ ranges() {
 test_case "other members give it out, whole or in ranges, and keep no copy" ranges
 
 bad_input() {
-    cat noise noise >large
+    truncate -s $(((4 << 20) + 1)) large # refused at its last byte, so curl is not cut off while it sends
     refuses DIGEST_INVALID 400 1 POST "data/blobs/uploads/?digest=$(sum empty)" -d other &&
         refuses BLOB_UNKNOWN 404 1 GET "data/blobs/$(sum empty)" &&
         refuses DIGEST_INVALID 400 1 GET data/blobs/sha256:12 &&
@@ -132,9 +132,29 @@ test_case "and pulls through every member" eval 'pull 1 shop:1 && pull 2 shop:1 
 wrong_config() {
     jq ".rootfs.diff_ids[0] = \"$(sum empty)\"" "pulled/$(jq -r '.config.digest[7:]' pulled/manifest.json)" >config
     jq ".config = $(describe $oci.config.v1+json config)" pulled/manifest.json >wrong
-    put_blob 1 wrong config && ask 201 1 PUT wrong/manifests/1 --data-binary @wrong && has "cannot be run" header Warning && w 1 image check
+    put_blob 1 wrong config && ask 201 1 PUT wrong/manifests/1 --data-binary @wrong && has "cannot be run" header Warning && w 1 image check &&
+        curl -fsS --cacert certs/ca.crt --oauth2-bearer "$deployer" "https://$(at 1)/v1/push.offer" -H 'Content-Type: application/json' \
+            -d "{\"name\": \"next\", \"layers\": [{\"diff_id\": \"$(sum empty)\"}]}" >body && jq -e '.layers[0].size == 0' body
 }
 test_case "an image with a wrong config gets a warning, and harms no other" wrong_config
+
+mighty=$(compose mighty <<'YAML'
+x-all: &all {pull_policy: never, deploy: {replicas: 0}}
+services:
+  agent: {<<: *all, image: "agent:1", privileged: true}
+  proxy: {<<: *all, image: "localhost:1/team/proxy:1", pid: host}
+YAML
+)
+admins_only() {
+    local manifest=(--data-binary @pulled/manifest.json)
+    w 1 deploy -d -f "$mighty" &&
+        refuses DENIED 403 2 PUT agent/manifests/2 "${manifest[@]}" &&
+        refuses DENIED 403 1 PUT team/proxy/manifests/1 "${manifest[@]}" &&
+        says "mighty.agent .* only an admin" "$WHERRY" -H "$PREFIX.1" --token "$deployer" push -f /dev/null agent:1 &&
+        token=$(w 1 token create -q --role admin boss) ask 201 1 PUT agent/manifests/1 "${manifest[@]}" &&
+        refuses DENIED 403 1 DELETE agent/manifests/1
+}
+test_case "only an admin changes the image of a privileged service" admins_only
 
 b() { buildah --root "$LAB_DATA/buildah" --runroot "$LAB_RUN/buildah" --storage-driver vfs "$@"; }
 login=(--cert-dir certs --creds "any:$deployer")
@@ -156,7 +176,7 @@ services:
 YAML
 )
 runs() { has "version $1" w 1 exec shop.short cat /version && has "version $1" w 1 exec shop.long cat /version; }
-test_case "it is deployed by name, with or without the address" eval 'w 3 deploy -f "$file" && runs 2'
+test_case "it is deployed by name, with or without the address" eval 'w 3 deploy -f "$file" && wait_for 10 it runs 2'
 
 . "$top/tests/e2e/registries/dockerd.sh"
 dockerd_start 3 --bridge none --iptables=false --insecure-registry "$PREFIX.0/24" || { failed=1; exit; }
@@ -171,7 +191,7 @@ push_errors() {
 }
 test_case "it says what is wrong, and leaves no files" push_errors
 test_case "image outdated sees pushed versions" has '"major": "3"' w 1 image outdated --json shop.long
-test_case "a tag moves for all members" eval 'w 1 push -f v4.tar shop:2 && w 2 deploy --pull -f "$file" && runs 4'
+test_case "a tag moves for all members" eval 'w 1 push -f v4.tar shop:2 && w 2 deploy --pull -f "$file" && wait_for 10 it runs 4'
 test_case "a later load does not replace it silently" eval \
     'load busybox 2 && w 2 image tag demo/busybox:1 shop:2 && has "the pushed image is used" w 2 plan --pull -f "$file"'
 
@@ -183,6 +203,8 @@ docker_pushes() {
         has "Digest: $(listed 1 team/app:1)" docker pull "$(at 3)/team/app:1" && docker pull "$(at 3)/shop:3"
 }
 test_case "Docker logs in, pushes and pulls" docker_pushes
+test_case "an address counts only for the repositories that were pushed to it" eval \
+    'has "no member has .*team/app" w 1 plan -f "$(compose far <<<"services: {app: {image: \"$(at 2)/team/app:1\", pull_policy: never}}")"'
 
 # --- upkeep and faults ----------------------------------------------------------------------------
 
