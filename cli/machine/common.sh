@@ -23,15 +23,20 @@ quietly() {
     return 1
 }
 
-# repack FILE.deb SETTINGS: make a package of the installed one, with that file as /etc/default/wherry.
+has_vm_package() { [ -e /usr/lib/wherry/wherry-vm ] && dpkg -L wherry-vm >/dev/null 2>&1; }
+
+# repack FILE.deb NAME [SETTINGS]: make a package of the installed one, with that file as /etc/default/wherry.
+# Never the user's own settings: dpkg would take them for unchanged, and replace them at the next upgrade.
 repack() {
     rm -rf "$1.root"
-    mkdir -p "$1.root/DEBIAN" "$1.root/etc/default"
-    dpkg -L wherry | grep ^/usr | tar --no-recursion --ignore-failed-read -T - -cf - 2>/dev/null | tar -C "$1.root" -xf -
-    dpkg -s wherry | grep -vE '^(Status:|Conffiles:|Config-Version:| /etc/)' >"$1.root/DEBIAN/control"
-    for part in $(dpkg-query --control-path wherry); do cp -p "$part" "$1.root/DEBIAN/${part##*.}"; done
-    cat "$2" >"$1.root/etc/default/wherry" 2>/dev/null || true
-    echo /etc/default/wherry >"$1.root/DEBIAN/conffiles"
+    mkdir -p "$1.root/DEBIAN"
+    dpkg -L "$2" | grep ^/usr | tar --no-recursion --ignore-failed-read -T - -cf - 2>/dev/null | tar -C "$1.root" -xf -
+    dpkg -s "$2" | grep -vE '^(Status:|Conffiles:|Config-Version:| /etc/)' >"$1.root/DEBIAN/control"
+    for part in $(dpkg-query --control-path "$2"); do cp -p "$part" "$1.root/DEBIAN/${part##*.}"; done
+    if [ "$3" ]; then
+        install -Dm 644 "$3" "$1.root/etc/default/wherry"
+        echo /etc/default/wherry >"$1.root/DEBIAN/conffiles"
+    fi
     quietly dpkg-deb --root-owner-group -Zgzip -z1 --build "$1.root" "$1"
     rm -rf "$1.root"
 }

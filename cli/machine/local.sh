@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh
 # The steps that run on the user's own machine. Those that offer programs put them into a folder, ready to be sent,
-# and add a line to its file "index": KIND ARCHITECTURE VERSION FILE.
+# and add a line to its file "index": KIND ARCHITECTURE VERSION FILE. A package may have that of wherry-vm as FILE.vm.
 
 offer() { # offer FOLDER KIND ARCHITECTURE VERSION: the file FOLDER/new
     offered=$(($(wc -l <"$1/index"))).$2
@@ -23,9 +23,11 @@ step_offer_programs() {
         [ -f "$2/$program" ] || fail "$2 has no $program: name a package or an archive with --from"
         strip --strip-unneeded -o "$5/$program" "$2/$program" 2>/dev/null || cp "$2/$program" "$5/"
     done
+    [ ! -f "$2/wherry-vm" ] || strip -o "$5/wherry-vm" "$2/wherry-vm" 2>/dev/null || cp "$2/wherry-vm" "$5/"
     if [ "$2" = /usr/lib/wherry ] && dpkg -L wherry >/dev/null 2>&1; then
-        repack "$1/new" "$5/deploy/systemd/default"
+        repack "$1/new" wherry "$5/deploy/systemd/default"
         offer "$1" package "$3" "$4"
+        ! has_vm_package || repack "$1/$offered.vm" wherry-vm
     fi
     packages_of "$2/wherry" "$2/wherry-image" >"$5/needs"
     tar -C "${5%/*}" -cf "$1/new.tar" "${5##*/}"
@@ -38,11 +40,12 @@ package_field() {
     if has dpkg-deb; then dpkg-deb -f "$1" "$2"; else ar p "$1" control.tar.xz | tar -xJO ./control | sed -n "s/^$2: //p"; fi
 } 2>/dev/null
 
-step_offer_file() { # FOLDER FILE
+step_offer_file() { # FOLDER FILE [WHERRY-VM.deb, which may be missing]
     if head -c 7 "$2" | grep -q '^!<arch>'; then
         [ "$(package_field "$2" Package)" = wherry ] || fail "it is damaged, or not a package of Wherry"
         cp "$2" "$1/new"
         offer "$1" package "$(package_field "$2" Architecture)" "$(package_field "$2" Version)"
+        [ ! -f "$3" ] || cp "$3" "$1/$offered.vm"
         return
     fi
     # Small installations have no xz, but all have gzip.

@@ -102,8 +102,10 @@ static int offer_folder(const char *folder, const char *source, struct err *err)
             newest = i;
     for (int i = 0; i < n && rv == 0; i++) {
         cleanup_free char *path = str_printf("%s/%s", source, entries[i]->d_name);
+        cleanup_free char *vm =
+            str_printf("%s/wherry-vm%s", source, entries[i]->d_name + strlen("wherry"));
         if (compare_versions(entries[i], entries[newest]) == 0 &&
-            offer_file(folder, path, NULL, err) < 0)
+            script_local(LIST("offer_file", folder, path, vm), NULL, err) < 0)
             rv = err_wrap(err, "%.60s", entries[i]->d_name);
     }
     for (int i = 0; i < n; i++)
@@ -175,6 +177,7 @@ static int send_offer(const struct programs *p, const struct offer *o, struct ma
                       struct err *err)
 {
     cleanup_free char *path = str_printf("%s/programs/%s", p->root, o->file);
+    cleanup_free char *vm = str_printf("%s.vm", path);
     cleanup_free char *packages = str_printf("%s/packages.tar", p->root);
     cleanup_buf struct buf out = BUF_INIT;
     char digest[DIGEST_TEXT];
@@ -183,6 +186,7 @@ static int send_offer(const struct programs *p, const struct offer *o, struct ma
     if (digest_path(path, digest, err) < 0 || ssh_step(m, LIST("clean"), err) < 0 ||
         (*m->facts.apt && file_exists(packages) &&
          ssh_exchange(m, LIST("take_packages"), packages, NULL, err) < 0) ||
+        (file_exists(vm) && ssh_exchange(m, LIST("take_vm"), vm, NULL, err) < 0) ||
         ssh_exchange(m, LIST("stage", o->kind, digest + PREFIX), path, &out, err) < 0)
         return err->code;
     m->current = str_ends(out.data, "same\n");

@@ -94,6 +94,7 @@ last_words() {
 start() { # start SECONDS: and wait until it answers
     look
     if systemd; then
+        systemctl reset-failed wherry 2>/dev/null || true # or it looks failed while the start is queued
         systemctl start --no-block wherry
     else
         # shellcheck disable=SC2086
@@ -178,6 +179,11 @@ step_probe() {
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"
 }
 
+step_volumes() { # the first few
+    find "$data/volumes/" -mindepth 1 -maxdepth 1 ! -name '.*' 2>/dev/null | sort |
+        awk -F/ 'NR <= 20 {printf "%s%s", NR == 1 ? "volumes=" : ", ", $NF} END {if (NR > 20) print " and", NR - 20, "more"}'
+}
+
 step_clean() {
     rm -rf $stage
     rmdir $state 2>/dev/null || true
@@ -187,6 +193,12 @@ step_take_packages() { # a bundle's repository is on standard input
     mkdir -p $stage/lists/partial
     tar -C $stage -xof -
     echo "deb [trusted=yes] copy:$stage/packages ./" >$stage/sources.list
+}
+
+step_take_vm() { # the package of wherry-vm is on standard input. Only a machine that has it gets the new one.
+    mkdir -p $stage
+    cat >$stage/package.vm
+    has_vm_package || rm $stage/package.vm
 }
 
 staged() { LD_LIBRARY_PATH=$(find $stage/libraries -type d -name '*-linux-gnu*' | paste -sd:) $stage/programs/wherry "$@"; }
@@ -205,9 +217,14 @@ step_stage() {
         quietly dpkg-deb -x package root
         ln -s root/usr/lib/wherry programs
         needs=$(dpkg-deb -f package Depends)
+        if [ -e package.vm ]; then
+            quietly dpkg-deb -x package.vm root
+            needs=$needs$(echo ", $(dpkg-deb -f package.vm Depends)" | sed 's/, wherry[^,]*//')
+        fi
     else
         tar -C root --strip-components=1 --no-same-permissions -xozf archive
         ln -s root programs
+        [ -e $prefix/lib/wherry/wherry-vm ] || rm -f root/wherry-vm
         if has apt-get; then
             ! ldd root/wherry root/wherry-image 2>/dev/null | grep -q 'not found' || needs=$(cat root/needs)
             has crun || has runc || needs="${needs:+$needs, }crun | runc"
@@ -221,6 +238,11 @@ step_stage() {
         staged version >/dev/null 2>&1 || find cache -name 'lib*.deb' ! -name 'libc6*' -exec dpkg-deb -x {} libraries \;
     fi
     why=$(staged version 2>&1) || fail "the programs do not run there (an archive of 'make tarball' needs no libraries): ${why#*: }"
+    if [ -e programs/wherry-vm ]; then
+        cmp -s programs/wherry-vm $prefix/lib/wherry/wherry-vm || return 0
+    elif [ -e $prefix/lib/wherry/wherry-vm ]; then
+        note "its wherry-vm stays as it is: give --from a folder that has wherry-vm too"
+    fi
     for program in wherry-shim wherry-image; do cmp -s programs/$program $prefix/lib/wherry/$program || return 0; done
     ! cmp -s programs/wherry "/proc/$(daemon_pid)/exe" || echo same
 }
@@ -234,7 +256,10 @@ step_check() {
 # --- steps that change the machine --------------------------------------------------------------------
 
 # The package's own restart would wait a quarter of an hour for a daemon that hangs.
-put_package() { quietly env SYSTEMD_OFFLINE=1 dpkg --force-confold -i "$1"; }
+put_package() {
+    [ ! -e "$1.vm" ] || set -- "$1" "$1.vm"
+    quietly env SYSTEMD_OFFLINE=1 dpkg --force-confold -i "$@"
+}
 
 put_programs() {
     needs=$(cat $stage/needs)
@@ -312,15 +337,17 @@ step_unlock() { printf '%s\n' "$1" | call unlock; }
 step_keep() { # what step_back goes back to
     is_ours
     if [ $kind = package ]; then
-        repack $stage/previous $settings
+        repack $stage/previous wherry $stage/root$settings
+        [ ! -e $stage/package.vm ] || repack $stage/previous.vm wherry-vm
     else
         tar -C / -cf $stage/previous "${prefix#/}/lib/wherry" \
             "$([ $prefix = /usr ] && echo usr/lib || echo etc)/systemd/system/wherry.service"
     fi
-    sync $stage/previous
+    sync -f $stage
     # After a run that was cut off, the installed programs are already the new ones.
     if [ -e $state/previous ] && cmp -s $stage/programs/wherry "$wherry" && ! cmp -s "$wherry" "/proc/$(daemon_pid)/exe"; then return; fi
     mv $stage/previous $state/previous
+    if [ -e $stage/previous.vm ]; then mv $stage/previous.vm $state; else rm -f $state/previous.vm; fi
 }
 
 step_back() { # SECONDS
@@ -347,7 +374,7 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
     [ ! "$kind" ] || [ ! -e "$data/identity" ] ||
         quietly "$wherry" uninstall --yes --data "$data" --run "$run" ${group:+--cgroup-parent "$group"} "$@"
     case $kind in
-    package) quietly dpkg --purge wherry ;;
+    package) quietly dpkg --purge wherry-vm wherry ;;
     archive) PREFIX=$prefix sh -c "$installer" install.sh uninstall ;;
     esac
     groupdel wherry 2>/dev/null || true
@@ -355,6 +382,9 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
     # Somebody may have come to use them, so the last word is theirs.
     if [ -s $state/packages ] && xargs apt-mark auto <$state/packages >/dev/null 2>&1; then
         note "'apt autoremove' there removes the packages that were installed for Wherry"
+    fi
+    if [ "$1" ] && [ -e $state/before-upgrade.backup ]; then
+        install -Dm 600 $state/before-upgrade.backup "$data/backups/before-upgrade.backup"
     fi
     rm -rf $state $pid_file $log $settings.dpkg-dist
 }

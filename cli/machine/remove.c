@@ -5,6 +5,7 @@
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/confirm.h"
+#include "cli/text/table.h"
 
 struct removal {
     struct access *access;
@@ -23,7 +24,9 @@ static void add_named(struct fleet *fleet, const struct access *a, const char *w
             return;
         }
     }
-    fleet_add(fleet, word, NULL);
+    /* The cluster may be out of reach. */
+    const char *noted = pair_get(a->notebook.hosts, a->notebook.hosts_n, word);
+    fleet_add(fleet, noted ? noted : word, NULL);
 }
 
 /* From here on only members have a name. */
@@ -74,22 +77,52 @@ static void give_up(struct machine *m, bool force)
     m->connected = false;
 }
 
+static int name_losses(struct machine *m, const struct removal *r, struct buf *text,
+                       struct err *err)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    if (!m->connected)
+        return 0;
+    if (!r->options->keep_volumes && ssh_exchange(m, LIST("volumes"), NULL, &out, err) < 0)
+        return err_wrap(err, "nothing was removed: %.80s", m->host);
+    cleanup_free char *volumes = script_value(&out, "volumes");
+    if (*volumes) {
+        buf_printf(text, "\nVolumes on %s: ", m->host);
+        text_clean(volumes, text);
+    }
+    if (*m->facts.cluster && r->access->members.nodes_n == 0)
+        buf_printf(text,
+                   "\n%s is in cluster %.8s, which is not told and may lose its majority or its "
+                   "last copy.",
+                   m->host, m->facts.cluster);
+    return 0;
+}
+
+/* --yes spares the question, not the warning. */
 static int agree(struct fleet *fleet, const struct removal *r, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
     size_t left = r->access->members.nodes_n - r->members;
     buf_printf(&text, "This deletes all containers%s of",
-               r->options->keep_volumes ? " and images" : ", images and volumes");
+               r->options->keep_volumes ? " and images" : ", images, volumes and backups");
     for (size_t i = 0; i < fleet->n; i++)
         buf_printf(&text, "%s %s", i ? "," : "", fleet->machines[i]->host);
+    buf_putc(&text, '.');
     if (r->all)
         buf_puts(&text,
-                 ".\nThese are all its members: the cluster ends, with its services and secrets.");
-    else
-        buf_puts(&text, ".\nTasks move to the other members; those that cannot are stopped.");
+                 "\nThese are all its members: the cluster ends, with its services and secrets.");
+    else if (r->members > 0)
+        buf_puts(&text, "\nTasks move to the other members; those that cannot are stopped.");
     if (r->members > 0 && left > 0 && left < 3)
         buf_puts(&text, " The cluster will not survive the loss of another member.");
+    for (size_t i = 0; i < fleet->n; i++)
+        if (name_losses(fleet->machines[i], r, &text, err) < 0)
+            return err->code;
     progress_clear(&fleet->progress);
+    if (r->options->yes) {
+        fprintf(stderr, "%s\n", text.data);
+        return 0;
+    }
     return confirm(text.data, fleet->n > 1 ? "remove them" : "remove it", err);
 }
 
@@ -138,8 +171,7 @@ static int forget(struct machine *m, void *arg, struct err *err)
 
 static int carry_out(struct fleet *fleet, struct removal *r, struct err *err)
 {
-    if ((!r->options->yes && agree(fleet, r, err) < 0) ||
-        script_write_kit(fleet->scratch.path, err) < 0)
+    if (agree(fleet, r, err) < 0 || script_write_kit(fleet->scratch.path, err) < 0)
         return err->code;
     /* The lost ones first, while there is a majority. */
     for (size_t i = 0; i < fleet->n && !r->all; i++)
@@ -192,8 +224,8 @@ const struct command machine_rm = {
     .summary = "take machines out of the cluster, and Wherry off them",
     .details =
         "Move the machines' tasks elsewhere, have them leave, and delete Wherry's containers,\n"
-        "images, volumes, firewall rules, settings and programs on them. Naming all members\n"
-        "ends the cluster.",
+        "images, volumes, backups, firewall rules, settings and programs on them. Naming all\n"
+        "members ends the cluster.",
     .examples = "  wherry machine rm c\n"
                 "  wherry machine rm --force --yes root@192.0.2.3\n",
     .options =

@@ -94,9 +94,12 @@ wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {n
 test_case "a release that does not start stops the upgrade" says 'went back.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
 test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
+on 1 touch /usr/local/lib/wherry/wherry-vm
+test_case "an old wherry-vm counts" wait_for 15 "a dry run" prints 'another build' laptop upgrade --dry-run a
 
 # --- rm, and a bundle -----------------------------------------------------------------------------
-test_case "rm asks" says 'deletes all containers, images and volumes' laptop machine rm c
+mkdir "$LAB_DATA"/3/volumes/{mail,photos}
+test_case "rm asks, and names the volumes" says "^Volumes on $c: mail, photos" laptop machine rm c
 edit '/^  c:/d; /hook/d'
 test_case "what left the file is pruned" changes "remove notifier hook: "$'\n'"remove machine c: " --prune --yes
 test_case "it is no member" wait_for 10 members members_are a b
@@ -127,7 +130,7 @@ test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl
 test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
 test_case "nor is its file applied" says 'seems to be for another cluster' apply
 test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
-test_case "the last member goes, with its container" laptop machine rm --yes far
+test_case "the last member goes, with its container" prints '^This deletes all' laptop machine rm --yes far
 test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
 test_case "no connection stays open" wait_for 10 "the end of ssh" not on 9 pgrep -x ssh
 finish
