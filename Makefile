@@ -5,6 +5,7 @@
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
 #   sudo make check all tests; make check-unit, check-sim, check-e2e, check-fault: one layer;
 #                   make check-long: many more seeds, kills and members, for some hours
+#   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own
 
@@ -15,7 +16,7 @@ PACKAGES = build-essential pkg-config \
   ca-certificates tzdata haproxy
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils pebble unbound \
   buildah slirp4netns openssh-client git python3-grpcio python3-websockets python3-aiosmtpd \
-  docker-registry e2fsprogs xfsprogs iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
+  docker-registry e2fsprogs xfsprogs iptables ufw socat strace faketime qemu-system-x86 cpio kmod debootstrap gpg gpg-agent gpgv eatmydata tmux zsh fish python3 skopeo umoci openssl wrk
 # Debian 13 has the client in a package of its own. A Docker that is installed already is used as it is.
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.
@@ -30,7 +31,9 @@ ARCH = $(HOST_ARCH)
 O := build/$(if $(SAN),san-$(subst $(comma),-,$(SAN)),release)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
 
 WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
-  -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align -Werror
+  -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
+# A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
+WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
 ifeq ($(SAN),)
 CFLAGS ?= -O2 -g
 MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
@@ -72,8 +75,8 @@ VM_SHARED = $(addprefix runtime/,base/oci_json.c base/process.c base/vm_frame.c 
   $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c shorten.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
-RECORDS := $(patsubst %.h,build/records/%.c,$(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \
-  base store cluster scheduler runtime node cli))
+RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \
+  base store cluster scheduler runtime node cli)))
 
 LIB_SRC = $(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(SHIM_SHARED) $(filter-out node/main.c,$(NODE)) \
   $(filter-out cli/main.c,$(CLI)) $(RECORDS) build/page/assets.c

@@ -3,6 +3,7 @@
 # Puts Wherry in place, or takes it away again, from an archive of "make tarball" or from the source:
 #
 #   ./install.sh                programs, unit for systemd, completion, manual page, documents
+#   ./install.sh client         the same without the daemon's files: nothing outside PREFIX
 #   ./install.sh uninstall
 #
 # PREFIX=/usr/local, DESTDIR= and UNITDIR= are as usual; PROGRAMS is where the programs are, RUN what runs them.
@@ -52,7 +53,7 @@ documents() {
     write "$share/wherry/grafana.json" <deploy/grafana/wherry.json
 }
 
-install() {
+client() {
     cd "$here"
     put 755 "$lib" "$PROGRAMS/wherry" "$PROGRAMS/wherry-shim" "$PROGRAMS/wherry-image"
     mkdir -p "$DESTDIR$PREFIX/bin"
@@ -61,11 +62,6 @@ install() {
         put 755 "$lib" "$PROGRAMS/wherry-vm"
         ln -sf ../lib/wherry/wherry-vm "$DESTDIR$PREFIX/bin/wherry-vm"
     fi
-    sed "s,/usr/lib/wherry,$PREFIX/lib/wherry,; s,/usr/share/doc,$PREFIX/share/doc," deploy/systemd/wherry.service |
-        write "$unit"
-    write "$sysusers" <deploy/systemd/sysusers.conf
-    write "$networkd" <deploy/systemd/wherry.network
-    [ -e "$settings" ] || write "$settings" <deploy/systemd/default
     # shellcheck disable=SC2086 # RUN has words
     {
         $RUN "$PROGRAMS/wherry" completion bash | write "$share/bash-completion/completions/wherry"
@@ -74,6 +70,15 @@ install() {
         $RUN "$PROGRAMS/wherry" manual | gzip -9n | write "$share/man/man1/wherry.1.gz"
     }
     [ ! -d docs ] || documents # "wherry machine add" may bring the programs alone
+}
+
+install() {
+    client
+    sed "s,/usr/lib/wherry,$PREFIX/lib/wherry,; s,/usr/share/doc,$PREFIX/share/doc," deploy/systemd/wherry.service |
+        write "$unit"
+    write "$sysusers" <deploy/systemd/sysusers.conf
+    write "$networkd" <deploy/systemd/wherry.network
+    [ -e "$settings" ] || write "$settings" <deploy/systemd/default
     live || return 0
     systemd-sysusers "$sysusers"
     systemctl daemon-reload
@@ -96,9 +101,9 @@ uninstall() {
 }
 
 case ${1-install} in
-install | uninstall) "${1-install}" ;;
+install | client | uninstall) "${1-install}" ;;
 *)
-    sed -n 's/^# \{0,1\}//; 3,8p' "$0" >&2
+    sed -n 's/^# \{0,1\}//; 3,9p' "$0" >&2
     exit 2
     ;;
 esac

@@ -6,6 +6,8 @@
 #   make deb-vm                                     build/wherry-vm_VERSION_amd64.deb, for "runtime: vm"
 #   make tarball                                    build/wherry-VERSION-linux-ARCH.tar.xz, for any Linux
 #   make deb ARCH=arm64, make tarball ARCH=arm64    the same for another kind of machine, with no library needed
+#   sudo make release [URL=…] [KEY=…]               build/download: all of these for Debian 12 and 13, with install.sh,
+#                                                   checksums and an apt repository (deploy/release/publish.sh)
 #
 # The tarball takes the packages of "make deps-static".
 
@@ -13,10 +15,13 @@ DESTDIR ?=
 PREFIX ?= /usr/local
 UNITDIR ?=
 VERSION = $(shell sed -n 's/.*WHERRY_VERSION "\(.*\)"/\1/p' node/node.h)
+# A release names the Debian that a package is for, so that apt replaces it when the system is upgraded.
+REVISION =
+DEB_VERSION = $(VERSION)$(REVISION:%=-%)
 STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
-.PHONY: install uninstall deb deb-vm tarball
+.PHONY: install uninstall deb deb-vm tarball release
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
@@ -35,26 +40,35 @@ uninstall:
 stripped = $(STRIP) --strip-unneeded -o $(2)/wherry $(1)/wherry; \
   $(STRIP) --strip-unneeded -o $(2)/wherry-image $(1)/wherry-image; cp $(1)/wherry-shim $(2)/
 
+# What is linked into the programs has its licenses with it.
+licenses = mkdir -p $(1) && cp /usr/share/doc/libc6/copyright $(1)/libc6 && \
+  for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright $(1)/$$p; done
+
 # Linked with Debian's own libraries, which it keeps up to date; for another kind of machine with none.
 deb: $(if $(CROSS),static,all)
 	rm -rf $(STAGE) $(STAGE).programs
 	mkdir -p $(STAGE).programs
 	$(call stripped,$(if $(CROSS),$(STATIC),$(O)/bin),$(STAGE).programs)
 	PREFIX=/usr DESTDIR=$(abspath $(STAGE)) PROGRAMS=$(abspath $(STAGE).programs) RUN='$(RUN)' deploy/install.sh
-	deploy/debian/build.sh $(STAGE) $(VERSION) $(ARCH) build/wherry_$(VERSION)_$(ARCH).deb
+	$(if $(CROSS),@$(call licenses,$(STAGE)/usr/share/doc/wherry/licenses))
+	deploy/debian/build.sh $(STAGE) $(DEB_VERSION) $(ARCH) build/wherry_$(DEB_VERSION)_$(ARCH).deb
 
 deb-vm: $(O)/bin/wherry-vm
-	deploy/debian/build-vm.sh $< $(VERSION) build/wherry-vm_$(VERSION)_amd64.deb
+	deploy/debian/build-vm.sh $< $(DEB_VERSION) build/wherry-vm_$(DEB_VERSION)_amd64.deb
 
-# What is linked into the programs has its licenses with it.
 tarball: static
 	rm -rf build/$(ARCHIVE)
-	mkdir -p build/$(ARCHIVE)/deploy build/$(ARCHIVE)/licenses
+	mkdir -p build/$(ARCHIVE)/deploy
 	$(call stripped,$(STATIC),build/$(ARCHIVE))
 	cp -r deploy/install.sh README.md ADOPTERS.md LICENSE docs build/$(ARCHIVE)/
 	cp -r deploy/systemd deploy/grafana build/$(ARCHIVE)/deploy/
-	@for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright build/$(ARCHIVE)/licenses/$$p; done
+	@$(call licenses,build/$(ARCHIVE)/licenses)
 	[ ! -e build/page/licenses.txt ] || cp build/page/licenses.txt build/$(ARCHIVE)/licenses/web-page
-	XZ_OPT="$${XZ_OPT:--8}" tar -C build --owner=0 --group=0 --mode=go=rX,u+w --sort=name -cJf build/$(ARCHIVE).tar.xz $(ARCHIVE)
+	XZ_OPT="$${XZ_OPT:--8}" tar -C build --owner=0 --group=0 --mode=go=rX,u+w,g-s --sort=name \
+	  $(SOURCE_DATE_EPOCH:%=--mtime=@%) -cJf build/$(ARCHIVE).tar.xz $(ARCHIVE)
 	rm -rf build/$(ARCHIVE)
 	@echo build/$(ARCHIVE).tar.xz
+
+release: as-root
+	$(call install,debootstrap debian-archive-keyring git gpg gpg-agent $(PAGE_PACKAGES))
+	@deploy/release/build.sh $(VERSION) build/download

@@ -11,54 +11,24 @@
 set -e
 top=$(cd "$(dirname "$0")/.." && pwd)
 root=$(realpath -m "${1:-$top/build/debian13}")
-suite=trixie
 [ "$(id -u)" = 0 ] || { echo "debian13.sh: this must run as root" >&2; exit 1; }
 cd "$top"
 
-# Not by chroot: the kernel allows no user namespaces there, and entering a container would leave it.
-inside() {
-    unshare --mount sh -ec 'mount --bind "$0" "$0"; cd "$0"
-        mount -t proc proc proc; mount -t tmpfs run run; mount --rbind /dev dev; mount --rbind /sys sys
-        pivot_root . mnt; cd /src; umount -l /mnt; exec env -i "$@"' "$root" \
-        PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive \
-        LAB_SUFFIX="${LAB_SUFFIX:-}-13" ${CFLAGS:+"CFLAGS=$CFLAGS"} "$@"
-}
-build() { inside make -s say= -j"$(nproc)" "$@"; }
-
-if [ ! -e "$root/etc/made" ]; then
-    mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' | head -1)}
-    mkdir -p "$root"
-    debootstrap --variant=minbase $suite "$root" ${mirror:+"$mirror"} >"$root.log" ||
-        { tail "$root.log" >&2; exit 1; }
-    cp /etc/apt/apt.conf.d/* "$root/etc/apt/apt.conf.d/"
-    touch "$root/etc/made"
-fi
-cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
-
-# What is gone here must go there too; times are kept, so that only what changed is built.
-mkdir -p "$root/src"
-find "$root/src" -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} +
-git -c safe.directory='*' ls-files -co --exclude-standard | while read -r f; do [ ! -e "$f" ] || echo "$f"; done |
-    tar -cf - -T - | tar -xf - -C "$root/src"
-# The web page is the same everywhere, and this machine's npm settings are not in there.
-make -s page-copy TO="$root/src"
-
-status=0
-inside apt-get update -q >"$root.log"
-inside apt-get install -qy --no-install-recommends make pkg-config >>"$root.log"
-build deps-static PAGE_PACKAGES= >>"$root.log"
-inside apt-get install -qy --no-install-recommends libcmocka-dev dpkg-dev attr libcap2-bin openssl xz-utils >>"$root.log"
+. deploy/release/root.sh
+root_prepare 13 "$(dpkg --print-architecture)"
+root_install attr libcap2-bin openssl
+status=0 lab=LAB_SUFFIX=${LAB_SUFFIX:-}-13
 if [ $# -gt 1 ]; then
-    inside "${@:2}"
+    inside "$lab" "${@:2}"
     exit
 fi
 # Does this release have all that "make check" would install?
 build deps-test 'install=apt-get install -qs --no-install-recommends $(1)' >>"$root.log"
 build all static unit sim
-build -k check-unit check-sim || status=1
+build -k "$lab" check-unit check-sim || status=1
 
 build deb
-inside apt-get install -qy --reinstall --no-install-recommends "$(inside bash -c 'ls -t /src/build/wherry_*.deb | head -1')" >>"$root.log"
+inside apt-get install -qy --reinstall --allow-downgrades --no-install-recommends "$(inside bash -c 'ls -t /src/build/wherry_*.deb | head -1')" >>"$root.log"
 inside wherry version
 
 # Linked once more, to find their libraries from outside.

@@ -64,7 +64,7 @@ include tests/fuzz.mk
 
 COUNTS = $(CURDIR)/build/counts
 # In check-long alone.
-ONLY_LONG = tests/e2e/build_long.sh tests/e2e/machine_long.sh tests/e2e/twenty.sh
+ONLY_LONG = tests/e2e/build_long.sh tests/e2e/download.sh tests/e2e/machine_long.sh tests/e2e/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm_*.sh)
 E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
@@ -120,4 +120,5 @@ check-long: all sim $(DRIVERS)
 	LONG=10 tests/tidy.sh
 	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress_load.sh
 	LONG=1 tests/e2e/page.sh
+	tests/release/rebuild.sh build/download-test
 	tests/debian13.sh

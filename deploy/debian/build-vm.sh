@@ -19,11 +19,9 @@ Architecture: amd64
 Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
-Depends: ${libraries#shlibs:Depends=}, wherry (= $2), crun, qemu-system-x86, virtiofsd | qemu-system-common (<< 1:8), xz-utils
-Installed-Size: $(du -sk "$root/usr" | cut -f1)
+Depends: ${libraries#shlibs:Depends=}, wherry (>= $2), crun, qemu-system-x86, virtiofsd | qemu-system-common (<< 1:8), xz-utils
 Description: virtual machines for Wherry's tasks
  With "runtime: vm" each task of a service gets its own kernel.
  Run "wherry-vm setup" after the installation.
 CONTROL
-dpkg-deb --root-owner-group -Zxz --build "$root" "$3" >/dev/null
-echo "$3"
+"$(dirname "$0")/pack.sh" "$root" "$3"

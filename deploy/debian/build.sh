@@ -25,7 +25,6 @@ Section: admin
 Priority: optional
 Depends: ${libraries:+$libraries, }crun | runc, ca-certificates, tzdata, adduser
 Recommends: buildah, haproxy, iptables, slirp4netns
-Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Description: container orchestrator for a handful of machines
  One small daemon on each machine runs Compose files on several of them: with a
  replicated state, a routed network, rollouts that go back by themselves, and
@@ -34,6 +33,4 @@ CONTROL
 echo /etc/default/wherry >"$root/DEBIAN/conffiles"
 install -m 755 "$here"/{preinst,postinst,prerm,postrm} "$root/DEBIAN/"
 mv "$doc/LICENSE" "$doc/copyright"
-find "$root" -type d -exec chmod 755 {} +
-dpkg-deb --root-owner-group -Zxz --build "$root" "$out" >/dev/null
-echo "$out"
+"$here/pack.sh" "$root" "$out"

@@ -11,7 +11,7 @@
 # building every library.
 
 STATIC_PACKAGES = libmbedtls-dev liblz4-dev libnghttp2-dev libzstd-dev zlib1g-dev libbrotli-dev liblzma-dev libbz2-dev
-CROSS_PACKAGES = gcc-$(subst _,-,$(TRIPLET)) qemu-user-static debian-archive-keyring
+CROSS_PACKAGES = gcc-$(subst _,-,$(TRIPLET)) libc6-dev-$(ARCH)-cross qemu-user-static debian-archive-keyring
 
 # Debian 12 calls it libuv_a.
 STATIC_UV := $(if $(wildcard /usr/lib/*/libuv_a.a),-luv_a,-luv)
@@ -42,7 +42,7 @@ $(SYSROOT): deploy/static/unpack.sh
 
 # The linker warns of functions that glibc would load libraries for; libc.c sees to them.
 link_static = $(Q)$(CC) $(LDFLAGS) -static-pie -Wl,-z,relro,-z,now,--gc-sections -L$(SYSROOT)/usr/lib/$(TRIPLET) \
-  -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group 2>$@.log || { cat $@.log >&2; exit 1; }; rm $@.log
+  -o $@ $(filter %.o,$^) -Wl,--start-group $(1) -Wl,--end-group >$@.log 2>&1 || { cat $@.log >&2; exit 1; }; rm $@.log
 
 $(STATIC)/wherry: $(call obj,$(LIB_SRC) cli/main.c deploy/static/libc.c) | $(SYSROOT)
 	@mkdir -p $(@D)

@@ -38,7 +38,10 @@ LIST
 fi
 /usr/lib/apt/apt-helper -o APT::Sandbox::User= download-file \
     "$mirror/pool/main/libm/libmnl/libmnl-dev_1.0.5-3_$arch.deb" "$work/debs/libmnl.deb" "SHA256:${mnl[$arch]}"
-for deb in "$work"/debs/*.deb; do dpkg-deb -x "$deb" "$work/root"; done
+for deb in "$work"/debs/*.deb; do
+    dpkg-deb -x "$deb" "$work/root"
+    dpkg-deb -W --showformat '${Package}:${Architecture} ${Version}\n' "$deb" >>"$work/root/versions"
+done
 for specs in "$work"/root/usr/lib/*/musl-gcc.specs; do # they name folders of the system
     [ ! -e "$specs" ] || sed -i "s,/usr/,$(realpath -m "$out")/usr/,g" "$specs"
 done

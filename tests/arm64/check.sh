@@ -8,7 +8,7 @@ here=$(realpath "$0")
 . "$(dirname "$here")/../e2e/lib.sh"
 name=arm64
 native=$WHERRY
-programs=$top/build/release-arm64/static
+programs=${ARM64_PROGRAMS:-$top/build/release-arm64/static}
 libraries=$top/build/libraries-arm64/usr/lib/aarch64-linux-gnu
 export QEMU_LD_PREFIX=/usr/aarch64-linux-gnu
 work=$(mktemp -d)

@@ -1,0 +1,42 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# "make release": build.sh VERSION FOLDER builds all packages and archives, and has publish.sh add the rest.
+# The roots in build/debian12 and build/debian13 are kept, so the next run builds only what changed.
+set -euo pipefail
+version=$1 out=$(realpath -m "$2")
+cd "$(dirname "$0")/../.."
+. deploy/release/root.sh
+deploy/release/publish.sh --check
+git() { command git -c safe.directory="$PWD" "$@"; }
+commit=$(git rev-parse HEAD)
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+if [ "$(git status --porcelain)" ]; then
+    echo "release: there are uncommitted changes, so nobody else can repeat this build" >&2
+    commit+=" with changes"
+fi
+mkdir -p build
+exec 9>build/download.lock
+flock 9
+rm -rf "$out.new" && mkdir "$out.new"
+printf 'commit %s\nSOURCE_DATE_EPOCH=%s\nesbuild %s\n' "$commit" "$SOURCE_DATE_EPOCH" "$(esbuild --version)" >"$out.new/BUILDINFO"
+
+for number in 12 13; do
+    root=$(realpath -m build/debian$number)
+    echo "  Debian $number: installing the tools (log: $root.log)"
+    root_prepare $number amd64 arm64
+    # Link again in any case: make does not notice that a source file is gone.
+    rm -rf "$root"/src/build/{*.deb,*.tar.xz,release*/{bin,static}}
+    for arch in amd64 arm64; do
+        targets=(deb)
+        [ $arch != amd64 ] || targets+=(deb-vm)
+        [ $number != 12 ] || targets+=(tarball)
+        echo "  Debian $number, $arch: ${targets[*]}"
+        build ARCH=$arch REVISION=deb$number SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${targets[@]}" >>"$root.log"
+    done
+    find "$root/src/build" -maxdepth 1 \( -name '*.deb' -o -name '*.tar.xz' \) -exec mv -t "$out.new" {} +
+    { printf '\n[Debian %s]\n' $number; cat "$root"/src/build/{tools,libraries-arm64/versions}; } >>"$out.new/BUILDINFO"
+done
+
+deploy/release/publish.sh "$version" "$out.new" 9>&- # gpg's agent would keep the lock
+rm -rf "$out" && mv "$out.new" "$out"
+echo "$2 is ready: copy it to ${URL:-a web server}"

@@ -1,0 +1,192 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# Installs one release of Wherry; see --help. Every file that it downloads must match its checksum below.
+# Nothing happens before the last line, so a download of this script that broke off does no harm.
+set -eu
+
+version='@VERSION@'
+from='@URL@'
+sums='
+@SUMS@
+'
+
+usage() {
+    cat <<TEXT
+Usage: sh install.sh [OPTION...]    or    curl -fsSL URL/install.sh | sh -s -- [OPTION...]
+
+Install Wherry $version and start its daemon: the package on Debian 12 and 13, elsewhere
+static programs below /usr/local. On an upgrade, containers keep running.
+
+  --client        only the command, below ~/.local; needs no root and starts no daemon
+  --archive       the static programs, also on Debian
+  --repository    also add the apt repository, so that 'apt upgrade' brings new releases
+  --vm            also the package wherry-vm, for "runtime: vm"
+  --minimal       on Debian, leave out the packages that sites and builds need
+  --from SOURCE   the URL or folder that has the release
+  --dry-run       download and check, but install nothing
+TEXT
+}
+
+fail() {
+    printf 'install.sh: %s\n' "$*" >&2
+    exit 1
+}
+has() { command -v "$1" >/dev/null 2>&1; }
+has_package() { dpkg-query -W -f '${Status}' "$1" 2>/dev/null | grep -qvE 'not-installed|config-files'; }
+apt_get() { $sudo env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300 "$@"; }
+
+read_options() {
+    client='' archive='' repository='' vm='' minimal='' dry_run=''
+    # From a pipe, $0 is the shell.
+    case $0 in *install.sh) [ ! -e "$(dirname "$0")/wherry-$version-linux-amd64.tar.xz" ] || beside=$(dirname "$0") ;; esac
+    while [ $# -gt 0 ]; do
+        case $1 in
+        --client) client=1 archive=1 ;;
+        --archive) archive=1 ;;
+        --repository) repository=1 ;;
+        --vm) vm=1 ;;
+        --minimal) minimal=1 ;;
+        --dry-run) dry_run=1 ;;
+        --from=*) from=${1#*=} beside='' ;;
+        --from)
+            [ $# -gt 1 ] || fail "--from needs a URL or a folder"
+            from=$2 beside=''
+            shift
+            ;;
+        -h | --help) usage && exit ;;
+        *) fail "unknown option '$1': see --help" ;;
+        esac
+        shift
+    done
+    [ "$from" ] || from=$beside
+    [ "$from" ] || fail "say where the release is: --from URL"
+    from=${from%/}
+    case $from in http://* | https://*) ;; *) [ ! "$repository" ] || fail "--repository needs --from with a URL" ;; esac
+}
+
+# Sets $files. A machine keeps the kind of installation that it has: a second one would hide the first.
+choose_files() {
+    [ "$(uname -s)" = Linux ] || fail "this is $(uname -s), and Wherry needs Linux"
+    arch=$(dpkg --print-architecture 2>/dev/null || uname -m)
+    case $arch in
+    amd64 | x86_64) arch=amd64 ;;
+    arm64 | aarch64) arch=arm64 ;;
+    *) fail "this system is for $arch, and Wherry needs amd64 or arm64" ;;
+    esac
+    # shellcheck disable=SC1091
+    case $([ ! -r /etc/os-release ] || { . /etc/os-release && echo "${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}"; }) in
+    bookworm) suite=bookworm revision=deb12 ;;
+    trixie) suite=trixie revision=deb13 ;;
+    *) archive=1 ;;
+    esac
+    [ ! -e /usr/local/lib/wherry/wherry ] || archive=1
+    if [ "$archive" ]; then
+        [ ! "$repository$vm" ] || fail "--repository and --vm need the package for Debian 12 or 13, and this machine gets the archive"
+        [ "$client" ] || ! has_package wherry || fail "Wherry is installed as a package: run 'apt remove wherry' first, which keeps its data"
+        files=wherry-$version-linux-$arch.tar.xz
+        return
+    fi
+    files=wherry_$version-${revision}_$arch.deb
+    if [ "$vm" ] || has_package wherry-vm; then files="$files wherry-vm_$version-${revision}_$arch.deb"; fi
+    [ ! "$repository" ] || files="$files wherry.asc"
+}
+
+# An older daemon may be unable to open what the installed one has stored.
+refuse_downgrade() {
+    installed=$("/usr${archive:+/local}/lib/wherry/wherry" version 2>/dev/null | sed -n 's/^wherry //p')
+    [ "$(printf '%s\n' "$installed" "$version" | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)" = "$version" ] ||
+        fail "Wherry $installed is installed, which is newer than $version"
+}
+
+fetch() { # fetch FILE: into $work
+    wanted=$(echo "$sums" | while read -r sum name; do [ "$name" != "$1" ] || echo "$sum"; done)
+    [ "$wanted" ] || fail "this release has no $1"
+    source=${beside:-$from}/$1
+    echo "Getting $source"
+    case $source in
+    http://* | https://*)
+        if has curl; then
+            curl -gfsSL --retry 2 --connect-timeout 20 --speed-time 60 -o "$work/$1" "$source"
+        elif has wget; then
+            wget -q -O "$work/$1" "$source"
+        else
+            fail "curl or wget is needed: install one"
+        fi
+        ;;
+    *) cp -- "$source" "$work/$1" ;;
+    esac || fail "cannot get $source; nothing was installed"
+    [ "$(sha256sum <"$work/$1" | cut -c1-64)" = "$wanted" ] ||
+        fail "$1 has the wrong checksum: it is damaged, or from another build; nothing was installed"
+    chmod 644 "$work/$1"
+}
+
+install_packages() {
+    chmod 755 "$work" # apt reads as a user of its own
+    apt_get update || true # a source that is down may not be needed
+    apt_get install -y --no-remove -o Dpkg::Options::=--force-confold ${minimal:+--no-install-recommends} "$work"/*.deb
+    [ "$repository" ] || return 0
+    printf '%s\n' 'Types: deb' "URIs: $from" "Suites: $suite" 'Components: main' "Architectures: $arch" \
+        'Signed-By: /etc/apt/keyrings/wherry.asc' >"$work/wherry.sources"
+    $sudo install -Dm 644 "$work/wherry.asc" /etc/apt/keyrings/wherry.asc
+    $sudo install -Dm 644 "$work/wherry.sources" /etc/apt/sources.list.d/wherry.sources
+}
+
+provide() { # provide PACKAGE...: from the distribution
+    if has apt-get; then apt_get update || true; apt_get install -y --no-remove --no-install-recommends "$@"
+    elif has dnf; then $sudo dnf -y install "$@"
+    elif has zypper; then $sudo zypper -n install "$@"
+    elif has pacman; then $sudo pacman -S --noconfirm --needed "$@"
+    elif has apk; then $sudo apk add "$@"
+    else false
+    fi
+}
+
+unpack() {
+    if has apt-get; then xz='xz-utils'; else xz=xz; fi
+    has xzcat || { [ ! "$client" ] && provide $xz; } || fail "xz is needed to unpack the archive: install $xz"
+    xzcat "$work/$files" | tar -C "$work" -xf -
+    unpacked=$work/${files%.tar.xz}
+    "$unpacked/wherry" version >/dev/null || fail "the programs do not run in $work: if that is mounted noexec, set TMPDIR"
+}
+
+install_client() {
+    PREFIX=$HOME/.local sh "$unpacked/install.sh" client
+    echo "Wherry $version is installed. Next: wherry machine add USER@HOST..."
+    case :$PATH: in *":$HOME/.local/bin:"*) ;; *) echo "Add $HOME/.local/bin to your PATH first." ;; esac
+}
+
+install_archive() {
+    has crun || has runc || provide crun ca-certificates || echo "Containers need crun or runc: install one." >&2
+    $sudo env PREFIX=/usr/local DESTDIR= sh "$unpacked/install.sh" >/dev/null
+    if [ ! -d /run/systemd/system ]; then
+        return
+    elif [ "$installed" ]; then
+        $sudo systemctl try-restart wherry
+    else
+        $sudo systemctl enable --now wherry
+    fi
+}
+
+main() {
+    beside='' sudo='' PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin
+    umask 022
+    read_options "$@"
+    choose_files
+    for tool in sha256sum tar; do has $tool || fail "$tool is needed: install it"; done
+    [ "$client" ] || refuse_downgrade
+    [ "$client$dry_run" ] || [ "$(id -u)" = 0 ] || sudo=$(command -v sudo || command -v doas) ||
+        fail "run this as root, or with --client for the command alone"
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    trap 'exit 1' HUP INT TERM
+    for file in $files; do fetch "$file"; done
+    [ ! "$dry_run" ] || { echo "The checksums match. Nothing was installed."; return; }
+    [ ! "$archive" ] || unpack
+    [ ! "$client" ] || { install_client; return; }
+    if [ "$archive" ]; then install_archive; else install_packages; fi
+    echo "Wherry $version is installed."
+    [ -d /run/systemd/system ] || echo "There is no systemd here: have your service manager start or restart 'wherry node'."
+    [ "$installed" ] || echo "Next: 'sudo wherry check-host', then 'sudo wherry init' or 'sudo wherry join'."
+}
+
+{ main "$@" </dev/null; }

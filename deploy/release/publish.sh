@@ -1,0 +1,69 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# publish.sh VERSION FOLDER makes a download site of a folder of packages and archives. It adds:
+#
+#   install.sh                   installer.sh, with $URL and the checksums
+#   SHA256SUMS, SHA256SUMS.asc   signed with $KEY, a key of gpg; wherry.asc is its public half
+#   dists/                       indexes for apt, one suite for each Debian
+#
+# It needs no root, and can run again for another address or on the machine that has the key.
+# publish.sh --check only checks $URL and $KEY.
+set -euo pipefail
+export LC_ALL=C
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/root.sh"
+URL=${URL:-} KEY=${KEY:-}
+URL=${URL%/}
+
+fail() { echo "release: $*" >&2; exit 1; }
+sign() { gpg --quiet --armor --digest-algo SHA512 --local-user "$KEY" "$@"; }
+checksum() { sha256sum <"$1" | cut -c1-64; }
+
+list_packages() { # list_packages FILE...
+    local file
+    for file; do
+        dpkg-deb -f "$file"
+        printf 'Filename: %s\nSize: %s\nSHA256: %s\n\n' "$file" "$(wc -c <"$file")" "$(checksum "$file")"
+    done
+}
+
+# The format: https://wiki.debian.org/DebianRepository/Format
+write_suite() { # write_suite NUMBER
+    local suite=${SUITES[$1]} arch index
+    local folder=dists/$suite
+    mkdir -p "$folder"/main/binary-{amd64,arm64}
+    printf '%s\n' 'Origin: Wherry' 'Label: Wherry' "Suite: $suite" "Codename: $suite" "Date: $(date -Rud "@$epoch")" \
+        'Architectures: amd64 arm64' 'Components: main' SHA256: >"$folder/Release"
+    for arch in amd64 arm64; do
+        index=main/binary-$arch/Packages
+        list_packages wherry*-deb"$1"_$arch.deb >"$folder/$index"
+        echo " $(checksum "$folder/$index") $(wc -c <"$folder/$index") $index" >>"$folder/Release"
+    done
+    [ ! "$KEY" ] || sign --clearsign <"$folder/Release" >"$folder/InRelease"
+}
+
+# It becomes part of a script.
+[[ $URL =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "URL must be the address of a folder, such as https://example.com/wherry"
+[ ! "$KEY" ] || sign --detach-sign <<<'' >/dev/null ||
+    fail "gpg cannot sign with '$KEY'. Under sudo, GNUPGHOME=FOLDER says where your keys are"
+[ "${1:-}" != --check ] || exit 0
+[ $# = 2 ] || fail "usage: [URL=ADDRESS] [KEY=ID] publish.sh VERSION FOLDER"
+
+[ ! "${GNUPGHOME:-}" ] || GNUPGHOME=$(realpath "$GNUPGHOME")
+cd "$2"
+epoch=$(sed -n 's/^SOURCE_DATE_EPOCH=//p' BUILDINFO)
+[ -e "wherry-$1-linux-amd64.tar.xz" ] || fail "$2 has no release $1"
+rm -rf dists wherry.asc SHA256SUMS.asc
+for number in "${!SUITES[@]}"; do write_suite "$number"; done
+[ ! "$KEY" ] || gpg --armor --export-options export-minimal --export "$KEY" >wherry.asc
+sums=$(sha256sum wherry*) awk -v version="$1" -v url="$URL" \
+    '{sub(/@VERSION@/, version); sub(/@URL@/, url); sub(/@SUMS@/, ENVIRON["sums"])} 1' "$here/installer.sh" >install.sh
+sha256sum BUILDINFO install.sh wherry* >SHA256SUMS
+if [ "$KEY" ]; then
+    sign --detach-sign <SHA256SUMS >SHA256SUMS.asc
+else
+    echo "release: without KEY=ID nothing is signed, and apt will refuse the repository" >&2
+fi
+[ "$URL" ] || echo "release: without URL=ADDRESS install.sh needs --from, or the other files beside it" >&2
+chmod +x install.sh
+chmod -R go=rX .
