@@ -34,6 +34,8 @@ FETCH_LIBS =
 endif
 
 LINKED_PACKAGES = $(filter lib%-dev uthash-dev,$(PACKAGES)) $(STATIC_PACKAGES) musl-dev
+# In Debian 13, libmsgpack-dev only depends on this one.
+LINKED_PACKAGES += $(if $(filter -lmsgpack-c,$(MSGPACK)),libmsgpack-c-dev)
 
 $(SYSROOT): deploy/static/unpack.sh
 	$(call say,GET $@)
