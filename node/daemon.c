@@ -427,11 +427,11 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->notify_jobs,       &d->update_jobs, &d->jobs,
-                             &d->call_jobs,         &d->image_jobs,  &d->images->build_jobs,
-                             &d->copy_jobs,         &d->check_jobs,  &d->resolve_jobs,
-                             &d->images->push_jobs, &d->blob_jobs,   &d->network_jobs,
-                             &d->ingress_jobs};
+    struct jobs **kinds[] = {&d->notify_jobs,        &d->update_jobs,       &d->jobs,
+                             &d->task->boot_jobs,    &d->call_jobs,         &d->image_jobs,
+                             &d->images->build_jobs, &d->copy_jobs,         &d->check_jobs,
+                             &d->resolve_jobs,       &d->images->push_jobs, &d->blob_jobs,
+                             &d->network_jobs,       &d->ingress_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/container/vm_options.h"
 #include "base/log.h"
 #include "base/shorten.h"
 #include "node/base/daemon.h"
@@ -489,6 +490,8 @@ void agent_on_lease(struct agent *a)
     struct err err = {0};
     if (a->phase == AGENT_START && !a->busy)
         agent_step(a);
+    else if (a->phase == AGENT_START && options_have_vm(&a->spec.options))
+        runs = true; /* a boot can take longer than a lease */
     if (!runs || until == 0)
         return; /* nothing was confirmed since the daemon started: what its shim knows holds */
     if (until > a->deadline_ms &&

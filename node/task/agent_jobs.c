@@ -2,6 +2,7 @@
 /* The blocking parts of an agent: each is a job that owns copies of what it needs. */
 #include "base/base.h"
 #include "base/container/signals.h"
+#include "base/container/vm_options.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "node/base/daemon.h"
@@ -456,7 +457,8 @@ static void work_start(void *arg)
         err_set(&job->err, ERR_NOTFOUND, "its configs and secrets have to be placed again");
         return;
     }
-    if (container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
+    if (!options_have_vm(&job->spec.options) &&
+        container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
     task_files_note(&job->beside);
     image_check_fill_for(job->runtime, job->id, &job->spec.health);
@@ -469,9 +471,27 @@ static void done_start(struct agent_job *job)
     agent_on_started(job->agent, &job->err);
 }
 
+/* A boot can take minutes, and must not keep other tasks from starting and stopping. Its deadline
+ * is written here, because the lease is renewed while the job waits. */
+static void run_boot(struct agent *a)
+{
+    enum {
+        THREADS = 4,
+    };
+    struct daemon *d = a->daemon;
+    struct agent_job *job = new_job(a, done_start, true);
+    if (!d->task->boot_jobs)
+        d->task->boot_jobs = jobs_new(&d->loop, THREADS);
+    int rv = container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err);
+    jobs_run(d->task->boot_jobs, rv == 0 ? work_start : work_failed, on_done, job);
+}
+
 void agent_run_start(struct agent *a)
 {
-    run(a, work_start, done_start, true);
+    if (options_have_vm(&a->spec.options))
+        run_boot(a);
+    else
+        run(a, work_start, done_start, true);
 }
 
 static void work_look(void *arg)

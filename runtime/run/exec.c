@@ -216,7 +216,7 @@ static int start_shim(struct runtime *rt, const char *id, const char *dir,
     int rv = launch(rt, id, dir, spec, pipes[1], err);
     close(pipes[1]);
     cleanup_free char *log = str_printf("%s/" SHIM_FILE_OCI_LOG, dir);
-    return rv < 0 ? rv : shim_answer_read(answer, log, err);
+    return rv < 0 ? rv : shim_answer_read(answer, SHIM_START_MAX_MS, log, err);
 }
 
 /* "crun: executable file `foo` not found in $PATH: No such file or directory" and the like. */

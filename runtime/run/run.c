@@ -343,22 +343,23 @@ static const char **shim_argv(struct start *s, char **oci, char *const owned[6])
 }
 
 /* SHIM_ARG_LOG */
-static char *log_argument(const struct container_spec *spec)
+static char *log_argument(const struct container_spec *spec, bool boots)
 {
     const struct container_options *o = &spec->options;
     int64_t bytes = logging_number(&o->logging, "max-size");
     int64_t files = logging_number(&o->logging, "max-file");
     bytes = bytes <= 0 ? LOG_BYTES_DEFAULT : bytes < LOG_BYTES_MIN ? LOG_BYTES_MIN : bytes;
     files = files <= 0 ? SHIM_LOG_FILES : files > SHIM_LOG_FILES_MAX ? SHIM_LOG_FILES_MAX : files;
-    return str_printf("%lld %lld -%s%s%s", (long long)bytes, (long long)files, o->tty ? "t" : "",
-                      o->stdin_open ? "i" : "", str_equal(o->logging.driver, "none") ? "n" : "");
+    return str_printf("%lld %lld -%s%s%s%s", (long long)bytes, (long long)files, o->tty ? "t" : "",
+                      o->stdin_open ? "i" : "", str_equal(o->logging.driver, "none") ? "n" : "",
+                      boots ? "b" : "");
 }
 
 static int launch(struct start *s, int status_fd, struct err *err)
 {
     cleanup_free char *program = str_printf("%s/wherry-shim", s->rt->program_dir);
     cleanup_free char *run = str_printf("%lld", (long long)s->run);
-    cleanup_free char *log = log_argument(&s->record.spec);
+    cleanup_free char *log = log_argument(&s->record.spec, s->oci->vm);
     const char *oom_name = s->rt->cgroup_mode == CGROUP_V2 ? "memory.events" : "memory.oom_control";
     cleanup_free char *oom = s->oci->vm ? str_printf("%s/" VM_DIR "/" VM_USAGE, s->state_dir)
                                         : cgroup_file(s->rt, "memory", s->group, oom_name);
@@ -430,7 +431,7 @@ static int start_run(struct start *s, struct err *err)
     close(pipes[1]);
     cleanup_free char *log = str_printf("%s/" SHIM_FILE_OCI_LOG, s->state_dir);
     if (rv == 0)
-        rv = shim_answer_read(answer, log, err);
+        rv = shim_answer_read(answer, s->oci->vm ? SHIM_BOOT_MAX_MS : SHIM_START_MAX_MS, log, err);
     container_end_start(starting);
     if (rv < 0)
         record_failure(s);

@@ -11,13 +11,13 @@
 
 enum {
     ANSWER_MAX = 1024,
-    EXTRA_MS = 10000, /* the shim itself gives up after SHIM_START_MAX_MS */
+    EXTRA_MS = 10000, /* the shim itself gives up at the limit */
 };
 
-int shim_answer_read(int fd, const char *oci_log, struct err *err)
+int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
 {
     cleanup_buf struct buf answer = BUF_INIT;
-    int64_t deadline = clock_boot_ms() + SHIM_START_MAX_MS + EXTRA_MS;
+    int64_t deadline = clock_boot_ms() + limit_ms + EXTRA_MS;
     for (;;) {
         int64_t left = deadline - clock_boot_ms();
         struct pollfd poll_fd = {.fd = fd, .events = POLLIN};

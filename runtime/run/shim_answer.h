@@ -7,7 +7,7 @@
 struct err;
 
 /* Wait for the answer on @fd. 0: the program runs. ERR_FAILED: it does not, with the shim's reason
- * or the one in the OCI runtime's log @oci_log; ERR_TIMEOUT. */
-int shim_answer_read(int fd, const char *oci_log, struct err *err);
+ * or the one in the OCI runtime's log @oci_log; ERR_TIMEOUT soon after the shim's own @limit_ms. */
+int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err);
 
 #endif

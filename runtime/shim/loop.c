@@ -131,7 +131,7 @@ static int64_t deadline_tick(struct shim *shim)
 
 _Noreturn void shim_loop(struct shim *shim)
 {
-    int64_t start_by = shim_boot_ms() + SHIM_START_MAX_MS;
+    int64_t start_by = shim_boot_ms() + (shim->boots ? SHIM_BOOT_MAX_MS : SHIM_START_MAX_MS);
     for (;;) {
         struct pollfd fds[SLOTS];
         shim_clients_pump(shim);

@@ -118,6 +118,7 @@ void shim_begin(struct shim *s, const char *flags, size_t ring_bytes)
     s->status_fd = SHIM_FD_STATUS;
     s->tty = strchr(flags, SHIM_FLAG_TTY) != NULL;
     s->has_input = strchr(flags, SHIM_FLAG_INPUT) != NULL;
+    s->boots = strchr(flags, SHIM_FLAG_BOOTS) != NULL;
     s->logs = !s->exec && !strchr(flags, SHIM_FLAG_NO_LOG);
     s->console_fd = s->tty_fd = s->tty_hold = -1;
     s->streams[0] = (struct shim_stream){.name = "stdout", .number = 1, .fd = -1};

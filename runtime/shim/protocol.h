@@ -67,6 +67,7 @@ enum shim_flag {
     SHIM_FLAG_TTY = 't',
     SHIM_FLAG_INPUT = 'i',  /* standard input is open */
     SHIM_FLAG_NO_LOG = 'n', /* output is thrown away, but for those who are attached */
+    SHIM_FLAG_BOOTS = 'b',  /* a virtual machine: its start may take SHIM_BOOT_MAX_MS */
 };
 
 #define SHIM_MODE_EXEC  "exec"
@@ -122,6 +123,7 @@ enum {
     SHIM_HANGUP_MS = 2000,  /* between SIGHUP and SIGKILL when an exec is ended */
     SHIM_HALT_MS = 10000,   /* between SIGTERM and SIGKILL when the machine goes down */
     SHIM_START_MAX_MS = 60000,
+    SHIM_BOOT_MAX_MS = 305000,
     SHIM_EXIT_START_FAILED = 127, /* exit code of a run whose program was never executed */
 };
 

@@ -70,6 +70,7 @@ struct shim {
     bool tty;
     bool has_input;
     bool logs;
+    bool boots;
     long long run;
     int state_fd; /* folders */
     int exits_fd;

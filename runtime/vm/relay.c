@@ -17,8 +17,7 @@
 enum {
     CONSOLE_KEPT = 4096,
     CLOCK_EVERY_MS = 60000,
-    START_MAX_S = 55, /* just under the shim's limit, which has no reason to give */
-    GOES_ON = 256,    /* no exit code */
+    GOES_ON = 256, /* no exit code */
 };
 
 struct run {
@@ -28,6 +27,12 @@ struct run {
     bool input_waits;   /* for VM_TAKEN, or for ever after its end */
     struct buf console; /* its last bytes */
 };
+
+/* Just under SHIM_BOOT_MAX_MS or SHIM_START_MAX_MS, because the shim has no reason to give. */
+static unsigned start_max_s(const struct vm_relay *relay)
+{
+    return relay->network ? 300 : 55;
+}
 
 static void make_printable(struct buf *text)
 {
@@ -141,9 +146,9 @@ static int on_signal(struct run *r, struct err *err)
         return r->started
                    ? GOES_ON
                    : err_set(err, ERR_TIMEOUT,
-                             "the virtual machine did not start the program in %d s: the host is "
+                             "the virtual machine did not start the program in %u s: the host is "
                              "too busy, the CPU limit is too low, or the kernel does not boot",
-                             START_MAX_S);
+                             start_max_s(r->relay));
     if (info.ssi_signo == SIGWINCH && r->relay->terminal && info.ssi_code != SI_USER)
         send_size(r->relay);
     else
@@ -168,7 +173,7 @@ static int loop(struct run *r, struct err *err)
     const struct vm_relay *relay = r->relay;
     int64_t clock_due_ms = 0;
     int rv = GOES_ON;
-    alarm(START_MAX_S);
+    alarm(start_max_s(relay));
     while (rv == GOES_ON) {
         struct pollfd fds[] = {
             {relay->console_fd, POLLIN, 0},
@@ -176,9 +181,13 @@ static int loop(struct run *r, struct err *err)
             {relay->network ? relay->network->watch_fd : -1, POLLIN, 0},
             {r->signal_fd, POLLIN, 0},
             {relay->stream, POLLIN, 0},
+            {r->started ? -1 : VM_STATUS_FD, 0, 0},
         };
         poll(fds, ARRAY_SIZE(fds),
              relay->network && r->started ? keep_time(relay->stream, &clock_due_ms) : -1);
+        /* The shim has killed our caller, and would not watch the program. */
+        if (fds[5].revents & POLLERR)
+            return err_set(err, ERR_FAILED, "the start was canceled");
         if (fds[0].revents)
             read_console(r);
         if (fds[1].revents)

@@ -4,6 +4,7 @@
  * time: the clock, the jobs, the networks, the health checks, the store and the reports.
  */
 #include "node/base/daemon.h"
+#include "node/member/propose.h"
 #include "node/task/agent.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
@@ -148,6 +149,12 @@ int container_set_deadline(struct runtime *rt, const char *id, int64_t at_ms, st
     (void)err;
     deadline_set = at_ms;
     return 0;
+}
+void propose_change(struct propose *p, enum change_kind kind, const void *body,
+                    const unsigned char *request_id, int64_t timeout_ms, propose_cb cb, void *arg)
+{
+    (void)p, (void)kind, (void)body, (void)request_id, (void)timeout_ms, (void)cb, (void)arg;
+    fail();
 }
 void health_begin(struct agent *a)
 {
@@ -1052,6 +1059,24 @@ static void an_adopted_one_has_the_lease_its_shim_knows(void **state)
     play_end(p);
 }
 
+static void a_lease_is_renewed_during_a_boot(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){.single = true, .options.runtime = "vm"});
+    lease_from = boot_ms;
+    agent_step(p->agent);
+    ends(p, FETCH, 0);
+    ends(p, CREATE, 0);
+    network(p, true);
+    boot_ms += 2000;
+    lease_from = boot_ms;
+    agent_on_lease(p->agent);
+    assert_int_equal(deadline_set, boot_ms + LEASE_DEFAULT_MS);
+    ends(p, START, 0);
+    looked(p, CONTAINER_RUNNING, 0);
+    play_end(p);
+}
+
 static void many_runs_before_are_not_the_last_straw(void **state)
 {
     (void)state;
@@ -1200,6 +1225,7 @@ int main(void)
         cmocka_unit_test(other_limits_reach_the_container_that_runs),
         cmocka_unit_test(a_single_one_runs_on_a_lease_only),
         cmocka_unit_test(an_adopted_one_has_the_lease_its_shim_knows),
+        cmocka_unit_test(a_lease_is_renewed_during_a_boot),
         cmocka_unit_test(an_unhealthy_run_is_begun_anew),
         cmocka_unit_test(unhealthy_for_good),
         cmocka_unit_test(a_task_may_end_while_its_run_does),
