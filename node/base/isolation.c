@@ -14,7 +14,7 @@ static char *find_rule(struct store *store, const struct caller *caller, const c
     cleanup_free char *by_stack = str_printf("stack:%s", str_or_empty(stack));
     cleanup_free char *by_role =
         caller->trusted ? NULL : str_printf("token:%s", token_role_names[caller->token.role]);
-    if (store_get(store, TABLE_CLUSTER, 1, &cluster) < 0)
+    if (!store || store_get(store, TABLE_CLUSTER, 1, &cluster) < 0)
         return NULL;
     for (size_t i = 0; i < cluster.isolate_n; i++)
         if (str_equal(cluster.isolate[i], by_stack) || str_equal(cluster.isolate[i], by_role))
@@ -62,5 +62,40 @@ int isolation_check(struct store *store, const struct caller *caller, const char
     return err_set(err, ERR_DENIED,
                    "the cluster isolates %s, and this revision has no virtual machine: deploy its "
                    "file again",
+                   rule);
+}
+
+int isolation_apply_one(struct store *store, const struct caller *caller, const char *stack,
+                        struct spec *spec, struct err *err)
+{
+    cleanup_free char *rule = find_rule(store, caller, stack);
+    if (!rule)
+        return 0;
+    free(spec->options.runtime);
+    spec->options.runtime = str_copy(VM_RUNTIME);
+    const char *key = options_refused_in_vm(spec);
+    if (!key)
+        return 0;
+    vm_refuse(key, err);
+    return err_wrap(err, "the cluster isolates %s", rule);
+}
+
+int isolation_check_enter(struct store *store, const struct caller *caller, const char *stack,
+                          const struct spec *spec, struct err *err)
+{
+    if (caller->trusted || caller->token.role == TOKEN_ADMIN)
+        return 0;
+    return isolation_check(store, caller, stack, spec, err);
+}
+
+int isolation_check_build(struct store *store, const struct caller *caller, const char *stack,
+                          struct err *err)
+{
+    cleanup_free char *rule = find_rule(store, caller, stack);
+    if (!rule)
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "the cluster isolates %s, and builds have no virtual machine: build the image "
+                   "elsewhere and push it to a registry",
                    rule);
 }

@@ -24,4 +24,17 @@ int isolation_apply(struct store *store, const struct caller *caller,
 int isolation_check(struct store *store, const struct caller *caller, const char *stack,
                     const struct spec *spec, struct err *err);
 
+/* Put a single container into a virtual machine if a rule covers it; errors as isolation_apply().
+ * @store is NULL outside a cluster. */
+int isolation_apply_one(struct store *store, const struct caller *caller, const char *stack,
+                        struct spec *spec, struct err *err);
+
+/* As isolation_check(), for going into a task. Admins may: they could lift the rule. */
+int isolation_check_enter(struct store *store, const struct caller *caller, const char *stack,
+                          const struct spec *spec, struct err *err);
+
+/* ERR_DENIED when a rule covers @caller or @stack: builds run on the host's kernel. */
+int isolation_check_build(struct store *store, const struct caller *caller, const char *stack,
+                          struct err *err);
+
 #endif

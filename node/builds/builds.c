@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/base/daemon.h"
+#include "node/base/isolation.h"
 #include "node/base/job.h"
 #include "node/builds/build_job.h"
 #include "node/call/call.h"
@@ -81,7 +82,8 @@ void builds_start(struct api_call *c, const void *request)
     struct err err;
     if (call_elsewhere(c, r->node, r, 0) || !builds_admit(c, order.stack))
         return;
-    if (check_order(&c->caller, &order, &err) < 0) {
+    if (check_order(&c->caller, &order, &err) < 0 ||
+        isolation_check_build(c->daemon->store, &c->caller, order.stack, &err) < 0) {
         api_fail(c, &err);
         return;
     }

@@ -188,5 +188,7 @@ json_t *docker_config_show(const struct spec *spec)
                             show_key(&keys[i], spec));
     }
     json_object_update_recursive(config, given);
+    if (*str_or_empty(spec->options.runtime)) /* an isolation rule may have changed it */
+        json_object_set_new(host, "Runtime", json_string(spec->options.runtime));
     return config;
 }

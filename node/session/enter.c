@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/base/daemon.h"
+#include "node/base/isolation.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
 #include "node/session/container_target.h"
@@ -38,6 +39,8 @@ bool enter_task(struct api_call *c, const struct task *task, bool privileged)
         return false;
     }
     int rv = rights_check_enter(&c->caller, &spec, privileged, &err);
+    if (rv == 0)
+        rv = isolation_check_enter(c->daemon->store, &c->caller, task->stack, &spec, &err);
     record_release(&spec_type, &spec);
     if (rv < 0)
         api_fail(c, &err);

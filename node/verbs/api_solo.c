@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "node/base/daemon.h"
+#include "node/base/isolation.h"
 #include "node/base/waiters.h"
 #include "node/leader/leader.h"
 #include "node/leader/pins.h"
@@ -212,8 +213,10 @@ void solo_act(struct api_call *c, const struct change_solo_act *change)
     struct spec *spec = &w->deploy.services->spec;
     if (starts(w))
         portcheck(d, &w->deploy, on_checked, w);
-    else if (change->action == SOLO_CREATE && solo_prepare(d, spec, &err) == 0 &&
-             speccheck(&w->deploy, &err) == 0 && !*str_or_empty(spec->image_digest))
+    else if (change->action == SOLO_CREATE &&
+             isolation_apply_one(d->store, &c->caller, SOLO_STACK, spec, &err) == 0 &&
+             solo_prepare(d, spec, &err) == 0 && speccheck(&w->deploy, &err) == 0 &&
+             !*str_or_empty(spec->image_digest))
         pins_resolve(d, &w->deploy, true, on_pinned, w);
     else
         on_checked(w, without_service(&err), NULL);

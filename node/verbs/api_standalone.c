@@ -3,6 +3,7 @@
  * standalone.c. */
 #include "base/mem.h"
 #include "node/base/daemon.h"
+#include "node/base/isolation.h"
 #include "node/session/container_target.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
@@ -26,6 +27,17 @@ static bool act_on_solo(struct api_call *c, const void *request, enum solo_actio
     return change.service_id != 0;
 }
 
+static void create_here(struct api_call *c, const struct container_create_request *request)
+{
+    cleanup_of(container_create_request) struct container_create_request r = {0};
+    struct err err;
+    record_copy(&container_create_request_type, request, &r);
+    if (isolation_apply_one(c->daemon->store, &c->caller, NULL, &r.spec, &err) < 0)
+        api_fail(c, &err);
+    else
+        standalone_create(c->daemon->task->standalone, c, &r);
+}
+
 void api_container_create(struct api_call *c, const void *request)
 {
     const struct container_create_request *r = request;
@@ -35,7 +47,7 @@ void api_container_create(struct api_call *c, const void *request)
     else if (standalone_check_name(str_or_empty(r->container), &err) < 0)
         api_fail(c, &err); /* before a dot in it leads to a task's machine */
     else if (container_route_node(c, request, FORWARD_MS))
-        standalone_create(c->daemon->task->standalone, c, request);
+        create_here(c, r);
 }
 
 void api_container_start(struct api_call *c, const void *request)
