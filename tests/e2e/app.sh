@@ -67,6 +67,7 @@ inside() {
     pid=$(pids_in "$n" "$id" | head -1)
     nsenter -t "$pid" -m -n -p -u "$@"
 }
+[ -z "${LAB_VM:-}" ] || inside() { w 1 exec "$@"; } # those namespaces are QEMU's
 
 # reaches SERVICE HOST: its first task gets an answer from the redis at HOST
 reaches() { inside "$1" sh -c "printf 'PING\r\nQUIT\r\n' | nc -w 2 $2 6379 | grep -q PONG"; }

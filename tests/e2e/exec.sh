@@ -33,7 +33,7 @@ services:
   done: {image: "demo/busybox:1", command: ["true"], restart: "no"}
 YAML
 )
-w 1 deploy -f "$file" --timeout 60s >/dev/null || { echo "FAIL exec: deploy"; exit 1; }
+w 1 deploy -f "$file" --timeout "${LAB_DEPLOY:-60s}" >/dev/null || { echo "FAIL exec: deploy"; exit 1; }
 
 # The task of SERVICE on host N, and the host of SERVICE's task.
 task_on() { tasks 1 exec | jq -r --arg n "n$2" --arg s "exec.$1" \

@@ -64,7 +64,9 @@ load() { # load IMAGE HOST...
 test_case() {
     local what=$1 out
     shift
-    if out=$("$@" 2>&1); then
+    if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/vm/skipped"; then
+        echo "skip $name: $what"
+    elif out=$("$@" 2>&1); then
         passed=$((passed + 1))
         echo "ok   $name: $what"
     else

@@ -39,7 +39,7 @@ services:
     deploy: {placement: {constraints: ["node.hostname == n2"]}, resources: {limits: {memory: 20M}}}
 YAML
 )
-w 1 deploy -f "$file" --timeout 60s >/dev/null || { echo "FAIL logs: deploy"; exit 1; }
+w 1 deploy -f "$file" --timeout "${LAB_DEPLOY:-60s}" >/dev/null || { echo "FAIL logs: deploy"; exit 1; }
 id_of() { echo "t$(tasks 1 "logs.$1" | jq -r '[.[] | select(.desired == "run")][0].id')"; }
 log_dir() { echo "$LAB_DATA/2/containers/$(id_of "$1")/log"; }
 all_lines() { seq 1 25000 | sed 's/^/line /'; echo done; }

@@ -29,7 +29,7 @@ services:
     deploy: {placement: {constraints: [node.hostname == n2]}}
 YAML
 )
-w 2 deploy -f "$file" --timeout 60s >/dev/null || { echo "FAIL port_forward: deploy"; exit 1; }
+w 2 deploy -f "$file" --timeout "${LAB_DEPLOY:-60s}" >/dev/null || { echo "FAIL port_forward: deploy"; exit 1; }
 listens() { w 2 exec "fwd.${1%:*}" netstat -ltn | grep -q ":${1#*:} "; }
 for server in page:80 store:6379 echo:900{0,1,2}; do wait_for 20 "$server" listens "$server"; done
 
