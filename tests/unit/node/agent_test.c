@@ -5,9 +5,7 @@
  */
 #include "node/base/daemon.h"
 #include "node/member/propose.h"
-#include "node/member/propose.h"
 #include "node/task/agent.h"
-#include "node/task/docker_socket.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
@@ -157,17 +155,6 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 {
     (void)p, (void)kind, (void)body, (void)request_id, (void)timeout_ms, (void)cb, (void)arg;
     fail();
-}
-bool docker_socket_is_wanted(const struct spec *spec)
-{
-    (void)spec;
-    return false;
-}
-void propose_change(struct propose *p, enum change_kind kind, const void *body,
-                    const unsigned char *request_id, int64_t timeout_ms, propose_cb cb, void *arg)
-{
-    (void)p, (void)body, (void)request_id, (void)timeout_ms, (void)cb, (void)arg;
-    fail_msg("the task of a service proposed change %d", (int)kind);
 }
 void health_begin(struct agent *a)
 {
