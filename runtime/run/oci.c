@@ -97,7 +97,8 @@ static bool is_known(const struct oci_runtime *oci)
 static void forget(const struct runtime *rt, const struct oci_runtime *oci, const char *id)
 {
     cleanup_free char *state = str_printf("%s/oci/%s", rt->run_dir, id);
-    if (!file_exists(state))
+    /* runsc keeps its state in files with other names. */
+    if (!file_exists(state) && !str_starts(str_or_empty(oci->version), "runsc "))
         return;
     if (oci->path && !oci->vm && !is_known(oci)) {
         size_t n = 0;
