@@ -43,7 +43,7 @@ host_of() { tasks 1 "$1" | jq -r '[.[] | select(.desired == "run")][0].node' | t
 here=$(task_on web 1)
 there=$(task_on web 2)
 big=$LAB_RUN/big
-head -c 20000000 /dev/urandom >"$big"
+head -c $((20 * MB)) /dev/urandom >"$big"
 sum=$(sha256sum <"$big")
 
 is() { [ "$1" = "$2" ] || { echo "'$1' is not '$2'"; return 1; }; }
@@ -95,8 +95,8 @@ test_case "20 MB in, out, and both ways at once; here" much "$here"
 test_case "… and on another machine" much "$there"
 
 hundred() {
-    is "$(w 1 exec "$there" sh -c 'head -c 100000000 /dev/zero | tr "\0" x' | sha256sum)" \
-        "$(head -c 100000000 /dev/zero | tr '\0' x | sha256sum)"
+    is "$(w 1 exec "$there" sh -c "head -c $((100 * MB))"' /dev/zero | tr "\0" x' | sha256sum)" \
+        "$(head -c $((100 * MB)) /dev/zero | tr '\0' x | sha256sum)"
 }
 test_case "100 MB out of another machine, every byte" hundred
 
@@ -128,7 +128,7 @@ typed() { # typed FILE PATTERN LINE [PATTERN LINE]...
     local file=$1 i
     shift
     while [ $# -gt 1 ]; do
-        for i in $(seq 200); do
+        for i in $(seq $((50 * WAIT_FACTOR))); do
             grep -qE "$1" "$file" && break
             sleep 0.05
         done
@@ -241,11 +241,11 @@ shim_killed() {
     before=$(grep -c "$LAB_RUN/2/containers/$id" /proc/self/mountinfo)
     shim=$(shim_of 2 "$id")
     kill -9 "$shim"
-    for i in $(seq 100); do
+    for i in $(seq $((25 * WAIT_FACTOR))); do
         [ "$(tasks 1 exec | jq -r --arg t "$there" '[.[] | select(.name == $t)][0].restarts')" -ge 1 ] && break
         sleep 0.1
     done
-    [ "$i" -lt 100 ] || { tasks 1 exec; return 1; }
+    [ "$i" -lt $((25 * WAIT_FACTOR)) ] || { tasks 1 exec; return 1; }
     wait_for 20 "its next run" w 1 exec "$there" true || return 1
     is "$(grep -c "$LAB_RUN/2/containers/$id" /proc/self/mountinfo)" "$before" &&
         in_host 2 sh -c "! grep -q containers/$id /proc/self/mountinfo"

@@ -14,6 +14,8 @@ WHERRY=${WHERRY_PROGRAMS:-$top/build/release/bin}/wherry
 images=$top/build/images
 passed=0 failed=0
 WAIT_FACTOR=4 # a busy machine makes a test slower, not red
+MB=1000000
+[ -z "${LAB_VM:-}" ] || WAIT_FACTOR=10 MB=100000 # emulated guests get more time and less data
 # Hosts of tests do not ask this machine's name servers: a lookup of a public registry fails at once.
 LAB_UNREACHABLE=$(awk '$1 == "nameserver" && $2 ~ /^[0-9.]+$/ {print $2}' /etc/resolv.conf)
 
@@ -154,6 +156,8 @@ shim_of() {
 compose() {
     mkdir -p "$LAB_RUN/projects/$1"
     cat >"$LAB_RUN/projects/$1/compose.yaml"
+    # Starting 'sleep' several times a second keeps an emulated guest busy.
+    [ -z "${LAB_VM:-}" ] || sed -i -E 's|sleep (0\.[0-9]+)|read -t \1 _ <>/dev/ptmx|' "$LAB_RUN/projects/$1/compose.yaml"
     echo "$LAB_RUN/projects/$1/compose.yaml"
 }
 

@@ -78,7 +78,7 @@ late = silent.makefile("rb").read(5000000)
 print(same.count(True), late == b"y\n" * 2500000)
 PY
 pass() { in_host 1 python3 "$LAB_RUN/pass.py" "$@"; }
-head -c 20000000 /dev/urandom >"$LAB_RUN/big"
+head -c $((20 * MB)) /dev/urandom >"$LAB_RUN/big"
 head -c 300000 /dev/urandom >"$LAB_RUN/small"
 : >"$LAB_RUN/nothing"
 
