@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "runtime/base/internal.h"
 #include "runtime/run/container.h"
+#include "runtime/run/guest.h"
 
 #include <time.h>
 
@@ -91,6 +92,10 @@ static int check_runs(struct runtime *rt, const char *id, struct err *err)
     int rv = container_state(rt, id, &state, err);
     if (rv == 0 && state.status != CONTAINER_RUNNING)
         return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+    /* A paused boot would hold up its task's stop until the start's time limit. */
+    cleanup_free char *guest = rv == 0 && state.pid <= 0 ? guest_dir(rt, id) : NULL;
+    if (guest)
+        return err_set(err, ERR_CONFLICT, "container %s is still booting; try again", id);
     return rv;
 }
 

@@ -124,6 +124,7 @@ c pause shop.web >/dev/null
 test_case "a paused one can be killed" c kill shop.web
 again() { [ "$(info shop.web .state.run)" = 2 ] && [ "$(state_of n2 "$web")" = running ]; }
 test_case "its service's policy has it run again" wait_for 20 "second run" again
+[ -z "${LAB_VM:-}" ] || wait_for 30 "its boot" c pause shop.web
 test_case "with the new limits" [ "$(v pids.max pids.max 2 "$web")" = 33 ]
 test_case "an unknown signal" says "no signal 'NONSENSE'" c kill -s NONSENSE shop.web
 test_case "wait gives the exit code" [ "$(c wait shop.once.1)" = 7 ]
