@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How long a new member takes to catch up with a large state, on real disks; BENCH_TASKS tasks. The
  * messages pass through a queue in memory, so the network is not in it. */
+#define WORLD_REAL_CLOCK
 #include "tests/unit/cluster/consensus_world.h"
 
 #include "base/err.h"

@@ -132,6 +132,10 @@ static void test_leadership_is_handed_over(void **state)
 {
     struct world *w = *state;
     world_form(w);
+    /* A follower that is still writing ignores the request. */
+    for (int id = 2; id <= 3; id++)
+        WORLD_UNTIL(w, w->members[id].consensus->raft.last_stored ==
+                           raft_last_index(&w->members[1].consensus->raft));
     assert_int_equal(consensus_transfer(w->members[1].consensus), 0);
     WORLD_UNTIL(w, w->members[2].ready || w->members[3].ready);
     WORLD_UNTIL(w, w->members[1].leader > 1);

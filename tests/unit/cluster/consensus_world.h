@@ -68,6 +68,21 @@ struct world {
     int64_t tokens; /* made so far, for unique hashes */
 };
 
+#ifndef WORLD_REAL_CLOCK
+/* libraft's clock, in place of libuv's. It skips most of a stall of this process, which would start
+ * an election that the test did not ask for. */
+uint64_t uv_now(const uv_loop_t *loop)
+{
+    static uint64_t seen_ms, now_ms = 1000000;
+    const uint64_t step_max_ms = 70;
+    if (loop->time > seen_ms) {
+        now_ms += loop->time - seen_ms < step_max_ms ? loop->time - seen_ms : step_max_ms;
+        seen_ms = loop->time;
+    }
+    return now_ms;
+}
+#endif
+
 static inline int world_send(void *arg, int64_t to, bool bulk, const void *data, size_t len)
 {
     struct member *m = arg;
