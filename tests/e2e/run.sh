@@ -27,7 +27,7 @@ test_case "a network that is not there" says "network .nowhere. does not exist; 
 w 1 network create proxy >/dev/null
 proxied() { [ "$(run --rm --network proxy demo/busybox:1 hostname -i)" = "$(w 1 network inspect proxy | jq -r '.[0].subnet' | cut -d. -f1-3).2" ]; }
 test_case "in a network of the cluster's" proxied
-test_case "which one of no stack cannot be in" says "'wherry run --network proxy' runs one in it" w 1 container run --network proxy demo/busybox:1 true
+test_case "and so is one of no stack" w 1 container run --rm --network proxy demo/busybox:1 ip link show eth0
 succeeded() { [ "$(w 2 job ls --json run.there | jq -r '.[0].runs[0].state')" = succeeded ]; }
 test_case "it stays to be looked at" wait_for 10 "its success" succeeded
 test_case "with its environment" [ "$(run --rm -e A=b -e C demo/busybox:1 sh -c 'echo $A')" = b ]
