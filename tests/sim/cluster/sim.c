@@ -113,6 +113,7 @@ struct sim *sim_new(const struct sim_options *options, int voters)
     s->calm = true;
     s->threshold = 20 + sim_below(s, 300);
     s->trailing = 4 + sim_below(s, s->threshold);
+    sim_clean(getpid()); /* a killed run may have had this number */
     path_of(getpid(), s->root, sizeof(s->root));
     init_members(s);
     s->checks = checks_new(s);
