@@ -4,7 +4,7 @@
 # load are in machine_long.sh.
 . "$(dirname "$0")/lib.sh"
 . "$top/tests/e2e/machines/lib.sh"
-machines_begin machine
+machines_begin machines # not "machine": the lab would be in the command's own /var/lib/wherry-machine
 machine_up 1 a
 machine_up 2 b
 machine_up 3 c
