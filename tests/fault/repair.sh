@@ -113,7 +113,7 @@ at_once() { # at_once N M
     first=$!
     repair "$2" "$had_2" &
     wait $first $!
-    both=$(grep -lE "comes or goes|no majority|no other member leads|have no leader" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
+    both=$(grep -lE "comes or goes|no majority|no other member leads|have no leader|leader did not answer" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
     [ "$both" -ge 1 ] || cat "$LAB_RUN"/at-once.*
     [ "$both" -ge 1 ] && wait_for 30 "a write" write 1 && wait_for 60 "all" whole
 }
