@@ -17,6 +17,7 @@
  * disk;
  *  - a follower confirms only what its leader's messages proved equal, not all it has on disk, and
  *    is not told to commit past that;
+ *  - a follower whose snapshot is ahead of what its leader asks about says how far it is;
  *  - a change of membership that is rolled back is found in the log or the last snapshot;
  *  - a member votes when it is asked, whether or not its own log says yet that it is a voter
  * (Ongaro, "Consensus: Bridging Theory and Practice", section 4.1): else one whose making a voter

@@ -118,6 +118,11 @@ static bool check_append(struct consensus *c, struct raft_message *m)
      * replaced its beginning. */
     if (p->n_entries > 0 && p->prev_log_index == 0 && c->mirror.offset > 0 && !make_heartbeat(c, m))
         return false;
+    /* A leader that missed our answers asks about an entry that our snapshot has replaced. libraft
+     * would refuse, and the leader would go further and further back. */
+    if (p->prev_log_index > 0 && p->prev_log_index < r->commit_index &&
+        log_mirror_term(&c->mirror, p->prev_log_index) == 0)
+        make_heartbeat(c, m);
     /* Without room for them: as if the leader had none. */
     if (c->no_room && needs_room(p))
         return make_heartbeat(c, m);

@@ -624,6 +624,40 @@ static void test_an_entry_of_an_unknown_version_stops_the_member(void **state)
     world_free(w);
 }
 
+/* --- a follower whose answers were lost ------------------------------------------------------ */
+
+static bool loses_answers_of_3(struct world *w, int64_t from, int64_t to, struct raft_message *m)
+{
+    (void)w, (void)to, (void)m;
+    return from != 3;
+}
+
+/* The leader asks about an entry that 3 has long since replaced with a snapshot. */
+static void test_a_follower_whose_snapshot_is_ahead_catches_up(void **state)
+{
+    (void)state;
+    struct world *w = world_new(17, 3);
+    w->threshold = 8;
+    w->trailing = 2;
+    world_form(w, 3);
+    struct consensus *leader = w->members[1].consensus;
+    do {
+        write_tokens(w, 1, 1);
+        world_run(w, 100);
+    } while (leader->mirror.snapshot_index != shim_peer(leader, 3)->matched);
+    leader->config.snapshot_threshold = 1000; /* it keeps that snapshot */
+    fsm_count_changes(leader, 0);
+    w->on_parcel = loses_answers_of_3;
+    write_tokens(w, 1, 30);
+    WORLD_UNTIL(w, w->members[3].consensus->mirror.offset > leader->mirror.snapshot_index);
+    cut_off(w, 3, true);
+    write_tokens(w, 1, 3);
+    w->on_parcel = NULL;
+    cut_off(w, 3, false);
+    wait_alike(w);
+    world_free(w);
+}
+
 /* --- a stalled loop ------------------------------------------------------------------------ */
 
 static void test_a_stall_of_our_own_is_not_silence_of_the_leader(void **state)
@@ -669,6 +703,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_whose_disk_fails_says_so_and_stops),
         cmocka_unit_test(test_a_log_that_lost_entries_is_refused),
         cmocka_unit_test(test_an_entry_of_an_unknown_version_stops_the_member),
+        cmocka_unit_test(test_a_follower_whose_snapshot_is_ahead_catches_up),
         cmocka_unit_test(test_a_stall_of_our_own_is_not_silence_of_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
