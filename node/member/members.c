@@ -39,6 +39,8 @@ struct members {
     bool changing;       /* a change of raft's configuration is under way */
     int64_t going_ms;    /* boot time until which one that goes is waited for, 0: none */
     int64_t let_go;      /* the one, if it gives up its log and has no new one yet */
+    int64_t retiring;    /* the member whose removal was asked for last */
+    int64_t retiring_ms; /* boot time until which it is not to vote */
     int64_t assigning;   /* whose role is being changed, 0: none */
     int64_t steer_ms;    /* boot time of the next step at the earliest */
     int64_t sulking;     /* the member that could not get its role last */
@@ -139,8 +141,10 @@ static void steer(struct members *m)
     struct daemon *d = m->daemon;
     struct standings s;
     standings_read(d, &s);
-    for (size_t i = 0; i < s.n; i++)
+    for (size_t i = 0; i < s.n; i++) {
         s.all[i].sulks = s.all[i].id == m->sulking && clock_boot_ms() < m->sulk_ms;
+        s.all[i].going = s.all[i].id == m->retiring && clock_boot_ms() < m->retiring_ms;
+    }
     if (!follows(&s)) /* whoever goes is not in the table any more */
         m->going_ms = 0;
     struct shape_step next = shape_next(s.all, s.n, d->id, d->removed || d->leave);
@@ -400,12 +404,33 @@ static int check_turn(struct members *m, int64_t id, struct err *err)
                          "ls' shows it done");
 }
 
+/* Have the member give up its vote first, if the others need it. */
+static int check_vote(struct members *m, const struct change_node_remove *removal, struct err *err)
+{
+    struct standings s;
+    bool removable = false; /* else apply refuses it, and says why */
+    standings_read(m->daemon, &s);
+    for (size_t i = 0; i < s.n; i++)
+        removable |= s.all[i].id == removal->node_id && s.n > 1 && (removal->force || !s.all[i].up);
+    bool needed = removable && shape_needs_vote(s.all, s.n, removal->node_id);
+    standings_release(&s);
+    if (removable) {
+        m->retiring = removal->node_id;
+        m->retiring_ms = clock_boot_ms() + GOING_MS;
+    }
+    return needed ? err_set(err, ERR_BUSY,
+                            "the cluster needs this member's vote, and no other has taken it over "
+                            "yet: try again when 'wherry node ls' shows another member up")
+                  : 0;
+}
+
 int members_check_going(struct members *m, const struct change *change, struct err *err)
 {
     const struct change_node_renew *renew = change->body;
     if (change->kind != CHANGE_NODE_REMOVE && change->kind != CHANGE_NODE_RENEW)
         return 0;
-    if (check_turn(m, change->kind == CHANGE_NODE_RENEW ? renew->node_id : 0, err) < 0)
+    if (check_turn(m, change->kind == CHANGE_NODE_RENEW ? renew->node_id : 0, err) < 0 ||
+        (change->kind == CHANGE_NODE_REMOVE && check_vote(m, change->body, err) < 0))
         return err->code;
     m->going_ms = clock_boot_ms() + GOING_MS;
     m->let_go = 0;

@@ -36,7 +36,8 @@ void members_describe(struct members *m);
 
 /* May @change be proposed, as far as it takes away a member or its log? On the leader. ERR_BUSY
  * while raft's configuration has not followed the one before: two at once could leave it with a
- * majority of members that are no more. One that is let through is waited for. */
+ * majority of members that are no more. ERR_BUSY too until a member whose vote is needed has given
+ * it up, which this call sets off. One that is let through is waited for. */
 int members_check_going(struct members *m, const struct change *change, struct err *err);
 
 /* Have the others a majority of the voters without member @id, up and in touch with us?

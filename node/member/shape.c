@@ -15,7 +15,7 @@ static bool is_full_voter(const struct standing *s)
 
 static bool may_be_promoted(const struct standing *s)
 {
-    return s->in_store && s->in_raft && s->role == ROLE_STANDBY && s->up && !s->sulks;
+    return s->in_store && s->in_raft && s->role == ROLE_STANDBY && s->up && !s->sulks && !s->going;
 }
 
 /* --- how good a set of voters is ---------------------------------------------------------------
@@ -121,6 +121,11 @@ static struct shape_strength strength_at_once(const struct standing *all, size_t
 struct shape_strength shape_strength(const struct standing *all, size_t n, int64_t self)
 {
     return strength_at_once(all, n, self, 0);
+}
+
+bool shape_needs_vote(const struct standing *all, size_t n, int64_t id)
+{
+    return strength_at_once(all, n, 0, id).voters < strength_at_once(all, n, 0, 0).quorum;
 }
 
 struct shape_strength shape_without(const struct standing *all, size_t n, int64_t self,
@@ -299,10 +304,16 @@ static struct shape_step choose_voters(const struct standing *all, size_t n, int
 struct shape_step shape_next(const struct standing *all, size_t n, int64_t self, bool leaving)
 {
     bool witness = false;
-    for (size_t i = 0; i < n; i++)
+    const struct standing *needed = NULL;
+    for (size_t i = 0; i < n; i++) {
         witness |= all[i].id == self && all[i].witness;
-    if (leaving || witness)
+        if (all[i].going && shape_needs_vote(all, n, all[i].id))
+            needed = &all[i];
+    }
+    if (leaving || witness || (needed && needed->id == self))
         return hand_on(all, n, self);
     struct shape_step next = follow_table(all, n, self);
-    return next.kind != SHAPE_STAY ? next : choose_voters(all, n, self);
+    if (next.kind != SHAPE_STAY)
+        return next;
+    return needed ? step(SHAPE_ASSIGN, needed, ROLE_STANDBY) : choose_voters(all, n, self);
 }

@@ -13,7 +13,9 @@
  * the values of the label chosen for it, then the one with the fewest witnesses. A better set is
  * reached one voter at a time: the new one votes before the old one stops to.
  *
- * A witness that leads hands leadership on before it does anything else.
+ * A witness that leads hands leadership on before it does anything else. A member that is going
+ * gives up its vote first if there is no majority without it: once it is removed, nobody talks to
+ * it any more.
  */
 #ifndef WHERRY_NODE_MEMBER_SHAPE_H
 #define WHERRY_NODE_MEMBER_SHAPE_H
@@ -35,6 +37,7 @@ struct standing {
     bool up;           /* the row says so */
     bool witness;      /* likewise */
     bool sulks;        /* could not get a role a while ago: not to be promoted now */
+    bool going;        /* it is about to be removed */
     const char *place; /* its value of the label that voters are spread over, "" or NULL: none */
     bool in_raft;
     enum consensus_role role; /* when @in_raft */
@@ -63,6 +66,9 @@ struct shape_step shape_next(const struct standing *all, size_t n, int64_t self,
  * after
  * @last that is up, or when there is none such the first one at all; 0: nobody. */
 int64_t shape_heir(const struct standing *all, size_t n, int64_t self, int64_t last);
+
+/* True when member @id votes and the other voters are no majority without it. */
+bool shape_needs_vote(const struct standing *all, size_t n, int64_t id);
 
 /* How many voters the members of @all, those with a row, should have. */
 size_t shape_target(const struct standing *all, size_t n);

@@ -6,7 +6,7 @@
  *     cluster_test --seed N        one day again, exactly; --verbose shows what the members log
  *     cluster_test --days N [--from M]   N days from seed M on
  *     cluster_test --without P …         the same without a precaution, by its name below
- *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, plans
+ *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, plans
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -18,6 +18,9 @@
 #include <cmocka.h>
 
 #include "cluster/sim.h"
+
+#include "node/member/parts.h"
+#include "node/member/propose.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -294,6 +297,50 @@ static void who_comes_back_to_strangers_only_is_a_member_still(void **state)
     assert_int_equal(live_apart(come_back_to_strangers, &options, &stats), 0);
 }
 
+static bool was_removed(const struct member *m, int64_t id)
+{
+    struct node node;
+    if (store_get(m->d->store, TABLE_NODE, id, &node) < 0)
+        return true;
+    record_release(&node_type, &node);
+    return false;
+}
+
+static void on_removal(void *arg, const struct change_result *result)
+{
+    (void)arg, (void)result;
+}
+
+/* The only voter of two members is removed, and both daemons restart the moment that is done. */
+static struct sim_stats remove_the_only_voter(const struct sim_options *options)
+{
+    struct sim *s = sim_new(options, 2);
+    struct member *heir = &s->members[2];
+    s->calm = true;
+    clock_enter(s, heir);
+    propose_change(heir->d->member->propose, CHANGE_NODE_REMOVE,
+                   &(struct change_node_remove){.node_id = 1, .force = true}, NULL,
+                   PROPOSE_TIMEOUT_MS, on_removal, NULL);
+    clock_enter(s, NULL);
+    member_wake(heir);
+    STAGED_UNTIL(s, was_removed(heir, 1));
+    member_crash(&s->members[1], FAULT_KILL);
+    member_crash(heir, FAULT_KILL);
+    sim_heal(s);
+    sim_converge(s);
+    struct sim_stats stats = s->stats;
+    sim_free(s);
+    return stats;
+}
+
+static void a_removal_never_takes_a_vote_that_the_majority_needs(void **state)
+{
+    (void)state;
+    struct sim_options options = day_of(1);
+    struct sim_stats stats = {0};
+    assert_int_equal(live_apart(remove_the_only_voter, &options, &stats), 0);
+}
+
 static void a_seed_means_the_same_every_time(void **state)
 {
     (void)state;
@@ -379,6 +426,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         come_back_to_a_new_leader(options);
     else if (strcmp(name, "strangers") == 0)
         come_back_to_strangers(options);
+    else if (strcmp(name, "only-voter") == 0)
+        remove_the_only_voter(options);
     else if (strcmp(name, "plans") == 0)
         deploy_for_a_day(options);
     else
@@ -432,6 +481,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_leader_without_its_barrier_is_found_out),
         cmocka_unit_test(who_comes_back_finds_a_leader_that_joined_meanwhile),
         cmocka_unit_test(who_comes_back_to_strangers_only_is_a_member_still),
+        cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };
