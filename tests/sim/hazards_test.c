@@ -632,6 +632,11 @@ static bool loses_answers_of_3(struct world *w, int64_t from, int64_t to, struct
     return from != 3;
 }
 
+static bool loses_all_of_3(struct world *w, int64_t from, int64_t to, struct raft_message *m)
+{
+    return to != 3 && loses_answers_of_3(w, from, to, m);
+}
+
 /* The leader asks about an entry that 3 has long since replaced with a snapshot. */
 static void test_a_follower_whose_snapshot_is_ahead_catches_up(void **state)
 {
@@ -650,10 +655,9 @@ static void test_a_follower_whose_snapshot_is_ahead_catches_up(void **state)
     w->on_parcel = loses_answers_of_3;
     write_tokens(w, 1, 30);
     WORLD_UNTIL(w, w->members[3].consensus->mirror.offset > leader->mirror.snapshot_index);
-    cut_off(w, 3, true);
+    w->on_parcel = loses_all_of_3;
     write_tokens(w, 1, 3);
     w->on_parcel = NULL;
-    cut_off(w, 3, false);
     wait_alike(w);
     world_free(w);
 }
