@@ -244,6 +244,7 @@ static void close_handles(struct consensus *c)
     uv_close((uv_handle_t *)&c->prepare, on_handle_closed);
     uv_close((uv_handle_t *)&c->check, on_handle_closed);
     uv_close((uv_handle_t *)&c->idle, on_handle_closed);
+    uv_close((uv_handle_t *)&c->timer, on_handle_closed);
 }
 
 static void on_raft_closed(struct raft *r)
@@ -353,9 +354,9 @@ void consensus_open_handles(struct consensus *c)
     if (!loop)
         return;
     check(uv_prepare_init(loop, &c->prepare) == 0 && uv_check_init(loop, &c->check) == 0 &&
-          uv_idle_init(loop, &c->idle) == 0);
-    c->prepare.data = c->check.data = c->idle.data = c;
-    c->handles = 3;
+          uv_idle_init(loop, &c->idle) == 0 && uv_timer_init(loop, &c->timer) == 0);
+    c->prepare.data = c->check.data = c->idle.data = c->timer.data = c;
+    c->handles = 4;
     uv_prepare_start(&c->prepare, on_prepare);
     uv_check_start(&c->check, on_check);
 }

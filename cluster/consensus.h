@@ -26,7 +26,8 @@
  *    was acknowledged is refused, and what a power cut may leave is put in order;
  *  - an id is never used twice (apply sees to that).
  *
- * Reads are confirmed without a write: see consensus_read().
+ * Reads are confirmed without a write: see consensus_read(). While nothing changes, raft's own
+ * heartbeats stop: see consensus_rest().
  *
  * Proposals are collected and appended once per loop turn as one batch of at most BATCH_BYTES_MAX.
  * The file DIR/progress (synced, never ahead of the log on disk) keeps the index known to be
@@ -62,6 +63,7 @@ enum {
     CONSENSUS_CONTROL_MAX = 192 << 10, /* bytes of a message that is not bulk, about */
     CONSENSUS_PENDING_MAX = 64 << 20,  /* bytes that proposals take which wait */
     CONSENSUS_READS_MAX = 16384,       /* reads that wait */
+    CONSENSUS_REST_MS = 250,           /* between two beats of a resting leader */
 };
 
 /* A node whose raft id is not its node id: it lost the log of that id and got a new one. */
@@ -73,6 +75,12 @@ struct consensus_ids {
 struct consensus_member {
     int64_t id; /* of the node; negative: of a lost log, to be removed */
     enum consensus_role role;
+};
+
+/* The end of a log that is committed and applied. Term 0: the member is busy, or has no leader. */
+struct consensus_position {
+    int64_t term;
+    int64_t index;
 };
 
 struct consensus_config {
@@ -144,6 +152,31 @@ void consensus_read(struct consensus *consensus, consensus_read_cb cb, void *arg
 /* Wait until our store has applied @index, which another member's consensus_read() gave; there is
  * no time limit but the stop. */
 void consensus_await(struct consensus *consensus, int64_t index, consensus_read_cb cb, void *arg);
+
+/* Where we stand now. */
+struct consensus_position consensus_position(const struct consensus *consensus);
+
+/* May the leader rest? To be asked every CONSENSUS_REST_MS while we lead. True: raft sends no
+ * heartbeats, and the caller sends our position to every member in their place. That is so once
+ * nothing has happened for a second, every member that is heard has told us the same position, and
+ * a majority has. Members of releases that cannot rest never tell one. */
+bool consensus_rest(struct consensus *consensus);
+
+/* Member @from told us, its leader, its @position. It must do so at least twice a second. */
+void consensus_rest_heard(struct consensus *consensus, int64_t from,
+                          struct consensus_position position);
+
+/* Member @from rests at @position. True: it leads us and we agree, so this counts as a heartbeat.
+ * False: the caller tells it our position, which wakes it. */
+bool consensus_rest_follow(struct consensus *consensus, int64_t from,
+                           struct consensus_position position);
+
+/* True while we rest, as leader or follower. */
+bool consensus_is_resting(const struct consensus *consensus);
+
+/* The connection to member @id came up, or closed. If it leads us, a closed one brings the election
+ * forward. */
+void consensus_on_peer(struct consensus *consensus, int64_t id, bool up);
 
 /* There is no room on the disk (or there is again): as a follower take no entries and no snapshot,
  * but stay in touch; do not become a candidate while others may. Whoever leads refuses proposals

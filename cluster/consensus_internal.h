@@ -12,6 +12,7 @@
  *     fsm.c         apply, snapshot, restore
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
+ *     rest.c        no timer and no heartbeats while nothing changes
  *     read.c        reads: confirmed by a majority, answered once applied
  *
  * libraft is entered from four places: its own disk callbacks and timer, consensus_receive(), and
@@ -69,10 +70,12 @@ struct peer {
     raft_time large_deadline;  /* when to take it for lost */
     raft_index snapshot_index; /* of the snapshot under way, 0: none */
     raft_time snapshot_deadline;
-    raft_index rest;           /* first entry that was left out of a message, 0: none */
-    raft_index matched;        /* what it has on disk for sure, as it says */
-    raft_index told_committed; /* the commit index that it was sent last */
-    uint64_t read_round;       /* the newest round in which it confirmed our term */
+    raft_index rest;                    /* first entry that was left out of a message, 0: none */
+    raft_index matched;                 /* what it has on disk for sure, as it says */
+    raft_index told_committed;          /* the commit index that it was sent last */
+    uint64_t read_round;                /* the newest round in which it confirmed our term */
+    raft_time heard_at;                 /* while we lead; 0: never */
+    struct consensus_position position; /* that it told us last */
 };
 
 /* A send that waits for its callback. */
@@ -170,7 +173,8 @@ struct consensus {
     uv_prepare_t prepare;
     uv_check_t check;
     uv_idle_t idle;
-    int handles; /* open ones of these */
+    uv_timer_t timer; /* libraft's tick, in place of raft_uv's: this one can be stopped */
+    int handles;      /* open ones of these */
     bool turning;
     bool started;
     enum {
@@ -202,6 +206,13 @@ struct consensus {
     raft_term proven_term;
     raft_index proven_index;
     raft_time ticked_at;
+    int64_t doubted_leader; /* it hung up or missed a beat: we vote for others. 0: none */
+
+    /* Rest. */
+    bool resting;
+    raft_time rested_at;                      /* a follower's: when the last beat came */
+    raft_time quiet_since;                    /* a leader's: since when it stands, undisturbed, */
+    struct consensus_position quiet_position; /* here */
 
     /* The disk is full. */
     bool no_room;
@@ -323,11 +334,24 @@ bool shim_is_installing(const struct consensus *consensus);
  * ask for votes with it; but a change of membership in it holds here only once it is written, so
  * the votes would be counted by the voters of before, among whom there may be another majority. */
 bool shim_may_stand(const struct consensus *consensus);
+/* Tick in @in_ms, and every heartbeat from then on; 0: never. A test's disk ticks by itself. */
+void shim_set_timer(struct consensus *consensus, raft_time in_ms);
+/* Stop believing in our leader, so that we vote for another. For a follower. */
+void shim_forget_leader(struct raft *raft);
 /* Free what the shim holds. */
 void shim_release(struct consensus *consensus);
 
 /* Once per turn of the loop: tell raft that its disk is closed, when it is time. */
 void shim_pass_on_close(struct consensus *consensus);
+
+/* rest.c */
+
+/* Give libraft its timer back. Fine when we do not rest. */
+void rest_end(struct consensus *consensus);
+/* A tick is due. True: it is not for libraft. */
+bool rest_skips_tick(struct consensus *consensus);
+/* Before libraft gets @message. */
+void rest_on_message(struct consensus *consensus, const struct raft_message *message);
 
 /* raft_ids.c */
 

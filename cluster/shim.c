@@ -10,6 +10,8 @@
 
 #include "base/base.h"
 
+#include <limits.h>
+
 struct consensus *shim_consensus(struct raft_io *io)
 {
     return (struct consensus *)(void *)((char *)io - offsetof(struct consensus, io));
@@ -58,6 +60,13 @@ static bool has_vote(const struct raft *r)
     return false;
 }
 
+void shim_forget_leader(struct raft *r)
+{
+    raft_free(r->follower_state.current_leader.address);
+    r->follower_state.current_leader.id = 0;
+    r->follower_state.current_leader.address = NULL;
+}
+
 /* libraft's followers without a vote believe in their leader for ever, and who believes in one
  * refuses to vote. In the configuration of others it may have a vote already, by an entry that it
  * does not have yet, and without it there may be no majority. */
@@ -66,9 +75,7 @@ static void doubt_leader(struct raft *r, raft_time now)
     if (r->state != RAFT_FOLLOWER || r->follower_state.current_leader.id == 0 || has_vote(r) ||
         now - r->election_timer_start < 2 * (raft_time)r->election_timeout)
         return;
-    raft_free(r->follower_state.current_leader.address);
-    r->follower_state.current_leader.id = 0;
-    r->follower_state.current_leader.address = NULL;
+    shim_forget_leader(r);
 }
 
 bool shim_may_stand(const struct consensus *c)
@@ -80,7 +87,7 @@ bool shim_may_stand(const struct consensus *c)
 static void on_tick(struct raft_io *io)
 {
     struct consensus *c = shim_consensus(io);
-    if (c->failed || !c->started)
+    if (c->failed || !c->started || c->phase >= STOPPING || rest_skips_tick(c))
         return;
     forgive_stall(c);
     doubt_leader(&c->raft, io->time(io));
@@ -89,6 +96,22 @@ static void on_tick(struct raft_io *io)
     leave_it_to_others(c);
     c->tick(io);
     consensus_after_raft(c);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct consensus *c = timer->data;
+    on_tick(&c->io);
+}
+
+void shim_set_timer(struct consensus *c, raft_time in_ms)
+{
+    if (!c->own_disk || c->phase >= STOPPING)
+        return;
+    if (in_ms == 0)
+        uv_timer_stop(&c->timer);
+    else
+        uv_timer_start(&c->timer, on_timer, in_ms, c->raft.heartbeat_timeout);
 }
 
 /* raft_uv calls this for messages of its own transport, of which there are none. */
@@ -105,7 +128,8 @@ static int shim_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
     c->tick = tick;
     c->recv = recv;
     c->ticked_at = io->time(io);
-    return c->inner.start(io, msecs, on_tick, on_message);
+    shim_set_timer(c, msecs);
+    return c->inner.start(io, c->own_disk ? UINT_MAX : msecs, on_tick, on_message);
 }
 
 static void note_snapshot_bytes(struct consensus *c, const struct raft_snapshot *snapshot)

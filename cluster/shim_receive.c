@@ -255,10 +255,14 @@ static struct raft_server *lend_vote(const struct consensus *c, const struct raf
 
 void shim_receive(struct consensus *c, struct raft_message *m)
 {
+    rest_on_message(c, m);
     if (!check_message(c, m)) {
         transport_release(m);
         return;
     }
+    if (m->type == RAFT_REQUEST_VOTE && c->raft.state == RAFT_FOLLOWER && c->doubted_leader != 0 &&
+        c->doubted_leader == consensus_leader(c))
+        shim_forget_leader(&c->raft); /* else we refuse until our own time-out */
     struct raft_server *lent = lend_vote(c, m);
     int role = lent ? lent->role : 0;
     if (lent)

@@ -274,6 +274,7 @@ int shim_send(struct raft_io *io, struct raft_io_send *req, const struct raft_me
               raft_io_send_cb cb)
 {
     struct consensus *c = shim_consensus(io);
+    rest_end(c);
     if (message->type == RAFT_APPEND_ENTRIES)
         return send_append(c, req, message, cb);
     if (message->type == RAFT_INSTALL_SNAPSHOT)

@@ -72,6 +72,7 @@ void core_start(struct daemon *d)
 void core_on_watch(struct daemon *d, unsigned tables)
 {
     propose_on_apply(d->member->propose);
+    members_wake(d->member->members);
     if (tables & 1U << TABLE_NODE)
         members_on_change(d->member->members);
     leader_on_change(d->leader, tables);
@@ -85,8 +86,19 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
         log_info("raft", "n%lld leads", (long long)leader_id);
     else if (ready)
         log_info("raft", "we lead (term %lld)", (long long)consensus_term(d->consensus));
+    members_wake(d->member->members);
     heartbeat_on_leader(d->member->heartbeat, ready);
     leader_on_leader(d->leader, ready && !d->witness);
+}
+
+void core_on_peer(struct daemon *d, int64_t id, bool up)
+{
+    consensus_on_peer(d->consensus, id, up);
+    clocks_on_peer(d->member->clocks, id, up);
+    if (up)
+        addresses_on_up(d->reach->addresses, id);
+    else
+        forward_on_down(d->reach->forward, id);
 }
 
 void core_close(struct daemon *d)

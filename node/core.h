@@ -31,6 +31,9 @@ void core_on_watch(struct daemon *d, unsigned tables);
 /* Consensus says who leads, 0: nobody; @ready: we do. */
 void core_on_leader(struct daemon *d, int64_t leader_id, bool ready);
 
+/* The connection to member @id came up, or closed. */
+void core_on_peer(struct daemon *d, int64_t id, bool up);
+
 /* The consensus has stopped: close them; whoever still waits for one is answered. Their handles are
  * gone from the loop some turns later. */
 void core_close(struct daemon *d);

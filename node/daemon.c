@@ -230,11 +230,7 @@ static void on_bus_peer(void *arg, int64_t id, bool up)
     struct daemon *d = arg;
     if (!d->waiters)
         return;
-    clocks_on_peer(d->member->clocks, id, up);
-    if (up)
-        addresses_on_up(d->reach->addresses, id);
-    else
-        forward_on_down(d->reach->forward, id);
+    core_on_peer(d, id, up);
 }
 
 static void on_bus_stranger(void *arg, struct bus_stranger *stranger,
@@ -637,7 +633,7 @@ static void release(struct daemon *d)
 }
 
 /* Containers that start by the dozen must not hold up raft and heartbeats. Of this thread alone:
- * the jobs' threads began before, and what they start is as it was. Some kernels weigh sessions
+ * the jobs' threads and what they start keep the plain priority. Some kernels weigh sessions
  * before threads; what the jobs start makes one of its own. Where it is not allowed, it goes
  * without. */
 static void raise_loop(void)

@@ -3,8 +3,11 @@
 
 #include "base/base.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 
+#include <link.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 enum {
     LOOK_MS = 10000,
@@ -17,26 +20,25 @@ struct tidy {
     bool dirty;    /* it had changed */
 };
 
-/* Let go of the pages of code that only the start and the busy time used: libcrypto alone maps some
- * 3 MB for them. They are the files' own, so what is used again comes back by a page fault, without
- * the disk as long as it is cached. (A debugger's breakpoints are lost with them.) */
-static void forget_code(void)
+/* Let go of the pages of code, tables and symbols that only the start and the busy time used:
+ * libcrypto alone maps some 4 MB for them. They are the files' own, so what is used again comes
+ * back by a page fault, without the disk as long as it is cached. (A debugger's breakpoints are
+ * lost with them.) */
+static int forget_code(struct dl_phdr_info *object, size_t size, void *arg)
 {
-    char *line = NULL;
-    size_t size = 0;
-    FILE *f = fopen("/proc/self/maps", "re");
-    while (f && getline(&line, &size, f) > 0) {
-        uintptr_t begin, end;
-        char access[5];
-        int path = 0;
-        if (sscanf(line, "%" SCNxPTR "-%" SCNxPTR " %4s %*s %*s %*s %n", &begin, &end, access,
-                   &path) == 3 &&
-            strcmp(access, "r-xp") == 0 && path > 0 && line[path] == '/')
+    (void)size, (void)arg;
+    uintptr_t page = (uintptr_t)getpagesize();
+    if (object->dlpi_name[0] != '\0' && !strchr(object->dlpi_name, '/'))
+        return 0;                                   /* the kernel's vdso */
+    for (size_t i = object->dlpi_phnum; i-- > 0;) { /* the first segment holds this very list */
+        const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+        uintptr_t begin = object->dlpi_addr + segment->p_vaddr;
+        uintptr_t end = (begin + segment->p_filesz) / page * page;
+        begin = (begin + page - 1) / page * page;
+        if (segment->p_type == PT_LOAD && !(segment->p_flags & PF_W) && begin < end)
             madvise((void *)begin, end - begin, MADV_DONTNEED);
     }
-    free(line);
-    if (f)
-        fclose(f);
+    return 0;
 }
 
 /* Once state and transfers have rested for a whole period: a trim in the midst of work would only
@@ -44,6 +46,7 @@ static void forget_code(void)
 static void on_look(uv_timer_t *timer)
 {
     struct tidy *t = timer->data;
+    tick_next(timer, on_look, LOOK_MS);
     int64_t index = t->daemon->store ? store_index(t->daemon->store) : 0;
     bool transfers = mem_was_reused();
     if (index != t->index || transfers) {
@@ -52,7 +55,7 @@ static void on_look(uv_timer_t *timer)
     } else if (t->dirty) {
         t->dirty = false;
         mem_trim();
-        forget_code();
+        dl_iterate_phdr(forget_code, NULL);
     }
 }
 
@@ -63,7 +66,7 @@ struct tidy *tidy_new(struct daemon *d)
     t->dirty = true;
     uv_timer_init(&d->loop, &t->timer);
     t->timer.data = t;
-    uv_timer_start(&t->timer, on_look, LOOK_MS, LOOK_MS);
+    tick_next(&t->timer, on_look, LOOK_MS);
     uv_unref((uv_handle_t *)&t->timer);
     return t;
 }

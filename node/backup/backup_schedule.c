@@ -10,6 +10,7 @@
 #include "node/backup/parts.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
+#include "node/base/tick.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
 
@@ -279,6 +280,7 @@ static void look_done(void *arg)
 
 static void on_timer(uv_timer_t *timer)
 {
+    tick_next(timer, on_timer, LOOK_MS);
     struct backup_schedule *s = timer->data;
     notice_silence(s);
     if (s->working || s->daemon->stopping)
@@ -305,7 +307,7 @@ struct backup_schedule *backup_schedule_new(struct daemon *d)
     }
     uv_timer_init(&d->loop, &s->timer);
     s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, LOOK_MS, LOOK_MS);
+    tick_next(&s->timer, on_timer, LOOK_MS);
     return s;
 }
 

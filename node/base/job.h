@@ -4,7 +4,9 @@
  *
  * libuv's pool is one for the whole process and libraft writes the log there: anything slow goes
  * here instead. A job owns its data: work() runs on a worker and may touch only that; done() runs
- * on the loop afterwards, exactly once.
+ * on the loop afterwards, exactly once. Workers start when there is work and end when there has
+ * been none for a while, so a child that asks to die with its parent thread must not outlive its
+ * job.
  *
  *     jobs_run(jobs, pull_work, pull_done, pull);
  */
@@ -12,6 +14,7 @@
 #define WHERRY_NODE_BASE_JOB_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 struct jobs;
 struct uv_loop_s;
@@ -19,8 +22,16 @@ struct uv_loop_s;
 typedef void (*job_work_cb)(void *arg);
 typedef void (*job_done_cb)(void *arg);
 
-/* Start @threads workers whose results come to @loop. */
+enum {
+    JOBS_IDLE_MS = 12000, /* longer than the period of any recurring job */
+};
+
+/* Up to @threads workers whose results come to @loop. They get the priority that the caller had at
+ * the first call in this process. */
 struct jobs *jobs_new(struct uv_loop_s *loop, size_t threads);
+
+/* Before the first job: a worker ends after @idle_ms without work, in place of JOBS_IDLE_MS. */
+void jobs_set_idle(struct jobs *jobs, int64_t idle_ms);
 
 /* Queue a job. Loop thread only. */
 void jobs_run(struct jobs *jobs, job_work_cb work, job_done_cb done, void *arg);

@@ -186,6 +186,9 @@ static void put_member(struct daemon *d, struct buf *out)
             store_index(d->store));
     put_one(out, "wherry_raft_contact", "gauge",
             "1 when this member has heard of a leader in time.", daemon_is_synced(d));
+    put_one(out, "wherry_raft_resting", "gauge",
+            "1 while nothing changes and raft sends no heartbeats of its own.",
+            consensus_is_resting(d->consensus));
     put_one(out, "wherry_cluster_level", "gauge", "The level of changes that is in use.",
             store_level(d->store));
     put_backups(d, out);

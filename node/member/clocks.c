@@ -7,6 +7,7 @@
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/member/clock_judge.h"
 #include "node/member/members.h"
 #include "node/member/shape.h"
@@ -153,6 +154,7 @@ static void judge(struct clocks *c)
 
 static void on_timer(uv_timer_t *timer)
 {
+    tick_next(timer, on_timer, TICK_MS);
     struct clocks *c = timer->data;
     int64_t now = clock_boot_ms();
     int64_t delta = delta_now();
@@ -288,7 +290,7 @@ struct clocks *clocks_new(struct daemon *d)
     c->started_ms = c->leader_ms = clock_boot_ms();
     uv_timer_init(&d->loop, &c->timer);
     c->timer.data = c;
-    uv_timer_start(&c->timer, on_timer, TICK_MS, TICK_MS);
+    tick_next(&c->timer, on_timer, TICK_MS);
     return c;
 }
 

@@ -7,11 +7,14 @@
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
 #include "node/reach/addresses.h"
 #include "node/reach/parts.h"
+
+#include <sys/param.h>
 
 /* A member whose disk is full (space.h). */
 struct full {
@@ -31,11 +34,16 @@ struct beat {
     int64_t free_bytes;
     struct full *full; /* answers: all the leader knows of */
     size_t full_n;
+    int64_t term, index; /* the sender's position; in answers only while it rests */
 };
 static const struct field beat_fields[] = {
-    FIELD_BOOL(struct beat, answer),          FIELD_INT(struct beat, commit),
-    FIELD_BOOL(struct beat, is_short),        FIELD_INT(struct beat, free_bytes),
+    FIELD_BOOL(struct beat, answer),
+    FIELD_INT(struct beat, commit),
+    FIELD_BOOL(struct beat, is_short),
+    FIELD_INT(struct beat, free_bytes),
     FIELD_LIST(struct beat, full, full_type),
+    FIELD_INT(struct beat, term),
+    FIELD_INT(struct beat, index),
 };
 static const struct record_type beat_type = RECORD_TYPE("beat", struct beat, beat_fields);
 
@@ -54,11 +62,17 @@ struct heartbeat {
     uv_timer_t beat_timer;
     uv_timer_t judge_timer;
     uv_check_t judge_check; /* runs after the sockets were read */
+    uv_idle_t judge_idle;   /* keeps the loop from sleeping before that */
     bool ready;
     struct seen *seen;
     size_t seen_n;
+    struct node *nodes; /* the table, as of nodes_index */
+    size_t nodes_n;
+    int64_t nodes_index;
     int64_t judged_ms;
-    int64_t answered_ms;   /* when a leader last answered us */
+    int64_t beaten_ms;     /* when we last sent a beat */
+    int64_t answered_ms;   /* when a leader last answered us, */
+    int64_t answered_by;   /* and which; 0: we have led since */
     int64_t leader_commit; /* what it said */
     struct full *full;     /* likewise */
     size_t full_n;
@@ -68,7 +82,9 @@ struct heartbeat {
 };
 
 enum {
-    JUDGE_MS = 250,
+    JUDGE_MS = CONSENSUS_REST_MS,
+    EARLY_MS = CONSENSUS_REST_MS / 2, /* a beat that is due so soon goes with the leader's */
+    ELECTION_MAX_MS = 1000,           /* of the former leader's silence, which counts against it */
 };
 
 static struct seen *seen_of(struct heartbeat *h, int64_t id)
@@ -101,6 +117,11 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
     cleanup_buf struct buf message = BUF_INIT;
     if (answer)
         list_full(h, &beat);
+    if (!answer || consensus_is_resting(h->daemon->consensus)) {
+        struct consensus_position position = consensus_position(h->daemon->consensus);
+        beat.term = position.term;
+        beat.index = position.index;
+    }
     record_encode(&beat_type, &beat, &message);
     free(beat.full);
     bus_send(h->daemon->bus, to, BUS_HEARTBEAT, false, message.data, message.len);
@@ -110,6 +131,12 @@ static void on_beat_timer(uv_timer_t *timer)
 {
     struct heartbeat *h = timer->data;
     int64_t leader = consensus_leader(h->daemon->consensus);
+    if (h->ready)
+        return;
+    /* At rest the leader's beat prompts ours, and the timer only stands by. */
+    h->beaten_ms = clock_boot_ms();
+    uv_timer_start(timer, on_beat_timer,
+                   HEARTBEAT_MS + (consensus_is_resting(h->daemon->consensus) ? EARLY_MS : 0), 0);
     if (leader != 0 && leader != h->daemon->id)
         send_beat(h, leader, false);
     if (leader != 0 || !h->daemon->reach->addresses)
@@ -161,6 +188,7 @@ static void on_judge_check(uv_check_t *check)
 {
     struct heartbeat *h = check->data;
     uv_check_stop(check);
+    uv_idle_stop(&h->judge_idle);
     int64_t now = clock_boot_ms();
     /* While we were away nobody's time ran. */
     int64_t late = now - h->judged_ms - JUDGE_MS;
@@ -172,18 +200,31 @@ static void on_judge_check(uv_check_t *check)
         }
     if (!h->ready)
         return;
-    struct node *nodes = NULL;
-    size_t n;
-    store_list(h->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    for (size_t i = 0; i < n; i++)
-        judge(h, &nodes[i], now);
-    record_free_list(&node_type, nodes, n);
+    if (h->nodes_index != store_index(h->daemon->store)) {
+        record_free_list(&node_type, h->nodes, h->nodes_n);
+        store_list(h->daemon->store, TABLE_NODE, BY_NONE, 0, &h->nodes, &h->nodes_n);
+        h->nodes_index = store_index(h->daemon->store);
+    }
+    for (size_t i = 0; i < h->nodes_n; i++)
+        judge(h, &h->nodes[i], now);
+    if (!consensus_rest(h->daemon->consensus))
+        return;
+    for (size_t i = 0; i < h->seen_n; i++)
+        if (h->seen[i].heard && now - h->seen[i].last_ms < HEARTBEAT_TTL_MS)
+            send_beat(h, h->seen[i].id, true);
+}
+
+static void on_idle(uv_idle_t *idle)
+{
+    (void)idle;
 }
 
 static void on_judge_timer(uv_timer_t *timer)
 {
     struct heartbeat *h = timer->data;
+    tick_next(timer, on_judge_timer, JUDGE_MS);
     uv_check_start(&h->judge_check, on_judge_check);
+    uv_idle_start(&h->judge_idle, on_idle);
 }
 
 struct heartbeat *heartbeat_new(struct daemon *d)
@@ -194,9 +235,10 @@ struct heartbeat *heartbeat_new(struct daemon *d)
     uv_timer_init(&d->loop, &h->beat_timer);
     uv_timer_init(&d->loop, &h->judge_timer);
     uv_check_init(&d->loop, &h->judge_check);
-    h->beat_timer.data = h->judge_timer.data = h->judge_check.data = h;
-    h->handles = 3;
-    uv_timer_start(&h->beat_timer, on_beat_timer, 0, HEARTBEAT_MS);
+    uv_idle_init(&d->loop, &h->judge_idle);
+    h->beat_timer.data = h->judge_timer.data = h->judge_check.data = h->judge_idle.data = h;
+    h->handles = 4;
+    uv_timer_start(&h->beat_timer, on_beat_timer, 0, 0);
     return h;
 }
 
@@ -206,6 +248,7 @@ static void on_closed(uv_handle_t *handle)
     if (--h->handles > 0)
         return;
     free(h->seen);
+    record_free_list(&node_type, h->nodes, h->nodes_n);
     record_free_list(&full_type, h->full, h->full_n);
     free(h);
 }
@@ -215,6 +258,7 @@ void heartbeat_free(struct heartbeat *h)
     uv_close((uv_handle_t *)&h->beat_timer, on_closed);
     uv_close((uv_handle_t *)&h->judge_timer, on_closed);
     uv_close((uv_handle_t *)&h->judge_check, on_closed);
+    uv_close((uv_handle_t *)&h->judge_idle, on_closed);
 }
 
 void heartbeat_on_leader(struct heartbeat *h, bool ready)
@@ -231,10 +275,24 @@ void heartbeat_on_leader(struct heartbeat *h, bool ready)
     h->ready = ready;
     h->seen_n = 0;
     h->judged_ms = clock_boot_ms();
-    if (ready)
-        uv_timer_start(&h->judge_timer, on_judge_timer, JUDGE_MS, JUDGE_MS);
-    else
+    if (!ready) {
         uv_timer_stop(&h->judge_timer);
+        uv_timer_start(&h->beat_timer, on_beat_timer, 0, 0);
+        return;
+    }
+    tick_next(&h->judge_timer, on_judge_timer, JUDGE_MS);
+    if (h->answered_by != 0)
+        seen_of(h, h->answered_by)->last_ms = MAX(h->answered_ms, h->judged_ms - ELECTION_MAX_MS);
+    h->answered_by = 0;
+}
+
+/* Our leader, or a member that thinks it is, rests. */
+static void follow_rest(struct heartbeat *h, int64_t from, struct consensus_position position)
+{
+    if (!consensus_rest_follow(h->daemon->consensus, from, position))
+        send_beat(h, from, false);
+    else if (clock_boot_ms() - h->beaten_ms >= HEARTBEAT_MS - EARLY_MS)
+        heartbeat_now(h);
 }
 
 void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, size_t len)
@@ -246,8 +304,12 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
         return;
     }
     int64_t now = clock_boot_ms();
+    struct consensus_position position = {.term = beat.term, .index = beat.index};
+    if (beat.answer && position.term != 0)
+        follow_rest(h, from, position);
     if (beat.answer && from == consensus_leader(h->daemon->consensus)) {
         h->answered_ms = now;
+        h->answered_by = from;
         h->leader_commit = beat.commit;
         record_free_list(&full_type, h->full, h->full_n);
         h->full = steal(&beat.full);
@@ -259,7 +321,9 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
         seen->heard = true;
         seen->is_short = beat.is_short;
         seen->free_bytes = beat.free_bytes;
-        send_beat(h, from, true);
+        consensus_rest_heard(h->daemon->consensus, from, position);
+        if (!consensus_is_resting(h->daemon->consensus)) /* else our next beat is the answer */
+            send_beat(h, from, true);
     }
     record_release(&beat_type, &beat);
 }

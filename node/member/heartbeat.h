@@ -5,8 +5,11 @@
  * Every member sends a beat to the leader twice a second; the leader answers with its commit index,
  * which tells a member whether its copy of the state is as far as the leader's. Nothing of this
  * touches the log: only "down" and "up" are changes. A new leader gives every node one time to
- * live. A time-out counts only while the leader's own loop was running, and beats that wait in a
- * socket are read before anyone is judged.
+ * live; that of the former leader began with its silence. A time-out counts only while the leader's
+ * own loop was running, and beats that wait in a socket are read before anyone is judged.
+ *
+ * While raft rests (consensus.h) these beats stand in for its heartbeats: the leader sends its
+ * answer unasked, four times a second, and a member replies to every second one.
  */
 #ifndef WHERRY_NODE_MEMBER_HEARTBEAT_H
 #define WHERRY_NODE_MEMBER_HEARTBEAT_H

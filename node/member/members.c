@@ -9,6 +9,7 @@
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/member/expelled.h"
 #include "node/member/heartbeat.h"
 #include "node/member/introduce.h"
@@ -24,6 +25,7 @@
 
 enum {
     STEER_MS = 200,
+    AT_REST_MS = 1000,     /* in its place */
     STEER_RETRY_MS = 1000, /* after a change that failed */
     GOING_MS = 3000,       /* one that goes has gone from the table by then, or will not */
     LET_GO_MS = 15000,     /* one that gives up its log comes for a new one by then */
@@ -242,6 +244,7 @@ void members_describe(struct members *m)
     m->described = false;
     m->describe_again = m->describing;
     m->describe_ms = 0;
+    members_wake(m);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -259,6 +262,17 @@ static void on_timer(uv_timer_t *timer)
         steer(m);
     if (consensus_is_ready(m->daemon->consensus))
         level_step(m->daemon);
+    if (consensus_is_resting(m->daemon->consensus) && m->described && !m->changing &&
+        !m->leave_ms && !m->daemon->leave)
+        tick_next(timer, on_timer, AT_REST_MS);
+    else
+        uv_timer_start(timer, on_timer, STEER_MS, 0);
+}
+
+void members_wake(struct members *m)
+{
+    if (uv_timer_get_due_in(&m->timer) > STEER_MS)
+        uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
 }
 
 #define REJOIN "to use it again stop this daemon, delete %s and join anew"
@@ -279,7 +293,7 @@ struct members *members_new(struct daemon *d)
         log_error("members", "this machine was removed from the cluster; " REJOIN, d->data_dir);
     uv_timer_init(&d->loop, &m->timer);
     m->timer.data = m;
-    uv_timer_start(&m->timer, on_timer, STEER_MS, STEER_MS);
+    uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
     return m;
 }
 
@@ -417,6 +431,7 @@ static int check_vote(struct members *m, const struct change_node_remove *remova
     if (removable) {
         m->retiring = removal->node_id;
         m->retiring_ms = clock_boot_ms() + GOING_MS;
+        members_wake(m);
     }
     return needed ? err_set(err, ERR_BUSY,
                             "the cluster needs this member's vote, and no other has taken it over "

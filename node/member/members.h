@@ -49,6 +49,9 @@ int members_can_spare(struct daemon *d, int64_t id, struct err *err);
  * as above, ERR_UNAVAILABLE. */
 int members_let_go(struct members *m, int64_t from, struct err *err);
 
+/* Something has happened: look soon, though the cluster was at rest. */
+void members_wake(struct members *m);
+
 /* The table of nodes changed, or we start: give the bus its peers. */
 void members_on_change(struct members *m);
 

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
@@ -18,6 +19,8 @@
 
 enum {
     LOOK_MS = 250,
+    LOOK_ROOMY_MS = 1000, /* while ROOMY_MIB more than needed are free */
+    ROOMY_MIB = 2048,
     TRANSFER_MS = 500, /* between two attempts to hand leadership on */
     TRANSFERS = 6,     /* then changes are refused */
     HEARD_MS = 1500,   /* in which all that are up have sent a heartbeat */
@@ -161,6 +164,8 @@ static void on_timer(uv_timer_t *timer)
     struct space *s = timer->data;
     struct daemon *d = s->daemon;
     int64_t free_bytes = look(d, &s->available_bytes), need = needed(d);
+    bool roomy = free_bytes >= need + (int64_t)ROOMY_MIB * MIB;
+    tick_next(timer, on_timer, roomy ? LOOK_ROOMY_MS : LOOK_MS);
     if (free_bytes < 0)
         return;
     s->free_bytes = free_bytes;
@@ -208,7 +213,7 @@ struct space *space_new(struct daemon *d)
     s->daemon = d;
     uv_timer_init(&d->loop, &s->timer);
     s->timer.data = s;
-    uv_timer_start(&s->timer, on_timer, 0, LOOK_MS);
+    uv_timer_start(&s->timer, on_timer, 0, 0);
     return s;
 }
 

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/reach/parts.h"
 #include "node/reach/read.h"
 #include "node/task/parts.h"
@@ -43,6 +44,7 @@ static void on_confirmed(void *arg, const struct err *err)
 
 static void on_timer(uv_timer_t *timer)
 {
+    tick_next(timer, on_timer, TICK_MS);
     struct lease *l = timer->data;
     struct daemon *d = l->daemon;
     if (d->stopping || !reconcile_has_single(d->task->reconcile))
@@ -60,7 +62,7 @@ struct lease *lease_new(struct daemon *d)
     l->daemon = d;
     uv_timer_init(&d->loop, &l->timer);
     l->timer.data = l;
-    uv_timer_start(&l->timer, on_timer, 0, TICK_MS);
+    uv_timer_start(&l->timer, on_timer, 0, 0);
     return l;
 }
 

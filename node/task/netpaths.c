@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cluster/api.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/task/netpath.h"
 
 enum {
@@ -17,6 +18,7 @@ struct netpaths {
     struct netprobe *probe;
     struct netpath *list;
     size_t n;
+    int64_t read_index; /* of the state that the list is from */
     uint32_t mtu;
     uv_timer_t timer;
     uv_poll_t poll;
@@ -43,6 +45,9 @@ static void read_members(struct netpaths *paths)
 {
     struct node *rows;
     size_t rows_n, n = 0;
+    if (paths->read_index == store_index(paths->daemon->store))
+        return;
+    paths->read_index = store_index(paths->daemon->store);
     store_list(paths->daemon->store, TABLE_NODE, BY_NONE, 0, &rows, &rows_n);
     struct netpath *list = mem_alloc(rows_n, sizeof(*list));
     for (size_t i = 0; i < rows_n; i++) {
@@ -53,7 +58,7 @@ static void read_members(struct netpaths *paths)
             list[n] = *known;
         else
             netpath_init(&list[n], (uint32_t)rows[i].id);
-        netpath_set_full(&list[n++], (uint16_t)paths->mtu);
+        n++;
     }
     record_free_list(&node_type, rows, rows_n);
     free(paths->list);
@@ -94,6 +99,7 @@ static void ask(struct netpaths *paths, struct netpath *path, enum netprobe_kind
 
 static void on_round(uv_timer_t *timer)
 {
+    tick_next(timer, on_round, ROUND_MS);
     struct netpaths *paths = timer->data;
     bool changed = false;
     for (size_t i = 0; i < paths->n; i++) {
@@ -105,6 +111,7 @@ static void on_round(uv_timer_t *timer)
     read_members(paths);
     for (size_t i = 0; i < paths->n; i++) {
         struct netpath *path = &paths->list[i];
+        netpath_set_full(path, (uint16_t)paths->mtu);
         ask(paths, path, NETPROBE_TUNNEL, 0);
         ask(paths, path, NETPROBE_PLAIN, netpath_plain_size(path));
         uint16_t size = netpath_size_due(path);
@@ -149,7 +156,7 @@ struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), vo
     uv_poll_init(&d->loop, &paths->poll, netprobe_fd(probe));
     paths->timer.data = paths->poll.data = paths;
     uv_poll_start(&paths->poll, UV_READABLE, on_answers);
-    uv_timer_start(&paths->timer, on_round, 0, ROUND_MS);
+    uv_timer_start(&paths->timer, on_round, 0, 0);
     return paths;
 }
 

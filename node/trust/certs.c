@@ -8,6 +8,7 @@
 #include "cluster/authority.h"
 #include "cluster/identity.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/member/clocks.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
@@ -225,6 +226,7 @@ static void renew(struct certs *c)
 
 static void on_timer(uv_timer_t *timer)
 {
+    tick_next(timer, on_timer, TICK_MS);
     struct certs *c = timer->data;
     struct daemon *d = c->daemon;
     struct authority_chain chain;
@@ -344,7 +346,7 @@ struct certs *certs_new(struct daemon *d)
     c->daemon = d;
     uv_timer_init(&d->loop, &c->timer);
     c->timer.data = c;
-    uv_timer_start(&c->timer, on_timer, TICK_MS, TICK_MS);
+    tick_next(&c->timer, on_timer, TICK_MS);
     return c;
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/identity.h"
 #include "cluster/keyring.h"
 #include "node/base/daemon.h"
+#include "node/base/tick.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
 #include "node/trust/keychange.h"
@@ -244,6 +245,7 @@ static void ask(struct keys *k)
 
 static void on_timer(uv_timer_t *timer)
 {
+    tick_next(timer, on_timer, TICK_MS);
     struct keys *k = timer->data;
     struct daemon *d = k->daemon;
     struct cluster cluster;
@@ -404,7 +406,7 @@ struct keys *keys_new(struct daemon *d)
     k->daemon = d;
     uv_timer_init(&d->loop, &k->timer);
     k->timer.data = k;
-    uv_timer_start(&k->timer, on_timer, TICK_MS, TICK_MS);
+    tick_next(&k->timer, on_timer, TICK_MS);
     return k;
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/source.h"
 #include "node/base/daemon.h"
 #include "node/base/rights.h"
+#include "node/base/tick.h"
 #include "node/member/heartbeat.h"
 #include "node/member/parts.h"
 #include "node/verbs/api.h"
@@ -368,10 +369,10 @@ static void on_timer(uv_timer_t *timer)
     int64_t now = clock_boot_ms();
     settle_all(callers);
     if (callers->refused_n == 0)
-        uv_timer_start(timer, on_timer, LOOK_MS, LOOK_MS);
+        tick_next(timer, on_timer, LOOK_MS);
     if (now < callers->look_ms)
         return;
-    callers->look_ms = now + LOOK_MS;
+    callers->look_ms = now + LOOK_MS - TICK_MS;
     look(callers);
 }
 
@@ -382,7 +383,7 @@ struct callers *callers_new(struct daemon *d)
     uv_timer_init(&d->loop, &callers->timer);
     callers->timer.data = callers;
     sum_addresses(callers);
-    uv_timer_start(&callers->timer, on_timer, LOOK_MS, LOOK_MS);
+    tick_next(&callers->timer, on_timer, LOOK_MS);
     return callers;
 }
 

@@ -79,6 +79,21 @@ shims() {
         /sys/fs/cgroup/"$(host_cgroup $n)"/shim/cgroup.procs 2>/dev/null; done | sort -un
 }
 
+watch_members() { # watch_members KEY: while nothing happens
+    local p
+    declare -A before
+    sleep 25 # workers have ended by then, and memory is given back
+    for p in $(daemons); do before[$p]=$(wakeups_of "$p"); done
+    # shellcheck disable=SC2046
+    watch_idle "$1" $(daemons) $(shims)
+    for p in $(daemons); do
+        sample "$1"_wakeups "$(jq -n "($(wakeups_of "$p") - ${before[$p]}) / $seconds")"
+        sample "$1"_threads "$(find "/proc/$p/task" -mindepth 1 -maxdepth 1 | wc -l)"
+        sample "$1"_private "$(memory_of "$p" Anonymous)"
+    done
+    memory_sample "$1"
+}
+
 # --- baselines ------------------------------------------------------------------------------------
 
 bundle=$LAB_RUN/bundle
@@ -195,10 +210,7 @@ done
 for _ in 1 2 3; do sample floor_rss "$("$probe" resident)"; done
 
 say "three idle members for $seconds s"
-sleep 5
-# shellcheck disable=SC2046
-watch_idle idle $(daemons)
-memory_sample idle
+watch_members idle
 
 bundle_make
 for i in $(seq "$rounds"); do
@@ -213,10 +225,7 @@ done
 
 say "30 containers for $seconds s"
 deploy again again
-sleep 5
-# shellcheck disable=SC2046
-watch_idle busy $(daemons) $(shims)
-memory_sample busy
+watch_members busy
 for p in $(shims); do
     sample shim_rss "$(memory_of "$p" Rss)"
     sample shim_pss "$(memory_of "$p" Pss)"

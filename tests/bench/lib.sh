@@ -46,6 +46,9 @@ written_by() { awk '$1 == "write_bytes:" {print $2}' "/proc/$1/io"; }
 # Time a process has had, in milliseconds.
 cpu_of() { sed 's/.*) //' "/proc/$1/stat" | awk -v hz="$(getconf CLK_TCK)" '{print ($12 + $13) * 1000 / hz}'; }
 
+# How often the threads of a process have gone to sleep, and so were woken.
+wakeups_of() { cat "/proc/$1"/task/*/status | awk '/^voluntary_ctxt/ {n += $2} END {print n + 0}'; }
+
 # watch_idle KEY PID...: what they write and compute in a minute without work, summed up
 watch_idle() {
     local key=$1 p written=0 cpu=0
@@ -65,8 +68,12 @@ watch_idle() {
 # too, its samples have the same keys.
 rows() {
     cat <<'ROWS'
-idle_rss|resident, idle member of three|KiB|< 10 MB|floor_rss|the libraries alone
+idle_wakeups|wake-ups a second, idle member of three|times|10||
+busy_wakeups|the same, with 10 containers each|times|||
+idle_threads|threads of an idle member|threads|10||
+idle_rss|resident, idle member of three|KiB|< 9 MB|floor_rss|the libraries alone
 idle_pss|proportional (PSS), the same|KiB|||
+idle_private|private, the same|KiB|||
 busy_rss|resident, with 10 containers each|KiB|< 10 MB|floor_rss|the libraries alone
 busy_pss|proportional (PSS), the same|KiB|||
 after_rss|resident, at the end of all this|KiB||floor_rss|the libraries alone
@@ -77,7 +84,7 @@ size_shim|wherry-shim|KiB|||
 size_image|wherry-image, stripped|KiB|||
 idle_written|written by three idle members a minute|B|0||
 busy_written|the same, 30 containers running|B|0||
-idle_cpu|processor time of three idle members a minute|ms|||
+idle_cpu|processor time of three idle members a minute|ms|200 ms||
 busy_cpu|the same, 30 containers running|ms|||
 deploy|30 replicas deployed until all run|ms||crun|30 x crun run
 command|the same until the command is back|ms||crun|30 x crun run

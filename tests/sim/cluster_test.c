@@ -6,7 +6,8 @@
  *     cluster_test --seed N        one day again, exactly; --verbose shows what the members log
  *     cluster_test --days N [--from M]   N days from seed M on
  *     cluster_test --without P …         the same without a precaution, by its name below
- *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, plans
+ *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
+ * plans
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -36,7 +37,7 @@ enum {
 };
 #else
 enum {
-    DAYS = 112,
+    DAYS = 124,
     FAULTS_WANTED = 10000,
     PLAN_DAYS = 20,
 };
@@ -59,6 +60,9 @@ const char *__lsan_default_suppressions(void)
 
 static struct sim_options day_of(uint64_t seed)
 {
+    if (seed % 8 == 7)
+        return (struct sim_options){
+            .seed = seed, .ms = 3 * DAY_MS, .fault_ms = 10 * FAULT_MS, .lazy = true};
     return (struct sim_options){.seed = seed, .ms = DAY_MS, .fault_ms = FAULT_MS};
 }
 
@@ -341,6 +345,113 @@ static void a_removal_never_takes_a_vote_that_the_majority_needs(void **state)
     assert_int_equal(live_apart(remove_the_only_voter, &options, &stats), 0);
 }
 
+static void run_for(struct sim *s, raft_time ms)
+{
+    for (raft_time end = s->now + ms; s->now < end;)
+        sim_step(s);
+}
+
+static bool all_rest(struct sim *s)
+{
+    for (int id = 1; id <= s->n; id++)
+        if (s->members[id].running && !consensus_is_resting(s->members[id].d->consensus))
+            return false;
+    return true;
+}
+
+static struct member *a_follower(struct sim *s)
+{
+    return &s->members[sim_leader(s)->id % s->n + 1];
+}
+
+/* All others fall silent. */
+static void lose_the_majority(struct sim *s)
+{
+    struct member *leader = sim_leader(s);
+    for (int id = 1; id <= s->n; id++)
+        if (id != leader->id)
+            s->members[id].paused_until = s->now + 5000;
+    run_for(s, 2000);
+    SIM_CHECK(s, !leader->ready, "a leader without a majority rests on");
+    sim_heal(s);
+}
+
+static void lose_the_leader(struct sim *s, bool silently)
+{
+    struct member *old = sim_leader(s);
+    raft_time lost_at = s->now;
+    if (silently)
+        old->paused_until = s->now + 5000;
+    else
+        member_crash(old, FAULT_KILL);
+    STAGED_UNTIL(s, sim_leader(s) && sim_leader(s) != old);
+    s->stats.leaderless_ms[silently] = s->now - lost_at;
+    sim_heal(s);
+}
+
+static void come_to_rest(struct sim *s)
+{
+    run_for(s, 100);
+    sim_converge(s);
+    STAGED_UNTIL(s, all_rest(s));
+    run_for(s, 1000 + sim_below(s, 1000));
+}
+
+/* An idle cluster of three, and what disturbs it. */
+static struct sim_stats rest_for_a_day(const struct sim_options *options)
+{
+    struct sim *s = sim_new(options, 3);
+    s->calm = true;
+    come_to_rest(s);
+    struct sim_stats before = s->stats;
+    for (raft_time end = s->now + 10000; s->now < end; sim_step(s))
+        SIM_CHECK(s, all_rest(s), "a member woke without a cause");
+    uint64_t messages = s->stats.messages - before.messages;
+    SIM_CHECK(s, messages < 150, "%" PRIu64 " messages in ten seconds of rest", messages);
+
+    sim_leader(s)->paused_until = s->now + 200;
+    run_for(s, 1000);
+    a_follower(s)->paused_until = s->now + 1500;
+    come_to_rest(s);
+    member_crash(a_follower(s), FAULT_POWER);
+    run_for(s, 5000);
+    STAGED_UNTIL(s, all_rest(s));
+    sim_heal(s);
+    come_to_rest(s);
+    SIM_CHECK(s, s->stats.terms == before.terms, "a short stall or a lost follower cost a term");
+
+    lose_the_leader(s, false);
+    come_to_rest(s);
+    lose_the_leader(s, true);
+    come_to_rest(s);
+    lose_the_majority(s);
+    come_to_rest(s);
+    struct sim_stats stats = s->stats;
+    sim_free(s);
+    return stats;
+}
+
+/* In virtual time, so the same on every machine. */
+static void an_idle_cluster_rests_and_fails_over_as_quickly(void **state)
+{
+    (void)state;
+    struct sim_stats sum = {0};
+    for (uint64_t seed = 1; seed <= PLAN_DAYS; seed++) {
+        struct sim_options options = day_of(seed);
+        struct sim_stats stats = {0};
+        assert_int_equal(live_apart(rest_for_a_day, &options, &stats), 0);
+        add(&sum, &stats);
+    }
+    uint64_t killed_ms = sum.leaderless_ms[0] / PLAN_DAYS;
+    uint64_t silent_ms = sum.leaderless_ms[1] / PLAN_DAYS;
+    printf("without a leader: %" PRIu64 " ms when it is killed, %" PRIu64 " ms when it is silent\n",
+           killed_ms, silent_ms);
+    if (PLAN_DAYS < 10) /* too few for a mean */
+        return;
+    assert_in_range(killed_ms, 1, 500);
+    assert_in_range(silent_ms, 1, 700);
+}
+
 static void a_seed_means_the_same_every_time(void **state)
 {
     (void)state;
@@ -428,6 +539,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         come_back_to_strangers(options);
     else if (strcmp(name, "only-voter") == 0)
         remove_the_only_voter(options);
+    else if (strcmp(name, "rest") == 0)
+        rest_for_a_day(options);
     else if (strcmp(name, "plans") == 0)
         deploy_for_a_day(options);
     else
@@ -482,6 +595,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_comes_back_finds_a_leader_that_joined_meanwhile),
         cmocka_unit_test(who_comes_back_to_strangers_only_is_a_member_still),
         cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
+        cmocka_unit_test(an_idle_cluster_rests_and_fails_over_as_quickly),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };

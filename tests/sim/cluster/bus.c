@@ -7,6 +7,7 @@
 
 #include "cluster/bus.h"
 #include "cluster/wire.h"
+#include "node/core.h"
 #include "node/member/clocks.h"
 #include "node/member/expelled.h"
 #include "node/member/heartbeat.h"
@@ -306,8 +307,7 @@ static void tell_down(struct member *m, int64_t id)
         return;
     clock_enter(m->sim, m);
     uv_update_time(&m->d->loop);
-    clocks_on_peer(m->d->member->clocks, id, false);
-    forward_on_down(m->d->reach->forward, id);
+    core_on_peer(m->d, id, false);
     clock_enter(m->sim, NULL);
     member_wake(m);
 }
@@ -317,8 +317,7 @@ static void tell_up(struct member *m, int64_t id)
     m->up |= bit(id);
     clock_enter(m->sim, m);
     uv_update_time(&m->d->loop);
-    clocks_on_peer(m->d->member->clocks, id, true);
-    addresses_on_up(m->d->reach->addresses, id);
+    core_on_peer(m->d, id, true);
     clock_enter(m->sim, NULL);
     member_wake(m);
 }

@@ -438,7 +438,7 @@ static void client_step(struct client *p)
         p->busy = false;
         s->stats.unknown++;
     }
-    if (!p->busy && s->calm)
+    if (!p->busy && (s->calm || (s->options.lazy && s->now % 10000 > 1000)))
         return;
     if (!p->busy) {
         p->next_at = s->now + 20 + sim_below(s, 400);

@@ -126,6 +126,7 @@ struct sim_options {
     uint64_t seed;
     unsigned ms;       /* until it is healed */
     unsigned fault_ms; /* between two faults, on average */
+    bool lazy;         /* clients pause for seconds, so that faults meet a cluster at rest */
     struct consensus_hazards hazards;
     bool verbose;
 };
@@ -141,7 +142,8 @@ struct sim_stats {
     uint64_t compared; /* digests */
     uint64_t terms;
     uint64_t joined, removed, snapshots; /* members; installed */
-    uint64_t trace;                      /* a hash of all that happened */
+    uint64_t leaderless_ms[2]; /* staged: after the leader was killed; after it fell silent */
+    uint64_t trace;            /* a hash of all that happened */
 };
 
 struct sim {

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/base/job.h"
+#include "node/base/tick.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <dirent.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum {
+    WORKERS = 3,
+    TRIES = 6000, /* of 10 ms */
+};
+
+struct lab {
+    uv_loop_t loop;
+    struct jobs *jobs;
+    pthread_barrier_t together;
+    int done;
+    int nice;
+    bool stopped;
+};
+
+static int count_threads(void)
+{
+    DIR *tasks = opendir("/proc/self/task");
+    int n = 0;
+    for (const struct dirent *entry; tasks && (entry = readdir(tasks));)
+        n += entry->d_name[0] != '.';
+    if (tasks)
+        closedir(tasks);
+    return n;
+}
+
+static void meet(void *arg)
+{
+    struct lab *lab = arg;
+    if (pthread_barrier_wait(&lab->together) != 0) /* one of them */
+        lab->nice = getpriority(PRIO_PROCESS, 0);
+}
+
+static void on_done(void *arg)
+{
+    ((struct lab *)arg)->done++;
+}
+
+static void on_stopped(void *arg)
+{
+    ((struct lab *)arg)->stopped = true;
+}
+
+static void begin(struct lab *lab)
+{
+    assert_int_equal(uv_loop_init(&lab->loop), 0);
+    assert_int_equal(pthread_barrier_init(&lab->together, NULL, WORKERS), 0);
+    lab->jobs = jobs_new(&lab->loop, WORKERS);
+}
+
+/* Jobs that end only when all workers run at once. */
+static void queue(struct lab *lab, int rounds)
+{
+    for (int i = 0; i < rounds * WORKERS; i++)
+        jobs_run(lab->jobs, meet, on_done, lab);
+}
+
+static void end(struct lab *lab)
+{
+    jobs_stop(lab->jobs, on_stopped, lab);
+    uv_run(&lab->loop, UV_RUN_DEFAULT);
+    assert_true(lab->stopped);
+    assert_int_equal(uv_loop_close(&lab->loop), 0);
+    pthread_barrier_destroy(&lab->together);
+}
+
+static void test_workers_come_with_work_and_go_without(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    int before = count_threads();
+    begin(&lab);
+    jobs_set_idle(lab.jobs, 1);
+    assert_int_equal(count_threads(), before);
+    for (int round = 1; round <= 20; round++) {
+        queue(&lab, 1);
+        while (lab.done < round * WORKERS)
+            uv_run(&lab.loop, UV_RUN_ONCE);
+        for (int i = 0; i < TRIES && count_threads() >= before + WORKERS; i++)
+            usleep(10000);
+        assert_true(count_threads() < before + WORKERS);
+    }
+    end(&lab);
+}
+
+static void test_a_stop_finishes_what_waits(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    begin(&lab);
+    queue(&lab, 5);
+    end(&lab);
+    assert_int_equal(lab.done, 5 * WORKERS);
+}
+
+static void test_workers_do_not_inherit_the_priority_of_the_loop(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    int plain = getpriority(PRIO_PROCESS, 0);
+    begin(&lab);
+    bool raised = setpriority(PRIO_PROCESS, 0, plain - 1) == 0;
+    queue(&lab, 1);
+    end(&lab);
+    if (!raised)
+        skip();
+    assert_int_equal(lab.nice, plain);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+static void test_ticks_fall_on_multiples_of_their_period(void **state)
+{
+    (void)state;
+    uv_loop_t loop;
+    uv_timer_t timer;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    uv_timer_init(&loop, &timer);
+    for (uint64_t period = 4; period < 2000; period++) {
+        tick_next(&timer, on_tick, period);
+        uint64_t in_ms = uv_timer_get_due_in(&timer);
+        assert_int_equal((uv_now(&loop) + in_ms) % period, 0);
+        assert_in_range(in_ms, period / 4, period + period / 4);
+    }
+    uv_close((uv_handle_t *)&timer, NULL);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_workers_come_with_work_and_go_without),
+        cmocka_unit_test(test_a_stop_finishes_what_waits),
+        cmocka_unit_test(test_workers_do_not_inherit_the_priority_of_the_loop),
+        cmocka_unit_test(test_ticks_fall_on_multiples_of_their_period),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
