@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
+#include "node/base/waiters.h"
 #include "node/leader/impact.h"
 #include "node/member/clocks.h"
 #include "node/member/heartbeat.h"
@@ -157,9 +158,37 @@ static void on_changed(void *arg, const struct change_result *result)
         api_reply(arg, &reply);
 }
 
+/* The removal of this very member: the leader cuts it off before the answer is out. */
+struct own_removal {
+    struct api_call *call;
+    struct change_result result;
+};
+
+static bool poll_own_removal(void *arg, bool last)
+{
+    struct own_removal *removal = arg;
+    if (removal->call->daemon->removed)
+        removal->result.err.code = 0;
+    else if (removal->result.err.code == ERR_UNKNOWN && !last)
+        return false;
+    on_changed(removal->call, &removal->result);
+    free(removal);
+    return true;
+}
+
+static void on_own_removal(void *arg, const struct change_result *result)
+{
+    enum {
+        LEARN_MS = 10000 /* a member that is cut off asks whether it still is one (expelled.h) */
+    };
+    struct own_removal removal = {.call = arg, .result = {.err = result->err}};
+    waiters_add(removal.call->daemon->waiters, LEARN_MS, poll_own_removal,
+                mem_copy(&removal, sizeof(removal)));
+}
+
 /* Make the change, unless it costs something that was not agreed to. */
 static void change_or_warn(struct api_call *c, const struct buf *warning, enum change_kind kind,
-                           const void *body)
+                           const void *body, propose_cb cb)
 {
     if (warning->len) {
         api_reply(c, &(struct node_change_reply){.warning = warning->data});
@@ -167,8 +196,8 @@ static void change_or_warn(struct api_call *c, const struct buf *warning, enum c
     }
     if (api_may_change(c, (int)kind, body))
         propose_request(c->daemon->member->propose, &c->caller, kind, body,
-                        c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
-                        on_changed, c);
+                        c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS, cb,
+                        c);
 }
 
 void api_node_set(struct api_call *c, const void *request)
@@ -194,7 +223,7 @@ void api_node_set(struct api_call *c, const void *request)
     if (!r->yes && change.node.availability == AVAILABLE_DRAIN)
         impact_of_drain(c->daemon, &node, &warning);
     record_release(&node_type, &node);
-    change_or_warn(c, &warning, CHANGE_NODE_UPDATE, &change);
+    change_or_warn(c, &warning, CHANGE_NODE_UPDATE, &change, on_changed);
 }
 
 void api_node_remove(struct api_call *c, const void *request)
@@ -208,5 +237,6 @@ void api_node_remove(struct api_call *c, const void *request)
     if (!r->yes && (r->force || node.status == NODE_DOWN))
         impact_of_loss(c->daemon, &node, &warning);
     record_release(&node_type, &node);
-    change_or_warn(c, &warning, CHANGE_NODE_REMOVE, &change);
+    change_or_warn(c, &warning, CHANGE_NODE_REMOVE, &change,
+                   change.node_id == c->daemon->id ? on_own_removal : on_changed);
 }

@@ -38,4 +38,8 @@ rmdir "$LAB_DATA/3/identity/raft.tmp.$pid.$pid"
 daemon_start 3
 test_case "started again it is a member, and founds nothing" wait_for 30 "two" members_up 2 2
 test_case "both are of one mind" [ "$(w 3 node ls -q | xargs)" = "$(w 2 node ls -q | xargs)" ]
+
+# --- the only voter removes itself ----------------------------------------------------------------
+test_case "the only voter removes itself, and says that it is done" w 2 node rm --force --yes n2
+test_case "the other one goes on alone" wait_for 30 "alone" members_up 3 1
 finish
