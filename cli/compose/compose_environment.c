@@ -34,6 +34,23 @@ static void add_variable(struct reader *r, const struct yaml *at, struct compose
         compose_env_add(env, name, value);
 }
 
+/* containerd's limit. Labels travel in every list and revision of a service, but longer ones have
+ * always worked here, so they are not refused. */
+enum {
+    LABEL_BYTES_USUAL = 4096,
+};
+
+static void warn_of_long_label(struct reader *r, const struct yaml *at, const char *name,
+                               const char *value)
+{
+    size_t bytes = strlen(name) + strlen(str_or_empty(value));
+    if (bytes > LABEL_BYTES_USUAL)
+        compose_warn(r, at,
+                     "label '%.64s' has %zu bytes, and other tools take %d at most; use a config "
+                     "for long texts",
+                     name, bytes, LABEL_BYTES_USUAL);
+}
+
 static void add_label(struct reader *r, const struct yaml *at, struct compose_env *env,
                       const char *name, const char *value)
 {
@@ -49,6 +66,7 @@ static void add_label(struct reader *r, const struct yaml *at, struct compose_en
     const char *other = compose_env_get(env, name);
     if (other && strcmp(other, value) != 0)
         compose_warn(r, at, "label '%.64s' is given twice; the later value counts", name);
+    warn_of_long_label(r, at, name, value);
     compose_env_add(env, name, value);
 }
 
@@ -270,6 +288,8 @@ void compose_settle_environment(struct reader *r, struct compose_draft *draft)
     }
     /* Labels of the file itself have precedence. */
     struct compose_env *labels = &draft->label_files;
+    for (size_t i = 0; i < labels->n; i++)
+        warn_of_long_label(r, draft->key, labels->pairs[i].key, labels->pairs[i].value);
     for (size_t i = 0; i < draft->labels.n; i++)
         compose_env_add(labels, draft->labels.pairs[i].key, draft->labels.pairs[i].value);
     compose_env_settle(labels);

@@ -600,6 +600,30 @@ static void write_text(const char *path, const char *text)
     assert_int_equal(file_write_fast(path, text, strlen(text), 0644, &err), 0);
 }
 
+static void a_long_label_is_taken_with_a_warning(void **state)
+{
+    (void)state;
+    for (int bytes = 4096; bytes <= 4097; bytes++) {
+        struct compose_project project;
+        struct compose_errors errors = {0};
+        char path[] = "/tmp/wherry-labels-XXXXXX";
+        assert_int_equal(close(mkstemp(path)), 0);
+        cleanup_free char *line = str_printf("b=%0*d\n", bytes - 1, 0);
+        write_text(path, line);
+        cleanup_free char *text = str_printf(
+            "services: {w: {image: i, labels: [a=%0*d], label_file: %s}}", bytes - 1, 0, path);
+        int rv = parse(text, strlen(text), &project, &errors);
+        unlink(path);
+        assert_int_equal(rv, 0);
+        assert_int_equal(project.services[0].spec.labels_n, 2);
+        assert_int_equal(errors.warnings_n, bytes > 4096 ? 2 : 0);
+        for (size_t i = 0; i < errors.warnings_n; i++)
+            assert_non_null(strstr(errors.warnings[i].text, "has 4097 bytes"));
+        compose_project_release(&project);
+        compose_errors_release(&errors);
+    }
+}
+
 static void surroundings_of_the_file_count(void **state)
 {
     (void)state;
@@ -806,6 +830,7 @@ int main(void)
         cmocka_unit_test(warnings_do_not_refuse),
         cmocka_unit_test(builds_are_merged_and_named),
         cmocka_unit_test(a_schedule_that_never_comes_is_said),
+        cmocka_unit_test(a_long_label_is_taken_with_a_warning),
         cmocka_unit_test(surroundings_of_the_file_count),
         cmocka_unit_test(a_variable_that_starts_no_program_is_refused),
         cmocka_unit_test(growth_is_bounded),
