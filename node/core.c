@@ -20,6 +20,7 @@
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
 #include "node/reach/read.h"
+#include "node/reach/who.h"
 #include "node/session/parts.h"
 #include "node/task/parts.h"
 #include "node/task/report.h"
@@ -83,7 +84,7 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
     if (leader_id == 0)
         log_info("raft", "no leader");
     else if (leader_id != d->id)
-        log_info("raft", "n%lld leads", (long long)leader_id);
+        log_info("raft", "%s leads", who_is(d, leader_id).text);
     else if (ready)
         log_info("raft", "we lead (term %lld)", (long long)consensus_term(d->consensus));
     members_wake(d->member->members);

@@ -16,6 +16,7 @@
 #include "node/member/shape.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
+#include "node/reach/who.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
 
@@ -266,7 +267,8 @@ static void on_heir(void *arg, const struct err *failed, const struct reply *rep
         return;
     if (str_equal(status.key, "held") && is_locked(s) &&
         consensus_transfer_to(s->daemon->consensus, s->heir) == 0) {
-        log_info("acme", "a locked leader gets no certificates: handing on to n%" PRId64, s->heir);
+        log_info("acme", "a locked leader gets no certificates: handing on to %s",
+                 who_is(s->daemon, s->heir).text);
         s->heir_ms = clock_boot_ms() + HANDED_MS;
     }
     record_release(&status_reply_type, &status);

@@ -18,6 +18,7 @@
 #include "node/member/propose.h"
 #include "node/reach/admission.h"
 #include "node/reach/peers.h"
+#include "node/reach/who.h"
 
 enum {
     ASK_MS = 500,
@@ -245,9 +246,10 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
         err_set(&err, ERR_UNAVAILABLE, "%s is not in touch with a leader", d->name);
     } else if (bus_is_connected(d->bus, a->node.id)) {
         /* A copied disk with a damaged log must not take the other one's place. */
-        err_set(&err, ERR_BUSY, "n%" PRId64 " is connected to %s and at work", a->node.id, d->name);
+        err_set(&err, ERR_BUSY, "%s is connected to %s and at work", who_is(d, a->node.id).text,
+                d->name);
     } else if (store_get(d->store, TABLE_NODE, a->node.id, &node) < 0) {
-        err_set(&err, ERR_NOTFOUND, "n%" PRId64 " is no member any more", a->node.id);
+        err_set(&err, ERR_NOTFOUND, "id n%" PRId64 " is no member any more", a->node.id);
     } else {
         struct change_node_renew change = {.node_id = node.id, .public_key = *public_key};
         bool proves = node.public_key.len == public_key->len &&
@@ -258,7 +260,7 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
                            PROPOSE_TIMEOUT_MS / 2, on_renewed, stranger);
             return;
         }
-        err_set(&err, ERR_DENIED, "n%" PRId64 " has another key", a->node.id);
+        err_set(&err, ERR_DENIED, "%s has another key", who_is(d, a->node.id).text);
     }
     w.code = -err.code;
     w.message = err.msg;

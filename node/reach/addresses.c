@@ -10,6 +10,7 @@
 #include "node/base/job.h"
 #include "node/reach/book.h"
 #include "node/reach/peers.h"
+#include "node/reach/who.h"
 
 struct addresses {
     struct daemon *daemon;
@@ -322,8 +323,8 @@ void addresses_on_message(struct addresses *a, int64_t from, const void *data, s
     int64_t now = clock_boot_ms();
     if (rv < 0 && now >= a->warn_ms) {
         a->warn_ms = now + WARN_EVERY_MS;
-        log_warn("members", "n%lld sent addresses that are not believed: %s", (long long)from,
-                 err.msg);
+        log_warn("members", "%s sent addresses that are not believed: %s",
+                 who_is(a->daemon, from).text, err.msg);
     }
     if (news.records_n > 0) {
         keep_records(&a->peers, &a->dialled);

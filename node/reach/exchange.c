@@ -6,6 +6,7 @@
 #include "node/base/daemon.h"
 #include "node/reach/forward.h"
 #include "node/reach/parts.h"
+#include "node/reach/who.h"
 
 #include <pthread.h>
 #include <time.h>
@@ -163,8 +164,8 @@ static void on_async(uv_async_t *async)
         struct exchange_answer *failed = NULL;
         if (send_ask(all->daemon, ask) == 0 && ask->to) {
             failed = new_answer(ask, ask->to);
-            err_set(&failed->err, ERR_UNAVAILABLE, "member n%lld is not connected",
-                    (long long)ask->to);
+            err_set(&failed->err, ERR_UNAVAILABLE, "member %s is not connected",
+                    who_is(all->daemon, ask->to).text);
         }
         deliver(ask->exchange, failed);
         buf_release(&ask->body);

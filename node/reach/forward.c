@@ -8,6 +8,7 @@
 #include "cluster/bus.h"
 #include "node/base/daemon.h"
 #include "node/reach/silence.h"
+#include "node/reach/who.h"
 
 struct pending {
     struct pending *next;
@@ -123,7 +124,8 @@ static void on_timer(uv_timer_t *timer)
     for (struct pending *p; (p = take(f, is_over, now));) {
         struct err err = p->failed;
         if (err.code == 0)
-            err_set(&err, ERR_TIMEOUT, "member n%lld did not answer in time", (long long)p->to);
+            err_set(&err, ERR_TIMEOUT, "member %s did not answer in time",
+                    who_is(f->daemon, p->to).text);
         complete(f, p, &err, NULL);
     }
     if (!f->pending)
@@ -208,8 +210,8 @@ void forward_cancel(struct forward *f, int64_t id)
 {
     for (struct pending *p = f->pending; p; p = p->next)
         if (p->id == id && p->failed.code == 0)
-            err_set(&p->failed, ERR_UNKNOWN, "the answer of member n%lld is not waited for",
-                    (long long)p->to);
+            err_set(&p->failed, ERR_UNKNOWN, "the answer of member %s is not waited for",
+                    who_is(f->daemon, p->to).text);
 }
 
 void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t len)
@@ -217,14 +219,14 @@ void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t 
     struct reply reply;
     struct err err = {0};
     if (record_decode(&reply_type, data, len, false, &reply, &err) < 0) {
-        log_warn("bus", "n%lld sent a damaged reply: %s", (long long)from, err.msg);
+        log_warn("bus", "%s sent a damaged reply: %s", who_is(f->daemon, from).text, err.msg);
         return;
     }
     silence_heard(&f->silence, from, clock_boot_ms());
     struct pending *p = take(f, has_id, reply.id);
     if (p && p->to != from) {
-        log_warn("bus", "n%lld answered a call that went to n%lld", (long long)from,
-                 (long long)p->to);
+        log_warn("bus", "%s answered a call that went to %s", who_is(f->daemon, from).text,
+                 who_is(f->daemon, p->to).text);
         p->next = f->pending;
         f->pending = p;
         f->pending_n++;
@@ -237,7 +239,7 @@ void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t 
 void forward_on_down(struct forward *f, int64_t id)
 {
     struct err err;
-    err_set(&err, ERR_UNKNOWN, "the connection to member n%lld broke", (long long)id);
+    err_set(&err, ERR_UNKNOWN, "the connection to member %s broke", who_is(f->daemon, id).text);
     for (struct pending *p; (p = take(f, goes_to, id));)
         complete(f, p, &err, NULL);
 }

@@ -105,7 +105,7 @@ bool certs_on_call(struct certs *certs, int64_t from, const struct call *call,
     if (!str_equal(call->verb, "member.certify"))
         return false;
     if (store_get(d->store, TABLE_NODE, from, &node) < 0) {
-        rv = err_set(&err, ERR_DENIED, "n%lld is no member any more", (long long)from);
+        rv = err_set(&err, ERR_DENIED, "id n%lld is no member any more", (long long)from);
     } else {
         rv = certs_sign(d, from, &node.public_key, &answer.chain, &err);
         record_release(&node_type, &node);
