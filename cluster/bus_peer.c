@@ -194,7 +194,7 @@ static void peer_up(struct conn *c)
               c->accepted ? "from" : "at", c->remote);
     if (c->channel == CHANNEL_CONTROL && !p->told_up) {
         p->told_up = true;
-        log_info("bus", "n%" PRId64 " is connected (%s)", p->id, c->remote);
+        log_info("bus", "id n%" PRId64 " is connected (%s)", p->id, c->remote);
         bus->config.on_peer(bus->config.arg, p->id, true);
         vouch_on_up(p, bus);
     }
@@ -330,7 +330,7 @@ void peer_on_closed(struct conn *c, const char *reason)
     retry_later(bus, p, ch);
     if (c->channel == CHANNEL_CONTROL && p->told_up) {
         p->told_up = false;
-        log_info("bus", "n%" PRId64 " is disconnected: %s", p->id, reason);
+        log_info("bus", "id n%" PRId64 " is disconnected: %s", p->id, reason);
         bus->config.on_peer(bus->config.arg, p->id, false);
     }
 }

@@ -123,7 +123,7 @@ static void hand_on(struct clocks *c)
     standings_release(&s);
     if (c->last_heir == 0)
         return;
-    log_warn("clock", "a member with a wrong clock does not lead: handing on to n%lld",
+    log_warn("clock", "a member with a wrong clock does not lead: handing on to id n%lld",
              (long long)c->last_heir);
     consensus_transfer_to(d->consensus, c->last_heir);
 }

@@ -19,6 +19,7 @@
 #include "node/member/recovered.h"
 #include "node/reach/addresses.h"
 #include "node/reach/parts.h"
+#include "node/reach/who.h"
 #include "runtime/run/oci.h"
 #include "store/level.h"
 #include "store/node_labels.h"
@@ -121,7 +122,7 @@ static void on_configured(void *arg, int code)
 
 static void assign(struct members *m, int64_t id, enum consensus_role role)
 {
-    log_info("members", "n%lld becomes a %s", (long long)id,
+    log_info("members", "%s becomes a %s", who_is(m->daemon, id).text,
              role == ROLE_VOTER ? "voter" : "standby");
     m->changing = true;
     m->assigning = id;
@@ -160,7 +161,7 @@ static void steer(struct members *m)
         break;
     case SHAPE_REMOVE:
         if (next.id > 0)
-            log_info("members", "n%lld leaves", (long long)next.id);
+            log_info("members", "%s leaves", who_is(d, next.id).text);
         else
             log_info("members", "raft's member %lld leaves: its log is no more",
                      (long long)-next.id);

@@ -155,7 +155,7 @@ static void hand_on(struct space *s)
     }
     s->heir = heir;
     s->transfers += s->transfers < TRANSFERS;
-    log_info("space", "leadership is handed to n%" PRId64 ", which has room", heir);
+    log_info("space", "leadership is handed to id n%" PRId64 ", which has room", heir);
     consensus_transfer_to(d->consensus, heir);
 }
 
