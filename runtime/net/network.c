@@ -245,7 +245,9 @@ static int ensure_tunnel(struct apply *apply, struct err *err)
     if (rc == 0)
         rc = netdev_ensure_tunnel(apply->route, &apply->devs, &apply->plan, apply->mtu, strict != 0,
                                   err);
-    if (rc < 0 && !netdevs_by_name(&apply->devs, NETNAME_TUNNEL))
+    /* The link is made even then, and stays down. */
+    const struct netdev *tunnel = netdevs_by_name(&apply->devs, NETNAME_TUNNEL);
+    if (rc < 0 && (!tunnel || !tunnel->up))
         name_holder(apply->plan.state->vxlan_port, err);
     if (rc == 0 && apply->plan.six && apply->plan.tunnelled)
         rc = netdev_allow_ipv6(NETNAME_TUNNEL, err);
