@@ -458,6 +458,30 @@ static void test_libraft_would_let_two_leaders_acknowledge(void **state)
     assert_int_equal(has_second_majority(hazards), !is_libraft_022);
 }
 
+/* Leadership that is handed over does not wait for the election timer. */
+static void test_who_is_writing_takes_no_leadership(void **state)
+{
+    (void)state;
+    struct world *w = world_new(22, 3);
+    world_form(w, 3);
+    wait_alike(w);
+    w->members[2].disk.least_delay_ms = 700;
+    write_tokens(w, 1, 1);
+    struct raft *r = raft_of(w, 2);
+    WORLD_UNTIL(w, raft_last_index(r) == raft_last_index(raft_of(w, 1)));
+    assert_true(r->last_stored < raft_last_index(r));
+    cut_off(w, 2, true);
+    struct raft_message m = {.type = RAFT_TIMEOUT_NOW,
+                             .timeout_now = {.term = r->current_term,
+                                             .last_log_index = raft_last_index(r),
+                                             .last_log_term = r->current_term}};
+    give(w, 1, 2, &m);
+    assert_int_equal(r->state, RAFT_FOLLOWER);
+    cut_off(w, 2, false);
+    wait_alike(w);
+    world_free(w);
+}
+
 /* --- messages that cannot be true ---------------------------------------------------------- */
 
 static void test_impossible_messages_change_nothing(void **state)
@@ -701,6 +725,7 @@ int main(void)
         cmocka_unit_test(test_libraft_would_never_have_a_leader_again),
         cmocka_unit_test(test_there_is_one_majority_while_a_disk_is_slow),
         cmocka_unit_test(test_libraft_would_let_two_leaders_acknowledge),
+        cmocka_unit_test(test_who_is_writing_takes_no_leadership),
         cmocka_unit_test(test_impossible_messages_change_nothing),
         cmocka_unit_test(test_a_damaged_snapshot_is_not_installed),
         cmocka_unit_test(test_a_leader_whose_disk_fails_says_so_and_stops),

@@ -213,6 +213,8 @@ static void refuses_what_a_deploy_would(void **state)
     struct deploy_service web = service_of("web", image, 1);
     struct change_stack_deploy deploy = deploy_of(&web, 1, 0);
     assert_int_equal(stack_plan(w->store, &deploy, false, &reply, &err), ERR_TOOBIG);
+    assert_non_null(strstr(err.msg, "and at most 1023 KiB"));
+    assert_non_null(strstr(err.msg, "split the stack"));
     assert_int_equal(reply.items_n, 0);
     free(image);
 }

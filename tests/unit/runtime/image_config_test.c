@@ -246,6 +246,7 @@ static void the_only_image_without_a_platform_is_taken(void **state)
         {ENTRY(OTHER, ATTESTATION) "," ENTRY(DIGEST, ""), true},
         {ENTRY(DIGEST, "") "," ENTRY(OTHER, ""), false}, /* which of them? */
         {ENTRY(OTHER, ATTESTATION), false},
+        {ENTRY(DIGEST, ",\"platform\":{\"architecture\":\"s390x\"}"), false},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
