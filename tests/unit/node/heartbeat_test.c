@@ -38,6 +38,31 @@ int64_t consensus_commit_index(const struct consensus *c)
     (void)c;
     return commit_index;
 }
+/* Nobody rests here. */
+bool consensus_is_resting(const struct consensus *c)
+{
+    (void)c;
+    return false;
+}
+bool consensus_rest(struct consensus *c)
+{
+    (void)c;
+    return false;
+}
+void consensus_rest_heard(struct consensus *c, int64_t from, struct consensus_position position)
+{
+    (void)c, (void)from, (void)position;
+}
+bool consensus_rest_follow(struct consensus *c, int64_t from, struct consensus_position position)
+{
+    (void)c, (void)from, (void)position;
+    return false;
+}
+struct consensus_position consensus_position(const struct consensus *c)
+{
+    (void)c;
+    return (struct consensus_position){0};
+}
 int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const void *data,
              size_t len)
 {
