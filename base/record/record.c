@@ -2,8 +2,8 @@
 #include "base/record/record.h"
 
 #include "base/base.h"
-#include "base/record/record_scan.h"
 
+#include <limits.h>
 #include <msgpack.h>
 
 /* --- access to a field of a struct --------------------------------------------------------- */
@@ -43,21 +43,30 @@ static const void *get_array(const void *record, const struct field *f)
     return *(void *const *)at(record, f->offset);
 }
 
-static bool is_empty(const void *record, const struct field *f);
+/* Most embedded records are never set, and comparing memory is faster than walking their tables. */
+static bool is_zeroed(const struct record_type *type, const void *record)
+{
+    static const char zeros[1024];
+    return type->size <= sizeof(zeros) && memcmp(record, zeros, type->size) == 0;
+}
+
+static inline bool is_empty(const void *record, const struct field *f);
 
 static bool all_empty(const struct record_type *type, const void *record)
 {
+    if (is_zeroed(type, record))
+        return true;
     for (size_t i = 0; i < type->fields_n; i++)
         if (!is_empty(record, &type->fields[i]))
             return false;
     return true;
 }
 
-static bool is_empty(const void *record, const struct field *f)
+static inline bool is_empty(const void *record, const struct field *f)
 {
     switch (f->kind) {
     case FIELD_KIND_STRING:
-        return *str_or_empty(get_string(record, f)) == '\0';
+        return !get_string(record, f) || *get_string(record, f) == '\0';
     case FIELD_KIND_INT:
         return get_int(record, f) == 0;
     case FIELD_KIND_BOOL:
@@ -77,9 +86,17 @@ static bool is_empty(const void *record, const struct field *f)
 
 /* --- msgpack out --------------------------------------------------------------------------- */
 
-static int write_buf(void *data, const char *p, size_t len)
+/* Pieces are a few bytes, and there is mostly room. record_encode() ends the buffer. */
+static inline int write_buf(void *data, const char *p, size_t len)
 {
-    buf_append(data, p, len);
+    struct buf *out = data;
+    if (out->cap - out->len <= len)
+        buf_reserve(out, len);
+    if (len == 1)
+        out->data[out->len] = *p;
+    else if (len > 0)
+        memcpy(out->data + out->len, p, len);
+    out->len += len;
     return 0;
 }
 
@@ -87,7 +104,7 @@ static void pack_string(msgpack_packer *pk, const char *s)
 {
     size_t len = strlen(s);
     msgpack_pack_str(pk, len);
-    msgpack_pack_str_body(pk, s, len);
+    write_buf(pk->data, s, len);
 }
 
 static void pack_record(msgpack_packer *pk, const struct record_type *type, const void *record);
@@ -147,14 +164,15 @@ static void pack_field(msgpack_packer *pk, const struct field *f, const void *re
 
 static void pack_record(msgpack_packer *pk, const struct record_type *type, const void *record)
 {
+    unsigned char set[UCHAR_MAX + 1]; /* places of the fields that are not empty */
     size_t n = 0;
+    check(type->fields_n <= sizeof(set));
     for (size_t i = 0; i < type->fields_n; i++)
-        n += !is_empty(record, &type->fields[i]);
+        if (!is_empty(record, &type->fields[i]))
+            set[n++] = (unsigned char)i;
     msgpack_pack_map(pk, n);
-    for (size_t i = 0; i < type->fields_n; i++) {
-        const struct field *f = &type->fields[i];
-        if (is_empty(record, f))
-            continue;
+    for (size_t i = 0; i < n; i++) {
+        const struct field *f = &type->fields[set[i]];
         pack_string(pk, f->name);
         pack_field(pk, f, record);
     }
@@ -165,217 +183,7 @@ void record_encode(const struct record_type *type, const void *record, struct bu
     msgpack_packer pk;
     msgpack_packer_init(&pk, out, write_buf);
     pack_record(&pk, type, record);
-}
-
-/* --- msgpack in ---------------------------------------------------------------------------- */
-
-struct decoder {
-    bool strict;
-    int depth;
-    size_t memory; /* allocated so far */
-    struct err *err;
-};
-
-static int bad(struct decoder *d, const struct record_type *type, const char *field,
-               const char *what)
-{
-    return err_set(d->err, ERR_CORRUPT, "%s.%s: %s", type->name, field, what);
-}
-
-static bool may_allocate(struct decoder *d, size_t n, size_t size)
-{
-    if (n > RECORD_MEMORY_MAX / (size ? size : 1))
-        return false;
-    d->memory += n * size;
-    return d->memory <= RECORD_MEMORY_MAX;
-}
-
-static bool unpack_string(struct decoder *d, const msgpack_object *o, char **ret)
-{
-    if (o->type != MSGPACK_OBJECT_STR || memchr(o->via.str.ptr, 0, o->via.str.size))
-        return false;
-    if (!may_allocate(d, o->via.str.size + 1U, 1))
-        return false;
-    *ret = mem_alloc(o->via.str.size + 1U, 1);
-    memcpy(*ret, o->via.str.ptr, o->via.str.size);
-    return true;
-}
-
-static bool unpack_int(const msgpack_object *o, int64_t *ret)
-{
-    if (o->type == MSGPACK_OBJECT_POSITIVE_INTEGER && o->via.u64 <= INT64_MAX)
-        *ret = (int64_t)o->via.u64;
-    else if (o->type == MSGPACK_OBJECT_NEGATIVE_INTEGER)
-        *ret = o->via.i64;
-    else
-        return false;
-    return true;
-}
-
-static bool unpack_enum(const msgpack_object *o, const struct field *f, int *ret)
-{
-    int64_t value;
-    if (!unpack_int(o, &value) || value < 0)
-        return false;
-    for (int i = 0; f->names[i]; i++)
-        if (i == value) {
-            *ret = i;
-            return true;
-        }
-    return false;
-}
-
-static bool unpack_bytes(struct decoder *d, const msgpack_object *o, struct bytes *ret)
-{
-    if (o->type != MSGPACK_OBJECT_BIN || !may_allocate(d, o->via.bin.size, 1))
-        return false;
-    bytes_set(ret, o->via.bin.ptr, o->via.bin.size);
-    return true;
-}
-
-static bool unpack_strings(struct decoder *d, const msgpack_object *o, const struct field *f,
-                           void *record)
-{
-    if (o->type != MSGPACK_OBJECT_ARRAY || o->via.array.size > RECORD_LIST_MAX ||
-        !may_allocate(d, o->via.array.size, sizeof(char *)))
-        return false;
-    char **strings = mem_alloc(o->via.array.size, sizeof(char *));
-    /* Owned by the record from here on, so that a failure half-way is released with it. */
-    *(char ***)at_mut(record, f->offset) = strings;
-    *(size_t *)at_mut(record, f->count_offset) = o->via.array.size;
-    for (size_t i = 0; i < o->via.array.size; i++)
-        if (!unpack_string(d, &o->via.array.ptr[i], &strings[i]))
-            return false;
-    return true;
-}
-
-static int unpack_record(struct decoder *d, const struct record_type *type, const msgpack_object *o,
-                         void *record);
-
-static int unpack_list(struct decoder *d, const struct record_type *type, const struct field *f,
-                       const msgpack_object *o, void *record)
-{
-    if (o->type != MSGPACK_OBJECT_ARRAY || o->via.array.size > RECORD_LIST_MAX)
-        return bad(d, type, f->name, "is not a list, or too long");
-    if (!may_allocate(d, o->via.array.size, f->type->size))
-        return bad(d, type, f->name, "needs too much memory");
-    char *items = mem_alloc(o->via.array.size, f->type->size);
-    *(void **)at_mut(record, f->offset) = items;
-    *(size_t *)at_mut(record, f->count_offset) = o->via.array.size;
-    for (size_t i = 0; i < o->via.array.size; i++) {
-        int rv = unpack_record(d, f->type, &o->via.array.ptr[i], items + i * f->type->size);
-        if (rv < 0)
-            return rv;
-    }
-    return 0;
-}
-
-static int unpack_field(struct decoder *d, const struct record_type *type, const struct field *f,
-                        const msgpack_object *o, void *record)
-{
-    void *to = at_mut(record, f->offset);
-    bool ok = false;
-    switch (f->kind) {
-    case FIELD_KIND_STRING:
-        ok = unpack_string(d, o, to);
-        break;
-    case FIELD_KIND_INT:
-        ok = unpack_int(o, to);
-        break;
-    case FIELD_KIND_BOOL:
-        ok = o->type == MSGPACK_OBJECT_BOOLEAN;
-        if (ok)
-            *(bool *)to = o->via.boolean;
-        break;
-    case FIELD_KIND_ENUM:
-        ok = unpack_enum(o, f, to);
-        break;
-    case FIELD_KIND_BYTES:
-        ok = unpack_bytes(d, o, to);
-        break;
-    case FIELD_KIND_RECORD:
-        return unpack_record(d, f->type, o, to);
-    case FIELD_KIND_LIST:
-        return unpack_list(d, type, f, o, record);
-    case FIELD_KIND_STRINGS:
-        ok = unpack_strings(d, o, f, record);
-        break;
-    }
-    return ok ? 0 : bad(d, type, f->name, "has a value of the wrong kind");
-}
-
-static const struct field *find_field(const struct record_type *type, const msgpack_object *key)
-{
-    for (size_t i = 0; i < type->fields_n; i++) {
-        size_t len = strlen(type->fields[i].name);
-        if (key->via.str.size == len && memcmp(key->via.str.ptr, type->fields[i].name, len) == 0)
-            return &type->fields[i];
-    }
-    return NULL;
-}
-
-static int unpack_record(struct decoder *d, const struct record_type *type, const msgpack_object *o,
-                         void *record)
-{
-    if (o->type != MSGPACK_OBJECT_MAP)
-        return err_set(d->err, ERR_CORRUPT, "%s: not a map", type->name);
-    if (++d->depth > RECORD_DEPTH_MAX)
-        return err_set(d->err, ERR_CORRUPT, "%s: nested too deep", type->name);
-    for (size_t i = 0; i < o->via.map.size; i++) {
-        const msgpack_object_kv *kv = &o->via.map.ptr[i];
-        if (kv->key.type != MSGPACK_OBJECT_STR)
-            return err_set(d->err, ERR_CORRUPT, "%s: a key is not a string", type->name);
-        const struct field *f = find_field(type, &kv->key);
-        if (!f && d->strict)
-            return err_set(d->err, ERR_CORRUPT, "%s: has an unknown field", type->name);
-        if (!f)
-            continue;
-        /* Canonical: a field that is there is not empty, so one that is set came twice. */
-        if (!is_empty(record, f))
-            return bad(d, type, f->name, "given twice");
-        int rv = unpack_field(d, type, f, &kv->val, record);
-        if (rv < 0)
-            return rv;
-        if (is_empty(record, f)) {
-            struct field owned = *f;
-            record_release(&(struct record_type){.fields = &owned, .fields_n = 1}, record);
-        }
-    }
-    d->depth--;
-    return 0;
-}
-
-int record_decode_within(const struct record_type *type, const void *data, size_t len, bool strict,
-                         size_t *memory, void *ret_record, struct err *err)
-{
-    memset(ret_record, 0, type->size);
-    size_t value_len = scan_value(data, len);
-    if (value_len == 0)
-        return err_set(err, ERR_CORRUPT, "%s: not msgpack, or cut short", type->name);
-    if (value_len != len)
-        return err_set(err, ERR_CORRUPT, "%s: bytes after its end", type->name);
-    msgpack_unpacked unpacked;
-    msgpack_unpacked_init(&unpacked);
-    size_t offset = 0;
-    int rv;
-    if (msgpack_unpack_next(&unpacked, data, len, &offset) == MSGPACK_UNPACK_SUCCESS) {
-        struct decoder d = {.strict = strict, .memory = *memory, .err = err};
-        rv = unpack_record(&d, type, &unpacked.data, ret_record);
-        *memory = d.memory;
-    } else {
-        rv = err_set(err, ERR_CORRUPT, "%s: not msgpack", type->name);
-    }
-    if (rv < 0)
-        record_release(type, ret_record);
-    msgpack_unpacked_destroy(&unpacked);
-    return rv;
-}
-
-int record_decode(const struct record_type *type, const void *data, size_t len, bool strict,
-                  void *ret_record, struct err *err)
-{
-    size_t memory = 0;
-    return record_decode_within(type, data, len, strict, &memory, ret_record, err);
+    out->data[out->len] = '\0';
 }
 
 /* --- memory -------------------------------------------------------------------------------- */
@@ -387,35 +195,42 @@ static void free_strings(char **strings, size_t n)
     free(strings);
 }
 
-static void release_field(const struct field *f, void *record)
+static void free_fields(const struct record_type *type, void *record);
+
+/* Free what the field owns, and leave the field as it is. */
+static inline void free_field(const struct field *f, void *record)
 {
     void *value = at_mut(record, f->offset);
     switch (f->kind) {
     case FIELD_KIND_STRING:
-        free(*(char **)value);
-        *(char **)value = NULL;
+        if (*(char **)value)
+            free(*(char **)value);
         break;
     case FIELD_KIND_BYTES:
-        bytes_set(value, NULL, 0);
+        free(((struct bytes *)value)->data);
         break;
     case FIELD_KIND_RECORD:
-        record_release(f->type, value);
+        if (!is_zeroed(f->type, value))
+            free_fields(f->type, value);
         break;
     case FIELD_KIND_LIST:
         record_free_list(f->type, *(void **)value, get_count(record, f));
-        *(void **)value = NULL;
-        *(size_t *)at_mut(record, f->count_offset) = 0;
         break;
     case FIELD_KIND_STRINGS:
-        free_strings(*(char ***)value, get_count(record, f));
-        *(char ***)value = NULL;
-        *(size_t *)at_mut(record, f->count_offset) = 0;
+        if (*(char ***)value)
+            free_strings(*(char ***)value, get_count(record, f));
         break;
     case FIELD_KIND_INT:
     case FIELD_KIND_BOOL:
     case FIELD_KIND_ENUM:
         break;
     }
+}
+
+static void free_fields(const struct record_type *type, void *record)
+{
+    for (size_t i = 0; i < type->fields_n; i++)
+        free_field(&type->fields[i], record);
 }
 
 bool record_field_is_empty(const struct field *f, const void *record)
@@ -426,19 +241,37 @@ bool record_field_is_empty(const struct field *f, const void *record)
 void record_field_clear(const struct field *f, void *record)
 {
     void *value = at_mut(record, f->offset);
-    release_field(f, record);
-    if (f->kind == FIELD_KIND_INT)
+    free_field(f, record);
+    switch (f->kind) {
+    case FIELD_KIND_STRING:
+        *(char **)value = NULL;
+        break;
+    case FIELD_KIND_INT:
         *(int64_t *)value = 0;
-    else if (f->kind == FIELD_KIND_BOOL)
+        break;
+    case FIELD_KIND_BOOL:
         *(bool *)value = false;
-    else if (f->kind == FIELD_KIND_ENUM)
+        break;
+    case FIELD_KIND_ENUM:
         *(int *)value = 0;
+        break;
+    case FIELD_KIND_BYTES:
+        *(struct bytes *)value = (struct bytes){0};
+        break;
+    case FIELD_KIND_RECORD:
+        memset(value, 0, f->type->size);
+        break;
+    case FIELD_KIND_LIST:
+    case FIELD_KIND_STRINGS:
+        *(void **)value = NULL;
+        *(size_t *)at_mut(record, f->count_offset) = 0;
+        break;
+    }
 }
 
 void record_release(const struct record_type *type, void *record)
 {
-    for (size_t i = 0; i < type->fields_n; i++)
-        release_field(&type->fields[i], record);
+    free_fields(type, record);
     memset(record, 0, type->size);
 }
 
@@ -447,7 +280,7 @@ void record_free_list(const struct record_type *type, void *records, size_t n)
     if (!records)
         return;
     for (size_t i = 0; i < n; i++)
-        record_release(type, (char *)records + i * type->size);
+        free_fields(type, (char *)records + i * type->size);
     free(records);
 }
 
@@ -458,6 +291,8 @@ void bytes_set(struct bytes *bytes, const void *data, size_t len)
     bytes->data = copy;
     bytes->len = len;
 }
+
+static void copy_fields(const struct record_type *type, const void *from, void *to);
 
 static void copy_list(const struct field *f, const void *from, void *to)
 {
@@ -491,7 +326,8 @@ static void copy_field(const struct field *f, const void *from, void *to)
         break;
     }
     case FIELD_KIND_RECORD:
-        record_copy(f->type, at(from, f->offset), at_mut(to, f->offset));
+        if (!is_zeroed(f->type, at(from, f->offset)))
+            copy_fields(f->type, at(from, f->offset), at_mut(to, f->offset));
         break;
     case FIELD_KIND_LIST:
         copy_list(f, from, to);
@@ -506,11 +342,17 @@ static void copy_field(const struct field *f, const void *from, void *to)
     }
 }
 
+/* @to is a shallow copy of @from. */
+static void copy_fields(const struct record_type *type, const void *from, void *to)
+{
+    for (size_t i = 0; i < type->fields_n; i++)
+        copy_field(&type->fields[i], from, to);
+}
+
 void record_copy(const struct record_type *type, const void *from, void *to)
 {
     memcpy(to, from, type->size);
-    for (size_t i = 0; i < type->fields_n; i++)
-        copy_field(&type->fields[i], from, to);
+    copy_fields(type, from, to);
 }
 
 bool record_field_equal(const struct field *f, const void *a, const void *b)

@@ -23,6 +23,51 @@ struct scan {
     size_t len;
 };
 
+enum scan_kind {
+    SCAN_BAD, /* cut short, an extension type, or the byte that is never used */
+    SCAN_NIL,
+    SCAN_BOOL,
+    SCAN_UINT,
+    SCAN_INT, /* written with a sign, though it may be positive */
+    SCAN_FLOAT,
+    SCAN_STRING,
+    SCAN_BYTES,
+    SCAN_ARRAY,
+    SCAN_MAP,
+};
+
+/* What the first bytes of a value say. */
+struct scan_head {
+    enum scan_kind kind;
+    unsigned len;   /* of the head itself */
+    uint64_t value; /* the number, the bytes that follow, or the elements */
+};
+
+/* scan_head() for all but the three most common kinds. */
+struct scan_head scan_rare_head(const unsigned char *data, size_t len);
+
+/* The head of the next value; @scan is not moved. What the head claims may not be there. */
+static inline struct scan_head scan_head(const struct scan *scan)
+{
+    if (scan->len == 0)
+        return (struct scan_head){.kind = SCAN_BAD};
+    unsigned char b = scan->data[0];
+    if (b >= 0xa0 && b <= 0xbf)
+        return (struct scan_head){SCAN_STRING, 1, b & 0x1fU};
+    if (b <= 0x7f)
+        return (struct scan_head){SCAN_UINT, 1, b};
+    if (b <= 0x8f)
+        return (struct scan_head){SCAN_MAP, 1, b & 0x0fU};
+    return scan_rare_head(scan->data, scan->len);
+}
+
+/* Move past @n bytes, which must be there. */
+static inline void scan_advance(struct scan *scan, size_t n)
+{
+    scan->data += n;
+    scan->len -= n;
+}
+
 /* Length of the whole msgpack value at the start of @data. 0 when it is cut short, malformed, an
  * extension type or nested deeper than SCAN_DEPTH_MAX. */
 size_t scan_value(const void *data, size_t len);

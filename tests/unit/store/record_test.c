@@ -86,6 +86,52 @@ static void test_strictness(void **state)
     EXPECT("\x90", true, ERR_CORRUPT);                         /* not a map */
     EXPECT("\xc1", true, ERR_CORRUPT);
     EXPECT("", true, ERR_CORRUPT);
+    EXPECT("\x82\xa5value\xa1x\xa3key\xa1y", true, 0); /* in another order */
+    EXPECT("\x83\xa5value\xa1x\xa3key\xa1y\xa5value\xa1z", true, ERR_CORRUPT);
+    EXPECT("\x82\xa3key\xa0\xa3key\xa1y", true, 0);  /* empty is not given */
+    EXPECT("\x81\xa4key\0\xa1x", true, ERR_CORRUPT); /* a longer name */
+    EXPECT("\x81\xa2ke\xa1x", true, ERR_CORRUPT);
+    EXPECT("\x82\xa1z\x92\x81\x01\xc0\xca\0\0\0\0\xa3key\xa1x", false, 0);
+}
+
+/* The number in @value, as the id of an event. */
+static int read_number(const char *value, size_t len, int64_t *ret_number)
+{
+    cleanup_buf struct buf bytes = BUF_INIT;
+    struct event event;
+    buf_puts(&bytes, "\x81\xa2id");
+    buf_append(&bytes, value, len);
+    int rv = record_decode(&event_type, bytes.data, bytes.len, true, &event, NULL);
+    *ret_number = event.id;
+    return rv;
+}
+
+/* Other writers need not take the shortest form. */
+static void test_numbers_in_every_form(void **state)
+{
+    static const struct {
+        const char *bytes;
+        size_t len;
+        int64_t number;
+    } forms[] = {
+        {"\xff", 1, -1},
+        {"\xe0", 1, -32},
+        {"\xcc\x80", 2, 128},
+        {"\xd0\x80", 2, -128},
+        {"\xd0\x7f", 2, 127},
+        {"\xd1\xff\x00", 3, -256},
+        {"\xd2\x00\x00\x00\x05", 5, 5},
+        {"\xcf\x7f\xff\xff\xff\xff\xff\xff\xff", 9, INT64_MAX},
+        {"\xd3\x80\0\0\0\0\0\0\0", 9, INT64_MIN},
+    };
+    int64_t number;
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+        assert_int_equal(read_number(forms[i].bytes, forms[i].len, &number), 0);
+        assert_int_equal(number, forms[i].number);
+    }
+    assert_int_equal(read_number("\xcf\x80\0\0\0\0\0\0\0", 9, &number), ERR_CORRUPT);
+    assert_int_equal(read_number("\xca\0\0\0\0", 5, &number), ERR_CORRUPT);
 }
 
 static void test_claims_without_content(void **state)
@@ -258,6 +304,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_strictness),
+        cmocka_unit_test(test_numbers_in_every_form),
         cmocka_unit_test(test_claims_without_content),
         cmocka_unit_test(test_enums_have_an_end),
         cmocka_unit_test(test_limits),
