@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One raft entry becomes one transaction, each of its changes a savepoint:
+ * One raft entry becomes one transaction:
  *
  *     decode all → BEGIN → for each change: known request? its old result
  *                            perhaps known once? refused
- *                            else SAVEPOINT → handler → refused? ROLLBACK TO
- *                            → RELEASE → remember the request
- *                → meta → COMMIT → watchers
+ *                            else handler → refused? undo what it wrote
+ *                            → remember the request
+ *                → forget old events and requests → COMMIT → watchers
+ *
+ * A savepoint for each change copies every page that the change touches, and few changes are
+ * refused after they wrote. So a batch is tried without savepoints first. If a change must be
+ * undone, the whole batch is rolled back and applied again with them.
  */
 #include "store/apply.h"
 #include "store/level.h"
@@ -62,26 +66,33 @@ void apply_event(struct apply *apply, const char *kind, const char *object, cons
     va_start(args, fmt);
     vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    cleanup_free char *kind_copy = str_copy(kind);
-    cleanup_free char *object_copy = str_copy(object);
     struct event event = {.id = ++apply->store->meta.last_event_id,
                           .at_ms = apply->now_ms,
-                          .kind = kind_copy,
-                          .object = object_copy,
+                          .kind = (char *)(uintptr_t)kind,
+                          .object = (char *)(uintptr_t)object,
                           .text = text};
     apply_put(apply, TABLE_EVENT, &event);
-    if (event.id <= EVENTS_KEPT)
-        return;
-    sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_EVENT_DROP);
-    sql_int(stmt, 1, event.id - EVENTS_KEPT);
-    sql_run(stmt);
 }
 
 /* --- one change ---------------------------------------------------------------------------- */
 
+/* A batch that is being applied. */
+struct pass {
+    struct store *store;
+    bool savepoints;
+    bool spoiled;     /* without them a change was refused after it wrote */
+    unsigned changed; /* the tables */
+};
+
+static bool has_cluster(struct store *store)
+{
+    store_level(store); /* it is kept only if there is one */
+    return store->level != 0;
+}
+
 static int dispatch(struct apply *apply, const struct change *change, struct err *err)
 {
-    if (change->kind != CHANGE_CLUSTER_INIT && store_count(apply->store, TABLE_CLUSTER) == 0)
+    if (change->kind != CHANGE_CLUSTER_INIT && !has_cluster(apply->store))
         return err_set(err, ERR_UNAVAILABLE, "there is no cluster yet: start it with wherry init");
     switch (change->kind) {
 #define X(name, number, noun)                                                                      \
@@ -94,54 +105,94 @@ static int dispatch(struct apply *apply, const struct change *change, struct err
     return ERR_INTERNAL;
 }
 
-/* Returns the tables changed. */
-static unsigned apply_new(struct store *store, const struct change *change,
-                          struct change_result *ret_result)
+static void apply_new(struct pass *pass, const struct change *change,
+                      struct change_result *ret_result)
 {
+    struct store *store = pass->store;
     struct apply apply = {
         .store = store, .index = store->meta.index, .now_ms = store->meta.time_ms};
     struct store_meta before = store->meta;
+    int written = sqlite3_total_changes(store->sql.db);
     struct err err = {0};
-    sql_run(sql(&store->sql, SQL_SAVEPOINT));
-    bool refused = dispatch(&apply, change, &err) < 0;
-    if (refused) {
+    *ret_result = (struct change_result){.index = apply.index};
+    if (pass->savepoints)
+        sql_run(sql(&store->sql, SQL_SAVEPOINT));
+    if (dispatch(&apply, change, &err) < 0) {
         check(err.code != 0);
-        sql_run(sql(&store->sql, SQL_ROLLBACK));
+        if (pass->savepoints)
+            sql_run(sql(&store->sql, SQL_ROLLBACK));
+        else
+            pass->spoiled = sqlite3_total_changes(store->sql.db) != written;
         store->meta = before;
         store->level = 0;
-    }
-    sql_run(sql(&store->sql, SQL_RELEASE));
-    *ret_result = (struct change_result){.index = apply.index};
-    if (refused)
         ret_result->err = err;
-    else
+    } else {
         ret_result->id = apply.made;
-    return refused ? 0 : apply.changed;
+        pass->changed |= apply.changed;
+    }
+    if (pass->savepoints)
+        sql_run(sql(&store->sql, SQL_RELEASE));
 }
 
-static unsigned apply_change(struct store *store, const struct change *change,
-                             struct change_result *ret_result)
+static void apply_change(struct pass *pass, const struct change *change,
+                         struct change_result *ret_result)
 {
+    struct store *store = pass->store;
     if (change->has_request_id && store_request(store, change->request_id, ret_result))
-        return 0;
+        return;
     if (change->has_request_id && request_may_be_forgotten(store, change->begin)) {
         *ret_result = (struct change_result){.index = store->meta.index};
         err_set(
             &ret_result->err, ERR_UNKNOWN,
             "outcome unknown: so much was changed since this was asked for that it is not known "
             "any more whether it was done; look before you repeat it");
-        return 0;
+        return;
     }
-    unsigned changed = apply_new(store, change, ret_result);
+    apply_new(pass, change, ret_result);
     if (change->has_request_id)
         request_put(store, change->request_id, ret_result);
-    return changed;
+}
+
+/* --- a batch ------------------------------------------------------------------------------- */
+
+/* False: the pass was spoiled, and the state is as before. */
+static bool apply_all(struct pass *pass, const struct change *changes, size_t n,
+                      struct change_result *ret_results)
+{
+    struct store *store = pass->store;
+    const struct store_meta before = store->meta;
+    struct apply between = {.store = store};
+    sql_run(sql(&store->sql, SQL_BEGIN));
+    for (size_t i = 0; i < n && !pass->spoiled; i++) {
+        if (changes[i].kind != CHANGE_SERVICE_REMOVE)
+            contents_collect_now(&between); /* it may see them, or need their names */
+        apply_change(pass, &changes[i], &ret_results[i]);
+    }
+    if (pass->spoiled) {
+        sql_run(sql(&store->sql, SQL_ROLLBACK_ALL));
+        store->meta = before;
+        store->level = 0;
+        free(steal(&store->collect));
+        return false;
+    }
+    contents_collect_now(&between);
+    store_forget_old(store, &before);
+    sql_run(sql(&store->sql, SQL_COMMIT));
+    pass->changed |= between.changed;
+    return true;
+}
+
+static void free_changes(struct change *changes, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        change_release(&changes[i]);
+    free(changes);
 }
 
 /* A log that begins with a state we cannot have must stop us before the first change is refused. */
 static int check_begin(struct store *store, const struct change *changes, size_t n, struct err *err)
 {
-    for (size_t i = 0; i < n && store_count(store, TABLE_CLUSTER) == 0; i++) {
+    for (size_t i = 0; i < n && !has_cluster(store); i++) {
         const struct change_cluster_init *init = changes[i].body;
         if (changes[i].kind == CHANGE_CLUSTER_INIT &&
             level_check_state(init->cluster.level, err) < 0)
@@ -162,30 +213,22 @@ int store_apply(struct store *store, int64_t index, const void *batch, size_t le
         return rv;
     rv = check_begin(store, changes, n, err);
     if (rv < 0) {
-        for (size_t i = 0; i < n; i++)
-            change_release(&changes[i]);
-        free(changes);
+        free_changes(changes, n);
         return rv;
     }
     struct change_result *results = mem_alloc(n, sizeof(*results));
-    unsigned changed = 0;
     store->meta.index = index;
     if (now_ms > store->meta.time_ms)
         store->meta.time_ms = now_ms;
-    sql_run(sql(&store->sql, SQL_BEGIN));
-    struct apply between = {.store = store};
-    for (size_t i = 0; i < n; i++) {
-        if (changes[i].kind != CHANGE_SERVICE_REMOVE)
-            contents_collect_now(&between); /* it may see them, or need their names */
-        changed |= apply_change(store, &changes[i], &results[i]);
-        change_release(&changes[i]);
+    /* The first savepoint costs little, and a large deploy that is refused is not tried twice. */
+    struct pass pass = {.store = store, .savepoints = n == 1};
+    if (!apply_all(&pass, changes, n, results)) {
+        pass = (struct pass){.store = store, .savepoints = true};
+        check(apply_all(&pass, changes, n, results));
     }
-    contents_collect_now(&between);
-    meta_save(&store->sql, &store->meta);
-    sql_run(sql(&store->sql, SQL_COMMIT));
-    free(changes);
+    free_changes(changes, n);
     *ret_results = results;
     *ret_n = n;
-    store_notify(store, changed | between.changed);
+    store_notify(store, pass.changed);
     return 0;
 }

@@ -175,8 +175,8 @@ int network_attach_check(const struct network *network, int64_t stack_id, const 
 
 /* --- apply_endpoint.c ---------------------------------------------------------------------- */
 
-/* Give @service, whose row is written, the addresses that its spec asks for and take back the
- * others; its row is written again when that changed something. */
+/* Give @service the addresses that its spec asks for and take back the others; its row is written
+ * when that changed something. */
 int service_settle_addresses(struct apply *apply, struct service *service, struct err *err);
 
 /* Claim the addresses that @service asks for by number, where they are free, so that no other

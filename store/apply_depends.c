@@ -110,10 +110,13 @@ void depends_restart(struct apply *apply, struct service *services, size_t n, bo
 {
     cleanup_free size_t *queue = mem_alloc(n, sizeof(*queue));
     size_t queued = 0;
+    bool others = false; /* that could be restarted */
     for (size_t i = 0; i < n; i++)
         if (renewed[i])
             queue[queued++] = i;
-    for (size_t next = 0; next < queued; next++) {
+        else
+            others |= services[i].spec.depends_on_n > 0;
+    for (size_t next = 0; next < queued && others; next++) {
         const char *name = services[queue[next]].name;
         for (size_t i = 0; i < n; i++) {
             if (renewed[i] || services[i].removed || !follows(&services[i].spec, name))

@@ -8,7 +8,15 @@
 
 char *service_title(const struct service *service)
 {
-    return str_printf("%s.%s", service->stack, service->name);
+    return joined(service->stack, '.', service->name);
+}
+
+/* Write a service whose row is there, and names the same things as before. */
+static void service_put_state(struct apply *apply, struct service *service)
+{
+    service->modified_index = apply->index;
+    row_put_only(apply->store, TABLE_SERVICE, service);
+    apply->changed |= 1U << TABLE_SERVICE;
 }
 
 /* --- ports --------------------------------------------------------------------------------- */
@@ -106,15 +114,14 @@ static int scale(struct apply *apply, struct service *service, int64_t replicas,
                 service->spec.replicas, replicas);
     service->spec.replicas = replicas;
     service->updated_ms = apply->now_ms;
-    apply_put(apply, TABLE_SERVICE, service);
+    service_put_state(apply, service);
     return 0;
 }
 
 int apply_service_scale(struct apply *apply, const struct change_service_scale *change,
                         struct err *err)
 {
-    cleanup_free char *title =
-        str_printf("%s.%s", str_or_empty(change->stack), str_or_empty(change->service));
+    cleanup_free char *title = joined(change->stack, '.', change->service);
     cleanup_of(service) struct service service = {0};
     if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
         return err_set(err, ERR_NOTFOUND, "service %.130s does not exist", title);
@@ -128,7 +135,7 @@ void service_mark_removed(struct apply *apply, struct service *service)
     cleanup_free char *title = service_title(service);
     service->removed = true;
     service->updated_ms = apply->now_ms;
-    apply_put(apply, TABLE_SERVICE, service);
+    service_put_state(apply, service);
     service_drop_ports(apply, service->id);
     apply_event(apply, "service", title, "is being removed");
 }

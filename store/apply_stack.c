@@ -12,6 +12,14 @@
 #include "store/route.h"
 #include "store/spec_change.h"
 
+#define NOT_THERE SIZE_MAX
+
+/* A service of the change. */
+struct given_name {
+    const char *name;
+    size_t at;
+};
+
 /* A deploy under way. */
 struct deploy {
     struct apply *apply;
@@ -19,10 +27,16 @@ struct deploy {
     struct stack stack;
     struct service *services; /* of the stack as it will be, by id */
     size_t services_n;
-    bool *touched; /* written by this deploy */
-    bool *renewed; /* gets new tasks */
-    bool
-        fixed_first; /* from level 9: all fixed addresses are claimed before others are given out */
+    size_t old_n;             /* the first of them, which were there before */
+    struct given_name *names; /* of the change's services, sorted */
+    size_t *places;           /* of each of the change's services in @services, or NOT_THERE */
+    bool *touched;            /* written by this deploy */
+    bool *renewed;            /* gets new tasks */
+    /* From level 9: all fixed addresses are claimed before others are given out. */
+    bool fixed_first;
+    /* All services are new, and none looks for another's row before that has its addresses: each is
+     * written once, with them. */
+    bool write_late;
 };
 
 /* --- the change itself --------------------------------------------------------------------- */
@@ -37,18 +51,53 @@ static int check_name(const char *what, const char *name, struct err *err)
                    str_or_empty(name), what);
 }
 
-static int check_names(const struct change_stack_deploy *change, struct err *err)
+static int by_name(const void *a, const void *b)
 {
+    return strcmp(((const struct given_name *)a)->name, ((const struct given_name *)b)->name);
+}
+
+static int by_name_and_place(const void *a, const void *b)
+{
+    const struct given_name *x = a, *y = b;
+    int order = by_name(x, y);
+    return order != 0 ? order : (x->at > y->at) - (x->at < y->at);
+}
+
+/* Fill in @deploy->names. Returns the first service whose name came before, or NOT_THERE. */
+static size_t sort_names(struct deploy *deploy)
+{
+    const size_t n = deploy->change->services_n;
+    struct given_name *names = deploy->names = mem_alloc(n, sizeof(*names));
+    size_t twice = NOT_THERE;
+    for (size_t i = 0; i < n; i++)
+        names[i] = (struct given_name){str_or_empty(deploy->change->services[i].name), i};
+    qsort(names, n, sizeof(*names), by_name_and_place);
+    for (size_t i = 1; i < n; i++)
+        if (names[i].at < twice && by_name(&names[i - 1], &names[i]) == 0)
+            twice = names[i].at;
+    return twice;
+}
+
+/* NULL: the change has no service of that name. */
+static const struct given_name *find_given(const struct deploy *deploy, const char *name)
+{
+    const struct given_name key = {.name = str_or_empty(name)};
+    return bsearch(&key, deploy->names, deploy->change->services_n, sizeof(key), by_name);
+}
+
+static int check_names(struct deploy *deploy, struct err *err)
+{
+    const struct change_stack_deploy *change = deploy->change;
     int rv = check_name("stack", change->name, err);
     if (rv == 0 && change->services_n > SERVICES_MAX)
         rv = err_set(err, ERR_TOOBIG, "stack %s has more than %d services", change->name,
                      SERVICES_MAX);
+    size_t twice = rv == 0 ? sort_names(deploy) : NOT_THERE;
     for (size_t i = 0; i < change->services_n && rv == 0; i++) {
         rv = check_name("service", change->services[i].name, err);
-        for (size_t k = 0; k < i && rv == 0; k++)
-            if (str_equal(change->services[i].name, change->services[k].name))
-                rv = err_set(err, ERR_INVALID, "service %s.%s is given twice", change->name,
-                             change->services[i].name);
+        if (rv == 0 && i == twice)
+            rv = err_set(err, ERR_INVALID, "service %s.%s is given twice", change->name,
+                         change->services[i].name);
     }
     for (size_t i = 0; i < change->networks_n && rv == 0; i++)
         rv = check_name("network", change->networks[i], err);
@@ -193,12 +242,16 @@ static int check_references(struct deploy *deploy, const struct spec *spec, cons
     return contents_check(deploy->apply, spec, deploy->stack.name, object, err);
 }
 
-static struct service *find_service(struct deploy *deploy, const char *name)
+static void find_places(struct deploy *deploy)
 {
-    for (size_t i = 0; i < deploy->services_n; i++)
-        if (str_equal(deploy->services[i].name, name))
-            return &deploy->services[i];
-    return NULL;
+    deploy->places = mem_alloc(deploy->change->services_n, sizeof(*deploy->places));
+    for (size_t i = 0; i < deploy->change->services_n; i++)
+        deploy->places[i] = NOT_THERE;
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        const struct given_name *given = find_given(deploy, deploy->services[i].name);
+        if (given)
+            deploy->places[given->at] = i;
+    }
 }
 
 static void service_create(struct deploy *deploy, const struct deploy_service *given,
@@ -216,15 +269,17 @@ static void service_create(struct deploy *deploy, const struct deploy_service *g
                                 .cause = str_copy("deployed"),
                                 .revision_ms = apply->now_ms};
     record_copy(&spec_type, &given->spec, &service->spec);
-    apply_put(apply, TABLE_SERVICE, service);
+    if (!deploy->write_late)
+        apply_put(apply, TABLE_SERVICE, service);
     apply_event(apply, "service", title, "created");
 }
 
-static int deploy_service(struct deploy *deploy, const struct deploy_service *given,
-                          struct err *err)
+/* Service @at of the change. */
+static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
 {
-    cleanup_free char *title = str_printf("%s.%s", deploy->stack.name, given->name);
-    cleanup_free char *object = str_printf("service %s", title);
+    const struct deploy_service *given = &deploy->change->services[at];
+    cleanup_free char *title = joined(deploy->stack.name, '.', given->name);
+    cleanup_free char *object = joined("service", ' ', title);
     if (spec_is_solo(&given->spec))
         return err_set(err, ERR_INVALID, "%s: a single container cannot be deployed", object);
     int rv = spec_validate(&given->spec, object, err);
@@ -232,12 +287,14 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
         rv = check_references(deploy, &given->spec, object, err);
     if (rv < 0)
         return rv;
-    struct service *service = find_service(deploy, given->name);
-    if (!service) {
+    bool is_new = deploy->places[at] == NOT_THERE;
+    if (is_new)
+        deploy->places[at] = deploy->services_n;
+    struct service *service = &deploy->services[deploy->places[at]];
+    if (is_new) {
         service_create(deploy, given, title);
         deploy->touched[deploy->services_n - 1] = true;
         deploy->renewed[deploy->services_n - 1] = true;
-        service = &deploy->services[deploy->services_n - 1];
     } else {
         struct spec spec = given->spec; /* borrowed */
         spec.restarts = service->spec.restarts;
@@ -255,25 +312,17 @@ static int deploy_service(struct deploy *deploy, const struct deploy_service *gi
     return 0;
 }
 
-static bool is_named(const struct change_stack_deploy *change, const char *name)
-{
-    for (size_t i = 0; i < change->services_n; i++)
-        if (str_equal(change->services[i].name, name))
-            return true;
-    return false;
-}
-
 static void prune(struct deploy *deploy)
 {
     for (size_t i = 0; i < deploy->services_n; i++)
-        if (!deploy->services[i].removed && !is_named(deploy->change, deploy->services[i].name))
+        if (!deploy->services[i].removed && !find_given(deploy, deploy->services[i].name))
             service_mark_removed(deploy->apply, &deploy->services[i]);
 }
 
 /* All ports that the deploy gives up are free before it claims any. */
 static int claim_ports(struct deploy *deploy, struct err *err)
 {
-    for (size_t i = 0; i < deploy->services_n; i++)
+    for (size_t i = 0; i < deploy->old_n; i++)
         if (deploy->touched[i])
             service_drop_ports(deploy->apply, deploy->services[i].id);
     for (size_t i = 0; i < deploy->services_n; i++) {
@@ -292,20 +341,26 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     struct service *existing;
     store_list(deploy->apply->store, TABLE_SERVICE, BY_STACK_ID, deploy->stack.id, &existing,
                &deploy->services_n);
+    deploy->old_n = deploy->services_n;
     size_t most = deploy->services_n + change->services_n;
     deploy->services = mem_resize(existing, most, sizeof(*existing));
     deploy->touched = mem_alloc(most, sizeof(bool));
     deploy->renewed = mem_alloc(most, sizeof(bool));
+    find_places(deploy);
     deploy->fixed_first = store_level(deploy->apply->store) > LEVEL_FIRST;
+    deploy->write_late = deploy->fixed_first && deploy->old_n == 0;
     for (size_t i = 0; i < change->services_n; i++) {
-        int rv = deploy_service(deploy, &change->services[i], err);
+        int rv = deploy_service(deploy, i, err);
         if (rv < 0)
             return rv;
     }
-    for (size_t i = 0; i < change->services_n && deploy->fixed_first; i++)
-        if (service_settle_addresses(deploy->apply, find_service(deploy, change->services[i].name),
-                                     err) < 0)
+    for (size_t i = 0; i < change->services_n && deploy->fixed_first; i++) {
+        struct service *service = &deploy->services[deploy->places[i]];
+        if (service_settle_addresses(deploy->apply, service, err) < 0)
             return err->code;
+        if (deploy->write_late && service->created_index == 0) /* it got no address */
+            apply_put(deploy->apply, TABLE_SERVICE, service);
+    }
     if (change->prune)
         prune(deploy);
     depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed);
@@ -321,7 +376,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
 {
     struct deploy deploy = {.apply = apply, .change = change};
     cleanup_free char *web_ports = store_web_port_owner(apply->store);
-    int rv = check_names(change, err);
+    int rv = check_names(&deploy, err);
     if (rv == 0)
         rv = deploy_stack(&deploy, err);
     if (rv == 0)
@@ -331,6 +386,8 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     if (rv == 0)
         rv = web_ports_check(apply, web_ports, err);
     record_free_list(&service_type, deploy.services, deploy.services_n);
+    free(deploy.names);
+    free(deploy.places);
     free(deploy.touched);
     free(deploy.renewed);
     record_release(&stack_type, &deploy.stack);

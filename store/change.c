@@ -129,6 +129,12 @@ int change_unknown(uint64_t kind, struct err *err)
                    kind);
 }
 
+static int not_a_change(struct err *err)
+{
+    return err_set(err, ERR_CORRUPT, "change: not an array of kind, request id and body");
+}
+
+/* Of @len bytes that are one whole value. */
 static int decode(const void *data, size_t len, size_t *memory, struct change *ret_change,
                   struct err *err)
 {
@@ -136,9 +142,8 @@ static int decode(const void *data, size_t len, size_t *memory, struct change *r
     struct change change = {0};
     size_t n;
     uint64_t kind;
-    if (scan_value(data, len) != len || !scan_array(&scan, &n) || n != 3 ||
-        !scan_uint(&scan, &kind))
-        return err_set(err, ERR_CORRUPT, "change: not an array of kind, request id and body");
+    if (!scan_array(&scan, &n) || n != 3 || !scan_uint(&scan, &kind))
+        return not_a_change(err);
     const struct record_type *type = kind <= INT_MAX ? change_type((int)kind) : NULL;
     if (!type)
         return change_unknown(kind, err);
@@ -160,6 +165,8 @@ static int decode(const void *data, size_t len, size_t *memory, struct change *r
 int change_decode(const void *data, size_t len, struct change *ret_change, struct err *err)
 {
     size_t memory = 0;
+    if (scan_value(data, len) != len)
+        return not_a_change(err);
     return decode(data, len, &memory, ret_change, err);
 }
 

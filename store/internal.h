@@ -23,7 +23,7 @@ enum {
 #define DURATION_MS_MAX  (INT64_C(366) * 24 * 3600 * 1000)
 
 /* Numbers of the state that are no rows; table meta holds them by position. Kept in memory and
- * written when a batch or a snapshot ends. */
+ * written for a snapshot or a digest. */
 struct store_meta {
     int64_t index;
     int64_t time_ms;
@@ -74,8 +74,14 @@ struct table_info {
 
 const struct table_info *table_info(enum table table);
 
+/* The three as a new string, several times faster than by str_printf(). NULL is "". */
+char *joined(const char *first, char between, const char *second);
+
 /* Insert or replace @row. It must have its id; a name that another row has is a defect. */
 void row_put(struct store *store, enum table table, const void *row);
+
+/* The same, but what the row names (mentions.c) is known to be as before. */
+void row_put_only(struct store *store, enum table table, const void *row);
 
 /* Delete row @id. It need not be there. */
 void row_delete(struct store *store, enum table table, int64_t id);
@@ -151,9 +157,13 @@ void meta_save(struct sql *sql, const struct store_meta *meta);
 /* True when a request that began at @begin may have been applied and forgotten since. */
 bool request_may_be_forgotten(struct store *store, int64_t begin);
 
-/* Remember @result under request @id, and forget the oldest beyond REQUESTS_KEPT. */
+/* Remember @result under request @id. */
 void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
                  const struct change_result *result);
+
+/* Forget events beyond EVENTS_KEPT and requests beyond REQUESTS_KEPT, if there are more than at
+ * @before. It ends each transaction: one statement for all its changes. */
+void store_forget_old(struct store *store, const struct store_meta *before);
 
 /* Call the watchers with @tables, if any. */
 void store_notify(struct store *store, unsigned tables);

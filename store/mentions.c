@@ -43,68 +43,67 @@ static int64_t word_of_address(const struct in6_addr *address)
     return (int64_t)(word >> (64 - SIX_BITS) | (uint64_t)1 << 62);
 }
 
-static void put_word(struct store *store, int64_t id, int64_t word)
+/* The words of a row are gathered in a buffer, as an array of int64_t. */
+static void put_word(struct buf *words, int64_t word)
 {
-    sqlite3_stmt *stmt = sql(&store->sql, SQL_MENTION_PUT);
-    sql_int(stmt, 1, word);
-    sql_int(stmt, 2, id);
-    sql_run(stmt);
+    buf_append(words, &word, sizeof(word));
 }
 
-static void put(struct store *store, enum table table, int64_t id, enum mention mention,
-                const char *name)
+static void put(struct buf *words, enum table table, enum mention mention, const char *name)
 {
     if (*str_or_empty(name))
-        put_word(store, id, word_of(table, mention, name));
+        put_word(words, word_of(table, mention, name));
 }
 
 /* --- rows ---------------------------------------------------------------------------------- */
 
-static void put_contents(struct store *store, enum table table, int64_t id, enum content_kind kind,
+static void put_contents(struct buf *words, enum table table, enum content_kind kind,
                          const struct content_ref *refs, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         cleanup_free char *name = content_row_name(kind, refs[i].source);
-        put(store, table, id, MENTION_CONTENT, name);
+        put(words, table, MENTION_CONTENT, name);
     }
 }
 
-static void put_spec(struct store *store, enum table table, int64_t id, const char *stack,
+static void put_spec(struct buf *words, enum table table, const char *stack,
                      const struct spec *spec)
 {
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME)
-            put(store, table, id, MENTION_VOLUME, spec->mounts[i].source);
+            put(words, table, MENTION_VOLUME, spec->mounts[i].source);
     for (size_t i = 0; i < spec->networks_n; i++) {
         cleanup_free char *name = attachment_network(stack, &spec->networks[i]);
-        put(store, table, id, MENTION_NETWORK, name);
+        put(words, table, MENTION_NETWORK, name);
     }
-    put_contents(store, table, id, CONTENT_CONFIG, spec->configs, spec->configs_n);
-    put_contents(store, table, id, CONTENT_SECRET, spec->secrets, spec->secrets_n);
+    put_contents(words, table, CONTENT_CONFIG, spec->configs, spec->configs_n);
+    put_contents(words, table, CONTENT_SECRET, spec->secrets, spec->secrets_n);
+    if (spec->routes_n == 0)
+        return;
     for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
         cleanup_free char ***sources = route_contents(spec, kind);
         for (size_t i = 0; sources[i]; i++)
-            put_contents(store, table, id, kind, &(struct content_ref){.source = *sources[i]}, 1);
+            put_contents(words, table, kind, &(struct content_ref){.source = *sources[i]}, 1);
     }
 }
 
-static void put_service(struct store *store, const struct service *service)
+static void put_service(struct buf *words, const struct service *service)
 {
     char number[32];
-    put_spec(store, TABLE_SERVICE, service->id, service->stack, &service->spec);
+    put_spec(words, TABLE_SERVICE, service->stack, &service->spec);
     if (service->spec.routes_n > 0)
-        put(store, TABLE_SERVICE, service->id, MENTION_HOST, MENTION_ANY_HOST);
+        put(words, TABLE_SERVICE, MENTION_HOST, MENTION_ANY_HOST);
     for (size_t i = 0; i < service->spec.routes_n; i++)
-        put(store, TABLE_SERVICE, service->id, MENTION_HOST, service->spec.routes[i].host);
+        put(words, TABLE_SERVICE, MENTION_HOST, service->spec.routes[i].host);
     for (size_t i = 0; i < service->addresses_n; i++) {
         snprintf(number, sizeof(number), "%" PRId64, service->addresses[i].network_id);
-        put(store, TABLE_SERVICE, service->id, MENTION_NETWORK_ID, number);
+        put(words, TABLE_SERVICE, MENTION_NETWORK_ID, number);
     }
     for (size_t i = 0; i < service->reserved_n; i++)
-        put(store, TABLE_SERVICE, service->id, MENTION_ADDRESS, service->reserved[i].address6);
+        put(words, TABLE_SERVICE, MENTION_ADDRESS, service->reserved[i].address6);
 }
 
-static void put_revision(struct store *store, const struct revision *revision)
+static void put_revision(struct buf *words, struct store *store, const struct revision *revision)
 {
     sqlite3_stmt *stmt = sql(&store->sql, SQL_SERVICE_NAME);
     sql_int(stmt, 1, revision->service_id);
@@ -113,25 +112,25 @@ static void put_revision(struct store *store, const struct revision *revision)
     cleanup_free char *stack = str_copy((const char *)sqlite3_column_text(stmt, 0));
     sql_reset(stmt);
     stack[strcspn(stack, ".")] = '\0'; /* "app.web" */
-    put_spec(store, TABLE_REVISION, revision->id, stack, &revision->spec);
+    put_spec(words, TABLE_REVISION, stack, &revision->spec);
 }
 
-static void put_ranges(struct store *store, const struct network *network)
+static void put_ranges(struct buf *words, const struct network *network)
 {
     struct prefix range;
     struct network_prefix range6;
     if (prefix_parse(str_or_empty(network->prefix), &range))
-        put_word(store, network->id, range.first);
+        put_word(words, range.first);
     if (netprefix_parse(str_or_empty(network->prefix6), &range6))
-        put_word(store, network->id, word_of_address(&range6.address));
+        put_word(words, word_of_address(&range6.address));
 }
 
-static void put_volume(struct store *store, const struct volume *volume)
+static void put_volume(struct buf *words, const struct volume *volume)
 {
     char number[32];
     snprintf(number, sizeof(number), "%" PRId64, volume->home_node_id);
-    put(store, TABLE_VOLUME, volume->id, MENTION_HOME_ID, number);
-    put(store, TABLE_VOLUME, volume->id, MENTION_HOME, volume->home_name);
+    put(words, TABLE_VOLUME, MENTION_HOME_ID, number);
+    put(words, TABLE_VOLUME, MENTION_HOME, volume->home_name);
 }
 
 static int64_t word_of_site_key(int64_t generation)
@@ -141,11 +140,11 @@ static int64_t word_of_site_key(int64_t generation)
     return word_of(TABLE_CERTIFICATE, MENTION_SITE_KEY, number);
 }
 
-static void put_certificate(struct store *store, const struct certificate *c)
+static void put_certificate(struct buf *words, const struct certificate *c)
 {
-    put_word(store, c->id, word_of_site_key(c->key.generation));
+    put_word(words, word_of_site_key(c->key.generation));
     if (c->next_key.data.len > 0 || *str_or_empty(c->problem) || c->failures || c->retry_ms)
-        put(store, TABLE_CERTIFICATE, c->id, MENTION_UNSETTLED, MENTION_ANY_HOST);
+        put(words, TABLE_CERTIFICATE, MENTION_UNSETTLED, MENTION_ANY_HOST);
 }
 
 static bool has_mentions(enum table table)
@@ -164,35 +163,91 @@ void mentions_drop(struct store *store, enum table table, int64_t id)
     sql_run(stmt);
 }
 
-/* A row of which there are no mentions yet. */
-static void add_row(struct store *store, enum table table, const void *row)
+static void put_row(struct buf *words, struct store *store, enum table table, const void *row)
 {
     const struct content *content = row;
     const struct dns_record *record = row;
     if (table == TABLE_SERVICE) {
-        put_service(store, row);
+        put_service(words, row);
     } else if (table == TABLE_REVISION) {
-        put_revision(store, row);
+        put_revision(words, store, row);
     } else if (table == TABLE_VOLUME) {
-        put_volume(store, row);
+        put_volume(words, row);
     } else if (table == TABLE_CERTIFICATE) {
-        put_certificate(store, row);
+        put_certificate(words, row);
     } else if (table == TABLE_NETWORK) {
-        put_ranges(store, row);
+        put_ranges(words, row);
     } else if (table == TABLE_CONTENT) {
-        put(store, table, content->id, MENTION_STACK, content->stack);
+        put(words, table, MENTION_STACK, content->stack);
     } else if (table == TABLE_DNS_RECORD) {
-        put(store, table, record->id, MENTION_NAME, record->name);
+        put(words, table, MENTION_NAME, record->name);
     }
+}
+
+static void run_for_word(struct store *store, enum sql_statement statement, int64_t word,
+                         int64_t id)
+{
+    sqlite3_stmt *stmt = sql(&store->sql, statement);
+    sql_int(stmt, 1, word);
+    sql_int(stmt, 2, id);
+    sql_run(stmt);
+}
+
+static int by_id(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Sort the numbers in @numbers. */
+static const int64_t *sorted(struct buf *numbers, size_t *ret_n)
+{
+    *ret_n = numbers->len / sizeof(int64_t);
+    if (*ret_n > 1)
+        qsort(numbers->data, *ret_n, sizeof(int64_t), by_id);
+    return (const int64_t *)(void *)numbers->data;
+}
+
+/* Run @statement for each of @words that is not among @others, which are sorted. */
+static void run_for_extra(struct store *store, enum sql_statement statement, int64_t id,
+                          const int64_t *words, size_t n, const int64_t *others, size_t others_n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (others_n == 0 || !bsearch(&words[i], others, others_n, sizeof(*others), by_id))
+            run_for_word(store, statement, words[i], id);
+}
+
+/* Write only the difference to the words that the row @had: mostly there is none. */
+static void write_words(struct store *store, enum table table, const void *row, struct buf *had)
+{
+    cleanup_buf struct buf has = BUF_INIT;
+    int64_t id = *(const int64_t *)(const void *)((const char *)row + table_info(table)->id);
+    size_t old_n, new_n;
+    put_row(&has, store, table, row);
+    const int64_t *old = sorted(had, &old_n), *new = sorted(&has, &new_n);
+    run_for_extra(store, SQL_MENTION_DROP_ONE, id, old, old_n, new, new_n);
+    run_for_extra(store, SQL_MENTION_PUT, id, new, new_n, old, old_n);
+}
+
+/* A row of which there are no mentions yet. */
+static void add_row(struct store *store, enum table table, const void *row)
+{
+    write_words(store, table, row, &(struct buf)BUF_INIT);
 }
 
 void mentions_put(struct store *store, enum table table, int64_t id, const void *row)
 {
     const struct content *content = row;
+    if (!has_mentions(table))
+        return;
     if (table == TABLE_CONTENT && content->created_index != content->modified_index)
         return; /* its stack stays */
-    mentions_drop(store, table, id);
-    add_row(store, table, row);
+    cleanup_buf struct buf had = BUF_INIT;
+    sqlite3_stmt *stmt = sql(&store->sql, SQL_MENTION_OF_ROW);
+    sql_int(stmt, 1, id);
+    while (sql_step(stmt))
+        put_word(&had, sqlite3_column_int64(stmt, 0));
+    write_words(store, table, row, &had);
 }
 
 static void add_rows(struct store *store, enum table table)
@@ -284,12 +339,6 @@ static void take_ids(struct store *store, const struct in6_addr *first, const st
     }
 }
 
-static int by_id(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-    return (x > y) - (x < y);
-}
-
 void networks_near(struct store *store, const struct network_prefix *range, struct network **ret,
                    size_t *ret_n)
 {
@@ -301,12 +350,10 @@ void networks_near(struct store *store, const struct network_prefix *range, stru
         struct network_prefix around = netprefix_around(&range->address, (uint8_t)length);
         take_ids(store, &around.address, &around.address, &found);
     }
-    size_t n = found.len / sizeof(int64_t);
-    int64_t *ids = (int64_t *)(void *)found.data;
+    size_t n;
+    const int64_t *ids = sorted(&found, &n);
     struct network *networks = mem_alloc(n, sizeof(*networks));
     *ret_n = 0;
-    if (n > 0)
-        qsort(ids, n, sizeof(*ids), by_id);
     for (size_t i = 0; i < n; i++)
         if (i == 0 || ids[i] != ids[i - 1])
             check(store_get(store, TABLE_NETWORK, ids[i], &networks[(*ret_n)++]) == 0);

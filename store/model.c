@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/model.h"
 
+#include "base/buf.h"
 #include "base/fileset.h"
 #include "base/mem.h"
+#include "store/internal.h"
 
 #include <string.h>
 
@@ -150,10 +152,19 @@ bool registry_name_is_valid(const char *name)
            is_port(name + host);
 }
 
+char *joined(const char *first, char between, const char *second)
+{
+    struct buf name = BUF_INIT;
+    buf_puts(&name, str_or_empty(first));
+    buf_putc(&name, between);
+    buf_puts(&name, str_or_empty(second));
+    return buf_take(&name);
+}
+
 char *attachment_network(const char *stack, const struct attachment *attachment)
 {
     const char *name = str_or_empty(attachment->network);
-    return attachment->full ? str_copy(name) : str_printf("%s_%s", stack, name);
+    return attachment->full ? str_copy(name) : joined(stack, '_', name);
 }
 
 char *content_row_name(enum content_kind kind, const char *source)

@@ -203,9 +203,10 @@ int store_refound(struct store *store, const struct refound *refound,
         store->meta.time_ms = refound->now_ms;
     struct apply apply = {
         .store = store, .index = store->meta.index, .now_ms = store->meta.time_ms};
+    const struct store_meta before = store->meta;
     sql_run(sql(&store->sql, SQL_BEGIN));
     int rv = refound_all(&apply, refound, &result, err);
-    meta_save(&store->sql, &store->meta);
+    store_forget_old(store, &before);
     sql_run(sql(&store->sql, SQL_COMMIT));
     store_notify(store, ALL_TABLES);
     if (rv == 0)

@@ -5,6 +5,10 @@
 #include "base/base.h"
 #include "base/digest.h"
 
+enum {
+    USUAL_RECORD_BYTES = 1000,
+};
+
 /* clang-format off */
 #define INFO(t)                                                                                    \
     .name = #t, .type = &t##_type, .id = offsetof(struct t, id),                                   \
@@ -60,7 +64,7 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct stack *)row)->name));
     case TABLE_SERVICE: {
         const struct service *service = row;
-        return str_printf("%s.%s", str_or_empty(service->stack), str_or_empty(service->name));
+        return joined(service->stack, '.', service->name);
     }
     case TABLE_NODE:
         return str_copy(str_or_empty(((const struct node *)row)->name));
@@ -117,6 +121,16 @@ static void put_text(const struct table_info *info, struct buf *out)
         buf_printf(out, ", %s = excluded.%s", info->columns[i].name, info->columns[i].name);
 }
 
+/* The same parameters. It finds the row only if no searched column changes, and so leaves all
+ * indexes alone. */
+static void update_text(const struct table_info *info, struct buf *out)
+{
+    buf_printf(out, "UPDATE %s SET record = ?2 WHERE id = ?1%s", info->name,
+               info->named ? " AND name = ?3" : "");
+    for (size_t i = 0; info->columns[i].name; i++)
+        buf_printf(out, " AND %s = ?%zu", info->columns[i].name, i + 4);
+}
+
 static void row_text(const struct table_info *info, enum row_statement statement, struct buf *out)
 {
     const char *name = info->name;
@@ -129,6 +143,9 @@ static void row_text(const struct table_info *info, enum row_statement statement
         break;
     case ROW_PUT:
         put_text(info, out);
+        break;
+    case ROW_UPDATE:
+        update_text(info, out);
         break;
     case ROW_DELETE:
         buf_printf(out, "DELETE FROM %s WHERE id = ?1", name);
@@ -162,9 +179,10 @@ static void row_text(const struct table_info *info, enum row_statement statement
 static sqlite3_stmt *row_sql(struct sql *sql, enum table table, enum row_statement statement)
 {
     sqlite3_stmt **stmt = &sql->rows[table][statement];
+    if (*stmt)
+        return sql_cached(sql, stmt, NULL);
     cleanup_buf struct buf text = BUF_INIT;
-    if (!*stmt)
-        row_text(table_info(table), statement, &text);
+    row_text(table_info(table), statement, &text);
     return sql_cached(sql, stmt, text.data);
 }
 
@@ -210,7 +228,23 @@ int store_find(struct store *store, enum table table, const char *name, void *re
     return take_one(store, table, stmt, ret_row);
 }
 
-void row_put(struct store *store, enum table table, const void *row)
+/* False: the statement wrote no row. */
+static bool write_row(struct store *store, enum table table, enum row_statement statement,
+                      const void *row, const char *name, const struct buf *record)
+{
+    const struct table_info *info = table_info(table);
+    sqlite3_stmt *stmt = row_sql(&store->sql, table, statement);
+    sql_int(stmt, 1, int_at(row, info->id));
+    sql_blob(stmt, 2, record->data, record->len);
+    if (name)
+        sql_text(stmt, 3, name);
+    for (size_t i = 0; info->columns[i].name; i++)
+        sql_int(stmt, (int)i + 4, int_at(row, info->columns[i].offset));
+    sql_run(stmt);
+    return sqlite3_changes(store->sql.db) > 0;
+}
+
+void row_put_only(struct store *store, enum table table, const void *row)
 {
     const struct table_info *info = table_info(table);
     cleanup_buf struct buf record = BUF_INIT;
@@ -222,16 +256,17 @@ void row_put(struct store *store, enum table table, const void *row)
         secret_key_put(store, &content);
         row = &content;
     }
+    buf_reserve(&record, USUAL_RECORD_BYTES);
     record_encode(info->type, row, &record);
-    sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_PUT);
-    sql_int(stmt, 1, int_at(row, info->id));
-    sql_blob(stmt, 2, record.data, record.len);
-    if (name)
-        sql_text(stmt, 3, name);
-    for (size_t i = 0; info->columns[i].name; i++)
-        sql_int(stmt, (int)i + 4, int_at(row, info->columns[i].offset));
-    sql_run(stmt);
-    mentions_put(store, table, int_at(row, info->id), row);
+    bool has_index = name || info->columns[0].name;
+    if (!has_index || !write_row(store, table, ROW_UPDATE, row, name, &record))
+        write_row(store, table, ROW_PUT, row, name, &record);
+}
+
+void row_put(struct store *store, enum table table, const void *row)
+{
+    row_put_only(store, table, row);
+    mentions_put(store, table, int_at(row, table_info(table)->id), row);
 }
 
 void row_delete(struct store *store, enum table table, int64_t id)

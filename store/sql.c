@@ -65,10 +65,11 @@ static const char *schema_statement(size_t i)
 }
 
 /* Of each connection, not of the database. The log is the durable copy, so there is no journal on
- * anything; what a rollback needs is in memory. */
+ * anything; what a rollback needs is in memory. The cache holds second copies of pages, so it has
+ * room for little more than a batch touches. */
 static const char *const pragmas[] = {
-    "PRAGMA journal_mode = MEMORY",    "PRAGMA synchronous = OFF",  "PRAGMA temp_store = MEMORY",
-    "PRAGMA locking_mode = EXCLUSIVE", "PRAGMA cache_size = -1024", "PRAGMA trusted_schema = OFF",
+    "PRAGMA journal_mode = MEMORY",    "PRAGMA synchronous = OFF", "PRAGMA temp_store = MEMORY",
+    "PRAGMA locking_mode = EXCLUSIVE", "PRAGMA cache_size = -256", "PRAGMA trusted_schema = OFF",
     "PRAGMA cell_size_check = ON",
 };
 
@@ -76,6 +77,15 @@ static _Noreturn void broken(sqlite3 *db, const char *what)
 {
     fprintf(stderr, "wherry: store: %s: %s\n", what, sqlite3_errmsg(db));
     abort();
+}
+
+/* Left alone SQLite counts the bytes of each allocation under a lock, and takes twenty pages in
+ * advance for each database. It can be told only before its first use, which may be the runtime's.
+ */
+__attribute__((constructor)) static void configure_sqlite(void)
+{
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
 }
 
 static void execute(sqlite3 *db, const char *text)

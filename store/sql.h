@@ -30,12 +30,13 @@ enum {
 #define SQL_STATEMENTS(X)                                                                          \
     X(BEGIN, "BEGIN")                                                                              \
     X(COMMIT, "COMMIT")                                                                            \
+    X(ROLLBACK_ALL, "ROLLBACK")                                                                    \
     X(SAVEPOINT, "SAVEPOINT change")                                                               \
     X(RELEASE, "RELEASE change")                                                                   \
     X(ROLLBACK, "ROLLBACK TO change")                                                              \
     X(META_PUT, "INSERT OR REPLACE INTO meta(key, value) VALUES(?1, ?2)")                          \
     X(META_ALL, "SELECT key, value FROM meta ORDER BY key")                                        \
-    X(REQUEST_GET, "SELECT code, message, made, at FROM request WHERE request = ?1")               \
+    X(REQUEST_GET, "SELECT code, message, made, at, seq FROM request WHERE request = ?1")          \
     X(REQUEST_PUT, "INSERT INTO request(seq, request, code, message, made, at) "                   \
                    "VALUES(?1, ?2, ?3, ?4, ?5, ?6)")                                               \
     X(REQUEST_AT, "SELECT at FROM request WHERE seq = ?1")                                         \
@@ -57,6 +58,8 @@ enum {
       "SELECT record FROM pushed WHERE name BETWEEN ?1 AND ?1 || '~' ORDER BY name")               \
     X(MENTION_PUT, "INSERT OR IGNORE INTO temp.mention(word, id) VALUES(?1, ?2)")                  \
     X(MENTION_DROP, "DELETE FROM temp.mention WHERE id = ?1")                                      \
+    X(MENTION_DROP_ONE, "DELETE FROM temp.mention WHERE word = ?1 AND id = ?2")                    \
+    X(MENTION_OF_ROW, "SELECT word FROM temp.mention WHERE id = ?1")                               \
     X(MENTION_ALL, "SELECT id FROM temp.mention WHERE word = ?1 ORDER BY id")                      \
     X(CERTIFICATE_WITHOUT, "SELECT min(+id) FROM certificate c WHERE NOT EXISTS "                  \
                            "(SELECT 1 FROM temp.mention m WHERE word = ?1 AND m.id = c.id)")       \
@@ -97,6 +100,7 @@ enum row_statement {
     ROW_GET,
     ROW_FIND,
     ROW_PUT,
+    ROW_UPDATE,
     ROW_DELETE,
     ROW_COUNT,
     ROW_LIST,

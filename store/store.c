@@ -144,6 +144,23 @@ int store_task_spec(struct store *store, const struct task *task, struct spec *r
 
 /* --- requests ------------------------------------------------------------------------------ */
 
+static void drop_up_to(struct store *store, enum sql_statement statement, int64_t last)
+{
+    if (last <= 0)
+        return;
+    sqlite3_stmt *stmt = sql(&store->sql, statement);
+    sql_int(stmt, 1, last);
+    sql_run(stmt);
+}
+
+void store_forget_old(struct store *store, const struct store_meta *before)
+{
+    if (store->meta.last_event_id != before->last_event_id)
+        drop_up_to(store, SQL_EVENT_DROP, store->meta.last_event_id - EVENTS_KEPT);
+    if (store->meta.last_request != before->last_request)
+        drop_up_to(store, SQL_REQUEST_DROP, store->meta.last_request - REQUESTS_KEPT);
+}
+
 bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
                    struct change_result *ret_result)
 {
@@ -151,6 +168,13 @@ bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES]
     sql_blob(stmt, 1, id, REQUEST_ID_BYTES);
     if (!sql_step(stmt))
         return false;
+    /* Earlier changes of this batch pushed it out. Release 0.8.0 has dropped it by now. */
+    int64_t last_forgotten = store->meta.last_request - REQUESTS_KEPT;
+    if (sqlite3_column_int64(stmt, 4) <= last_forgotten) {
+        sql_reset(stmt);
+        drop_up_to(store, SQL_REQUEST_DROP, last_forgotten);
+        return false;
+    }
     *ret_result = (struct change_result){.id = sqlite3_column_int64(stmt, 2),
                                          .index = sqlite3_column_int64(stmt, 3)};
     int code = sqlite3_column_int(stmt, 0);
@@ -186,11 +210,6 @@ void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
     sql_text(stmt, 4, result->err.msg);
     sql_int(stmt, 5, result->id);
     sql_int(stmt, 6, result->index);
-    sql_run(stmt);
-    if (seq <= REQUESTS_KEPT)
-        return;
-    stmt = sql(&store->sql, SQL_REQUEST_DROP);
-    sql_int(stmt, 1, seq - REQUESTS_KEPT);
     sql_run(stmt);
 }
 

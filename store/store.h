@@ -4,9 +4,9 @@
  *
  * The state is an SQLite database in memory (vfs "memdb"); the raft log and snapshots are the only
  * durable copy. store_apply() is the one thing that changes it, and it is deterministic: the same
- * batches in the same order give the same rows, results and digest on every member. Each change in
- * a batch is a savepoint of its own: a refused one leaves the others. Running out of memory in
- * apply aborts.
+ * batches in the same order give the same rows, results and digest on every member. A refused
+ * change leaves no trace, and the others of its batch are applied. Running out of memory in apply
+ * aborts.
  *
  *     store_new → (store_restore | store_apply)* , reads in between → store_free
  *
@@ -123,7 +123,8 @@ void store_watch(struct store *store, store_watch_cb cb, void *arg);
 /* Copy the whole state as bytes (a memcpy: milliseconds for 100,000 rows). */
 void store_snapshot(struct store *store, struct buf *out);
 
-/* Another store with the same state to try changes on, but for what is in configs and secrets. */
+/* Another store with the same state to try changes on, but for what is in configs and secrets. It
+ * knows no request ids. */
 struct store *store_copy(struct store *store);
 
 /* Replace the whole state by what store_snapshot() gave, here or on another member. ERR_CORRUPT

@@ -207,6 +207,24 @@ static void test_the_oldest_request_is_forgotten(void **state)
     assert_int_equal(submit_begun(w, &scale, KEPT + STEP, first).err.code, ERR_NOTFOUND);
     assert_int_equal(submit_begun(w, &scale, KEPT + STEP + 1, 0).err.code, ERR_NOTFOUND);
     assert_int_equal(submit_begun(w, &scale, KEPT, first).err.code, ERR_NOTFOUND);
+    /* One that an earlier change of its own batch pushes out is done anew. */
+    const unsigned numbers[] = {KEPT + STEP + 2, STEP + 2};
+    cleanup_buf struct buf batch = BUF_INIT;
+    for (size_t i = 0; i < 2; i++) {
+        memcpy(change.request_id, &numbers[i], sizeof(n));
+        change_encode(&change, &encoded[i]);
+    }
+    batch_encode(w->now_ms, encoded, 2, &batch);
+    buf_release(&encoded[0]);
+    buf_release(&encoded[1]);
+    assert_true(store_request(w->store, change.request_id, &result));
+    w->index++;
+    feed(w->twin, w->index, &batch);
+    assert_int_equal(feed(w->store, w->index, &batch).index, w->index);
+    /* Every deploy makes a copy, which would take a fifth of a second with them. */
+    struct store *copy = store_copy(w->store);
+    assert_false(store_request(copy, change.request_id, &result));
+    store_free(copy);
 }
 
 /* --- batches ------------------------------------------------------------------------------- */
@@ -266,6 +284,41 @@ static void test_a_refused_change_leaves_the_others(void **state)
     free(results);
     for (size_t i = 0; i < 3; i++)
         buf_release(&encoded[i]);
+}
+
+/* Two deploys with @middle between them, as one batch. Returns the code of @middle. */
+static int deploy_around(struct store *store, int64_t index, struct change_stack_deploy *middle)
+{
+    struct change_stack_deploy one = {.name = "one"}, two = {.name = "two"};
+    void *bodies[] = {&one, middle, &two};
+    struct buf encoded[3] = {0};
+    cleanup_buf struct buf batch = BUF_INIT;
+    cleanup_free struct change_result *results = NULL;
+    size_t n;
+    for (size_t i = 0; i < 3; i++)
+        change_encode(&(struct change){.kind = CHANGE_STACK_DEPLOY, .body = bodies[i]},
+                      &encoded[i]);
+    batch_encode(1, encoded, 3, &batch);
+    for (size_t i = 0; i < 3; i++)
+        buf_release(&encoded[i]);
+    assert_int_equal(store_apply(store, index, batch.data, batch.len, &results, &n, NULL), 0);
+    assert_int_equal(results[0].err.code, 0);
+    assert_int_equal(results[2].err.code, 0);
+    return results[1].err.code;
+}
+
+static void test_a_change_that_is_refused_after_it_wrote_leaves_no_trace(void **state)
+{
+    struct world *w = *state;
+    init_cluster(w);
+    struct deploy_service services[] = {{.name = "good", .spec = {.image = "i"}}, {.name = "bad"}};
+    struct change_stack_deploy late = {.name = "app", .services = services, .services_n = 2};
+    struct change_stack_deploy at_once = {.name = "no name"};
+    w->index++;
+    assert_int_equal(deploy_around(w->store, w->index, &late), ERR_INVALID);
+    assert_int_equal(deploy_around(w->twin, w->index, &at_once), ERR_INVALID);
+    assert_int_equal(store_count(w->store, TABLE_STACK), 2);
+    assert_same_digest(w->store, w->twin);
 }
 
 /* --- events and watchers ------------------------------------------------------------------- */
@@ -412,6 +465,7 @@ int main(void)
         TEST(test_the_oldest_request_is_forgotten),
         TEST(test_a_damaged_batch_changes_nothing),
         TEST(test_a_refused_change_leaves_the_others),
+        TEST(test_a_change_that_is_refused_after_it_wrote_leaves_no_trace),
         TEST(test_events_are_kept_to_a_number),
         TEST(test_watchers_hear_what_changed),
         TEST(test_speed),
