@@ -3,7 +3,9 @@
  * Proposals: pending → (one batch a turn is one log entry) under way → done → answered.
  *
  * Every raft_apply() sends one message to each member, so what came in one turn of the loop travels
- * as one entry. Entries under way are bounded; what does not fit waits.
+ * as one entry. An entry costs every member a write, a transaction and messages, however little is
+ * in it. So when callers are many, the next entry is gathered until those under way are applied.
+ * Entries under way are bounded; what does not fit waits.
  */
 #include "cluster/consensus_internal.h"
 #include "cluster/entry.h"
@@ -16,8 +18,10 @@
 enum {
     ARRAY_HEAD_BYTES = 5, /* of msgpack, at most */
     BATCH_CHANGES_MAX = 512,
-    FLYING_CHANGES_MAX = 1024,  /* all that is committed is applied in one turn of the loop */
-    FLYING_BYTES_MAX = 8 << 20, /* entries under way */
+    BUSY_CHANGES = 2,             /* in one entry: more are likely to come */
+    GATHER_BYTES_MAX = 128 << 10, /* so much is not kept waiting for more */
+    FLYING_CHANGES_MAX = 1024,    /* all that is committed is applied in one turn of the loop */
+    FLYING_BYTES_MAX = 8 << 20,   /* entries under way */
 };
 
 static const size_t CHANGES_BYTES_MAX = BATCH_BYTES_MAX - BATCH_HEADER_BYTES - ARRAY_HEAD_BYTES;
@@ -173,10 +177,19 @@ static void propose_batch(struct consensus *c)
     }
 }
 
+/* Is it time for another entry? */
+static bool is_due(const struct consensus *c)
+{
+    if (!c->pending.first || c->flying_bytes >= FLYING_BYTES_MAX ||
+        c->flying_changes >= FLYING_CHANGES_MAX)
+        return false;
+    bool busy = c->batches && c->batches->changes >= BUSY_CHANGES; /* the newest */
+    return !busy || c->pending_bytes >= GATHER_BYTES_MAX;
+}
+
 void propose_flush(struct consensus *c)
 {
-    while (c->pending.first && c->flying_bytes < FLYING_BYTES_MAX &&
-           c->flying_changes < FLYING_CHANGES_MAX) {
+    while (is_due(c)) {
         if (!consensus_is_ready(c)) {
             propose_give_up(c, ERR_NOTLEADER);
             return;

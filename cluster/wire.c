@@ -2,6 +2,8 @@
 #include "cluster/wire.h"
 
 #include "base/base.h"
+#include "base/clock.h"
+#include "base/digest.h"
 
 /* FNV-1a (draft-eastlake-fnv) of each, added up. */
 int64_t wire_addresses_sum(char *const *addresses, size_t n)
@@ -34,6 +36,14 @@ int reply_get_err(const struct reply *reply, struct err *err)
     int code = err_from_wire(known ? (long)reply->code : 0);
     const char *message = str_or_empty(reply->message);
     return err_set(err, code, "%s", *message ? message : err_text(code));
+}
+
+void wire_new_request_id(unsigned char ret_id[16])
+{
+    uint64_t now_ms = (uint64_t)clock_wall_ms();
+    for (int i = 0; i < 4; i++)
+        ret_id[i] = (unsigned char)(now_ms >> 8 * (3 - i));
+    random_bytes(ret_id + 4, 12);
 }
 
 size_t wire_put_frame(const struct record_type *type, const void *record, struct buf *out)

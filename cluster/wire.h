@@ -52,6 +52,10 @@ struct reply {
     int64_t size; /* of the whole body, when this is a part of it */
 } RECORD(reply);
 
+/* Draw the id of a request: 4 bytes of the time and 12 random ones. Ids of the same moment lie
+ * together in each member's index of them, so a batch of changes touches few of its pages. */
+void wire_new_request_id(unsigned char ret_id[16]);
+
 /* Append @record as one frame of the local socket. Returns the length of the message in it, which
  * may be more than WIRE_MESSAGE_MAX. */
 size_t wire_put_frame(const struct record_type *type, const void *record, struct buf *out);

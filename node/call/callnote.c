@@ -8,13 +8,22 @@
 #include "node/base/daemon.h"
 #include "node/call/call.h"
 
+/* An id may begin with the time, and one that a user chose may end in zeros. */
+static uint32_t number_of(const struct bytes *id)
+{
+    uint32_t first, last;
+    memcpy(&first, id->data, sizeof(first));
+    memcpy(&last, id->data + id->len - sizeof(last), sizeof(last));
+    return first + last;
+}
+
 void callnote_begin(struct api_call *c, const struct call *call)
 {
     c->begun_ms = clock_boot_ms();
     if (c->from && call->number)
         c->number = (uint32_t)call->number;
     else if (call->request_id.len >= sizeof(c->number))
-        memcpy(&c->number, call->request_id.data, sizeof(c->number));
+        c->number = number_of(&call->request_id);
     else
         random_bytes(&c->number, sizeof(c->number));
 }

@@ -13,7 +13,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
@@ -383,7 +382,7 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
     if (request_id)
         memcpy(q->change.request_id, request_id, REQUEST_ID_BYTES);
     else
-        random_bytes(q->change.request_id, REQUEST_ID_BYTES);
+        wire_new_request_id(q->change.request_id);
     q->change.begin = begin > 0 ? begin : store_index(p->daemon->store);
     q->change.body = mem_alloc(1, type->size);
     record_copy(type, body, q->change.body);

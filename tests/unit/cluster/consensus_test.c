@@ -145,12 +145,17 @@ static void test_leadership_is_handed_over(void **state)
 static void test_a_cut_leader_steps_down_and_its_proposal_is_unknown(void **state)
 {
     struct world *w = *state;
-    struct outcome o;
+    struct outcome o, beside, next;
     world_form(w);
     w->members[1].cut = true;
+    int64_t last = consensus_last_index(w->members[1].consensus);
     member_propose(&w->members[1], &o);
-    WORLD_UNTIL(w, o.done);
+    member_propose(&w->members[1], &beside);
+    WORLD_UNTIL(w, consensus_last_index(w->members[1].consensus) > last);
+    member_propose(&w->members[1], &next);
+    WORLD_UNTIL(w, o.done && beside.done && next.done);
     assert_int_equal(o.code, ERR_UNKNOWN);
+    assert_int_equal(next.code, ERR_NOTLEADER); /* it waited for the entry of those two */
     WORLD_UNTIL(w, w->members[2].ready || w->members[3].ready);
     assert_false(w->members[1].ready);
     w->members[1].cut = false;

@@ -6,6 +6,8 @@
 #include "node/member/parts.h"
 #include "node/member/propose.c" /* NOLINT(bugprone-suspicious-include) */
 
+#include "base/digest.h"
+
 static int64_t boot_ms;
 static int64_t leader_id; /* we are member 1 */
 static bool ready;
