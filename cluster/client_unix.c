@@ -17,7 +17,8 @@ struct client_unix {
 };
 
 enum {
-    RETRY_MS = 10, /* while the daemon's backlog is full */
+    RETRY_MS = 10,          /* while the daemon's backlog is full */
+    FIRST_READ_BYTES = 500, /* most answers */
     READ_BYTES = 64 << 10,
 };
 
@@ -110,18 +111,17 @@ static int receive_frame(int fd, int64_t deadline_ms, struct buf *ret)
                 return 0;
             }
         }
-        char *to = buf_reserve(&in, READ_BYTES);
-        ssize_t n = recv(fd, to, READ_BYTES, 0);
-        if (n > 0) {
+        /* An answer is seldom there at once: wait first. */
+        if (client_wait(fd, POLLIN, deadline_ms) < 0)
+            return -ETIMEDOUT;
+        size_t most = in.len == 0 ? FIRST_READ_BYTES : READ_BYTES;
+        ssize_t n = recv(fd, buf_reserve(&in, most), most, 0);
+        if (n > 0)
             in.len += (size_t)n;
-        } else if (n == 0) {
+        else if (n == 0)
             return -EPIPE;
-        } else if (errno == EAGAIN) {
-            if (client_wait(fd, POLLIN, deadline_ms) < 0)
-                return -ETIMEDOUT;
-        } else if (errno != EINTR) {
+        else if (errno != EAGAIN && errno != EINTR)
             return -errno;
-        }
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/digest.h"
 
 #include <endian.h>
+#include <pthread.h>
 
 enum {
     ENTRY_MAGIC = 0x31454857,    /* "WHE1" */
@@ -38,20 +39,35 @@ static uint64_t get_u64(const unsigned char *p)
     return le64toh(v);
 }
 
-/* CRC-32 (ISO 3309, the one of zip and Ethernet), four bits at a time. */
+/* CRC-32 (ISO 3309, the one of zip and Ethernet), four bytes at a time: Kounavis and Berry, "A
+ * Systematic Approach to Building High Performance Software-based CRC Generators" (2005).
+ * crc_tables[k][b] is the remainder of byte b followed by k zero bytes. */
+static uint32_t crc_tables[4][256];
+
+static void make_crc_tables(void)
+{
+    for (uint32_t byte = 0; byte < 256; byte++) {
+        uint32_t crc = byte;
+        for (size_t k = 0; k < ARRAY_SIZE(crc_tables); k++) {
+            for (int bit = 0; bit < 8; bit++)
+                crc = crc & 1 ? crc >> 1 ^ 0xedb88320 : crc >> 1;
+            crc_tables[k][byte] = crc;
+        }
+    }
+}
+
 static uint32_t crc32_of(const unsigned char *p, size_t len)
 {
-    static const uint32_t table[16] = {
-        0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4,
-        0x4db26158, 0x5005713c, 0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c,
-        0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c,
-    };
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, make_crc_tables);
     uint32_t crc = 0xffffffff;
-    for (size_t i = 0; i < len; i++) {
-        crc ^= p[i];
-        crc = (crc >> 4) ^ table[crc & 15];
-        crc = (crc >> 4) ^ table[crc & 15];
+    for (; len >= 4; p += 4, len -= 4) {
+        crc ^= get_u32(p);
+        crc = crc_tables[3][crc & 255] ^ crc_tables[2][crc >> 8 & 255] ^
+              crc_tables[1][crc >> 16 & 255] ^ crc_tables[0][crc >> 24];
     }
+    for (; len > 0; p++, len--)
+        crc = crc >> 8 ^ crc_tables[0][(crc ^ *p) & 255];
     return ~crc;
 }
 

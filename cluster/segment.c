@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 
 enum {
     FORMAT = 1,
@@ -52,10 +53,8 @@ static uint64_t get_le(const unsigned char *p, int bytes)
 
 static bool is_zero(const unsigned char *p, size_t from, size_t to)
 {
-    while (from < to)
-        if (p[from++] != 0)
-            return false;
-    return true;
+    /* Each byte against the next: a spare segment is a megabyte of zeros. */
+    return from >= to || (p[from] == 0 && memcmp(p + from, p + from + 1, to - from - 1) == 0);
 }
 
 /* True when one of the sectors that hold the bytes @from to @to has nothing from @from on: it is as
