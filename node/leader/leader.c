@@ -21,6 +21,9 @@ struct leader {
     bool dirty;         /* something changed since the last round */
     size_t outstanding; /* steps of the last round that are not applied yet */
     bool refused;       /* one of them was refused */
+    bool urgent;        /* … and not only services */
+    int64_t dirty_ms;   /* since when */
+    int64_t rest_ms;    /* until then a change of services alone starts no round */
     int64_t refusals;   /* rounds in a row with a refusal and no other change: each waits longer */
 };
 
@@ -28,6 +31,8 @@ enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
                1U << TABLE_VOLUME | 1U << TABLE_JOB_RUN,
     SETTLE_MS = 5,
+    SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
+    REST_MS = 100,       /* after a round that changed services gave nothing to do */
     RETRY_MS = 500,
     RETRY_DOUBLINGS_MAX = 5, /* 16 s */
     WAKE_MIN_MS = 20,
@@ -85,6 +90,26 @@ static void ask_again(struct leader *l, int64_t in_ms)
     uv_timer_start(&l->timer, on_timer, in_ms > 0 ? (uint64_t)in_ms : 0, 0);
 }
 
+/* When the changes have settled. */
+static void ask_soon(struct leader *l)
+{
+    int64_t now = clock_boot_ms(), at = now + SETTLE_MS;
+    if (!l->urgent && at < l->rest_ms)
+        at = l->rest_ms;
+    if (at > l->dirty_ms + SETTLE_MAX_MS)
+        at = l->dirty_ms + SETTLE_MAX_MS;
+    ask_again(l, at - now);
+}
+
+static void mark_dirty(struct leader *l, bool urgent)
+{
+    if (!l->dirty)
+        l->dirty_ms = clock_boot_ms();
+    l->dirty = true;
+    l->urgent |= urgent;
+    l->refusals = 0;
+}
+
 static void on_step(void *arg, const struct change_result *result)
 {
     struct leader *l = arg;
@@ -99,7 +124,8 @@ static void on_step(void *arg, const struct change_result *result)
     if (l->outstanding > 0 || !l->ready)
         return;
     if (l->dirty) {
-        ask_again(l, SETTLE_MS);
+        l->dirty_ms = clock_boot_ms(); /* what the steps bring about gets its time too */
+        ask_soon(l);
     } else if (l->refused) {
         ask_again(l, RETRY_MS << l->refusals);
         l->refusals += l->refusals < RETRY_DOUBLINGS_MAX;
@@ -120,7 +146,8 @@ static void on_timer(uv_timer_t *timer)
     struct leader *l = timer->data;
     if (!l->ready || l->outstanding > 0)
         return; /* on_step() asks again */
-    l->dirty = false;
+    bool for_services = l->dirty && !l->urgent;
+    l->dirty = l->urgent = false;
     l->refused = false;
     struct view view;
     struct plan plan = {0};
@@ -131,6 +158,7 @@ static void on_timer(uv_timer_t *timer)
     scheduler_plan(&view, &plan);
     for (size_t i = 0; i < plan.steps_n; i++)
         propose_step(l, &plan.steps[i]);
+    l->rest_ms = for_services && plan.steps_n == 0 ? clock_boot_ms() + REST_MS : 0;
     if (plan.steps_n == 0 && plan.wake_ms > 0)
         ask_again(l, plan.wake_ms - now > WAKE_MIN_MS ? plan.wake_ms - now : WAKE_MIN_MS);
     plan_release(&plan);
@@ -166,8 +194,7 @@ void leader_on_leader(struct leader *l, bool ready)
     if (ready && !l->ready)
         outages_forget(l->outages);
     l->ready = ready;
-    l->dirty = true; /* steps of an earlier term may still be out: then on_step() asks again */
-    l->refusals = 0;
+    mark_dirty(l, true); /* steps of an earlier term may still be out: then on_step() asks again */
     if (ready)
         ask_again(l, 0);
     else
@@ -178,8 +205,7 @@ void leader_on_change(struct leader *l, unsigned tables)
 {
     if (!(tables & RELEVANT))
         return;
-    l->dirty = true;
-    l->refusals = 0;
+    mark_dirty(l, (tables & RELEVANT) != 1U << TABLE_SERVICE);
     if (l->ready && l->outstanding == 0)
-        ask_again(l, SETTLE_MS);
+        ask_soon(l);
 }

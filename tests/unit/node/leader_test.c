@@ -182,6 +182,36 @@ static void steps_of_an_earlier_term_do_not_stop_it(void **state)
     assert_true(due_in() >= 0);
 }
 
+static void changes_that_keep_coming_do_not_put_a_round_off_for_ever(void **state)
+{
+    (void)state;
+    leader_on_leader(l, true);
+    round_of();
+    deploy_web(1);
+    l->dirty_ms -= SETTLE_MAX_MS;
+    deploy_web(2);
+    assert_int_equal(due_in(), 0);
+}
+
+static void it_rests_after_services_changed_in_vain_but_not_from_other_changes(void **state)
+{
+    (void)state;
+    leader_on_leader(l, true);
+    round_of();
+    leader_on_change(l, 1U << TABLE_SERVICE);
+    round_of();
+    assert_true(l->rest_ms > 0);
+    l->rest_ms += 3600000; /* however slow this machine is */
+    leader_on_change(l, 1U << TABLE_SERVICE);
+    l->dirty_ms += 3600000;
+    leader_on_change(l, 1U << TABLE_SERVICE);
+    assert_true(due_in() > SETTLE_MS);
+    leader_on_change(l, 1U << TABLE_TASK);
+    assert_in_range(due_in(), 0, SETTLE_MS);
+    round_of();
+    assert_int_equal(l->rest_ms, 0);
+}
+
 static void a_follower_does_nothing(void **state)
 {
     (void)state;
@@ -201,6 +231,8 @@ int main(void)
         TEST(a_change_meanwhile_is_seen_afterwards),
         TEST(refusals_are_tried_again_later_and_later),
         TEST(steps_of_an_earlier_term_do_not_stop_it),
+        TEST(changes_that_keep_coming_do_not_put_a_round_off_for_ever),
+        TEST(it_rests_after_services_changed_in_vain_but_not_from_other_changes),
         TEST(a_follower_does_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
