@@ -48,6 +48,7 @@ struct pins {
     struct lookup **lookups;
     size_t lookups_n;
     struct lookup **of_service; /* by place in the request; NULL: nothing is asked */
+    char *only_arch;            /* see find_only_arch() */
     char **warnings;
     size_t warnings_n;
     uv_timer_t timer;
@@ -185,6 +186,7 @@ static void on_closed(uv_handle_t *handle)
     free(p->warnings);
     free(p->lookups);
     free(p->of_service);
+    free(p->only_arch);
     free(p);
 }
 
@@ -336,29 +338,32 @@ static void on_timer(uv_timer_t *timer)
 
 /* --- the beginning ---------------------------------------------------------------------------- */
 
-/* The members' own is of their architecture, and no other is wanted. */
-static bool members_will_do(struct daemon *d, const struct spec *spec)
+/* The architecture of all members, as a new string; NULL when they differ. */
+static char *find_only_arch(struct daemon *d)
 {
-    struct node self;
+    cleanup_of(node) struct node self = {0};
     struct node *nodes;
     size_t n;
     if (store_get(d->store, TABLE_NODE, d->id, &self) < 0)
-        return false;
-    const char *arch = str_or_empty(self.arch);
-    const char *platform = str_or_empty(spec->platform);
+        return NULL;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    bool will = pin_arch_is_one(nodes, n, arch) &&
-                (!*platform || (str_starts(platform, "linux/") &&
-                                strcmp(platform + strlen("linux/"), arch) == 0));
+    bool one = pin_arch_is_one(nodes, n, str_or_empty(self.arch));
     record_free_list(&node_type, nodes, n);
-    record_release(&node_type, &self);
-    return will;
+    return one ? str_copy(str_or_empty(self.arch)) : NULL;
+}
+
+/* The members' own is of their architecture, and no other is wanted. */
+static bool members_will_do(const struct pins *p, const struct spec *spec)
+{
+    const char *platform = str_or_empty(spec->platform);
+    return p->only_arch && (!*platform || (str_starts(platform, "linux/") &&
+                                           strcmp(platform + strlen("linux/"), p->only_arch) == 0));
 }
 
 static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way way, bool may_ask)
 {
     struct daemon *d = p->daemon;
-    bool members = members_will_do(d, spec);
+    bool members = members_will_do(p, spec);
     for (size_t i = 0; i < p->lookups_n; i++) {
         struct lookup *l = p->lookups[i];
         if (str_equal(l->image, spec->image) && l->way == way && l->members == members)
@@ -422,7 +427,7 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     /* A name with a digest needs no registry, unless it matters which members can run it. */
     if (way == PIN_STAYS && !digest && d->runtime && strchr(str_or_empty(spec->image), '@') &&
         spec->pull_policy != PULL_NEVER &&
-        !(known && str_equal(deployed.spec.image, spec->image)) && !members_will_do(d, spec))
+        !(known && str_equal(deployed.spec.image, spec->image)) && !members_will_do(p, spec))
         p->of_service[i] = ask(p, spec, way, may_ask);
     if (known)
         record_release(&service_type, &deployed);
@@ -445,6 +450,7 @@ void pins_resolve(struct daemon *d, struct deploy_request *deploy, bool may_ask,
     struct err none = {0};
     *p = (struct pins){.daemon = d, .deploy = deploy, .cb = cb, .arg = arg};
     p->of_service = mem_alloc(deploy->services_n, sizeof(struct lookup *));
+    p->only_arch = find_only_arch(d);
     uv_timer_init(&d->loop, &p->timer);
     p->timer.data = p;
     for (size_t i = 0; i < deploy->services_n; i++)

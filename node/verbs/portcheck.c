@@ -112,8 +112,8 @@ static bool is_published(const struct service *services, size_t n, const char *s
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < services[i].spec.ports_n; k++) {
             const struct port_spec *p = &services[i].spec.ports[k];
-            if (str_equal(services[i].stack, stack) && p->published == port->published &&
-                p->protocol == port->protocol && p->mode == port->mode &&
+            if (p->published == port->published && p->protocol == port->protocol &&
+                p->mode == port->mode && str_equal(services[i].stack, stack) &&
                 str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip)))
                 return true;
         }
