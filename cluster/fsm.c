@@ -12,10 +12,11 @@
 #include "base/base.h"
 
 /* A snapshot is due after so many changes, however few entries they came in: to apply them takes a
- * start about a second. */
+ * start a third of a second. */
 enum {
     SNAPSHOT_CHANGES = 32768,
     SNAPSHOT_ENTRIES = 8192, /* at the latest, when the configuration says nothing else */
+    BUSY_ENTRY_BYTES = 1024,
 };
 
 void fsm_count_changes(struct consensus *c, size_t n)
@@ -52,6 +53,9 @@ static int apply_entry(struct consensus *c, raft_index index, const struct raft_
     release_applied(c);
     if ((int64_t)index <= store_index(c->config.store))
         return 0;
+    /* Else the heap grows and shrinks with each such entry, and the kernel clears its pages. */
+    if (buf->len >= BUSY_ENTRY_BYTES)
+        mem_reuse();
     const void *payload;
     size_t len;
     cleanup_free char *copy = NULL;

@@ -167,8 +167,8 @@ static void row_text(const struct table_info *info, enum row_statement statement
         break;
     case ROW_LIST_MENTION:
         buf_printf(out,
-                   "SELECT record FROM %s WHERE id IN "
-                   "(SELECT id FROM temp.mention WHERE word = ?1) ORDER BY id",
+                   "SELECT record FROM temp.mention m CROSS JOIN %s r ON r.id = m.id "
+                   "WHERE m.word = ?1 ORDER BY m.id",
                    name);
         break;
     case ROW_MAX:
