@@ -19,6 +19,10 @@
 
 #include <stdarg.h>
 
+enum {
+    LARGE_CHANGE_BYTES = 16 << 10, /* to try it twice would cost more than a savepoint */
+};
+
 /* --- what handlers use --------------------------------------------------------------------- */
 
 int64_t apply_next_id(struct apply *apply)
@@ -220,8 +224,7 @@ int store_apply(struct store *store, int64_t index, const void *batch, size_t le
     store->meta.index = index;
     if (now_ms > store->meta.time_ms)
         store->meta.time_ms = now_ms;
-    /* The first savepoint costs little, and a large deploy that is refused is not tried twice. */
-    struct pass pass = {.store = store, .savepoints = n == 1};
+    struct pass pass = {.store = store, .savepoints = n == 1 && len >= LARGE_CHANGE_BYTES};
     if (!apply_all(&pass, changes, n, results)) {
         pass = (struct pass){.store = store, .savepoints = true};
         check(apply_all(&pass, changes, n, results));
