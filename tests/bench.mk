@@ -4,6 +4,8 @@
 #   make bench-apply         how long each kind of change holds up a member, in a small state and a large one
 #   sudo make bench-swarm    the same, and the same work on a Docker Swarm (installs docker.io)
 #   sudo make bench-state    the replicated state against etcd (installs etcd-server)
+#   sudo make bench-write    one change beside bare hops and syncs, and 64 callers
+#   sudo make bench-memory   private memory for each service, task and member
 #   sudo make bench-members  what a member costs where there are twenty
 #   sudo make bench-peers    an image from a registry, and from other members
 #   sudo make bench-runtime  one machine's runtime beside containerd, dockerd and podman (installs them)
@@ -96,6 +98,16 @@ bench-state: deps
 	  DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends etcd-server; }
 	$(MAKE) all $(O)/tests/bench/probe $(O)/tests/bench/load
 	tests/bench/state.sh
+
+.PHONY: bench-write bench-memory
+bench-write: deps
+	$(MAKE) all $(addprefix $(O)/tests/bench/,probe load floor_bench)
+	tests/bench/write.sh
+
+bench-memory: deps
+	$(MAKE) all $(O)/tests/bench/memory_bench
+	$(O)/tests/bench/memory_bench
+	tests/bench/memory.sh
 
 # The network between containers.
 bench-network: deps-test
