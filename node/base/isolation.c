@@ -24,7 +24,7 @@ static char *find_rule(struct store *store, const struct caller *caller, const c
 
 static const char *refused_key(const struct deploy_request *request, const struct spec *spec)
 {
-    for (size_t i = 0; i < request->services_n; i++)
+    for (size_t i = 0; spec->network_of && i < request->services_n; i++)
         if (str_equal(request->services[i].name, spec->network_of) &&
             options_have_vm(&request->services[i].spec.options))
             return "network_mode";
