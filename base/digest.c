@@ -5,15 +5,27 @@
 
 #include <errno.h>
 #include <openssl/evp.h>
+#include <pthread.h>
 #include <sys/random.h>
 #include <unistd.h>
 
 /* struct digest is OpenSSL's context under our name. */
 
+static EVP_MD *sha256;
+
+/* Given EVP_sha256(), OpenSSL looks the algorithm up each time: that takes longer than a short
+ * digest. */
+static void find_sha256(void)
+{
+    sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+}
+
 struct digest *digest_new(void)
 {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, find_sha256);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    check(ctx && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1);
+    check(ctx && sha256 && EVP_DigestInit_ex(ctx, sha256, NULL) == 1);
     return (struct digest *)ctx;
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 enum {
+    CACHED_BYTES = 1024,
     LARGE_BYTES = 64 << 10,
     REUSE_BYTES = 1 << 20,       /* mem_reuse(): larger blocks still come from the kernel */
     REUSE_KEEP_BYTES = 16 << 20, /* … and so much may be free at the end of the heap */
@@ -54,6 +55,16 @@ int steal_fd(int *fd)
 
 void *mem_alloc(size_t n, size_t size)
 {
+    /* glibc's calloc() takes the heap's lock and passes by the thread's cache of small blocks. The
+     * compiler would make a calloc() of malloc() and memset(). */
+    size_t bytes;
+    if (!__builtin_mul_overflow(n, size, &bytes) && bytes > 0 && bytes <= CACHED_BYTES) {
+        void *small = malloc(bytes);
+        if (!small)
+            out_of_memory();
+        explicit_bzero(small, bytes);
+        return small;
+    }
     void *p = calloc(n ? n : 1, size ? size : 1);
     if (!p)
         out_of_memory();
