@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "cluster/identity.h"
 
 #include <errno.h>
@@ -207,7 +206,7 @@ int client_call(struct client *client, const char *verb, const struct record_typ
                 int64_t timeout_ms, struct err *err)
 {
     struct client_request as = {.begin = client->index};
-    random_bytes(as.id, sizeof(as.id));
+    wire_new_request_id(as.id);
     return client_call_as(client, &as, verb, request_type, request, answer_type, ret_reply,
                           timeout_ms, err);
 }

@@ -29,7 +29,7 @@
  * Reads are confirmed without a write: see consensus_read(). While nothing changes, raft's own
  * heartbeats stop: see consensus_rest().
  *
- * Proposals are collected and appended once per loop turn as one batch of at most BATCH_BYTES_MAX.
+ * Proposals are collected for a loop turn, longer under load, in batches of up to BATCH_BYTES_MAX.
  * The file DIR/progress (synced, never ahead of the log on disk) keeps the index known to be
  * committed, so that a member that starts without a quorum applies its log up to there;
  * DIR/acknowledged what this member promised (acknowledged.h).

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "cli/call/cli.h"
 #include "cluster/client.h"
 
@@ -117,7 +116,7 @@ int retry_call(struct cli *cli, const char *verb, const struct record_type *requ
 {
     struct attempt a = {.kind = retry_kind_of(verb)};
     int64_t deadline_ms = clock_boot_ms() + timeout_ms;
-    random_bytes(a.as.id, sizeof(a.as.id));
+    wire_new_request_id(a.as.id);
     for (int try = 0;; try++) {
         int64_t left_ms = deadline_ms - clock_boot_ms();
         struct err why = {0};
