@@ -21,6 +21,9 @@ enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_NETWORK | 1U << TABLE_NODE | 1U << TABLE_TASK |
                1U << TABLE_SERVICE,
     GATHER_MS = 5,
+    BURST_MAX = 20,   /* changes of services alone that get a job at once, */
+    BURST_MS = 2000,  /* within this time; */
+    PUT_OFF_MS = 200, /* further ones share one so much later */
     RETRY_MS = 1000,
     MEND_MS = 10000,
     HEARD_MS = 100, /* after a change by others: they come in numbers */
@@ -40,6 +43,9 @@ struct netsync {
     bool stopping;
     bool running;
     bool dirty;
+    bool put_off;      /* a change of services waits for the next job */
+    uint64_t burst_at; /* since when changes of services alone are counted */
+    unsigned burst;
     bool disturbed;                /* others changed something since the last job began */
     int64_t generation;            /* asked for */
     struct network_memory *memory; /* of the job that runs */
@@ -116,6 +122,7 @@ static void done(void *arg)
                                  true);
         uint64_t next = n->dirty             ? GATHER_MS
                         : n->disturbed       ? HEARD_MS
+                        : n->put_off         ? PUT_OFF_MS
                         : job->err.code != 0 ? RETRY_MS
                                              : MEND_MS;
         uv_timer_start(&n->timer, on_timer, next, 0);
@@ -131,7 +138,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     if (!reconcile_has_read(n->daemon->task->reconcile))
         return; /* containers that run on must not be cut off: it will request when it knows them */
-    n->dirty = n->disturbed = false;
+    n->dirty = n->disturbed = n->put_off = false;
     struct net_job *job = mem_alloc(1, sizeof(*job));
     *job = (struct net_job){.netsync = n, .generation = n->generation};
     if (!netstate_init(&job->net, n->daemon, n->paths)) {
@@ -206,10 +213,29 @@ void netsync_free(struct netsync *n)
     free(n);
 }
 
+/* Count a change of services. Most leave the network as it is, and a job costs as much as a hundred
+ * of them. */
+static bool is_burst(struct netsync *n)
+{
+    uint64_t now = uv_now(&n->daemon->loop);
+    if (now - n->burst_at > BURST_MS) {
+        n->burst_at = now;
+        n->burst = 0;
+    }
+    return ++n->burst > BURST_MAX;
+}
+
 void netsync_on_change(struct netsync *n, unsigned tables)
 {
-    if (tables & RELEVANT)
+    if (!(tables & RELEVANT))
+        return;
+    if ((tables & RELEVANT) != 1U << TABLE_SERVICE || !is_burst(n)) {
         netsync_request(n);
+        return;
+    }
+    n->put_off = true;
+    if (!n->running && !n->stopping && uv_timer_get_due_in(&n->timer) > PUT_OFF_MS)
+        uv_timer_start(&n->timer, on_timer, PUT_OFF_MS, 0);
 }
 
 int64_t netsync_request(struct netsync *n)
