@@ -3,6 +3,10 @@
 
 #include "base/base.h"
 
+enum {
+    SHORTLIST_MAX = 128, /* a longer one saves little over a heap of all */
+};
+
 /* True when @a is a better place than @b. A total order: no two nodes have one id. */
 static bool better(const struct node_ledger *a, const struct node_ledger *b)
 {
@@ -25,14 +29,14 @@ static bool stays_on(const struct node_ledger *from, const struct node_ledger *p
     return from->lasting <= page->lasting && (!from->failing || page->failing);
 }
 
-/* Move the page at @at down until none below it is better. */
-static void sift_down(struct placement *placement, size_t at)
+/* Move the page at @at down until none below it is better or, with @worst_on_top, worse. */
+static void sift_down(struct placement *placement, size_t at, bool worst_on_top)
 {
     struct node_ledger **heap = placement->heap;
     for (;;) {
         size_t best = at;
         for (size_t child = 2 * at + 1; child <= 2 * at + 2 && child < placement->heap_n; child++)
-            if (better(heap[child], heap[best]))
+            if (better(heap[child], heap[best]) != worst_on_top)
                 best = child;
         if (best == at)
             return;
@@ -44,38 +48,64 @@ static void sift_down(struct placement *placement, size_t at)
 }
 
 /* Put the heap right after any page changed. */
-static void heap_mend(struct placement *placement)
+static void heap_mend(struct placement *placement, bool worst_on_top)
 {
     for (size_t i = placement->heap_n / 2; i-- > 0;)
-        sift_down(placement, i);
+        sift_down(placement, i, worst_on_top);
+}
+
+/* Make the heap of the best @most nodes that fit. Once it has so many, a node is asked only if it
+ * is better than the worst of them. */
+static void filter_best(struct placement *placement, size_t most)
+{
+    struct ledger *ledger = &placement->planner->ledger;
+    struct node_ledger *page = ledger->nodes, *end = page + ledger->n;
+    struct node_ledger **heap = mem_resize(placement->heap, most, sizeof(*heap));
+    memset(placement->refused, 0, sizeof(placement->refused));
+    placement->heap = heap;
+    placement->heap_n = 0;
+    for (; page < end && placement->heap_n < most; page++) {
+        enum refusal refusal = filter_node(&placement->demand, page);
+        if (refusal == REFUSED_MAX)
+            heap[placement->heap_n++] = page;
+        else
+            placement->refused[refusal]++;
+    }
+    placement->shortlist = page < end;
+    placement->takes_left = most;
+    if (placement->shortlist)
+        heap_mend(placement, true);
+    for (; page < end; page++) {
+        if (!better(page, heap[0]) || filter_node(&placement->demand, page) != REFUSED_MAX)
+            continue;
+        heap[0] = page;
+        sift_down(placement, 0, true);
+    }
+    heap_mend(placement, false);
 }
 
 /* Ask every node. */
 static void filter_all(struct placement *placement)
 {
-    struct ledger *ledger = &placement->planner->ledger;
-    memset(placement->refused, 0, sizeof(placement->refused));
-    placement->heap_n = 0;
-    for (size_t i = 0; i < ledger->n; i++) {
-        enum refusal refusal = filter_node(&placement->demand, &ledger->nodes[i]);
-        if (refusal == REFUSED_MAX)
-            placement->heap[placement->heap_n++] = &ledger->nodes[i];
-        else
-            placement->refused[refusal]++;
-    }
-    heap_mend(placement);
+    filter_best(placement, placement->planner->ledger.n);
 }
 
-/* Filter the nodes unless that is done. */
-static void prepare(struct placement *placement)
+/* See that the heap has the best node for one more replica or, with @all, every node that fits. */
+static void prepare(struct placement *placement, bool all)
 {
-    if (placement->filtered)
-        return;
     struct planner *planner = placement->planner;
+    const struct spec *spec = placement->demand.spec;
+    if (placement->filtered) {
+        if (placement->shortlist && (all || placement->takes_left == 0))
+            filter_all(placement);
+        return;
+    }
     ledger_focus(&planner->ledger, &planner->lookup, placement->service);
-    placement->heap = mem_alloc(planner->ledger.n, sizeof(struct node_ledger *));
-    filter_all(placement);
-    spread_init(&placement->spread, &planner->ledger, &placement->service->service->spec);
+    spread_init(&placement->spread, &planner->ledger, spec);
+    if (all || spec->replicas < 1 || spec->replicas > SHORTLIST_MAX)
+        filter_all(placement);
+    else
+        filter_best(placement, (size_t)spec->replicas);
     placement->filtered = true;
 }
 
@@ -162,12 +192,13 @@ static void settle_home(struct placement *placement, const struct node_ledger *p
 
 bool placement_take(struct placement *placement, int64_t *ret_node_id)
 {
-    prepare(placement);
+    prepare(placement, false);
     if (placement->spread.levels > 0)
         return take_spread(placement, NULL, false, false, ret_node_id);
     if (placement->heap_n == 0)
         return false;
     struct node_ledger *page = placement->heap[0];
+    placement->takes_left -= placement->shortlist;
     ledger_take(page, placement->demand.spec);
     *ret_node_id = page->node->id;
     if (placement->demand.homeless) {
@@ -179,7 +210,7 @@ bool placement_take(struct placement *placement, int64_t *ret_node_id)
         placement->refused[refusal]++;
         placement->heap[0] = placement->heap[--placement->heap_n];
     }
-    sift_down(placement, 0);
+    sift_down(placement, 0, false);
     return true;
 }
 
@@ -199,7 +230,7 @@ static void take_page(struct placement *placement, struct node_ledger *page)
         placement->heap[i] = placement->heap[--placement->heap_n];
         break;
     }
-    heap_mend(placement);
+    heap_mend(placement, false);
 }
 
 static struct node_ledger *best_besides(const struct placement *placement,
@@ -217,7 +248,7 @@ bool placement_take_after(struct placement *placement, int64_t from_id, bool hol
 {
     size_t place;
     struct planner *planner = placement->planner;
-    prepare(placement);
+    prepare(placement, true);
     if (!lookup_node(&planner->lookup, from_id, &place))
         return placement_take(placement, ret_node_id);
     struct node_ledger *from = &planner->ledger.nodes[place];
@@ -259,7 +290,7 @@ bool placement_take_on(struct placement *placement, int64_t node_id, int64_t ref
 bool placement_after(struct placement *placement, const struct task *task,
                      int64_t refused[REFUSED_MAX])
 {
-    prepare(placement);
+    prepare(placement, true);
     if (placement->spread.levels > 0 ? find_spread(placement, NULL, false, false) != NULL
                                      : placement->heap_n > 0)
         return true;

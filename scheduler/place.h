@@ -8,6 +8,9 @@
  * comes before all of these. Each placement changes only the page of the node it took, so the heap
  * is put right by moving that one down or out.
  *
+ * For k replicas a shortlist of the best k nodes is enough: until the last replica one of them is
+ * still as it was, and so better than every node that was left out.
+ *
  *     placement_init → placement_take* → placement_release
  */
 #ifndef WHERRY_SCHEDULER_PLACE_H
@@ -24,6 +27,8 @@ struct placement {
     bool filtered;             /* what follows is set: it is made when first asked for */
     struct node_ledger **heap; /* pages of the nodes that fit */
     size_t heap_n;
+    bool shortlist;       /* the heap has only the best of them, and refused is not complete */
+    size_t takes_left;    /* … which is right for so many more replicas */
     struct spread spread; /* when labels are to be spread over, every node is looked at instead */
     int64_t refused[REFUSED_MAX];
 };
