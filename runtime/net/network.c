@@ -34,6 +34,7 @@ struct network_memory {
     struct ruleset_memory rules;
     struct ruleset_result last;
     uint32_t mtu;
+    bool unpruned;              /* connections that were to be forgotten could not be */
     bool looked;                /* at rules of others … */
     uint32_t looked_generation; /* … when this was the last change to any … */
     bool looked_six;            /* … and there were networks of IPv6, or not */
@@ -303,12 +304,15 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     return 0;
 }
 
-/* Connections of backends that are gone can only be there when something was taken away. */
+/* Connections of backends that are gone can only be there when something was taken away. To look
+ * costs more than all else here: the kernel walks its whole table, however empty. */
 static int prune_connections(struct apply *apply, struct err *err)
 {
-    if (!apply->memory->last.changed && !apply->lost)
+    struct network_memory *memory = apply->memory;
+    if (!memory->last.lost && !apply->lost && !memory->unpruned)
         return 0;
     int rc = conntrack_prune(apply->filter, &apply->plan, err);
+    memory->unpruned = rc < 0;
     return rc < 0 ? err_wrap(err, "connections of removed backends") : 0;
 }
 

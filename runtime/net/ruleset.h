@@ -48,6 +48,7 @@ struct ruleset_memory {
 /* How ruleset_sync went. */
 struct ruleset_result {
     bool changed;
+    bool lost;    /* a backend or an address that was there may be gone */
     size_t bytes; /* of the last update that told the difference only; 0: none */
 };
 

@@ -43,7 +43,7 @@ static bool found_is(const struct nft_found *found, const struct nft_batch *b)
 static int update(struct netlink *nl, struct ruleset_memory *memory, struct nft_batch *b,
                   struct ruleset_result *ret, struct err *err)
 {
-    int rc = nft_update(nl, &memory->last, b, &ret->bytes, err);
+    int rc = nft_update(nl, &memory->last, b, &ret->bytes, &ret->lost, err);
     if (rc < 0)
         return rc;
     uint32_t generation;
@@ -67,7 +67,7 @@ static int replace(struct netlink *nl, struct ruleset_memory *memory, struct nft
         rc = nft_probe(nl, b, &found, err);
     if (rc < 0)
         return rc;
-    ret->changed = !found_is(&found, b);
+    ret->lost = ret->changed = !found_is(&found, b);
     if (ret->changed)
         rc = nft_install(nl, b, err);
     if (rc == 0)

@@ -5,6 +5,7 @@
 #include "runtime/net/conntrack.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
+#include "runtime/net/network.h"
 
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
@@ -117,10 +118,46 @@ static void a_new_connection_from_the_same_port_is_kept(void **state)
     assert_false(add_connection(nl, CLIENT_PORT, ALIVE));
 }
 
+/* The kernel's table is long to walk: not for each container that is added. */
+static void connections_are_looked_at_when_something_goes(void **state)
+{
+    (void)state;
+    struct network_backend backends[] = {{address(ALIVE), PORT}, {address(GONE), PORT}};
+    struct network_publish publishes[] = {
+        {.protocol = IPPROTO_TCP, .port = PORT, .backends = backends, .backends_n = 2},
+        {.protocol = IPPROTO_TCP, .port = PORT + 1, .backends = backends, .backends_n = 2}};
+    struct network_state network = {.node_id = 1,
+                                    .underlay = {htonl(INADDR_LOOPBACK)},
+                                    .pool = {address("10.192.0.0"), NETIP_4_BITS + 10},
+                                    .vxlan_port = 4789,
+                                    .vxlan_id = 7401,
+                                    .publishes = publishes,
+                                    .publishes_n = 1};
+    cleanup_netlink struct netlink *nl = NULL;
+    struct err err;
+    bool connected;
+    reconnects = false;
+    if (unshare(CLONE_NEWNET) < 0)
+        skip();
+    struct network_memory *memory = network_memory_new();
+    assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT, GONE));
+    assert_true(add_connection(nl, CLIENT_PORT + 1, "10.192.0.7")); /* any look takes it away */
+    network.publishes_n = 2;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_false(add_connection(nl, CLIENT_PORT + 1, ALIVE));
+    publishes[0].backends_n = 1;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT, ALIVE));
+    network_memory_free(memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_connection_from_the_same_port_is_kept),
+        cmocka_unit_test(connections_are_looked_at_when_something_goes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
