@@ -15,8 +15,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* From here to exec the child calls nothing but the kernel: other threads of the parent may have
- * held any lock when it was made. */
+/* From here to exec the child calls nothing but the kernel, and writes only to its stack: it shares
+ * the parent's memory. */
+
+static pid_t make_child(const struct process *p, int report_fd, int detached);
 
 static void reset_signals(void)
 {
@@ -69,11 +71,14 @@ _Noreturn static void child(const struct process *p, int report_fd, int detached
     for (size_t i = 0; i < p->join_n && rv == 0; i++)
         rv = write(p->join_fds[i], "0", 1) < 0 ? -errno : 0;
     if (rv == 0 && detached) {
-        pid_t pid = fork();
-        if (pid > 0)
+        const struct process joined = {.argv = p->argv,
+                                       .out_fd = p->out_fd,
+                                       .hide = p->hide,
+                                       .keep_fds = p->keep_fds,
+                                       .keep_n = p->keep_n};
+        if (make_child(&joined, report_fd, 0) > 0)
             _exit(0);
-        rv = pid < 0 ? -errno : 0;
-        setsid();
+        rv = -errno;
     }
     if (rv == 0 && p->hide)
         rv = hide_mount(p->hide);
@@ -97,6 +102,18 @@ _Noreturn static void child(const struct process *p, int report_fd, int detached
     _exit(n == sizeof(rv) ? 127 : 126);
 }
 
+/* Not by fork(): that stops all threads while it copies the memory map, and then each page faults
+ * at its next write. Never inlined, since AddressSanitizer keeps one return address for nested
+ * calls of vfork(). */
+__attribute__((noinline)) static pid_t make_child(const struct process *p, int report_fd,
+                                                  int detached)
+{
+    pid_t pid = vfork();
+    if (pid == 0)
+        child(p, report_fd, detached);
+    return pid;
+}
+
 pid_t process_start(const struct process *p, int detached, struct err *err)
 {
     check(p->keep_n < PROCESS_FDS_MAX);
@@ -108,9 +125,7 @@ pid_t process_start(const struct process *p, int detached, struct err *err)
     sigset_t all, old;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    pid_t pid = fork();
-    if (pid == 0)
-        child(p, pipes[1], detached);
+    pid_t pid = make_child(p, pipes[1], detached);
     int fork_errno = errno;
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     close(pipes[1]);

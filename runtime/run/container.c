@@ -84,9 +84,7 @@ static int fill_dir(const struct runtime *rt, const char *dir, const struct cont
     cleanup_free char *record = str_printf("%s/spec.json", dir);
     if (mkdir(log, 0750) < 0 || mkdir(etc, 0755) < 0)
         return err_errno(err, errno, "make folders in %s", dir);
-    if ((rv = container_record_save(record, spec, image->digest, err)) < 0)
-        return rv;
-    return file_sync_dir(dir, err);
+    return container_record_save(record, spec, image->digest, err); /* which syncs @dir too */
 }
 
 /* Find the image of @spec and hold it for the container: its layers stay from then on. */
