@@ -10,6 +10,7 @@
 #include "node/task/docker_socket.h"
 #include "node/task/hooks.h"
 #include "node/task/lease.h"
+#include "node/task/looks.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
@@ -18,7 +19,6 @@
 #include "runtime/run/update.h"
 
 enum {
-    LOOK_MS = 3000, /* between looks at a running container: a killed shim signals nothing */
     RETRY_FIRST_MS = 1000,
     RETRY_MAX_MS = 30000,
     DELAY_DEFAULT_MS = 1000,
@@ -322,7 +322,6 @@ void agent_on_started(struct agent *a, const struct err *err)
         a->killed = false;
         a->failures = 0;
         a->started_ms = clock_boot_ms();
-        a->poll_ms = a->started_ms + LOOK_MS;
         a->oom_kills = 0;
         a->note[0] = '\0';
         a->ailing = false;
@@ -388,7 +387,6 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     bool running = a->phase == AGENT_RUN || anew || ending;
     bool rebooted = err->code == 0 && state->rebooted;
     char message[200] = "";
-    a->poll_ms = clock_boot_ms() + LOOK_MS;
     if (!running)
         return;
     if (err->code != 0 && err->code != ERR_NOTFOUND) {
@@ -439,6 +437,7 @@ void agent_look(struct agent *a)
         a->poll_ms = clock_boot_ms(); /* as soon as it may */
         return;
     }
+    a->poll_ms = looks_next_ms(clock_boot_ms()); /* now: its end may be seen before the answer */
     agent_run_look(a);
 }
 
@@ -735,14 +734,14 @@ static void step_work(struct agent *a, int64_t now)
             agent_run_files(a);
             a->files_due = false;
         } else if (now >= a->poll_ms) {
-            agent_run_look(a);
+            agent_look(a);
         }
         break;
     case AGENT_DRAIN:
         if (now >= a->due_ms && hooks_pre_stop(a, grace_ms(a)))
             begin_stop(a, AGENT_STOP);
         else if (!a->busy && now >= a->poll_ms)
-            agent_run_look(a);
+            agent_look(a);
         break;
     case AGENT_ANEW:
     case AGENT_STOP:
@@ -750,7 +749,7 @@ static void step_work(struct agent *a, int64_t now)
             a->killed = true;
             agent_run_kill(a);
         } else if (now >= a->poll_ms) {
-            agent_run_look(a);
+            agent_look(a);
         }
         break;
     case AGENT_REMOVE:

@@ -154,7 +154,7 @@ void agent_cancel_fetch(struct agent *a);
 void agent_run_create(struct agent *a);
 /* Begin run a->run of it, with a->deadline_ms as its end if that is not 0. */
 void agent_run_start(struct agent *a);
-/* Ask the runtime how it is. */
+/* Ask the runtime how it is (looks.c). */
 void agent_run_look(struct agent *a);
 /* Send the stop signal, and note that it is killed at a->due_ms. */
 void agent_run_signal(struct agent *a);

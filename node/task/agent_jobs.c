@@ -57,7 +57,6 @@ struct agent_job {
     atomic_bool cancelled;
     const atomic_bool *giving_up; /* the daemon's */
     struct err err;
-    struct container_state state;
     void (*done)(struct agent_job *job);
 };
 
@@ -439,7 +438,7 @@ void agent_run_files(struct agent *a)
     jobs_run(a->daemon->jobs, opened ? work_files : work_failed, on_done, job);
 }
 
-/* --- start, look, stop, remove --------------------------------------------------------------- */
+/* --- start, stop, remove --------------------------------------------------------------------- */
 
 static void work_start(void *arg)
 {
@@ -492,25 +491,6 @@ void agent_run_start(struct agent *a)
         run_boot(a);
     else
         run(a, work_start, done_start, true);
-}
-
-static void work_look(void *arg)
-{
-    struct agent_job *job = arg;
-    int rv = container_state(job->runtime, job->id, &job->state, &job->err);
-    /* What a killed shim left behind must not run on unseen. */
-    if (rv == 0 && job->state.status == CONTAINER_SHIM_LOST)
-        container_kill(job->runtime, job->id, &job->err);
-}
-
-static void done_look(struct agent_job *job)
-{
-    agent_on_looked(job->agent, &job->err, &job->state);
-}
-
-void agent_run_look(struct agent *a)
-{
-    run(a, work_look, done_look, false);
 }
 
 static void work_signal(void *arg)

@@ -7,6 +7,7 @@
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/task/kept_logs.h"
+#include "node/task/looks.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
@@ -14,8 +15,7 @@
 #include "runtime/net/network.h"
 
 enum {
-    ALONE_MS = 4000, /* without a leader for so long after the start, act alone */
-    IDLE_MS = 3000,
+    ALONE_MS = 4000,       /* without a leader for so long after the start, act alone */
     HALT_QUIET_MS = 15000, /* as long as the change that follows a halt may take */
 };
 
@@ -34,6 +34,7 @@ struct reconcile {
     bool acting;
     bool has_read;
     bool dirty; /* tasks changed */
+    bool woken; /* the timer is set for that */
     bool stopping;
     int64_t started_ms;
     struct found *found;
@@ -252,6 +253,7 @@ static bool may_act(struct reconcile *r)
 static void on_timer(uv_timer_t *timer)
 {
     struct reconcile *r = timer->data;
+    r->woken = false;
     if (r->stopping || !r->discovered)
         return;
     if (!may_act(r)) {
@@ -260,8 +262,10 @@ static void on_timer(uv_timer_t *timer)
     }
     if (r->dirty)
         read_tasks(r);
+    looks_gather(r->daemon->task->looks);
     for (struct agent *a = r->agents; a; a = a->next)
         agent_step(a);
+    looks_go(r->daemon->task->looks);
     drop_gone(r);
     if (r->found_n > 0 && (daemon_is_synced(r->daemon) || r->daemon->removed))
         remove_strays(r);
@@ -322,14 +326,17 @@ void reconcile_on_lease(struct reconcile *r)
 void reconcile_arm(struct reconcile *r)
 {
     int64_t now = clock_boot_ms();
-    int64_t due = now + IDLE_MS;
-    if (r->stopping)
+    int64_t due = looks_next_ms(now);
+    if (r->stopping || r->woken)
         return;
+    if (!r->agents && r->found_n == 0 && r->kept.n == 0)
+        return; /* only a change can bring work */
     for (const struct agent *a = r->agents; a; a = a->next) {
         int64_t at = agent_due_ms(a);
         if (at != 0 && at < due)
             due = at;
     }
+    uv_update_time(&r->daemon->loop); /* or it fires too early, and then once more */
     uv_timer_start(&r->timer, on_timer, due > now ? (uint64_t)(due - now) : 1, 0);
 }
 
@@ -350,6 +357,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->daemon = d;
     r->started_ms = clock_boot_ms();
     r->dirty = true;
+    d->task->looks = looks_new(d);
     uv_timer_init(&d->loop, &r->timer);
     uv_fs_event_init(&d->loop, &r->exits);
     r->timer.data = r->exits.data = r;
@@ -373,6 +381,7 @@ static void on_closed(uv_handle_t *handle)
 void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
+    looks_end(steal(&r->daemon->task->looks));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }
@@ -404,8 +413,10 @@ void reconcile_on_change(struct reconcile *r, unsigned tables)
 
 void reconcile_wake(struct reconcile *r)
 {
-    if (!r->stopping)
-        uv_timer_start(&r->timer, on_timer, 0, 0);
+    if (r->stopping)
+        return;
+    r->woken = true;
+    uv_timer_start(&r->timer, on_timer, 0, 0);
 }
 
 void reconcile_on_network(struct reconcile *r, const char *id, int64_t generation, bool connected)

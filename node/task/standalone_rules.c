@@ -2,6 +2,7 @@
 #include "node/task/standalone_rules.h"
 
 #include "base/cleanup.h"
+#include "node/task/looks.h"
 
 #include <stddef.h>
 
@@ -9,7 +10,6 @@ enum {
     DELAY_FIRST_MS = 100, /* doubled from one restart to the next */
     DELAY_MAX_MS = 60000,
     WINDOW_MS = 10000, /* a run of that length resets the delay */
-    LOOK_MS = 3000,    /* an end is noticed at once, but for that of a killed shim */
     AGAIN_MS = 2000,   /* after a job that failed */
     HELD_MS = 60000,
 };
@@ -207,7 +207,7 @@ void standalone_looked(struct standalone_machine *m, const struct container_stat
     if (m->phase != STANDALONE_RUN && m->phase != STANDALONE_STOP)
         return;
     if (state->status == CONTAINER_RUNNING) {
-        m->poll_ms = now + LOOK_MS;
+        m->poll_ms = looks_next_ms(now);
         return;
     }
     if (m->phase == STANDALONE_RUN) {

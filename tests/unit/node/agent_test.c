@@ -7,6 +7,7 @@
 #include "node/member/propose.h"
 #include "node/task/agent.h"
 #include "node/task/lease.h"
+#include "node/task/looks.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
@@ -375,10 +376,25 @@ static void a_task_runs(void **state)
     assert_int_equal(said.state, TASK_RUNNING);
     assert_int_equal(health_begun, 1);
     looked(p, CONTAINER_RUNNING, 0);
-    pass_ms(p, 2000);
+    pass_ms(p, looks_next_ms(boot_ms) - boot_ms - 1);
     assert_int_equal(job, NO_JOB);
-    pass_ms(p, 1000); /* a killed shim signals nothing: it is looked at now and then */
+    pass_ms(p,
+            1); /* a killed shim signals nothing: it is looked at now and then, with all others */
     looked(p, CONTAINER_RUNNING, 0);
+    assert_int_equal(agent_due_ms(p->agent), boot_ms + LOOK_MS);
+    play_end(p);
+}
+
+static void an_end_during_a_look_is_looked_at_again(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){0});
+    run_it(p);
+    agent_look(p->agent);
+    agent_look(p->agent); /* its end is signalled, and the answer on its way is from before */
+    looked(p, CONTAINER_RUNNING, 0);
+    looked(p, CONTAINER_EXITED, 1);
+    assert_int_equal(said.state, TASK_WAITING);
     play_end(p);
 }
 
@@ -1204,6 +1220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_companion_waits_for_the_other),
         cmocka_unit_test(a_task_runs),
+        cmocka_unit_test(an_end_during_a_look_is_looked_at_again),
         cmocka_unit_test(without_networks_it_does_not_wait_for_one),
         cmocka_unit_test(what_fails_before_the_start_is_tried_again_later_and_later),
         cmocka_unit_test(it_restarts_after_a_growing_delay),
