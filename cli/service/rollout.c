@@ -224,6 +224,40 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
     return s->running <= s->replicas;
 }
 
+static bool is_wanted(const struct service_info *s, const struct task_info *t)
+{
+    return str_equal(t->service, s->name) && t->id != 0 && !t->away && str_equal(t->desired, "run");
+}
+
+/* True when all replicas of @s are placed, and one runs on each member that has any. */
+static bool runs_on_each(const struct service_info *s, const struct task_info *tasks, size_t n)
+{
+    int64_t placed = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!is_wanted(s, &tasks[i]))
+            continue;
+        bool runs = is_state(&tasks[i], "running");
+        for (size_t k = 0; k < n && !runs; k++)
+            runs = str_equal(tasks[k].node, tasks[i].node) && is_wanted(s, &tasks[k]) &&
+                   is_state(&tasks[k], "running");
+        if (!runs)
+            return false;
+        placed++;
+    }
+    return placed >= s->replicas;
+}
+
+static void judge_first(struct rollout *r, const struct service_info *s,
+                        const struct task_info *tasks, size_t n, int64_t now_ms)
+{
+    r->many =
+        s->replicas >= ROLLOUT_MANY && str_equal(s->mode, "replicated") && !r->updating && !r->ends;
+    if (!r->many || !runs_on_each(s, tasks, n))
+        r->first_since_ms = 0;
+    else if (r->first_since_ms == 0)
+        r->first_since_ms = now_ms;
+}
+
 static bool is_done(struct rollout *r, const struct service_info *s, bool good, int64_t now_ms)
 {
     bool sure = health_is_checked(&s->spec.health) || str_equal(s->state, "stopped") ||
@@ -236,6 +270,8 @@ static bool is_done(struct rollout *r, const struct service_info *s, bool good, 
     }
     if (r->good_since_ms == 0)
         r->good_since_ms = now_ms;
+    if (r->first_since_ms != 0 && now_ms - r->first_since_ms >= ROLLOUT_FIRST_MS)
+        steady_ms = ROLLOUT_LAST_MS;
     return sure || !r->moved || now_ms - r->good_since_ms >= steady_ms;
 }
 
@@ -322,6 +358,7 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     r->updating |= e.old > 0;
     judge_tasks(r, str_ends(s->mode, "-job"), &e, now_ms);
     judge_state(r, s);
+    judge_first(r, s, tasks, tasks_n, now_ms);
     bool good = r->verdict == VERDICT_GOING && is_good(r, s, &e, now_ms);
     if (is_done(r, s, good, now_ms))
         r->verdict = VERDICT_DONE;

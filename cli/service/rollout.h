@@ -12,6 +12,9 @@
  * ends again and again, cannot begin at all, or when for ROLLOUT_STUCK_MS no node fits or something
  * that a task needs (its image) cannot be had. What waits for another service is not judged by its
  * waiting.
+ *
+ * Many replicas that replace none take a while to start, and the first on each member speak for the
+ * rest: the moment counts from their start, and the last has to run only for ROLLOUT_LAST_MS.
  */
 #ifndef WHERRY_CLI_SERVICE_ROLLOUT_H
 #define WHERRY_CLI_SERVICE_ROLLOUT_H
@@ -28,6 +31,9 @@ enum {
     ROLLOUT_SETTLE_MS = 2000,       /* a global service gets its first task within this */
     ROLLOUT_STEADY_MS = 700,        /* without a health check */
     ROLLOUT_STEADY_AGAIN_MS = 3000, /* … when it has ended before */
+    ROLLOUT_MANY = 10,              /* replicas */
+    ROLLOUT_FIRST_MS = 500,         /* of many, the first on each member has to run so long */
+    ROLLOUT_LAST_MS = 50,           /* … and all of them so long */
 };
 
 enum rollout_verdict {
@@ -40,6 +46,8 @@ struct rollout {
     char *name;             /* "app.web" */
     int64_t since_ms;       /* of the first look */
     int64_t good_since_ms;  /* all has run since then; 0: it does not */
+    bool many;              /* the first replicas speak for the rest */
+    int64_t first_since_ms; /* … and one runs on each of its members since then; 0: not so */
     bool moved;             /* not all ran at the first look */
     bool updating;          /* there were tasks of an older revision */
     bool ends;              /* a task has ended since then that was to run on */

@@ -11,8 +11,9 @@
 enum {
     TURN_MS = 1000, /* judged again after this even when nothing changed */
     STEADY_TURN_MS = 150,
-    PAUSE_MS = 100,  /* at least, between two looks at a busy cluster */
-    AWAY_MS = 20000, /* so long may the member be away */
+    PAUSE_MS = 100,     /* at least, between two looks at a busy cluster */
+    PAUSE_MANY_MS = 10, /* … while many replicas start, and twice what a look takes more */
+    AWAY_MS = 20000,    /* so long may the member be away */
 };
 
 struct waiting {
@@ -24,6 +25,8 @@ struct waiting {
     int64_t index;
     int64_t away_since_ms; /* 0: the member answers */
     bool steadying;        /* something runs and may soon count as done */
+    bool many;             /* what is left to wait for are services of many replicas */
+    int64_t look_ms;       /* that the last look took */
     bool away;             /* what is removed has tasks on members that are down */
     int width;             /* of the longest name so far */
 };
@@ -189,6 +192,7 @@ static struct tally judge(struct waiting *w, const struct look *look)
     int64_t now = clock_boot_ms();
     fit_width(w, look);
     w->steadying = false;
+    size_t many = 0;
     for (size_t i = 0; i < w->request->names_n; i++) {
         struct rollout *r = &w->rollouts[i];
         r->alone = is_alone(w, r);
@@ -197,12 +201,14 @@ static struct tally judge(struct waiting *w, const struct look *look)
         tally.failed += r->verdict == VERDICT_FAILED;
         tally.going += r->verdict == VERDICT_GOING;
         w->steadying |= r->verdict == VERDICT_GOING && r->good_since_ms != 0;
+        many += r->verdict == VERDICT_GOING && r->many;
     }
     w->away = false;
     if (w->request->removed || w->request->gone)
         tally.going += add_removed(w, look, &lines);
     if (w->request->gone && look->services.services_n > 0 && tally.going == 0 && !w->away)
         tally.going = 1; /* somebody deployed it anew meanwhile */
+    w->many = many > 0 && many == tally.going;
     progress_show(&w->progress, lines.items, lines.n);
     lines_release(&lines);
     return tally;
@@ -265,10 +271,13 @@ static int64_t left_ms(const struct waiting *w)
 static int pause_turn(struct waiting *w, struct err *err)
 {
     int64_t left = left_ms(w);
-    int64_t turn = w->steadying ? STEADY_TURN_MS : TURN_MS;
+    int64_t turn = !w->steadying ? TURN_MS : w->many ? 0 : STEADY_TURN_MS;
+    int64_t pause = PAUSE_MANY_MS + 2 * w->look_ms;
+    if (!w->many || pause > PAUSE_MS)
+        pause = PAUSE_MS;
     struct wait_request request = {.after = w->index, .wait_ms = left < turn ? left : turn};
     struct wait_reply reply;
-    sleep_ms(left < PAUSE_MS ? left : PAUSE_MS);
+    sleep_ms(left < pause ? left : pause);
     if (cli_call(w->cli, "cluster.wait", &request, &reply, err) < 0)
         return on_call_failed(w, err);
     w->index = reply.index;
@@ -278,7 +287,9 @@ static int pause_turn(struct waiting *w, struct err *err)
 static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
 {
     struct look look;
+    int64_t start_ms = clock_boot_ms();
     int rv = look_take(w->cli, w->request->filter, &look, err);
+    w->look_ms = clock_boot_ms() - start_ms;
     if (rv == ERR_NOTFOUND && w->request->gone) {
         *ret_done = true;
         return 0;

@@ -98,10 +98,11 @@ reverse() {
 }
 by_tcp() { [ "$(answer +tcp tasks.web | wc -l)" = 3 ]; }
 edns() { dig_in app.rr web +bufsize=4096 | grep -q 'EDNS: version: 0.*udp: 1232'; }
+sixty() { [ "$(dig_in app.web +short +noedns rr | wc -l)" = 60 ]; } # dig asks by TCP when it is cut
 cut_short() {
     w 1 scale app.rr=60 >/dev/null || return 1
+    wait_for 10 "60 addresses" sixty || return 1
     dig_in app.web +noedns +ignore rr | grep -q 'flags:.* tc' || return 1
-    [ "$(dig_in app.web +short +noedns rr | wc -l)" = 60 ] || return 1 # dig asks by TCP then
     w 1 scale app.rr=2 >/dev/null
 }
 shared() { # of another stack in a network of both, but not one of its name in the own stack
