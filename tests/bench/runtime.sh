@@ -242,6 +242,7 @@ runtime_rows() {
     cat <<'ROWS'
 start_net|start with a network, to its first line, ms|40
 start_none|the same without one, ms|
+start_bare|the same by the bare OCI runtime, ms|
 api_start_net|the same as the first through the API, ms|
 exec|exec of true, ms|
 stop|stop, ms|
@@ -283,7 +284,9 @@ runtime_table() {
             if (own < 0) own = median($1)
             printf "| %s | %s | %s | %s | %s | %s | %s |\n", $2, own < 0 ? "" : show(own), cell("runc_" $1, own), $3,
                 cell("ctr_" $1, own), cell("docker_" $1, own), cell("podman_" $1, own)
-        }'
+        }
+        function over_bare(oci) { return sprintf("%.2f x", median(oci "_start_net") / median(oci "_start_bare")) }
+        END { printf "| start with a network over the bare OCI runtime | %s | %s | 1.1 x | | | |\n", over_bare("crun"), over_bare("runc") }'
 }
 
 ours

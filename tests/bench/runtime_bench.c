@@ -3,8 +3,8 @@
  * runtime_bench - what the runtime core takes for what its peers do too (tests/bench/runtime.sh).
  *
  *     runtime_bench ROOT PROGRAM-DIR OCI ROUNDS MANY ARCHIVE NOISE-ARCHIVE [NOISE-REF]
- *         containers one by one (with and without a network), MANY of them at once, an archive and
- *         a pull; a line "KEY VALUE" for each sample
+ *         containers one by one (with and without a network, and by the bare OCI runtime), MANY of
+ *         them at once, an archive and a pull; a line "KEY VALUE" for each sample
  *     runtime_bench first COMMAND...    milliseconds until the command's first line of output
  *     runtime_bench time COMMAND...     milliseconds until it ends; its failure is ours
  *
@@ -17,12 +17,17 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "runtime/base/internal.h"
+#include "runtime/base/process.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/run/attach.h"
 #include "runtime/run/container.h"
+#include "runtime/run/oci.h"
+#include "runtime/run/snapshot.h"
 #include "runtime/runtime.h"
 #include "runtime/shim/message.h"
+#include "runtime/shim/protocol.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -33,6 +38,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -40,11 +46,14 @@
 enum {
     MANY_MAX = 1000,
     WORKERS = 4,
+    BARE = MANY_MAX,  /* the number of the container that the OCI runtime starts by itself */
+    MOVE_FROM_FD = 4, /* MOVE_MOUNT_F_EMPTY_PATH */
 };
 
 static struct runtime *rt;
 static const char *root;
 static char *group;
+static struct network_memory *applied; /* kept from one change to the next, as a daemon does */
 
 #define must(expr)                                                                                 \
     do {                                                                                           \
@@ -117,6 +126,7 @@ static void connect_all(int n)
 {
     static struct network_endpoint ends[MANY_MAX];
     static char ids[MANY_MAX][16], paths[MANY_MAX][256];
+    static bool connected[MANY_MAX];
     struct network_prefix net;
     check(netprefix_parse("10.192.0.0/16", &net));
     struct network_state state = {.node_id = 1,
@@ -135,7 +145,7 @@ static void connect_all(int n)
         ends[i].addresses[0].network = net;
         ends[i].addresses[0].address = netip_plus(&net.address, 10 + (uint32_t)i);
     }
-    must(network_apply(&state, &err));
+    must(network_apply_each(applied, &state, connected, &err));
 }
 
 static void make_netns(int i)
@@ -190,8 +200,15 @@ static void stop(int i)
     check(state.exit_code == 0);
 }
 
+/* What the kernel has left to do of the container before is not to count for the next. */
+static void rest(void)
+{
+    nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
+}
+
 static void one(const char *oci, bool network)
 {
+    rest();
     int64_t at = clock_mono_ns();
     double cpu = cpu_ms();
     create(0, true);
@@ -225,6 +242,54 @@ static void one(const char *oci, bool network)
         connect_all(0);
     if (network)
         sample(oci, "remove", since_ms(at));
+}
+
+/* --- the bare OCI runtime ------------------------------------------------------------------------
+ */
+
+/* Leave container BARE as one of its runs found it: the same config.json, its root mounted. Its
+ * network namespace is the OCI runtime's own, and empty. */
+static void bare_prepare(void)
+{
+    cleanup_free char *id = str_printf("b%d", BARE);
+    cleanup_free char *data = container_data_dir(rt, id), *bundle = container_state_dir(rt, id);
+    cleanup_free char *rootfs = str_printf("%s/" SHIM_DIR_ROOTFS, bundle);
+    cleanup_close int fd = -1;
+    struct image image = {0};
+    create(BARE, false);
+    must(container_start(rt, id, 1, &err));
+    must(container_kill(rt, id, &err));
+    must(image_find(rt, "busybox", &image, &err));
+    must(snapshot_mount(data, (const char *const *)image.layer_dirs, rootfs, &fd, &err));
+    check(syscall(SYS_move_mount, fd, "", AT_FDCWD, rootfs, MOVE_FROM_FD) == 0);
+    image_release(&image);
+}
+
+/* From the exec of the OCI runtime to the first line, with no shim, log, mount or link to make. */
+static void bare(const char *name)
+{
+    cleanup_free char *id = str_printf("b%d", BARE);
+    cleanup_free char *bundle = container_state_dir(rt, id), *cgroup = container_group(rt, id);
+    cleanup_free char *pid_file = str_printf("%s/" SHIM_FILE_PID, bundle);
+    const struct oci_runtime *oci = oci_of(rt, id);
+    char **argv = oci->ops->run_argv(rt, oci, id, bundle);
+    int pipes[2];
+    char line[3];
+    must(cgroup_clear(rt, cgroup, 10000, &err));
+    oci_forget(rt, id);
+    unlink(pid_file);
+    check(pipe2(pipes, O_CLOEXEC) == 0);
+    rest();
+    struct process p = {.argv = (const char *const *)argv, .out_fd = pipes[1], .hide = oci->hide};
+    pid_t pid = process_start(&p, 0, NULL);
+    int64_t at = clock_mono_ns();
+    close(pipes[1]);
+    check(pid > 0 && read(pipes[0], line, 3) == 3 && memcmp(line, "up\n", 3) == 0);
+    sample(name, "start_bare", since_ms(at));
+    check(waitpid(pid, NULL, 0) == pid);
+    must(container_kill(rt, id, &err));
+    close(pipes[0]);
+    image_strings_free(argv);
 }
 
 /* --- many ----------------------------------------------------------------------------------------
@@ -417,16 +482,22 @@ int main(int argc, char **argv)
     char **names = NULL;
     must(image_load(rt, argv[6], "busybox", &names, NULL, NULL, &err));
     image_strings_free(names);
+    applied = network_memory_new();
+    connect_all(0);
+    bare_prepare();
     /* The first of each finds cold caches. */
     for (int i = 0; i < rounds; i++) {
         one(oci, false);
         one(oci, true);
+        bare(oci);
     }
+    drop(BARE, false);
     if (many > 0)
         start_many(oci);
     for (int i = 0; i < rounds && argc > 8; i++)
         images(argv[7], argv[8]);
     must(network_clear(&err));
+    network_memory_free(applied);
     runtime_close(rt);
     free(group);
     return 0;
