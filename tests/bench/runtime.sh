@@ -292,6 +292,6 @@ runtime_table() {
 ours
 command -v ctr >/dev/null && peer ctr
 command -v dockerd >/dev/null && peer docker
-command -v podman >/dev/null && peer podman
+type -P podman >/dev/null && peer podman
 say "load of the machine: $(cut -d' ' -f1-3 /proc/loadavg)"
 runtime_table
