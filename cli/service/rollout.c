@@ -94,10 +94,8 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
         e->old++;
     else if (is_state(t, "failed"))
         note(&e->failed, t);
-    else if (is_state(t, "running") && has_message(t))
-        note(&e->waiting, t);
     else if (is_state(t, "running"))
-        return;
+        note(&e->waiting, has_message(t) ? t : NULL);
     else if (t->run > 0 && t->restarts >= r->restarts + restarts_allowed(r, t))
         note(&e->looping, t);
     else if (t->run == 0 && is_state(t, "waiting") && has_message(t) && !ready)
