@@ -16,8 +16,9 @@ for path in {usr,usr/local}/{lib,bin}/wherry var/lib/wherry{,-machine} etc/{defa
     [ ! -e "$base/$path" ] && [ ! -L "$base/$path" ] || mknod "layers/$path" c 0 0
 done
 for dir in usr etc var; do
-    mkdir -p $dir work/$dir "$top/build/sshd/$dir"
-    mount -t overlay -o "lowerdir=$base/$dir:$top/build/sshd/$dir,upperdir=layers/$dir,workdir=work/$dir" $dir $dir
+    mkdir -p $dir {work,sshd}/$dir "$top/build/sshd/$dir"
+    cp -a "$top/build/sshd/$dir" sshd # a layer must not lie in another, as it would for a clone in /var or /usr/src
+    mount -t overlay -o "lowerdir=$base/$dir:sshd/$dir,upperdir=layers/$dir,workdir=work/$dir" $dir $dir
 done
 ln -s usr/{bin,sbin,lib,lib64} .
 mkdir -p proc sys dev old root run/{sshd,lock} ".$LAB_DATA"
