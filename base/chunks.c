@@ -9,8 +9,8 @@
 enum {
     HASH_BYTES = 16,
     ENTRY_BYTES = 4 + HASH_BYTES,
-    CHUNK_MIN = 4 << 10,
-    CHUNK_BITS = 12, /* a chunk has CHUNK_MIN + 2^12 bytes on average */
+    CHUNK_BITS = 12, /* a chunk has at least 2^12 bytes, and twice as many on average */
+    FINE_BITS = 9,
     CHUNK_MAX = 64 << 10,
     INDEX_MAX = 1 << 20,
     BLOCK = 512, /* of a tar */
@@ -34,13 +34,13 @@ static void fill_gear(uint64_t gear[256])
 }
 
 /* The size of the first chunk of @data. */
-static size_t cut(const uint64_t gear[256], const unsigned char *data, size_t len)
+static size_t cut(const uint64_t gear[256], unsigned bits, const unsigned char *data, size_t len)
 {
     size_t end = len < CHUNK_MAX ? len : CHUNK_MAX;
     uint64_t hash = 0;
-    for (size_t i = CHUNK_MIN; i < end; i++) {
+    for (size_t i = (size_t)1 << bits; i < end; i++) {
         hash = (hash << 1) + gear[data[i]];
-        if (hash >> (64 - CHUNK_BITS) == 0)
+        if (hash >> (64 - bits) == 0)
             return i + 1;
     }
     return end;
@@ -54,7 +54,7 @@ static size_t next_header(const unsigned char *data, size_t at, size_t len)
     return len;
 }
 
-void chunks_list(const void *data, size_t len, struct buf *out)
+static void list_chunks(const void *data, size_t len, unsigned bits, struct buf *out)
 {
     const unsigned char *bytes = data;
     uint64_t gear[256];
@@ -62,13 +62,23 @@ void chunks_list(const void *data, size_t len, struct buf *out)
     fill_gear(gear);
     for (size_t at = 0, size; at < len; at += size) {
         unsigned char hash[DIGEST_BYTES];
-        size = at == header ? BLOCK : cut(gear, bytes + at, header - at);
+        size = at == header ? BLOCK : cut(gear, bits, bytes + at, header - at);
         if (at == header)
             header = next_header(bytes, at + BLOCK, len);
         digest_of(bytes + at, size, hash);
         buf_put_u32(out, (unsigned)size);
         buf_append(out, hash, HASH_BYTES);
     }
+}
+
+void chunks_list(const void *data, size_t len, struct buf *out)
+{
+    list_chunks(data, len, CHUNK_BITS, out);
+}
+
+void chunks_list_fine(const void *data, size_t len, struct buf *out)
+{
+    list_chunks(data, len, FINE_BITS, out);
 }
 
 static int64_t size_of(const unsigned char *entry)

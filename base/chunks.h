@@ -45,6 +45,9 @@ struct chunk_runs {
 /* Append the list of the window @data to @out. */
 void chunks_list(const void *data, size_t len, struct buf *out);
 
+/* The same with chunks of 1 KiB instead of 8, for data in which changes are scattered. */
+void chunks_list_fine(const void *data, size_t len, struct buf *out);
+
 /* Add the @list of the next window. False: it is empty or malformed, or the index is full, which
  * is at 32 MiB. What was added before stays usable. */
 bool chunk_index_add(struct chunk_index *index, const void *list, size_t len);

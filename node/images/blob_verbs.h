@@ -6,6 +6,9 @@
  *     blob.read    a piece of one; the answer comes on the bulk connection
  *     blob.ranges  the same for many small pieces, end to end
  *     blob.chunks  the same, but the list of the piece's chunks (base/chunks.h)
+ *     blob.token_chunks, blob.token_ranges
+ *                  the last two for the window of its tokens (base/gzip_tokens.h) whose place is
+ *                  @offset; the chunks are fine ones, and ranges count from the window's start
  *     image.name   what a name stands for there
  */
 #ifndef WHERRY_NODE_IMAGES_BLOB_VERBS_H
@@ -50,7 +53,9 @@ struct blob_read_request {
 } RECORD(blob_read_request);
 
 struct blob_read_reply {
-    struct bytes data; /* fewer bytes only at the blob's end */
+    struct bytes data;    /* fewer bytes only at the blob's end */
+    int64_t window_bytes; /* for blob.token_chunks */
+    int64_t next_place;   /* the same */
 } RECORD(blob_read_reply);
 
 struct image_name_request {

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/chunks.h"
+#include "base/gzip_tokens.h"
 #include "node/base/daemon.h"
 #include "node/base/job.h"
 #include "node/images/blob_plan.h"
@@ -13,6 +14,7 @@
 #include "runtime/base/peers.h"
 #include "runtime/image/image_name.h"
 #include "runtime/image/image_similar.h"
+#include "runtime/image/image_tokens.h"
 
 #include <stdatomic.h>
 
@@ -84,6 +86,13 @@ static void work_read(void *arg)
         give(q, &data);
 }
 
+/* May range @i follow the @given bytes of those before it? */
+static bool range_fits(const struct blob_read_request *r, size_t i, size_t given)
+{
+    return i < BLOB_RANGES_MAX && r->ranges[i].len > 0 &&
+           r->ranges[i].len <= r->len - (int64_t)given;
+}
+
 static void work_ranges(void *arg)
 {
     struct question *q = arg;
@@ -91,7 +100,7 @@ static void work_ranges(void *arg)
     cleanup_buf struct buf data = BUF_INIT;
     for (size_t i = 0; i < r->ranges_n && q->err.code == 0; i++) {
         const struct blob_range *range = &r->ranges[i];
-        if (i == BLOB_RANGES_MAX || range->len < 1 || range->len > r->len - (int64_t)data.len)
+        if (!range_fits(r, i, data.len))
             err_set(&q->err, ERR_INVALID, "the ranges are too many or too long");
         else
             image_blob_read(q->runtime, r->digest, range->offset, (size_t)range->len, &data,
@@ -107,6 +116,40 @@ static void work_chunks(void *arg)
     cleanup_buf struct buf list = BUF_INIT;
     if (image_blob_chunks(q->runtime, r->digest, r->offset, (size_t)r->len, &list, &q->err) == 0)
         give(q, &list);
+}
+
+static void work_token_chunks(void *arg)
+{
+    struct question *q = arg;
+    const struct blob_read_request *r = &q->request.read;
+    cleanup_buf struct buf window = BUF_INIT;
+    cleanup_buf struct buf list = BUF_INIT;
+    if (image_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
+        return;
+    chunks_list_fine(window.data, window.len, &list);
+    struct blob_read_reply reply = {.data = {(unsigned char *)list.data, list.len},
+                                    .window_bytes = (int64_t)window.len,
+                                    .next_place = gzip_next_place(window.data, window.len)};
+    record_encode(&blob_read_reply_type, &reply, &q->body);
+}
+
+static void work_token_ranges(void *arg)
+{
+    struct question *q = arg;
+    const struct blob_read_request *r = &q->request.read;
+    cleanup_buf struct buf window = BUF_INIT;
+    cleanup_buf struct buf data = BUF_INIT;
+    if (image_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
+        return;
+    for (size_t i = 0; i < r->ranges_n && q->err.code == 0; i++) {
+        const struct blob_range *range = &r->ranges[i];
+        if (!range_fits(r, i, data.len) || range->offset < 0 ||
+            range->offset > (int64_t)window.len - range->len)
+            err_set(&q->err, ERR_INVALID, "the ranges are too many, or not in the window");
+        else
+            buf_append(&data, window.data + range->offset, (size_t)range->len);
+    }
+    give(q, &data);
 }
 
 static void work_name(void *arg)
@@ -240,6 +283,8 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
         {"blob.read", &blob_read_request_type, work_read},
         {"blob.ranges", &blob_read_request_type, work_ranges},
         {"blob.chunks", &blob_read_request_type, work_chunks},
+        {"blob.token_chunks", &blob_read_request_type, work_token_chunks},
+        {"blob.token_ranges", &blob_read_request_type, work_token_ranges},
         {"image.name", &image_name_request_type, work_name},
     };
     size_t i = 0;
@@ -269,6 +314,11 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
 struct exchanges *blobs_exchanges(struct blobs *b)
 {
     return b->exchanges;
+}
+
+struct runtime *blobs_runtime(struct blobs *b)
+{
+    return b->daemon->runtime;
 }
 
 struct blob_wants *blobs_wants(struct blobs *b)

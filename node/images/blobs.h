@@ -21,6 +21,7 @@ struct blob_wants;
 struct blobs;
 struct daemon;
 struct exchanges;
+struct runtime;
 struct runtime_peers;
 
 /* The answer to a call; @bulk: it is large. */
@@ -46,6 +47,7 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
  */
 
 struct exchanges *blobs_exchanges(struct blobs *blobs);
+struct runtime *blobs_runtime(struct blobs *blobs);
 struct blob_wants *blobs_wants(struct blobs *blobs);
 
 /* Our id; 0 before we are a member. */

@@ -12,6 +12,8 @@
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
  *     wherry-image unpack FOLDER MAX-BYTES DIGEST SIZE DIFF-ID MAX-ENTRIES TOO-BIG
  *                                the layer at descriptor 3 to FOLDER; TOO-BIG is said of more bytes
+ *     wherry-image unfold - MAX-BYTES PLACE          a window of the file at 3 to that at 4,
+ *     wherry-image fold - MAX-BYTES                  and back: base/gzip_tokens.h
  *
  * On the tree at descriptor 3 and the archive at 4, all with FOLDER MAX-BYTES ROOT PATH FLAG ID,
  * where ROOT is "tree" or, with ID, that of tarball_open_tree():
@@ -27,6 +29,8 @@
  * What it says and hears is in report.h, what it gives up first in confine.h.
  */
 #include "base/base.h"
+#include "base/file.h"
+#include "base/gzip_tokens.h"
 #include "runtime/fetch/ask.h"
 #include "runtime/fetch/confine.h"
 #include "runtime/fetch/layer.h"
@@ -47,6 +51,7 @@
 
 enum {
     INPUT_FD = 3,
+    OUTPUT_FD = 4,
 };
 
 #define CAP(name) (1ULL << CAP_##name)
@@ -200,6 +205,29 @@ static int run_unpack(char **argv, int64_t max_bytes, struct err *err)
     return layer_unpack(&job, err);
 }
 
+static bool fold_input(struct buf *out)
+{
+    cleanup_free char *window = mem_alloc(1, GZIP_TOKENS_MAX);
+    ssize_t n = pread(INPUT_FD, window, GZIP_TOKENS_MAX, 0);
+    return n > 0 && gzip_fold(window, (size_t)n, out);
+}
+
+/* With a place it unfolds, without one it folds. */
+static int run_tokens(char **argv, int64_t max_bytes, struct err *err)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    int64_t place = 0;
+    int rv = argv[4] ? parse_number(argv[4], &place, err) : 0;
+    if (rv == 0)
+        rv = confine_enter(&(struct confine){.max_file_bytes = max_bytes, .keep_fds = 1}, err);
+    if (rv < 0)
+        return rv;
+    if (!(argv[4] ? gzip_unfold_file(INPUT_FD, place, &out) : fold_input(&out)))
+        return err_set(err, ERR_INVALID, "that is no window of a blob");
+    rv = fd_write_all(OUTPUT_FD, out.data, out.len);
+    return rv < 0 ? err_errno(err, -rv, "write a window of a blob") : 0;
+}
+
 static int look(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
     (void)max_bytes;
@@ -272,6 +300,7 @@ static const struct mode {
     {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
     {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
     {"moved", 5, run_moved},      {"tags", 5, run_tags},         {"archs", 5, run_archs},
+    {"unfold", 5, run_tokens},    {"fold", 4, run_tokens},
 };
 
 enum {
