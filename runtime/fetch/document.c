@@ -162,7 +162,7 @@ static int config_at(struct registry *registry, size_t at, void *arg, struct err
 {
     struct getting *g = arg;
     buf_release(g->content);
-    int rv = registry_get_blob(registry, at, g->version, 0, on_config, g->content, NULL, err);
+    int rv = registry_get_blob(registry, at, g->version, 0, 0, on_config, g->content, NULL, err);
     if (rv < 0)
         return rv;
     struct digest *hash = digest_new();

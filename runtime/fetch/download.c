@@ -9,6 +9,7 @@
 #include "runtime/fetch/registry.h"
 #include "runtime/fetch/report.h"
 #include "runtime/fetch/retry.h"
+#include "runtime/fetch/reuse.h"
 #include "runtime/image/image_json.h"
 
 #include <errno.h>
@@ -95,7 +96,7 @@ static int lock_part(const struct download_target *t, const struct image_blob *b
 static int attempt(struct download *d, size_t at, struct err *err)
 {
     const char *digest = d->blob->digest;
-    int rv = registry_get_blob(d->registry, at, digest, d->ingest.size, on_data, d,
+    int rv = registry_get_blob(d->registry, at, digest, d->ingest.size, 0, on_data, d,
                                d->target->cancel, err);
     if (rv == 0 && d->ingest.size < d->blob->size)
         return err_set(
@@ -179,17 +180,38 @@ static int fetch_anywhere(struct download *d, const char *name, bool resumed, st
     return report_blob(d->blob->digest, d->blob->size, name, err);
 }
 
+/* Begin the blob with what the similar one @old_fd seems to share with it. That is a guess, so it
+ * is treated like what an earlier process left. */
+static void guess(struct download *d, const char *name, int old_fd)
+{
+    struct reuse reuse = {.registry = d->registry,
+                          .blob = d->blob,
+                          .target = d->target,
+                          .old_fd = old_fd,
+                          .ingest = &d->ingest};
+    if (ingest_open(d->target->ingest_fd, name, &d->ingest, NULL) < 0)
+        return;
+    if (d->ingest.size == 0) {
+        reuse_blob(&reuse);
+        d->counted = d->ingest.size;
+    }
+    ingest_close(&d->ingest, NULL);
+}
+
 int download_blob(const struct download_target *target, struct registry *registry,
                   const struct image_blob *blob, struct err *err)
 {
     cleanup_close int lock = -1;
     char name[DIGEST_HEX + 6];
     struct download d = {.target = target, .registry = registry, .blob = blob};
-    bool have = report_have(blob->digest, blob->size);
+    cleanup_close int old_fd = -1;
+    bool have = report_have_similar(blob->digest, blob->size, &old_fd);
     struct stat st;
     memcpy(name, blob->digest + 7, DIGEST_HEX);
     memcpy(name + DIGEST_HEX, ".part", 6);
     int rv = have ? 0 : lock_part(target, blob, name, &lock, &have, err);
+    if (rv == 0 && !have && old_fd >= 0)
+        guess(&d, name, old_fd);
     if (rv == 0 && have)
         meter_add(target->meter, blob->size, 0);
     else if (rv == 0)

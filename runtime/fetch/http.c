@@ -68,7 +68,8 @@ static bool is_success(long status)
 /* The registry was asked to start at an offset: does it? */
 static int check_offset(struct exchange *x, long status)
 {
-    if (x->request->offset <= 0 || (status == 206 && x->range_start == x->request->offset))
+    bool whole = x->request->offset <= 0 && x->request->length == 0;
+    if (whole || (status == 206 && x->range_start == x->request->offset))
         return 0;
     return err_set(x->err, ERR_CONFLICT, "%.100s cannot resume", x->request->host);
 }
@@ -324,8 +325,10 @@ static struct curl_slist *make_headers(const struct http_request *q)
         list = curl_slist_append(list, line);
         auth_wipe(line);
     }
-    if (q->offset > 0) {
-        cleanup_free char *line = str_printf("Range: bytes=%lld-", (long long)q->offset);
+    if (q->offset > 0 || q->length > 0) {
+        cleanup_free char *line = q->length ? str_printf("Range: bytes=%" PRId64 "-%" PRId64,
+                                                         q->offset, q->offset + q->length - 1)
+                                            : str_printf("Range: bytes=%" PRId64 "-", q->offset);
         list = curl_slist_append(list, line);
     }
     check(list);

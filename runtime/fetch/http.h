@@ -41,6 +41,7 @@ struct http_request {
     const char *secret;        /* must not come back in the answer's words; may be NULL */
     const char *headers[HTTP_REQUEST_HEADERS_MAX]; /* "Accept: x"; NULL ends */
     int64_t offset;                                /* GET: from this byte on */
+    int64_t length;                                /* … only so many; 0: all */
     bool document;                                 /* small: must be done within two minutes */
     const char *body;                              /* POST: a form; PUT: a document */
     size_t body_len;

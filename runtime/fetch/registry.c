@@ -380,10 +380,16 @@ int registry_head_manifest(struct registry *r, size_t at, const char *version,
 }
 
 int registry_get_blob(struct registry *r, size_t at, const char *digest, int64_t offset,
-                      http_sink_cb sink, void *arg, const atomic_bool *cancel, struct err *err)
+                      int64_t length, http_sink_cb sink, void *arg, const atomic_bool *cancel,
+                      struct err *err)
 {
     cleanup_free char *url = registry_url(r, at, "blobs", digest);
-    struct http_request q = {
-        .method = "GET", .url = url, .offset = offset, .sink = sink, .arg = arg, .cancel = cancel};
+    struct http_request q = {.method = "GET",
+                             .url = url,
+                             .offset = offset,
+                             .length = length,
+                             .sink = sink,
+                             .arg = arg,
+                             .cancel = cancel};
     return call(r, at, &q, "blob of", err);
 }

@@ -62,10 +62,12 @@ int registry_get_manifest(struct registry *registry, size_t at, const char *vers
 int registry_head_manifest(struct registry *registry, size_t at, const char *version,
                            char ret_digest[IMAGE_DIGEST_SIZE], struct err *err);
 
-/* Get the blob @digest from byte @offset on (end-2). ERR_CONFLICT when the registry cannot start
- * there. Ends with ERR_CANCELED when @cancel (may be NULL) is set. */
+/* Ask for @length bytes (0: all) of the blob @digest from byte @offset on (end-2); @sink must count
+ * them. ERR_CONFLICT when the registry cannot start there. Ends with ERR_CANCELED when @cancel (may
+ * be NULL) is set. */
 int registry_get_blob(struct registry *registry, size_t at, const char *digest, int64_t offset,
-                      http_sink_cb sink, void *arg, const atomic_bool *cancel, struct err *err);
+                      int64_t length, http_sink_cb sink, void *arg, const atomic_bool *cancel,
+                      struct err *err);
 
 /* Seconds that the last answer asked to wait before another try; 0 when it did not. */
 int64_t registry_retry_after_s(const struct registry *registry);

@@ -2,12 +2,15 @@
 #include "runtime/fetch/report.h"
 
 #include "base/buf.h"
+#include "base/cleanup.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/file.h"
 
 #include <errno.h>
 #include <pthread.h>
+#include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 enum {
@@ -72,14 +75,34 @@ void report_digest(const char *digest)
     send_line(&line);
 }
 
-/* Send a question and wait for what the runtime says. */
-static bool ask(struct buf *line)
+/* As read(2) of the answers. A descriptor that comes with them takes the place of *@fd. */
+static ssize_t read_answer(void *to, size_t len, int *fd)
 {
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+    struct msghdr message = {.msg_iov = &(struct iovec){to, len},
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof(control)};
+    ssize_t n = recvmsg(STDIN_FILENO, &message, MSG_CMSG_CLOEXEC);
+    if (n < 0 && errno == ENOTSOCK)
+        return read(STDIN_FILENO, to, len);
+    const struct cmsghdr *c = n > 0 ? CMSG_FIRSTHDR(&message) : NULL;
+    if (c && c->cmsg_type == SCM_RIGHTS && c->cmsg_len == CMSG_LEN(sizeof(int))) {
+        cleanup_close_fn(fd);
+        memcpy(fd, CMSG_DATA(c), sizeof(int));
+    }
+    return n;
+}
+
+/* Send a question and wait for what the runtime says. @ret_fd may be NULL. */
+static bool ask(struct buf *line, int *ret_fd)
+{
+    cleanup_close int fd = -1;
     char answer[2];
     pthread_mutex_lock(&lock);
     send_line(line);
     for (size_t got = 0; got < sizeof(answer);) {
-        ssize_t n = read(STDIN_FILENO, answer + got, sizeof(answer) - got);
+        ssize_t n = read_answer(answer + got, sizeof(answer) - got, &fd);
         if (n < 0 && errno == EINTR)
             continue;
         if (n <= 0)
@@ -87,21 +110,28 @@ static bool ask(struct buf *line)
         got += (size_t)n;
     }
     pthread_mutex_unlock(&lock);
+    if (ret_fd)
+        *ret_fd = steal_fd(&fd);
     return answer[0] == 'y';
+}
+
+bool report_have_similar(const char *digest, int64_t size, int *ret_similar_fd)
+{
+    cleanup_buf struct buf line = BUF_INIT;
+    buf_printf(&line, "have %s %lld", digest, (long long)size);
+    return ask(&line, ret_similar_fd);
 }
 
 bool report_have(const char *digest, int64_t size)
 {
-    cleanup_buf struct buf line = BUF_INIT;
-    buf_printf(&line, "have %s %lld", digest, (long long)size);
-    return ask(&line);
+    return report_have_similar(digest, size, NULL);
 }
 
 int report_blob(const char *digest, int64_t size, const char *file, struct err *err)
 {
     cleanup_buf struct buf line = BUF_INIT;
     buf_printf(&line, "blob %s %lld %s", digest, (long long)size, file);
-    return ask(&line) ? 0 : err_set(err, ERR_FAILED, "blob %s was not accepted", digest);
+    return ask(&line, NULL) ? 0 : err_set(err, ERR_FAILED, "blob %s was not accepted", digest);
 }
 
 void report_image(const char *digest, const char *name)
@@ -125,7 +155,7 @@ bool report_ask(const char *kind, const char *path)
     cleanup_buf struct buf line = BUF_INIT;
     buf_printf(&line, "%s ", kind);
     put_encoded(&line, path);
-    return ask(&line);
+    return ask(&line, NULL);
 }
 
 void report_end(const struct err *err)

@@ -4,7 +4,8 @@
  *
  *     progress DONE TOTAL        bytes
  *     progress DONE TOTAL LAYERS-DONE LAYERS BYTES-PER-SECOND    of a transfer
- *     have DIGEST SIZE           is this blob here already? answered y or n
+ *     have DIGEST SIZE           is this blob here already? answered y or n; an n may bring the
+ *                                descriptor of a similar blob (SCM_RIGHTS)
  *     blob DIGEST SIZE FILE      FILE of the ingest folder is this blob, checked; answered y when
  *                                it was filed
  *     image DIGEST NAME          a manifest whose blobs were all reported; NAME may be "-"
@@ -41,6 +42,9 @@ void report_digest(const char *digest);
 
 /* Ask whether the runtime has a blob. */
 bool report_have(const char *digest, int64_t size);
+
+/* The same. If not, *@ret_similar_fd, which the caller closes, is an older version of it, or -1. */
+bool report_have_similar(const char *digest, int64_t size, int *ret_similar_fd);
 
 /* Hand over a finished blob. ERR_FAILED when the runtime would not take it. */
 int report_blob(const char *digest, int64_t size, const char *file, struct err *err);

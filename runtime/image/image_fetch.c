@@ -7,6 +7,7 @@
 #include "runtime/base/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_peers.h"
+#include "runtime/image/image_similar.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/load_names.h"
 #include "runtime/image/platform.h"
@@ -71,6 +72,8 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
     if (digest && n == 3 && strcmp(words[0], "have") == 0 && parse_size(words[2], &size)) {
         bool have = f->supply ? image_supply_have(f->supply, words[1], size)
                               : image_store_have(f->rt, words[1], size);
+        if (!have && f->supply)
+            f->similar_fd = image_similar_open(f->rt, f->supply->name, size, true);
         *ret_answer = have ? IMAGE_ANSWER_YES : IMAGE_ANSWER_NO;
         return 0;
     }
@@ -115,8 +118,10 @@ int image_fetch_run(struct image_fetch *f, const char *mode, const char *last, i
                                    .progress = listener->progress,
                                    .progress_arg = listener->arg,
                                    .on_line = on_line,
+                                   .answer_fd = &f->similar_fd,
                                    .arg = f};
     struct err why = {0};
+    f->similar_fd = -1;
     int rv = image_helper_run(f->rt, &job, &why);
     if (rv == ERR_TOOBIG && strstr(why.msg, "free or allowed")) /* it was more than max */
         rv = say_limit(f->rt, room, &why);

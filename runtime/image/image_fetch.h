@@ -25,6 +25,7 @@ struct image_fetch {
     struct image_supply *supply;  /* of a pull: where blobs come from (image_peers.h); else NULL */
     struct image_fetched *images; /* what it named */
     size_t n;
+    int similar_fd; /* on its way to the helper */
 };
 
 /* Free what @f got, and begin anew. */

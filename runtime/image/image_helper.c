@@ -187,9 +187,20 @@ static int answer(struct helper *h, enum image_answer answer, struct err *err)
 {
     if (answer == IMAGE_ANSWER_NONE)
         return 0;
+    cleanup_close int fd = h->job->answer_fd ? steal_fd(h->job->answer_fd) : -1;
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = {0};
+    char text[] = {answer == IMAGE_ANSWER_YES ? 'y' : 'n', '\n'};
+    struct msghdr message = {.msg_iov = &(struct iovec){text, sizeof(text)}, .msg_iovlen = 1};
+    if (fd >= 0) {
+        struct cmsghdr *c = message.msg_control = control;
+        message.msg_controllen = sizeof(control);
+        *c = (struct cmsghdr){
+            .cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+        memcpy(CMSG_DATA(c), &fd, sizeof(fd));
+    }
     ssize_t n;
     do
-        n = send(h->in_fd, answer == IMAGE_ANSWER_YES ? "y\n" : "n\n", 2, MSG_NOSIGNAL);
+        n = sendmsg(h->in_fd, &message, MSG_NOSIGNAL);
     while (n < 0 && errno == EINTR);
     return n != 2 ? err_errno(err, errno, "answer wherry-image") : 0;
 }

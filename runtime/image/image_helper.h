@@ -35,6 +35,8 @@ struct image_helper_job {
      * the helper. */
     int (*on_line)(void *arg, char **words, size_t words_n, enum image_answer *ret_answer,
                    struct err *err);
+    /* A descriptor that on_line has put here is sent with its answer, and closed. May be NULL. */
+    int *answer_fd;
     /* Called some times a second; a negative code ends the helper. May be NULL. */
     int (*on_tick)(void *arg, struct err *err);
     void *arg;

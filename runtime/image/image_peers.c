@@ -181,11 +181,8 @@ static int lock_part(struct arrival *a, const struct image_blob *blob, const cha
 static void patch(struct arrival *a, const struct image_blob *blob, int fd)
 {
     struct runtime *rt = a->supply->rt;
-    struct image_blob old;
-    if (!rt->peers.patch || !image_similar_layer(rt, a->supply->name, blob->size, &old))
-        return;
-    cleanup_free char *path = image_store_blob_path(rt, old.digest);
-    cleanup_close int old_fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    cleanup_close int old_fd =
+        rt->peers.patch ? image_similar_open(rt, a->supply->name, blob->size, false) : -1;
     if (old_fd >= 0)
         rt->peers.patch(rt->peers.arg, &(struct peers_patch){blob->digest, blob->size, fd, old_fd,
                                                              on_progress, a});

@@ -8,15 +8,18 @@
 #include "runtime/image/image_files.h"
 #include "runtime/image/index.h"
 
+#include <fcntl.h>
+
 enum {
     NAMES_MAX = 4, /* that are looked at; an image often has two */
 };
 
-/* "shop" of "registry.example/team/shop:2". */
-static char *short_name(const char *name)
+/* "shop" of "registry.example/team/shop:2"; if @full, all but ":2". */
+static char *repository(const char *name, bool full)
 {
     const char *slash = strrchr(name, '/'), *last = slash ? slash + 1 : name;
-    return str_printf("%.*s", (int)strcspn(last, ":@"), last);
+    const char *first = full ? name : last, *end = last + strcspn(last, ":@");
+    return str_printf("%.*s", (int)(end - first), first);
 }
 
 static int newest_first(const void *a, const void *b)
@@ -37,9 +40,10 @@ static void look_at(struct runtime *rt, const char *digest, int64_t size, struct
             *best = m->layers[i];
 }
 
-bool image_similar_layer(struct runtime *rt, const char *name, int64_t size, struct image_blob *ret)
+static bool find(struct runtime *rt, const char *name, bool full, int64_t size,
+                 struct image_blob *ret)
 {
-    cleanup_free char *wanted = short_name(name);
+    cleanup_free char *wanted = repository(name, full);
     struct image_blob best = {.size = size / 2};
     struct index_image *rows;
     size_t n;
@@ -49,7 +53,7 @@ bool image_similar_layer(struct runtime *rt, const char *name, int64_t size, str
         return false;
     qsort(rows, n, sizeof(*rows), newest_first);
     for (size_t i = 0, seen = 0; i < n && seen < NAMES_MAX; i++) {
-        cleanup_free char *called = short_name(str_or_empty(rows[i].name));
+        cleanup_free char *called = repository(str_or_empty(rows[i].name), full);
         if (str_equal(called, wanted)) {
             look_at(rt, rows[i].digest, size, &best);
             seen++;
@@ -60,6 +64,20 @@ bool image_similar_layer(struct runtime *rt, const char *name, int64_t size, str
         return false;
     *ret = best;
     return true;
+}
+
+bool image_similar_layer(struct runtime *rt, const char *name, int64_t size, struct image_blob *ret)
+{
+    return find(rt, name, false, size, ret);
+}
+
+int image_similar_open(struct runtime *rt, const char *name, int64_t size, bool same_repository)
+{
+    struct image_blob old;
+    if (!find(rt, name, same_repository, size, &old))
+        return -1;
+    cleanup_free char *path = image_store_blob_path(rt, old.digest);
+    return open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 }
 
 int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,

@@ -16,6 +16,10 @@ struct runtime;
 bool image_similar_layer(struct runtime *rt, const char *name, int64_t size,
                          struct image_blob *ret);
 
+/* Open that layer for reading; -1: there is none. With @same_repository no other one counts: a
+ * registry learns something about the layer from the ranges that are asked of it. */
+int image_similar_open(struct runtime *rt, const char *name, int64_t size, bool same_repository);
+
 /* Append the chunks (base/chunks.h) of up to @len bytes of the blob @digest from @offset on. */
 int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,
                       struct buf *out, struct err *err);

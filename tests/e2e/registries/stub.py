@@ -79,7 +79,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status, headers = 200, []
         wanted = self.headers.get("Range")
         if wanted and sin != "norange":
-            start = int(wanted.split("=")[1].rstrip("-"))
+            start = int(wanted.split("=")[1].split("-")[0])
             if sin == "wrongrange":
                 start += 1
             status = 206
