@@ -14,7 +14,7 @@
 struct add_options {
     struct enroll_options enroll;
     struct arg_texts labels;
-    const char *bundle;
+    const char *bundle, *since;
     bool witness;
 };
 
@@ -79,7 +79,7 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
     cleanup_free char *path = str_printf("%s/cluster.yaml", root);
     cleanup_of(definition) struct definition d = {0};
     cleanup_access struct access a = {0};
-    if (bundle_unpack(o->bundle, root, err) < 0 ||
+    if (bundle_unpack(o->bundle, o->since, root, err) < 0 ||
         (file_exists(path) && definition_load(path, &d, err) < 0) ||
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;
@@ -106,6 +106,8 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
     cleanup_scratch struct scratch scratch = {0};
     if (o.bundle && (o.enroll.programs.from || cli->json))
         return err_set(err, ERR_INVALID, "--bundle does not go with --from or --json");
+    if (o.since && !o.bundle)
+        return err_set(err, ERR_INVALID, "--since goes with --bundle");
     if (o.bundle)
         return scratch_init(&scratch, err) < 0
                    ? err->code
@@ -143,6 +145,7 @@ static const struct command machine_add = {
                    "of a new cluster: the range for containers (default 10.192.0.0/10)"),
             OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE",
                    "install and deploy what 'wherry bundle' wrote, without the internet"),
+            OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
             ENROLL_OPTIONS,
             ARG_END,
         },

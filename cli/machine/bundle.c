@@ -7,20 +7,25 @@
 #include "cli/call/cli.h"
 #include "cli/call/image_transfer.h"
 #include "cli/container/untar.h"
+#include "cli/machine/bundle_difference.h"
 #include "cli/machine/script.h"
 #include "cli/service/project.h"
 
 #include <errno.h>
 #include <fcntl.h>
 
-int bundle_unpack(const char *path, const char *root, struct err *err)
+int bundle_unpack(const char *path, const char *since, const char *root, struct err *err)
 {
     cleanup_free char *format = str_printf("%s/format", root);
     cleanup_buf struct buf text = BUF_INIT;
+    cleanup_close int made = -1;
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return err_errno(err, errno, "open %.150s", path);
-    if (file_mkdirs(root, 0700, err) < 0 || untar(fd, root, ".", false, err) < 0)
+    if (file_mkdirs(root, 0700, err) < 0 ||
+        (bundle_is_difference(fd) && bundle_difference_apply(path, since, root, &made, err) < 0))
+        return err->code;
+    if (untar(made < 0 ? fd : made, root, ".", false, err) < 0)
         return err_wrap(err,
                         err->code == ERR_NOSPACE ? "unpack %.100s (TMPDIR says where)"
                                                  : "%.100s is damaged, or not a bundle",

@@ -19,10 +19,12 @@
 struct cli;
 struct err;
 
-#define BUNDLE_FORMAT "wherry bundle 1\n"
+#define BUNDLE_FORMAT     "wherry bundle 1\n"
+#define BUNDLE_SINCE_HELP "the base of a bundle of changes, unless it lies beside that"
 
-/* Unpack the bundle at @path into the folder @root, and check it. */
-int bundle_unpack(const char *path, const char *root, struct err *err);
+/* Unpack the bundle at @path into the folder @root, and check it. If it is a difference
+ * (bundle_difference.h), @since is its base, or NULL. */
+int bundle_unpack(const char *path, const char *since, const char *root, struct err *err);
 
 /* Load the images of an unpacked bundle, deploy its stack, and wait until that runs. */
 int bundle_deploy(struct cli *cli, const char *root, struct err *err);

@@ -9,6 +9,7 @@
 #include "cli/builds/project_build.h"
 #include "cli/call/commands.h"
 #include "cli/call/image_transfer.h"
+#include "cli/machine/bundle_difference.h"
 #include "cli/machine/definition.h"
 #include "cli/machine/programs.h"
 #include "cli/machine/script.h"
@@ -27,7 +28,7 @@ struct bundle_options {
     struct project_options project;
     struct programs_options programs;
     struct arg_texts images;
-    const char *output, *definition;
+    const char *output, *definition, *since;
     bool force, no_packages;
 };
 
@@ -209,22 +210,60 @@ static int add_packages(const struct compose_project *p, const struct definition
     return 0;
 }
 
-static int pack(const char *root, const char *output, bool force, struct err *err)
+static int write_whole(const char *root, int fd, struct err *err)
+{
+    struct tar_writer *writer =
+        tar_writer_new(&(struct tar_options){.fd = fd, .max_bytes = INT64_MAX});
+    int rv = tar_write_tree(writer, AT_FDCWD, root, "bundle", err);
+    if (rv == 0)
+        rv = tar_writer_end(writer, err);
+    tar_writer_free(writer);
+    return rv;
+}
+
+static int write_difference(const char *root, const char *since, int fd, struct err *err)
+{
+    cleanup_close int whole = -1;
+    if (bundle_nameless_file(root, &whole, err) < 0 || write_whole(root, whole, err) < 0)
+        return err->code;
+    return bundle_difference_write(whole, since, fd, err);
+}
+
+static int pack(const char *root, const char *output, const struct bundle_options *o,
+                struct err *err)
 {
     cleanup_free char *format = str_printf("%s/format", root);
     struct part_file file;
     if (file_write_fast(format, BUNDLE_FORMAT, strlen(BUNDLE_FORMAT), 0644, err) < 0 ||
         script_local(LIST("seal", root), NULL, err) < 0 ||
-        part_file_begin(&file, output, force, err) < 0)
+        part_file_begin(&file, output, o->force, err) < 0)
         return err->code;
-    struct tar_writer *writer =
-        tar_writer_new(&(struct tar_options){.fd = file.fd, .max_bytes = INT64_MAX});
     fchmod(file.fd, 0600); /* a USB stick may have no modes */
-    int rv = tar_write_tree(writer, AT_FDCWD, root, "bundle", err);
-    if (rv == 0)
-        rv = tar_writer_end(writer, err);
-    tar_writer_free(writer);
+    int rv =
+        o->since ? write_difference(root, o->since, file.fd, err) : write_whole(root, file.fd, err);
     return part_file_end(&file, rv, err);
+}
+
+static int check_base(const char *since, const char *output, struct err *err)
+{
+    cleanup_close int fd = open(since, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    cleanup_buf struct buf format = BUF_INIT;
+    struct stat base, replaced;
+    if (fd < 0 || fstat(fd, &base) < 0)
+        return err_errno(err, errno, "open %.150s", since);
+    if (stat(output, &replaced) == 0 && replaced.st_dev == base.st_dev &&
+        replaced.st_ino == base.st_ino)
+        return err_set(err, ERR_INVALID,
+                       "%.100s is needed to unpack the new bundle: give that another name with -o",
+                       since);
+    if (bundle_is_difference(fd))
+        return err_set(err, ERR_INVALID,
+                       "%.100s has only changes itself: give --since the last whole bundle", since);
+    if (!S_ISREG(base.st_mode) || script_local(LIST("format", since), &format, err) < 0 ||
+        !str_equal(format.data, BUNDLE_FORMAT))
+        return err_set(err, ERR_INVALID, "%.100s is not a bundle, or one of a later release",
+                       since);
+    return 0;
 }
 
 static int run_bundle(struct cli *cli, const void *options, int words_n, char **words,
@@ -247,6 +286,8 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
     const char *root = scratch.path;
     cleanup_free char *output =
         o->output ? str_copy(o->output) : str_printf("%s.bundle", project.name);
+    if (o->since && check_base(o->since, output, err) < 0)
+        return err->code;
     if (!o->force && file_exists(output))
         return err_set(err, ERR_EXISTS, "%.150s exists: --force replaces it", output);
     if (o->definition && (definition_load(o->definition, &d, err) < 0 ||
@@ -255,11 +296,13 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
     if (add_images(cli, o, &project, root, err) < 0 || add_stack(&project, root, err) < 0 ||
         programs_gather(&o->programs, root, &programs, err) < 0 ||
         (!o->no_packages && add_packages(&project, &d, root, err) < 0) ||
-        pack(root, output, o->force, err) < 0)
+        pack(root, output, o, err) < 0)
         return err->code;
     stat(output, &st);
     printf("%s: Wherry %s and the stack %s, %s. The stack's secrets are in it, not encrypted.\n",
            output, programs.offers[0].version, project.name, units_size(st.st_size, size));
+    if (o->since)
+        printf("It has only the changes since %s, which must be at the site too.\n", o->since);
     return 0;
 }
 
@@ -275,11 +318,13 @@ const struct command command_bundle = {
         "and secrets. Images that no --images has are pulled or built by the cluster that you\n"
         "are logged in to.",
     .examples = "  wherry bundle -o shop.bundle compose.yaml\n"
-                "  wherry bundle --images shop.tar --cluster cluster.yaml\n",
+                "  wherry bundle --images shop.tar --cluster cluster.yaml\n"
+                "  wherry bundle --since shop.bundle -o update.bundle\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_TEXT, output, 'o', "output", "FILE", "the bundle (default: STACK.bundle)"),
             OPTION(ARG_FLAG, force, 0, "force", NULL, "replace that file"),
+            OPTION(ARG_TEXT, since, 0, "since", "FILE", "only the changes since this whole bundle"),
             OPTION(ARG_TEXT, definition, 0, "cluster", "FILE",
                    "with this file for 'machine apply'"),
             OPTION(ARG_TEXTS, images, 0, "images", "ARCHIVE",

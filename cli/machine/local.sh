@@ -113,6 +113,8 @@ step_image_names() { # ARCHIVE: its indexes, which have the names
         fail "it is not an archive of images, as 'docker save' or 'wherry image save' writes it"
 }
 
+step_format() { tar -xOf - bundle/format <"$1"; } # BUNDLE
+
 step_seal() { # FOLDER
     cd "$1"
     find . -type f ! -path ./SHA256SUMS -exec sha256sum {} + >SHA256SUMS

@@ -16,7 +16,7 @@ enum {
 struct upgrade_options {
     struct fleet_options fleet;
     struct programs_options programs;
-    const char *bundle;
+    const char *bundle, *since;
     int64_t steady_ms;
     bool dry_run, no_drain, downgrade;
 };
@@ -153,11 +153,14 @@ static int choose(struct fleet *fleet, const struct access *a, int n, char **nam
 static int find_programs(const struct upgrade_options *o, const char *root, struct programs *ret,
                          struct err *err)
 {
+    if (o->since && !o->bundle)
+        return err_set(err, ERR_INVALID, "--since goes with --bundle");
     if (!o->bundle)
         return programs_gather(&o->programs, root, ret, err);
     if (o->programs.from)
         return err_set(err, ERR_INVALID, "a bundle has its own programs: leave --from out");
-    return bundle_unpack(o->bundle, root, err) < 0 ? err->code : programs_open(root, ret, err);
+    return bundle_unpack(o->bundle, o->since, root, err) < 0 ? err->code
+                                                             : programs_open(root, ret, err);
 }
 
 static int run_upgrade(struct cli *cli, const void *options, int words_n, char **words,
@@ -206,6 +209,7 @@ const struct command command_upgrade = {
         (const struct arg_option[]){
             PROGRAMS_OPTIONS(struct upgrade_options),
             OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE", "take the programs from this bundle"),
+            OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
             OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only check that they run everywhere"),
             OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "move no tasks"),
             OPTION(ARG_DURATION, steady_ms, 0, "monitor", "DURATION",

@@ -121,12 +121,28 @@ YAML
 echo "{name: site, machines: {far: $c}}" >"$home/site.yaml"
 laptop image load "$images/busybox.tar" >/dev/null 2>&1
 test_case "a bundle is written" laptop bundle --no-packages --cluster site.yaml shop/compose.yaml
+echo "from the update" >"$home/shop/www/index.html"
+since() { laptop bundle --no-packages --cluster site.yaml --since "$@" shop/compose.yaml; }
+test_case "changes do not replace their base" says 'another name with -o' since shop.bundle --force
+test_case "nor is any file a base" says 'is not a bundle' since site.yaml -o update.bundle
+test_case "a bundle of changes is written" since shop.bundle -o update.bundle
+test_case "in a tenth of the bytes" [ "$(stat -c %s "$home/update.bundle")" -lt $(($(stat -c %s "$home/shop.bundle") / 10)) ]
+test_case "it is no base itself" says 'the last whole bundle' since update.bundle -o third.bundle
 rm -r "$home/shop"
 LC_ALL=C sed 's/from the bundle/from the bungle/' "$home/shop.bundle" >"$home/damaged.bundle"
 test_case "a damaged one is refused" says 'is damaged' laptop machine add --bundle damaged.bundle
 on 3 ip route del default
 test_case "it is installed without a default route" laptop machine add --bundle shop.bundle
 test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
+mkdir "$home/stick" && mv "$home/update.bundle" "$home/stick"
+update() { laptop machine add --bundle "stick/$1.bundle" "${@:2}"; }
+test_case "changes without their base are refused" says 'since shop.bundle, which is missing' update update
+test_case "and with another base" says 'not the bundle that it was made from' update update --since damaged.bundle
+mv "$home/shop.bundle" "$home/stick"
+LC_ALL=C sed 's/from the update/from the upgate/' "$home/stick/update.bundle" >"$home/stick/damaged.bundle"
+test_case "and when they are damaged" says 'is damaged' update damaged
+test_case "beside their base they are deployed" update update
+test_case "and served" wait_for 10 "the site" prints 'from the update' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
 test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
 test_case "nor is its file applied" says 'seems to be for another cluster' apply
 test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
