@@ -8,6 +8,7 @@
 #   sudo make bench-memory   private memory for each service, task and member
 #   sudo make bench-members  what a member costs where there are twenty
 #   sudo make bench-peers    an image from a registry, and from other members
+#   sudo make bench-machines from three bare machines to a deployed application
 #   sudo make bench-runtime  one machine's runtime beside containerd, dockerd and podman (installs them)
 #   sudo make bench-page     the web page: its first view, and what an open one costs a member
 #   sudo make bench-wear     what a change writes to the disks
@@ -125,6 +126,11 @@ bench-peers: deps-test
 	$(MAKE) all
 	tests/bench/peers.sh
 	tests/bench/difference.sh
+
+.PHONY: bench-machines
+bench-machines: deps-test
+	$(MAKE) all
+	tests/bench/machines.sh
 
 # The runtime core beside its peers; an image from another member is bench-peers.
 BENCH_PACKAGES = containerd docker.io iptables podman containernetworking-plugins runsc
