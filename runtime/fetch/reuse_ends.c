@@ -16,7 +16,7 @@ enum {
     SAMPLE = 1 << 10,
     STEPS = 7,         /* of a bisection: it ends within 1/128 of the layer */
     EDGE = 12 << 10,   /* has time stamps, checksums and tar's padding, so it is always fetched */
-    MARGIN = 48 << 10, /* before a change in compressed data: its file's header may be there */
+    MARGIN = 48 << 10, /* around a change, compressed data differs here and there */
     TAR_BLOCK = 512,
     TAR_SIZE_AT = 124,
     TAR_TYPE_AT = 156,
@@ -94,7 +94,8 @@ void reuse_plan_ends(struct reuse *r)
     if (shares_end && shift == 0) /* nothing has moved, so samples cannot find the change */
         return;
     int64_t begins = is_same(r, EDGE, 0) ? bisect(r, EDGE, tail, 0) : EDGE;
-    int64_t ends = shares_end ? bisect(r, tail, begins, shift) : tail;
+    int64_t ends = shares_end ? bisect(r, tail, begins, shift) + MARGIN : tail;
+    ends = ends < tail ? ends : tail;
     if (r->failed || ends - begins > size / 8 * 7) /* too little to risk a wrong guess for */
         return;
     reuse_plan(r, -1, EDGE);

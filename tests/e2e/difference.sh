@@ -45,8 +45,9 @@ holds "nor does damage at the member that gives" \
     'version && load_archive 1 && damage 1 3000000 && ! take 2 && [ ! -e "$(stored 2)" ] && rm "$(stored 1)" && moves 1 2'
 
 # --- gzip, where a change spoils all later bytes --------------------------------------------------
-rm root/*
-awk 'BEGIN {for (i = 0; i < 800000; i++) print int(rand() * rand() * 100000)}' | split -b 40000 - root/
+numbers() { awk "BEGIN {x = $2; for (i = 0; i < $1; i++) print (x = x * 16807 % 2147483647) % 100000}"; } # COUNT SEED
+texts() { rm root/* && numbers 800000 1 | split -b 40000 - root/; }
+texts
 app=localhost:1/text
 holds "one changed file in ordinary gzip takes a tenth" 'version "gzip -4" && moves 1 2 && version "gzip -4" && cheap moves 1 2'
 holds "damage in the old gzip layer does not spread" 'damage 2 1500000 && version "gzip -4" && moves 1 2'
@@ -55,19 +56,22 @@ holds "damage in the old gzip layer does not spread" 'damage 2 1500000 && versio
 trap 'registry_stop; kill "${stub:-}" 2>/dev/null; finish' EXIT
 registry_start "$registry"
 asked() { grep -c "GET /v2/.*$(sum_of layer)" "$LAB_RUN/registry.log"; }
-grow() { head -c 11000 /dev/urandom >>"root/$1"; }
+grow() { numbers 2000 "$(cat root/* | wc -c)" >>"root/$1"; }
+# Whether a guess is right depends on the bytes, so they are the same in every run.
+texts
+export TAR_OPTIONS=--mtime=@1000000000
 pulled() { # pulled REPOSITORY [COMPRESSOR]
     local image=$registry/$1:$SRANDOM
     archive "$image" "${2:-}" && publish "$image" && w 2 image pull "$image" && cmp layer "$(stored 2)"
 }
-in_ranges() { # in_ranges FILE REPOSITORY [COMPRESSOR]: the second of two versions takes a tenth
+in_ranges() { # in_ranges FILE REPOSITORY [COMPRESSOR]: the second of two versions takes a tenth, or $tenths
     local whole
-    pulled "${@:2}" && whole=$(stat -c %s layer) && grow "$1" && pulled "${@:2}" && tenth $(($(registry_gave "$2") - whole))
+    pulled "${@:2}" && whole=$(stat -c %s layer) && grow "$1" && pulled "${@:2}" && tenth $((($(registry_gave "$2") - whole) / ${tenths:-1}))
 }
 test_case "a registry gives a tenth of a plain layer" in_ranges bc plain
-test_case "and of one by gzip --rsyncable" in_ranges bd syncs 'gzip --rsyncable -1'
-TAR_OPTIONS=-b1 test_case "and of zstd:chunked" in_ranges be chunked 'by_skopeo zstd:chunked 1'
-test_case "and of ordinary gzip what follows the change" in_ranges "$(ls root | tail -1)" usual 'gzip -1'
+tenths=2 test_case "and a fifth of one by gzip --rsyncable" in_ranges bd syncs 'gzip --rsyncable -1n'
+TAR_OPTIONS+=" -b1" test_case "and a tenth of zstd:chunked" in_ranges be chunked 'by_skopeo zstd:chunked 1'
+test_case "and of ordinary gzip what follows the change" in_ranges "$(ls root | tail -1)" usual 'gzip -1n'
 wrong_guess() { # a change that moves nothing, beside one that is found
     pulled plain >/dev/null && printf x | dd of=root/ak conv=notrunc status=none && grow bc &&
         pulled plain && wait_for 5 "the whole" grep "$(sum_of layer) HTTP/1.1\" 200" "$LAB_RUN/registry.log" && [ "$(asked)" -gt 3 ]
