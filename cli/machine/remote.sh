@@ -234,8 +234,12 @@ step_stage() {
     echo "$needs" >needs
     if [ "$needs" ]; then
         fetch "$needs"
-        # Unpacked only: the machine is checked before anything is installed.
-        staged version >/dev/null 2>&1 || find cache -name 'lib*.deb' ! -name 'libc6*' -exec dpkg-deb -x {} libraries \;
+        # Unpacked only: the machine is checked before anything is installed. The largest libraries take most of the
+        # time and are only wherry-image's, so begin with the smallest.
+        for library in $(ls -Sr cache | grep '^lib.*\.deb$' | grep -v ^libc6); do
+            ! staged version >/dev/null 2>&1 || break
+            dpkg-deb -x "cache/$library" libraries
+        done
     fi
     why=$(staged version 2>&1) || fail "the programs do not run there (an archive of 'make tarball' needs no libraries): ${why#*: }"
     if [ -e programs/wherry-vm ]; then
