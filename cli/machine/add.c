@@ -27,8 +27,13 @@ static int add_word(struct fleet *fleet, const char *word, const struct machine_
     if (str_ends(word, ".yaml") || str_ends(word, ".yml"))
         return err_set(err, ERR_INVALID, "a file is applied with 'wherry machine apply %.100s'",
                        word);
+    if (str_ends(word, ".bundle"))
+        return err_set(err, ERR_INVALID, "a bundle is given as '--bundle %.100s'", word);
     if (ssh_check_host(host, err) < 0)
         return err->code;
+    for (size_t i = 0; i < fleet->n; i++)
+        if (str_equal(fleet->machines[i]->host, host))
+            return err_set(err, ERR_INVALID, "%.100s is named twice", host);
     fleet_add(fleet, host, name)->spec = spec;
     return 0;
 }

@@ -157,12 +157,13 @@ static int read_header(FILE *in, struct header *h, struct err *err)
     return good ? 0 : damaged(err);
 }
 
-static int unfold_base(const char *base, const struct header *h, int tokens_fd, struct err *err)
+static int unfold_base(const char *base, bool named, const struct header *h, int tokens_fd,
+                       struct err *err)
 {
     cleanup_buf struct buf window = BUF_INIT;
     cleanup_close int fd = open(base, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     char digest[DIGEST_TEXT];
-    if (fd < 0 && errno == ENOENT)
+    if (fd < 0 && errno == ENOENT && !named)
         return err_set(err, ERR_NOTFOUND,
                        "it has only the changes since %.60s, which is missing: put that beside it, "
                        "or name it with --since",
@@ -230,7 +231,7 @@ static int apply(FILE *in, const char *path, const char *base, const char *folde
     cleanup_free char *beside =
         str_printf("%.*s%s", (int)(file_name(path) - path), path, file_name(h.base_name));
     if (bundle_nameless_file(folder, &tokens_fd, err) < 0 ||
-        unfold_base(base ? base : beside, &h, tokens_fd, err) < 0 ||
+        unfold_base(base ? base : beside, base != NULL, &h, tokens_fd, err) < 0 ||
         read_windows(in, tokens_fd, whole_fd, err) < 0 ||
         digest_file_text(whole_fd, digest, err) < 0)
         return err->code;

@@ -2,6 +2,7 @@
 #include "cli/machine/enroll.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 #include "cli/machine/flags.h"
 #include "cli/machine/health.h"
 #include "cli/machine/ssh.h"
@@ -10,6 +11,8 @@
 
 enum {
     TOKEN_MS = 600000,
+    POOL_BITS_MIN = 8,
+    POOL_BITS_MAX = 18,
 };
 
 struct enrolment {
@@ -136,6 +139,19 @@ static int check_host(struct machine *m, const struct enroll_options *o, struct 
     return rv;
 }
 
+/* The daemon checks it too, but only after it was installed. */
+static int check_pool(const char *pool, struct err *err)
+{
+    struct network_prefix prefix;
+    if (!pool || (netprefix_parse(pool, &prefix) && netip_is4(&prefix.address) &&
+                  prefix.length >= NETIP_4_BITS + POOL_BITS_MIN &&
+                  prefix.length <= NETIP_4_BITS + POOL_BITS_MAX))
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "'%.40s' is no range of IPv4 addresses of /%d to /%d, like 10.192.0.0/10", pool,
+                   POOL_BITS_MIN, POOL_BITS_MAX);
+}
+
 /* --- changes ---------------------------------------------------------------------------------- */
 
 int enroll_runtime(struct machine *m, struct err *err)
@@ -232,6 +248,8 @@ int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o
 {
     struct enrolment e = {.access = a, .options = o};
     bool needs_programs = false;
+    if (check_pool(o->address_pool, err) < 0)
+        return err->code;
     for (size_t i = 0; i < fleet->n; i++) {
         const struct machine *m = fleet->machines[i];
         needs_programs |= !m->err.code && !m->aside && !is_member(m);

@@ -4,8 +4,10 @@
 #include "base/base.h"
 #include "cli/text/secret_input.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 enum {
     AT_ONCE = 8, /* a jump host's sshd begins to refuse at ten logins under way */
@@ -21,6 +23,10 @@ int fleet_init(struct fleet *fleet, struct cli *cli, const struct fleet_options 
     snprintf(fleet->seconds, sizeof(fleet->seconds), "%" PRId64,
              (fleet->options.timeout_ms + 999) / 1000);
     progress_init(&fleet->progress, cli->json ? stderr : stdout);
+    /* ssh would only warn, and try other keys. It expands ~, % and $ itself. */
+    if (options->identity && !strpbrk(options->identity, "~%$") &&
+        access(options->identity, R_OK) < 0)
+        return err_errno(err, errno, "read the key %.150s", options->identity);
     return scratch_init(&fleet->scratch, err);
 }
 

@@ -59,9 +59,12 @@ static int count(struct machine *m, void *arg, struct err *err)
     return 0;
 }
 
-/* With --force a member that is out of reach is only struck from the cluster. */
-static void give_up(struct machine *m, bool force)
+/* With --force a member that is out of reach is only struck from the cluster. @listed: the cluster
+ * has said who its members are. */
+static void give_up(struct machine *m, bool force, bool listed)
 {
+    if (listed && m->err.code == ERR_UNAVAILABLE && !m->name && !strpbrk(m->host, "@.:"))
+        buf_printf(&m->notes, "no member is called %s, so it was taken for a host\n", m->host);
     if (!m->err.code || !m->name)
         return;
     if (!force) {
@@ -196,7 +199,7 @@ int remove_machines(struct access *a, const struct remove_options *o, char *cons
     ssh_connect(&fleet);
     for (size_t i = 0; i < fleet.n; i++) {
         machine_do(fleet.machines[i], identify, &r);
-        give_up(fleet.machines[i], o->force);
+        give_up(fleet.machines[i], o->force, a->members.nodes_n > 0);
         machine_do(fleet.machines[i], count, &r);
     }
     const struct machine *failure = fleet_failure(&fleet);

@@ -188,7 +188,9 @@ static int log_in(struct machine *m, bool ask, struct err *err)
     if (run(m, LIST(ask ? "-oBatchMode=no" : NULL),
             "sh -c 'set -- $SSH_CONNECTION; echo; echo address=$3; echo user=$(id -u)'", &child,
             err) < 0)
-        return err->code;
+        return child.status > 0 && child.status != SSH_FAILED
+                   ? err_wrap(err, "this user cannot run commands there")
+                   : err->code;
     cleanup_free char *user = script_value(&child.out, "user");
     free(m->address);
     m->address = script_value(&child.out, "address");

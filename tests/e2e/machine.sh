@@ -24,6 +24,11 @@ printf 'Package: wherry\nVersion: 1\nArchitecture: riscv64\nMaintainer: -\nDescr
 dpkg-deb -b "$home/foreign" "$home/other.deb" >/dev/null
 test_case "another architecture" says 'the programs are for riscv64' laptop machine add --from other.deb "$a"
 test_case "a wrong checksum" says 'its checksum is' laptop machine add --from other.deb --sha256 00 "$a"
+test_case "a key that is not there" says 'read the key missing' laptop machine add -i missing "$a"
+test_case "a user without a shell" says 'cannot run commands' laptop machine add "nobody@$PREFIX.1"
+test_case "a host twice" says 'named twice' laptop machine add "$a" "$a"
+test_case "a bundle as a host" says 'given as .--bundle' laptop machine add shop.bundle
+test_case "a pool that is too small" says 'is no range' laptop machine add --pool 10.9.0.0/24 "$a"
 test_case "none of it changed the machine" untouched 1
 
 # --- add ------------------------------------------------------------------------------------------
@@ -146,6 +151,7 @@ test_case "and served" wait_for 10 "the site" prints 'from the update' on 9 curl
 test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
 test_case "nor is its file applied" says 'seems to be for another cluster' apply
 test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
+test_case "a mistyped member" says 'no member is called fra' laptop machine rm --yes fra
 test_case "the last member goes, with its container" prints '^This deletes all' laptop machine rm --yes far
 test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
 test_case "no connection stays open" wait_for 10 "the end of ssh" not on 9 pgrep -x ssh
