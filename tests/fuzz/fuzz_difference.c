@@ -32,6 +32,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(bytes.len > 0 && gzip_place_offset(place) == at + (int64_t)bytes.len);
         check(memcmp(bytes.data, data + at, bytes.len) == 0);
     }
+    if (size >= 3) { /* few inputs are nearly a window by themselves */
+        window.data[window.len - 1 - (size_t)(data[0] << 8 | data[1]) % window.len] = (char)data[2];
+        gzip_fold(window.data, window.len, &bytes);
+    }
     gzip_fold(data, size, &bytes);
     as_layer(data, size);
     return 0;
