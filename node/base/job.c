@@ -100,7 +100,9 @@ static void *worker(void *arg)
         pthread_mutex_lock(&jobs->lock);
         jobs->unfinished--;
         queue_push(&jobs->finished, job);
+        pthread_mutex_unlock(&jobs->lock); /* else the loop wakes only to wait for it */
         uv_async_send(&jobs->async);
+        pthread_mutex_lock(&jobs->lock);
     }
     jobs->threads_n--;
     if (jobs->stopping)

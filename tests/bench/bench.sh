@@ -134,17 +134,17 @@ crun_run() {
 # --- what is measured -----------------------------------------------------------------------------
 
 deploy() { # deploy VERSION KEY: through a member that does not lead; KEY is of the time until all run
-    local f start revision
+    local f start revision ran
     f=$(follower 1 2 3)
     revision=$(w "$f" inspect app.web --json 2>/dev/null | jq '.[0].revision + 1')
     stalls_forget
     app "$1" >/dev/null
     start=$(now)
     w "$f" deploy -f "$LAB_RUN/projects/app/compose.yaml" >"$LAB_RUN/deploy.out" 2>&1 &
-    "$probe" running "$(socket "$f")" app.web $replicas "$start" - "${revision:-0}" |
-        sample_each "$2"
+    ran=$("$probe" running "$(socket "$f")" app.web $replicas "$start" - "${revision:-0}")
     wait $! || cat "$LAB_RUN/deploy.out" >&2
-    [ "$2" != deploy ] || sample command "$(since_ms "$start")"
+    [ "$2" != deploy ] || sample command $(($(since_ms "$start") - ${ran%.*}))
+    sample "$2" "$ran"
     stalls_sample "stall_$2"
 }
 
