@@ -35,6 +35,12 @@ struct exchanges *blobs_exchanges(struct blobs *blobs)
     return NULL;
 }
 
+struct runtime *blobs_runtime(struct blobs *blobs)
+{
+    (void)blobs;
+    return NULL;
+}
+
 struct blob_wants *blobs_wants(struct blobs *blobs)
 {
     (void)blobs;
