@@ -120,6 +120,7 @@ services:
     image: demo/busybox:1
     pull_policy: never
     command: [httpd, -f, -h, /www]
+    stop_grace_period: 0s
     volumes: ["./www:/www:ro"]
     ports: ["${PORT}:80"]
 YAML
