@@ -12,7 +12,7 @@ old=8 new=9
 level() { w "$1" status --json | jq '.[0].level'; }
 level_is() { [ "$(level "$1")" = "$2" ]; }
 everywhere() { level_is 1 "$1" && level_is 2 "$1" && level_is 3 "$1"; }
-upgrade() { daemon_stop "$1" && WHERRY=$next daemon_start "$1" && caught_up "$1"; }
+upgrade() { stop_for_upgrade "$1" && WHERRY=$next daemon_start "$1" && caught_up "$1"; }
 dead() { ! daemon_alive "$1"; }
 file=$(compose new <<<'services: {web: {image: demo/web:1, scale: 0, x-wherry: {ingress: "http://new.test:80"}}}')
 load web 1
@@ -24,7 +24,7 @@ test_case "a member of this one runs among others" wait_for 30 "three members" m
 upgrade 1
 wait_for 30 "three members" members_up 1 3 >/dev/null
 # One that leads proposes what it knows: a member that does not know what is new has nothing to refuse.
-[ "$(leader 1)" != 3 ] || { daemon_stop 3 && daemon_start 3; }
+[ "$(leader 1)" != 3 ] || { stop_for_upgrade 3 && daemon_start 3; }
 wait_for 30 "three members" members_up 1 3 >/dev/null
 test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "waits until all members know it: n3 has version" use
 level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }

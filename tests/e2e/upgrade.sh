@@ -23,7 +23,7 @@ w() { # the command of host N is that of its release
 }
 start() { WHERRY=$(programs "$1")/wherry daemon_start "$1"; }
 becomes() { # becomes FOLDER N: the programs are replaced, the daemon is restarted
-    install_from "$1" "$2" && daemon_stop "$2" && start "$2"
+    install_from "$1" "$2" && stop_for_upgrade "$2" && start "$2"
 }
 
 begin upgrade 0

@@ -15,6 +15,14 @@ skip() {
 }
 history() { git -c safe.directory='*' -C "$top" "$@" 2>/dev/null; }
 
+# 0.8.0 can damage its heap while it stops under load, and then hangs. Kill it as systemd would, but before it
+# counts as down.
+stop_for_upgrade() { # stop_for_upgrade N
+    cmp -s "/proc/$(daemon_pid "$1")/exe" "$previous/wherry" && [ -z "${WHERRY_PREVIOUS:-}" ] || { daemon_stop "$1"; return; }
+    kill -TERM "$(daemon_pid "$1")"
+    timeout 1 tail -s 0.02 --pid="$(daemon_pid "$1")" -f /dev/null || daemon_kill "$1"
+}
+
 previous_build() {
     local source=$top/build/previous/source
     flock 9
