@@ -150,6 +150,10 @@ static bool cut_all(const struct buf *json, struct toc *toc)
     json_t *root = json_loadb(str_or_empty(json->data), json->len, 0, NULL);
     json_t *entries = json_object_get(root, "entries");
     size_t n = json_array_size(entries);
+    if (n == 0) {
+        json_decref(root);
+        return false;
+    }
     struct cutter c = {.toc = toc, .key = digest_new()};
     toc->pieces = mem_alloc(2 * n + 2, sizeof(*toc->pieces));
     for (size_t i = 0; i < n; i++)
@@ -160,7 +164,7 @@ static bool cut_all(const struct buf *json, struct toc *toc)
     cut(&c, toc->offset);
     digest_free(c.key);
     json_decref(root);
-    return n > 0;
+    return true;
 }
 
 bool toc_read(const void *table, struct toc *toc)
