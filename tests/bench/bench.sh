@@ -34,18 +34,6 @@ services:
 YAML
 }
 
-# What can be written to without anything starting.
-nowhere() {
-    compose none <<'YAML'
-name: none
-services:
-  where:
-    image: demo/busybox:1
-    deploy:
-      placement: {constraints: ["node.labels.nowhere == true"]}
-YAML
-}
-
 thousand() {
     {
         echo 'name: many'

@@ -30,6 +30,18 @@ since_ms() { echo $((($(now) - $1) / 1000000)); }
 
 say() { echo "$(date +%T) $*" >&2; }
 
+# What can be written to without anything starting.
+nowhere() {
+    compose none <<'YAML'
+name: none
+services:
+  where:
+    image: demo/busybox:1
+    deploy:
+      placement: {constraints: ["node.labels.nowhere == true"]}
+YAML
+}
+
 # field_of PID Rss|Pss: KiB
 memory_of() { awk -v f="$2:" '$1 == f {print $2}' "/proc/$1/smaps_rollup" 2>/dev/null; }
 

@@ -16,18 +16,6 @@ load_seconds=5
 
 socket() { echo "$LAB_RUN/$1/wherry.sock"; }
 
-# What can be written to without anything starting.
-nowhere() {
-    compose none <<'YAML'
-name: none
-services:
-  where:
-    image: demo/busybox:1
-    deploy:
-      placement: {constraints: ["node.labels.nowhere == true"]}
-YAML
-}
-
 rate_sample() { # rate_sample KEY RATE P50 P99
     sample "$1" "$2"
     sample "$1_p50" "$3"

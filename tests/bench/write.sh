@@ -30,16 +30,7 @@ members_cpu() { for n in 1 2 3; do cpu_of "$(daemon_pid $n)"; done | awk '{ms +=
 begin bench-write 3
 trap lab_down EXIT
 samples_begin write
-w 1 deploy --detach -f "$(
-    compose none <<'YAML'
-name: none
-services:
-  where:
-    image: demo/busybox:1
-    deploy:
-      placement: {constraints: ["node.labels.nowhere == true"]}
-YAML
-)" >/dev/null
+w 1 deploy --detach -f "$(nowhere)" >/dev/null
 for _ in $(seq "$rounds"); do
     roles 1 2 3
     "$programs/probe" sync "$LAB_DATA/sync" $writes | median | sample_each sync
