@@ -23,7 +23,7 @@ typedef void (*job_work_cb)(void *arg);
 typedef void (*job_done_cb)(void *arg);
 
 enum {
-    JOBS_IDLE_MS = 12000, /* longer than the period of any recurring job */
+    JOBS_IDLE_MS = 12000, /* the network is mended every 10 s, and keeps its worker */
 };
 
 /* Up to @threads workers whose results come to @loop. They get the priority that the caller had at

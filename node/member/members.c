@@ -26,7 +26,7 @@
 
 enum {
     STEER_MS = 200,
-    AT_REST_MS = 1000,     /* in its place */
+    AT_REST_MS = 1000,     /* between two looks while raft rests */
     STEER_RETRY_MS = 1000, /* after a change that failed */
     GOING_MS = 3000,       /* one that goes has gone from the table by then, or will not */
     LET_GO_MS = 15000,     /* one that gives up its log comes for a new one by then */
