@@ -32,11 +32,60 @@ struct stale {
     bool zoned;
 };
 
+/* From a port or a service address to one backend. Compared as bytes, so it has no padding. */
+struct conntrack_way {
+    struct in6_addr from, to;
+    uint32_t protocol; /* 0: a service address */
+    uint16_t from_port, to_port;
+};
+
 struct prune {
     const struct netplan *plan;
     struct stale *list;
     size_t n;
 };
+
+static int compare_ways(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct conntrack_way));
+}
+
+static struct conntrack_ways ways_of(const struct netplan *plan)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < plan->services_n; i++)
+        n += plan->services[i]->backends_n;
+    for (size_t i = 0; i < plan->publishes_n; i++)
+        n += plan->publishes[i]->backends_n;
+    struct conntrack_ways ways = {.list = mem_alloc(n, sizeof(*ways.list))};
+    for (size_t i = 0; i < plan->services_n; i++) {
+        const struct network_service *s = plan->services[i];
+        for (size_t k = 0; k < s->backends_n; k++)
+            ways.list[ways.n++] = (struct conntrack_way){.from = s->address, .to = s->backends[k]};
+    }
+    for (size_t i = 0; i < plan->publishes_n; i++) {
+        const struct network_publish *p = plan->publishes[i];
+        for (size_t k = 0; k < p->backends_n; k++)
+            ways.list[ways.n++] = (struct conntrack_way){.from = p->address,
+                                                         .to = p->backends[k].address,
+                                                         .protocol = p->protocol,
+                                                         .from_port = p->port,
+                                                         .to_port = p->backends[k].port};
+    }
+    qsort(ways.list, ways.n, sizeof(*ways.list), compare_ways);
+    return ways;
+}
+
+bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *plan)
+{
+    struct conntrack_ways now = ways_of(plan);
+    bool gone = false;
+    for (size_t i = 0; i < ways->n && !gone; i++)
+        gone = !bsearch(&ways->list[i], now.list, now.n, sizeof(*now.list), compare_ways);
+    free(ways->list);
+    *ways = now;
+    return gone;
+}
 
 static bool read_port(const struct nlattr *attr, uint16_t *out)
 {

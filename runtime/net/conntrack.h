@@ -11,11 +11,22 @@
 #ifndef WHERRY_RUNTIME_NET_CONNTRACK_H
 #define WHERRY_RUNTIME_NET_CONNTRACK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct err;
 struct netlink;
 struct netplan;
+
+/* Where the ports and service addresses of a plan lead. Zero at first; free @list at the end. */
+struct conntrack_ways {
+    struct conntrack_way *list;
+    size_t n;
+};
+
+/* Make @ways those of @plan. True when one of the former ways is gone, so that connections may have
+ * to be forgotten. */
+bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *plan);
 
 /* Delete the entries whose destination was translated into the cluster's ranges by a port or a
  * service address that does not have that backend in @plan; those of TCP only when no container has

@@ -86,7 +86,8 @@ int netlink_open(int bus, struct netlink **ret, struct err *err)
     set_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, 1 << 20);
     struct timeval timeout = {.tv_sec = ANSWER_TIMEOUT_S};
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-    struct netlink *nl = mem_alloc(1, sizeof(*nl));
+    struct netlink *nl = mem_resize(NULL, 1, sizeof(*nl));
+    memset(nl, 0, offsetof(struct netlink, send)); /* most of the buffers is never touched */
     nl->socket = socket;
     nl->bus = bus;
     *ret = nl;

@@ -21,7 +21,7 @@ struct sync {
     size_t before;   /* … and what there was before */
     char *list;
     size_t n, size;
-    bool lost; /* something present was dropped or replaced */
+    bool lost; /* a route was dropped, or leads nowhere now */
 };
 
 static void sync_add(struct sync *sync, const void *item)
@@ -153,7 +153,7 @@ static void put_route(void *ctx, const void *wanted, const void *present)
         return; /* its device could not be made, which was told */
     /* Another's route to the same place must not be replaced. */
     uint16_t flags = present ? NLM_F_CREATE | NLM_F_REPLACE : NLM_F_CREATE | NLM_F_EXCL;
-    sync->lost |= present != NULL;
+    sync->lost |= present && route->type != RTN_UNICAST;
     struct nlmsghdr *msg = route_request(sync, RTM_NEWROUTE, flags, route);
     if (index)
         mnl_attr_put_u32(msg, RTA_OIF, index);

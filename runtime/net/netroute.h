@@ -19,7 +19,7 @@ struct netdevs;
 struct netlink;
 
 /* Routes of our protocol, in all tables. Those on a device that is not in @devs are left out.
- * *ret_lost, if not NULL, tells whether a route was dropped or leads elsewhere now. */
+ * *ret_lost, if not NULL, tells whether a route was dropped or leads nowhere now. */
 int netroute_sync(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
                   size_t wanted_n, bool *ret_lost, struct err *err);
 

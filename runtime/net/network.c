@@ -33,6 +33,7 @@ enum {
 struct network_memory {
     struct ruleset_memory rules;
     struct ruleset_result last;
+    struct conntrack_ways ways;
     uint32_t mtu;
     bool unpruned;              /* connections that were to be forgotten could not be */
     bool looked;                /* at rules of others … */
@@ -309,7 +310,8 @@ static int look_at_foreign(struct apply *apply, struct err *err)
 static int prune_connections(struct apply *apply, struct err *err)
 {
     struct network_memory *memory = apply->memory;
-    if (!memory->last.lost && !apply->lost && !memory->unpruned)
+    bool gone = conntrack_ways_update(&memory->ways, &apply->plan);
+    if (!gone && !memory->last.replaced && !apply->lost && !memory->unpruned)
         return 0;
     int rc = conntrack_prune(apply->filter, &apply->plan, err);
     memory->unpruned = rc < 0;
@@ -473,6 +475,7 @@ void network_memory_free(struct network_memory *memory)
     if (!memory)
         return;
     ruleset_forget(&memory->rules);
+    free(memory->ways.list);
     free(memory->machines);
     free(memory);
 }

@@ -15,8 +15,13 @@ static char *room(struct buf *out)
 {
     check(out->len % MNL_ALIGNTO == 0);
     if (out->cap - out->len <= MESSAGE_MAX) {
-        buf_reserve(out, out->len + (size_t)2 * MESSAGE_MAX);
-        memset(out->data + out->len, 0, out->cap - out->len);
+        /* Fresh from the kernel it is zero without being touched, and most of it never is. */
+        struct buf larger = {.len = out->len, .cap = 2 * (out->len + MESSAGE_MAX)};
+        larger.data = mem_alloc(larger.cap, 1);
+        if (out->len > 0)
+            memcpy(larger.data, out->data, out->len);
+        buf_release(out);
+        *out = larger;
     }
     return out->data + out->len;
 }

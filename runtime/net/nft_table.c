@@ -148,7 +148,7 @@ bool nft_can_update(const struct nft_batch *from, const struct nft_batch *to)
 }
 
 int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nft_batch *to,
-               size_t *ret_bytes, bool *ret_lost, struct err *err)
+               size_t *ret_bytes, struct err *err)
 {
     static const struct netdiff diff = {.size = sizeof(struct nft_part),
                                         .compare = nft_part_compare,
@@ -162,9 +162,6 @@ int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nf
     uint32_t seq = to->seq;
     netdiff_sorted(&diff, to->parts, to->parts_n, from->parts, from->parts_n, &delta);
     *ret_bytes = 0;
-    *ret_lost = false;
-    for (size_t i = 0; i < delta.removed_n; i++)
-        *ret_lost |= removed[i]->set != NFT_PART_CHAIN;
     if (delta.added_n == 0 && delta.removed_n == 0)
         return 0;
     nft_message_bracket(&all, true, 1);

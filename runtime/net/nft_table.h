@@ -37,10 +37,9 @@ int nft_install(struct netlink *nl, const struct nft_batch *b, struct err *err);
 bool nft_can_update(const struct nft_batch *from, const struct nft_batch *to);
 
 /* Bring the table from @from to @to, which only differ in loose parts. *@ret_bytes is what that
- * took, *@ret_lost whether an element of a set went or was changed. Fails, and nothing has changed,
- * when the kernel has not what @from is. */
+ * took. Fails, and nothing has changed, when the kernel has not what @from is. */
 int nft_update(struct netlink *nl, const struct nft_batch *from, const struct nft_batch *to,
-               size_t *ret_bytes, bool *ret_lost, struct err *err);
+               size_t *ret_bytes, struct err *err);
 
 /* Delete the table; fine when there is none. */
 int nft_remove(struct netlink *nl, const char *table, struct err *err);

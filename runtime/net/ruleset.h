@@ -48,7 +48,7 @@ struct ruleset_memory {
 /* How ruleset_sync went. */
 struct ruleset_result {
     bool changed;
-    bool lost;    /* a backend or an address that was there may be gone */
+    bool replaced; /* as a whole: what it had before is not known */
     size_t bytes; /* of the last update that told the difference only; 0: none */
 };
 

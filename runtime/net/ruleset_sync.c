@@ -21,11 +21,22 @@ static bool is_untouched(struct netlink *nl, const struct ruleset_memory *memory
            generation == memory->generation;
 }
 
+/* The room for further messages is not needed any more. */
+static void shrink(struct buf *messages)
+{
+    struct buf exact = BUF_INIT;
+    buf_append(&exact, messages->data, messages->len);
+    buf_release(messages);
+    *messages = exact;
+}
+
 /* What the kernel has is @b, which becomes what is remembered. */
 static void remember(struct ruleset_memory *memory, struct nft_batch *b, bool known,
                      uint32_t generation)
 {
     nft_batch_release(&memory->last);
+    shrink(&b->fixed);
+    shrink(&b->chains);
     memory->last = *b;
     *b = (struct nft_batch){0};
     memory->known = known;
@@ -43,7 +54,7 @@ static bool found_is(const struct nft_found *found, const struct nft_batch *b)
 static int update(struct netlink *nl, struct ruleset_memory *memory, struct nft_batch *b,
                   struct ruleset_result *ret, struct err *err)
 {
-    int rc = nft_update(nl, &memory->last, b, &ret->bytes, &ret->lost, err);
+    int rc = nft_update(nl, &memory->last, b, &ret->bytes, err);
     if (rc < 0)
         return rc;
     uint32_t generation;
@@ -67,7 +78,7 @@ static int replace(struct netlink *nl, struct ruleset_memory *memory, struct nft
         rc = nft_probe(nl, b, &found, err);
     if (rc < 0)
         return rc;
-    ret->lost = ret->changed = !found_is(&found, b);
+    ret->replaced = ret->changed = !found_is(&found, b);
     if (ret->changed)
         rc = nft_install(nl, b, err);
     if (rc == 0)

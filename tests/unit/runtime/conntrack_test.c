@@ -150,6 +150,14 @@ static void connections_are_looked_at_when_something_goes(void **state)
     publishes[0].backends_n = 1;
     assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
     assert_true(add_connection(nl, CLIENT_PORT, ALIVE));
+    /* One more backend deals out the slots anew, but none is lost. */
+    assert_true(add_connection(nl, CLIENT_PORT + 2, "10.192.0.7"));
+    publishes[0].backends_n = 2;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_false(add_connection(nl, CLIENT_PORT + 2, ALIVE));
+    backends[1].port++;
+    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    assert_true(add_connection(nl, CLIENT_PORT + 2, ALIVE));
     network_memory_free(memory);
 }
 
