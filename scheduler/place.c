@@ -269,6 +269,18 @@ bool placement_take_after(struct placement *placement, int64_t from_id, bool hol
     return true;
 }
 
+enum refusal placement_take_told(struct placement *placement, struct node_ledger *page)
+{
+    prepare(placement, true);
+    enum refusal refusal = filter_node(&placement->demand, page);
+    if (refusal != REFUSED_MAX)
+        return refusal;
+    if (placement->spread.levels > 0)
+        spread_add(&placement->spread, (size_t)(page - placement->planner->ledger.nodes), 1);
+    take_page(placement, page);
+    return REFUSED_MAX;
+}
+
 bool placement_take_on(struct placement *placement, int64_t node_id, int64_t refused[REFUSED_MAX])
 {
     struct planner *planner = placement->planner;

@@ -415,13 +415,12 @@ static bool take_told(struct slots *slots, const struct slot *slot, int64_t *ret
         return false;
     }
     struct node_ledger *page = &planner->ledger.nodes[place];
-    enum refusal refusal = filter_node(&slots->placement->demand, page);
+    enum refusal refusal = placement_take_told(slots->placement, page);
     if (refusal != REFUSED_MAX) {
         planner_move(planner, slots_service(slots), task, 0, "%s %s",
                      str_or_empty(page->node->name), refusal_text_of_one(refusal));
         return false;
     }
-    ledger_take(page, &slots_service(slots)->spec);
     *ret_node_id = task->move_to;
     return true;
 }

@@ -432,6 +432,28 @@ static void a_task_goes_where_it_is_told(void **state)
     world_free(w);
 }
 
+/* In one round: the first and the last slot look for a node, the one between is told to take it. */
+static void a_told_move_leaves_no_room_for_another(void **state)
+{
+    (void)state;
+    struct world *w = world_new();
+    for (int i = 0; i < 3; i++)
+        world_node(w, 4000, 1000);
+    struct service *web = world_service(w, "web", MODE_REPLICATED, 3);
+    web->spec.max_per_node = 1;
+    web->spec.update.parallelism = 3;
+    settle(w);
+    world_node(w, 4000, 1000);
+    world_node(w, 4000, 1000);
+    running(w, web, 1)->move_to = -1;
+    running(w, web, 2)->move_to = 5;
+    running(w, web, 3)->move_to = -1;
+    world_round(w);
+    assert_int_equal(count_on(w, web, 4), 1);
+    assert_int_equal(count_on(w, web, 5), 1);
+    world_free(w);
+}
+
 static void an_update_does_not_shuffle_tasks(void **state)
 {
     (void)state;
@@ -587,6 +609,7 @@ int main(void)
         cmocka_unit_test(global_tasks_follow_on_their_node),
         cmocka_unit_test(a_stopped_service_has_no_tasks_until_it_starts),
         cmocka_unit_test(a_task_goes_where_it_is_told),
+        cmocka_unit_test(a_told_move_leaves_no_room_for_another),
         cmocka_unit_test(an_update_does_not_shuffle_tasks),
         cmocka_unit_test(a_task_stays_where_nothing_else_fits),
         cmocka_unit_test(tasks_of_a_lost_node_wait_as_long_as_they_are_told),
