@@ -89,16 +89,18 @@ void *mem_copy(const void *p, size_t len)
 
 static void set_large(int large_bytes, int keep_bytes)
 {
+    mallopt(M_TOP_PAD, large_bytes / 4); /* an arena grows by so much more, and keeps that */
     mallopt(M_MMAP_THRESHOLD, large_bytes);
     mallopt(M_TRIM_THRESHOLD, keep_bytes);
 }
 
 void mem_tune(void)
 {
-    /* Left alone each thread gets an arena that keeps what its largest job took, and the first
-     * large block that is freed makes the allocator keep all that follow. */
-    mallopt(M_ARENA_MAX, 1);
+    /* Left alone the first large block that is freed makes the allocator keep all that follow.
+     * Threads keep their own arenas: in a shared one the loop would wait for the lock of a worker
+     * that has no processor. */
     set_large(LARGE_BYTES, LARGE_BYTES);
+    mallopt(M_MXFAST, 0); /* else the small blocks of a thread that ended keep its arena large */
     atomic_store(&tuned, true);
 }
 
@@ -114,10 +116,24 @@ bool mem_was_reused(void)
     return atomic_exchange(&reused, false);
 }
 
+static void end_reuse(void)
+{
+    atomic_store(&reusing, false);
+    if (atomic_load(&tuned))
+        set_large(LARGE_BYTES, LARGE_BYTES);
+}
+
+void mem_thread_end(void)
+{
+    end_reuse();
+    /* malloc_trim() leaves the end of a thread's arena alone. Freeing a large block cuts it. */
+    void *volatile block = malloc(LARGE_BYTES);
+    free(block);
+}
+
 void mem_trim(void)
 {
-    if (atomic_exchange(&reusing, false))
-        set_large(LARGE_BYTES, LARGE_BYTES);
+    end_reuse();
     malloc_trim(0);
 }
 

@@ -21,8 +21,8 @@ void *mem_resize(void *p, size_t n, size_t size) __attribute__((returns_nonnull)
 /* A copy of @len bytes at @p (at least one byte is allocated). */
 void *mem_copy(const void *p, size_t len) __attribute__((returns_nonnull));
 
-/* Set the allocator for a program that is small most of the time: one arena for all threads, and
- * what is large comes from the kernel and goes back to it. Before the first thread begins. */
+/* Set the allocator for a program that is small most of the time: what is large comes from the
+ * kernel and goes back to it. Before the first thread begins. */
 void mem_tune(void);
 
 /* Large blocks come and go in quick succession now, as in a transfer: from here to the next
@@ -33,6 +33,9 @@ void mem_reuse(void);
 
 /* True when mem_reuse() was called since this was last asked. */
 bool mem_was_reused(void);
+
+/* The calling thread is about to end: give back what its arena holds. It ends mem_reuse() too. */
+void mem_thread_end(void);
 
 /* Give back to the kernel what a busy time left behind. Takes about a millisecond for 10 MB. */
 void mem_trim(void);

@@ -1,73 +1,78 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * The loop never waits for a worker. A worker has a lower priority and can lose its processor for
+ * tens of milliseconds, also while it holds a lock, is inside pthread_cond_wait() or inside
+ * uv_async_send(). So jobs pass both ways on stacks without a lock, workers sleep on a semaphore,
+ * and they wake the loop through an eventfd.
+ */
 #include "node/base/job.h"
 
 #include "base/base.h"
-#include "base/clock.h"
+#include "base/thread.h"
 
-#include <errno.h>
 #include <pthread.h>
-#include <signal.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
 #include <uv.h>
 
 enum {
-    JOB_STACK_BYTES = 1536 << 10, /* file_remove_tree() goes 4,096 folders deep */
-    RETRY_MS = 100,               /* when the system has no thread to give */
+    RETRY_MS = 100, /* when the system has no thread to give */
+    ENDING_MS = 1,  /* between looks at whether the last worker is gone */
 };
 
 struct job {
     struct job *next;
-    job_work_cb work;
+    job_work_cb work; /* NULL: the worker that takes it is to end */
     job_done_cb done;
     void *arg;
 };
 
-struct job_queue {
-    struct job *first;
-    struct job **last;
-};
-
 struct jobs {
-    uv_async_t async;
-    uv_timer_t retry;
+    /* Shared. */
+    _Atomic(struct job *) queued;
+    _Atomic(struct job *) finished;
+    atomic_size_t unfinished; /* jobs that wait or run */
+    atomic_size_t alive;      /* threads */
+    sem_t wake;               /* posted once for each job */
+    int event_fd;
+    /* The workers'. */
     pthread_mutex_t lock;
-    pthread_cond_t wake;
-    struct job_queue waiting;  /* under lock */
-    struct job_queue finished; /* under lock */
-    bool stopping;             /* under lock */
-    size_t busy;               /* loop only: queued, running or not yet handed back */
-    size_t unfinished;         /* under lock: queued or running */
-    size_t threads_n;          /* under lock */
-    size_t threads_max;
+    struct job *waiting; /* taken from queued, the oldest first */
+    /* The loop's. */
+    uv_poll_t poll;
+    uv_timer_t timer;
+    size_t busy;    /* jobs that are not handed back yet */
+    size_t workers; /* that were not told to end */
+    size_t needed;  /* the most of them in this period */
+    size_t workers_max;
     int64_t idle_ms;
     void (*on_stopped)(void *arg);
     void *stop_arg;
 };
 
-static void queue_init(struct job_queue *q)
+static void push(_Atomic(struct job *) *stack, struct job *job)
 {
-    q->first = NULL;
-    q->last = &q->first;
+    job->next = atomic_load(stack);
+    while (!atomic_compare_exchange_weak(stack, &job->next, job)) {
+    }
 }
 
-static void queue_push(struct job_queue *q, struct job *job)
+/* The oldest first. */
+static struct job *take_all(_Atomic(struct job *) *stack)
 {
-    job->next = NULL;
-    *q->last = job;
-    q->last = &job->next;
+    struct job *list = NULL;
+    for (struct job *job = atomic_exchange(stack, NULL), *next; job; job = next) {
+        next = job->next;
+        job->next = list;
+        list = job;
+    }
+    return list;
 }
 
-static struct job *queue_pop(struct job_queue *q)
-{
-    struct job *job = q->first;
-    if (!job)
-        return NULL;
-    q->first = job->next;
-    if (!q->first)
-        q->last = &q->first;
-    return job;
-}
+/* --- a worker --------------------------------------------------------------------------------- */
 
 /* The priority of the process before its loop was given a higher one. */
 static int plain_nice;
@@ -78,127 +83,139 @@ static void read_plain_nice(void)
     plain_nice = getpriority(PRIO_PROCESS, 0);
 }
 
-/* Under lock. NULL: the worker is to end. */
 static struct job *wait_for_job(struct jobs *jobs)
 {
-    int64_t end_ns = clock_mono_ns() + jobs->idle_ms * 1000000;
-    struct timespec end = {.tv_sec = end_ns / 1000000000, .tv_nsec = end_ns % 1000000000};
-    while (!jobs->waiting.first && !jobs->stopping)
-        if (pthread_cond_clockwait(&jobs->wake, &jobs->lock, CLOCK_MONOTONIC, &end) == ETIMEDOUT)
-            break;
-    return queue_pop(&jobs->waiting);
+    check(TEMP_FAILURE_RETRY(sem_wait(&jobs->wake)) == 0);
+    pthread_mutex_lock(&jobs->lock);
+    struct job *job = jobs->waiting ? jobs->waiting : take_all(&jobs->queued);
+    check(job);
+    jobs->waiting = job->next;
+    pthread_mutex_unlock(&jobs->lock);
+    return job;
 }
 
 static void *worker(void *arg)
 {
     struct jobs *jobs = arg;
     setpriority(PRIO_PROCESS, 0, plain_nice); /* of this thread, and of what it starts */
-    pthread_mutex_lock(&jobs->lock);
-    for (struct job *job; (job = wait_for_job(jobs));) {
-        pthread_mutex_unlock(&jobs->lock);
+    struct job *job;
+    while ((job = wait_for_job(jobs))->work) {
         job->work(job->arg);
-        pthread_mutex_lock(&jobs->lock);
-        jobs->unfinished--;
-        queue_push(&jobs->finished, job);
-        pthread_mutex_unlock(&jobs->lock); /* else the loop wakes only to wait for it */
-        uv_async_send(&jobs->async);
-        pthread_mutex_lock(&jobs->lock);
+        atomic_fetch_sub(&jobs->unfinished, 1);
+        push(&jobs->finished, job);
+        check(eventfd_write(jobs->event_fd, 1) == 0);
     }
-    jobs->threads_n--;
-    if (jobs->stopping)
-        uv_async_send(&jobs->async);
-    pthread_mutex_unlock(&jobs->lock);
+    free(job);
+    mem_thread_end();
+    atomic_fetch_sub(&jobs->alive, 1); /* last: @jobs may be freed now */
     return NULL;
 }
 
-static bool start_worker(struct jobs *jobs)
-{
-    pthread_t thread;
-    pthread_attr_t attr;
-    sigset_t all;
-    sigset_t old;
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, JOB_STACK_BYTES);
-    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    /* Signals are for the loop's thread. */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    bool started = pthread_create(&thread, &attr, worker, jobs) == 0;
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    pthread_attr_destroy(&attr);
-    return started;
-}
+/* --- how many there are ----------------------------------------------------------------------- */
+
+static void on_period(uv_timer_t *timer);
 
 /* One worker for each job, as far as they are allowed. */
-static void hire(uv_timer_t *retry)
+static void hire(uv_timer_t *timer)
 {
-    struct jobs *jobs = retry->data;
-    pthread_mutex_lock(&jobs->lock);
-    while (jobs->threads_n < jobs->unfinished && jobs->threads_n < jobs->threads_max) {
-        if (!start_worker(jobs)) {
-            uv_timer_start(retry, hire, RETRY_MS, 0);
-            break;
-        }
-        jobs->threads_n++;
+    struct jobs *jobs = timer->data;
+    size_t wanted = atomic_load(&jobs->unfinished);
+    if (wanted > jobs->workers_max)
+        wanted = jobs->workers_max;
+    if (wanted > jobs->needed)
+        jobs->needed = wanted;
+    while (jobs->workers < wanted && thread_start(worker, jobs)) {
+        atomic_fetch_add(&jobs->alive, 1);
+        jobs->workers++;
     }
-    pthread_mutex_unlock(&jobs->lock);
+    if (jobs->workers < wanted)
+        uv_timer_start(timer, hire, RETRY_MS, 0);
+    else if (jobs->workers > 0 && !uv_is_active((uv_handle_t *)timer))
+        uv_timer_start(timer, on_period, (uint64_t)jobs->idle_ms, 0);
 }
+
+static void dismiss(struct jobs *jobs, size_t keep)
+{
+    for (; jobs->workers > keep; jobs->workers--) {
+        push(&jobs->queued, mem_alloc(1, sizeof(struct job)));
+        sem_post(&jobs->wake);
+    }
+}
+
+static void on_period(uv_timer_t *timer)
+{
+    struct jobs *jobs = timer->data;
+    dismiss(jobs, jobs->needed);
+    jobs->needed = 0;
+    hire(timer);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
 
 static void on_closed(uv_handle_t *handle)
 {
     struct jobs *jobs = handle->data;
     void (*on_stopped)(void *arg) = jobs->on_stopped;
     void *arg = jobs->stop_arg;
+    close(jobs->event_fd);
+    sem_destroy(&jobs->wake);
     pthread_mutex_destroy(&jobs->lock);
-    pthread_cond_destroy(&jobs->wake);
     free(jobs);
     on_stopped(arg);
 }
 
-static void on_retry_closed(uv_handle_t *handle)
+static void on_timer_closed(uv_handle_t *handle)
 {
     struct jobs *jobs = handle->data;
-    uv_close((uv_handle_t *)&jobs->async, on_closed);
+    uv_close((uv_handle_t *)&jobs->poll, on_closed);
 }
 
-static void finish_stop(struct jobs *jobs)
+static void finish_stop(uv_timer_t *timer)
 {
-    pthread_mutex_lock(&jobs->lock);
-    bool all_gone = jobs->threads_n == 0;
-    pthread_mutex_unlock(&jobs->lock);
-    if (all_gone)
-        uv_close((uv_handle_t *)&jobs->retry, on_retry_closed);
+    struct jobs *jobs = timer->data;
+    dismiss(jobs, 0);
+    if (atomic_load(&jobs->alive) > 0)
+        uv_timer_start(timer, finish_stop, ENDING_MS, 0);
+    else
+        uv_close((uv_handle_t *)timer, on_timer_closed);
 }
 
-static void on_async(uv_async_t *handle)
+static void stop_when_done(struct jobs *jobs)
 {
-    struct jobs *jobs = handle->data;
-    for (;;) {
-        pthread_mutex_lock(&jobs->lock);
-        struct job *job = queue_pop(&jobs->finished);
-        pthread_mutex_unlock(&jobs->lock);
-        if (!job)
-            break;
+    if (jobs->on_stopped && jobs->busy == 0 && !uv_is_closing((uv_handle_t *)&jobs->timer))
+        uv_timer_start(&jobs->timer, finish_stop, 0, 0);
+}
+
+/* --- the loop's side -------------------------------------------------------------------------- */
+
+static void on_finished(uv_poll_t *poll, int status, int events)
+{
+    struct jobs *jobs = poll->data;
+    eventfd_t count;
+    (void)status, (void)events;
+    eventfd_read(jobs->event_fd, &count);
+    for (struct job *job = take_all(&jobs->finished), *next; job; job = next) {
+        next = job->next;
         check(jobs->busy > 0);
         jobs->busy--;
         job->done(job->arg);
         free(job);
     }
-    if (jobs->on_stopped && jobs->busy == 0 && !uv_is_closing((uv_handle_t *)&jobs->retry))
-        finish_stop(jobs);
+    stop_when_done(jobs);
 }
 
 struct jobs *jobs_new(struct uv_loop_s *loop, size_t threads)
 {
     struct jobs *jobs = mem_alloc(1, sizeof(*jobs));
-    queue_init(&jobs->waiting);
-    queue_init(&jobs->finished);
+    jobs->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    check(jobs->event_fd >= 0);
+    check(sem_init(&jobs->wake, 0, 0) == 0);
     check(pthread_mutex_init(&jobs->lock, NULL) == 0);
-    check(pthread_cond_init(&jobs->wake, NULL) == 0);
-    check(uv_async_init(loop, &jobs->async, on_async) == 0);
-    check(uv_timer_init(loop, &jobs->retry) == 0);
-    jobs->async.data = jobs->retry.data = jobs;
-    jobs->threads_max = threads;
+    check(uv_poll_init(loop, &jobs->poll, jobs->event_fd) == 0);
+    check(uv_timer_init(loop, &jobs->timer) == 0);
+    jobs->poll.data = jobs->timer.data = jobs;
+    uv_poll_start(&jobs->poll, UV_READABLE, on_finished);
+    jobs->workers_max = threads;
     jobs->idle_ms = JOBS_IDLE_MS;
     pthread_once(&plain_nice_once, read_plain_nice);
     return jobs;
@@ -213,25 +230,17 @@ void jobs_run(struct jobs *jobs, job_work_cb work, job_done_cb done, void *arg)
 {
     check(!jobs->on_stopped);
     struct job *job = mem_alloc(1, sizeof(*job));
-    job->work = work;
-    job->done = done;
-    job->arg = arg;
+    *job = (struct job){.work = work, .done = done, .arg = arg};
     jobs->busy++;
-    pthread_mutex_lock(&jobs->lock);
-    queue_push(&jobs->waiting, job);
-    jobs->unfinished++;
-    pthread_mutex_unlock(&jobs->lock);
-    hire(&jobs->retry);
-    pthread_cond_signal(&jobs->wake); /* last: else the worker wakes only to wait for the lock */
+    atomic_fetch_add(&jobs->unfinished, 1);
+    push(&jobs->queued, job);
+    hire(&jobs->timer);
+    sem_post(&jobs->wake);
 }
 
 void jobs_stop(struct jobs *jobs, void (*on_stopped)(void *arg), void *arg)
 {
     jobs->on_stopped = on_stopped;
     jobs->stop_arg = arg;
-    pthread_mutex_lock(&jobs->lock);
-    jobs->stopping = true;
-    pthread_cond_broadcast(&jobs->wake);
-    pthread_mutex_unlock(&jobs->lock);
-    uv_async_send(&jobs->async);
+    stop_when_done(jobs);
 }

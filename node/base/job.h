@@ -23,14 +23,14 @@ typedef void (*job_work_cb)(void *arg);
 typedef void (*job_done_cb)(void *arg);
 
 enum {
-    JOBS_IDLE_MS = 12000, /* the network is mended every 10 s, and keeps its worker */
+    JOBS_IDLE_MS = 4000, /* workers that were not needed for so long end, within twice that */
 };
 
 /* Up to @threads workers whose results come to @loop. They get the priority that the caller had at
  * the first call in this process. */
 struct jobs *jobs_new(struct uv_loop_s *loop, size_t threads);
 
-/* Before the first job: a worker ends after @idle_ms without work, in place of JOBS_IDLE_MS. */
+/* Before the first job: @idle_ms in place of JOBS_IDLE_MS. */
 void jobs_set_idle(struct jobs *jobs, int64_t idle_ms);
 
 /* Queue a job. Loop thread only. */

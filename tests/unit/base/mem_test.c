@@ -5,6 +5,7 @@
 #include "base/shorten.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -71,6 +72,34 @@ static void test_trim_gives_back(void **state)
     assert_true(mallinfo2().keepcost < PIECE);
 }
 
+static void *work_and_end(void *ret_kept)
+{
+    void *pieces[16];
+    mem_reuse();
+    for (size_t i = 0; i < 16; i++)
+        pieces[i] = mem_resize(NULL, PIECE, 1);
+    for (size_t i = 0; i < 16; i++)
+        free(pieces[i]);
+    *(size_t *)ret_kept = mallinfo2().arena;
+    mem_thread_end();
+    return NULL;
+}
+
+/* The trim does not reach the end of another thread's arena. */
+static void test_a_thread_gives_back_as_it_ends(void **state)
+{
+    (void)state;
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    skip();
+#endif
+    pthread_t thread;
+    size_t kept;
+    mem_tune();
+    assert_int_equal(pthread_create(&thread, NULL, work_and_end, &kept), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_true(mallinfo2().arena + (size_t)15 * PIECE <= kept);
+}
+
 /* What was to be done and the cause stay. */
 static void test_long_messages_lose_their_middle(void **state)
 {
@@ -98,6 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reuse_until_trim),
         cmocka_unit_test(test_trim_gives_back),
+        cmocka_unit_test(test_a_thread_gives_back_as_it_ends),
         cmocka_unit_test(test_long_messages_lose_their_middle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

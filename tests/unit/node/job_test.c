@@ -11,6 +11,7 @@
 
 #include <dirent.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -26,6 +27,8 @@ struct lab {
     pthread_barrier_t together;
     int done;
     int nice;
+    atomic_int begun;
+    atomic_bool disorder;
     bool stopped;
 };
 
@@ -57,11 +60,16 @@ static void on_stopped(void *arg)
     ((struct lab *)arg)->stopped = true;
 }
 
-static void begin(struct lab *lab)
+static void begin_with(struct lab *lab, size_t workers)
 {
     assert_int_equal(uv_loop_init(&lab->loop), 0);
     assert_int_equal(pthread_barrier_init(&lab->together, NULL, WORKERS), 0);
-    lab->jobs = jobs_new(&lab->loop, WORKERS);
+    lab->jobs = jobs_new(&lab->loop, workers);
+}
+
+static void begin(struct lab *lab)
+{
+    begin_with(lab, WORKERS);
 }
 
 /* Jobs that end only when all workers run at once. */
@@ -92,11 +100,54 @@ static void test_workers_come_with_work_and_go_without(void **state)
         queue(&lab, 1);
         while (lab.done < round * WORKERS)
             uv_run(&lab.loop, UV_RUN_ONCE);
-        for (int i = 0; i < TRIES && count_threads() >= before + WORKERS; i++)
+        for (int i = 0; i < TRIES && count_threads() >= before + WORKERS; i++) {
             usleep(10000);
+            uv_run(&lab.loop, UV_RUN_NOWAIT);
+        }
         assert_true(count_threads() < before + WORKERS);
     }
     end(&lab);
+}
+
+struct turn {
+    struct lab *lab;
+    int number;
+};
+
+static void take_turn(void *arg)
+{
+    const struct turn *turn = arg;
+    int place = turn->lab->begun++;
+    usleep(100);
+    if (place != turn->number || turn->lab->begun != place + 1)
+        turn->lab->disorder = true;
+}
+
+static void on_turn(void *arg)
+{
+    const struct turn *turn = arg;
+    assert_int_equal(turn->lab->done++, turn->number);
+}
+
+/* Also while the worker is told to end and the next one starts. */
+static void test_one_worker_takes_jobs_one_after_the_other(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    struct turn turns[600];
+    begin_with(&lab, 1);
+    jobs_set_idle(lab.jobs, 1);
+    for (int i = 0; i < 600; i++) {
+        turns[i] = (struct turn){&lab, i};
+        jobs_run(lab.jobs, take_turn, on_turn, &turns[i]);
+        for (int pause = 0; i % 3 == 2 && pause < i / 3 % 5; pause++) {
+            usleep(1000);
+            uv_run(&lab.loop, UV_RUN_NOWAIT);
+        }
+    }
+    end(&lab);
+    assert_int_equal(lab.done, 600);
+    assert_false(lab.disorder);
 }
 
 static void test_a_stop_finishes_what_waits(void **state)
@@ -150,6 +201,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_workers_come_with_work_and_go_without),
+        cmocka_unit_test(test_one_worker_takes_jobs_one_after_the_other),
         cmocka_unit_test(test_a_stop_finishes_what_waits),
         cmocka_unit_test(test_workers_do_not_inherit_the_priority_of_the_loop),
         cmocka_unit_test(test_ticks_fall_on_multiples_of_their_period),
