@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * libraft ends a context of the kernel's asynchronous I/O on the loop's thread: at its start, and
+ * for each log file that is full. io_destroy(2) waits for two grace periods of RCU, some 30 ms, in
+ * which the member answers nobody. No write is under way by then, so a thread can do the waiting.
+ *
+ * libraft has no hook for it but calls syscall(3), so this program has its own, which passes all
+ * other calls on as the C library does. On other processors the loop waits as before.
+ */
+#include "base/thread.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#if defined(__x86_64__) || defined(__aarch64__)
+
+enum {
+    ARGUMENTS = 6,
+    ERRNO_MAX = 4095, /* the kernel returns -errno */
+};
+
+/* Registers as in syscall(2), "Architecture calling conventions". */
+static long call_kernel(long number, long a0, long a1, long a2, long a3, long a4, long a5)
+{
+#ifdef __x86_64__
+    register long r10 __asm__("r10") = a3;
+    register long r8 __asm__("r8") = a4;
+    register long r9 __asm__("r9") = a5;
+    long result;
+    __asm__ volatile("syscall"
+                     : "=a"(result)
+                     : "a"(number), "D"(a0), "S"(a1), "d"(a2), "r"(r10), "r"(r8), "r"(r9)
+                     : "rcx", "r11", "memory");
+    return result;
+#else
+    register long x8 __asm__("x8") = number;
+    register long x0 __asm__("x0") = a0;
+    register long x1 __asm__("x1") = a1;
+    register long x2 __asm__("x2") = a2;
+    register long x3 __asm__("x3") = a3;
+    register long x4 __asm__("x4") = a4;
+    register long x5 __asm__("x5") = a5;
+    __asm__ volatile("svc 0"
+                     : "+r"(x0)
+                     : "r"(x8), "r"(x1), "r"(x2), "r"(x3), "r"(x4), "r"(x5)
+                     : "memory");
+    return x0;
+#endif
+}
+
+static void *destroy(void *context)
+{
+    call_kernel(SYS_io_destroy, (long)context, 0, 0, 0, 0, 0);
+    return NULL;
+}
+
+long syscall(long number, ...)
+{
+    long a[ARGUMENTS];
+    va_list args;
+    va_start(args, number);
+    for (int i = 0; i < ARGUMENTS; i++)
+        a[i] = va_arg(args, long);
+    va_end(args);
+    if (number == SYS_io_destroy && thread_start(destroy, (void *)a[0]))
+        return 0;
+    long result = call_kernel(number, a[0], a[1], a[2], a[3], a[4], a[5]);
+    if (result >= 0 || result < -ERRNO_MAX)
+        return result;
+    errno = (int)-result;
+    return -1;
+}
+
+#endif
