@@ -54,6 +54,7 @@ int index_finish(struct index *index, int rv, struct err *err)
         rv = index_run(index, "COMMIT", err);
     if (rv != 0)
         sqlite3_exec(index->db, "ROLLBACK", NULL, NULL, NULL);
+    sqlite3_db_release_memory(index->db); /* the kernel has those pages too */
     return rv;
 }
 

@@ -34,6 +34,9 @@ struct network_memory {
     struct ruleset_memory rules;
     struct ruleset_result last;
     struct conntrack_ways ways;
+    /* Kept open: after a change of rules, closing waits some 10 ms for the kernel to free the old.
+     */
+    struct netlink *filter;
     uint32_t mtu;
     bool unpruned;              /* connections that were to be forgotten could not be */
     bool looked;                /* at rules of others … */
@@ -422,8 +425,9 @@ static int begin(struct apply *apply, const struct network_state *state,
 {
     struct net_link link = {0};
     int rc = netlink_open(NETLINK_ROUTE, &apply->route, err);
-    if (rc == 0)
-        rc = netlink_open(NETLINK_NETFILTER, &apply->filter, err);
+    if (rc == 0 && !apply->memory->filter)
+        rc = netlink_open(NETLINK_NETFILTER, &apply->memory->filter, err);
+    apply->filter = apply->memory->filter;
     if (rc == 0)
         rc = read_devs(apply->route, &apply->devs, err);
     if (rc == 0)
@@ -475,6 +479,7 @@ void network_memory_free(struct network_memory *memory)
     if (!memory)
         return;
     ruleset_forget(&memory->rules);
+    netlink_close(memory->filter);
     free(memory->ways.list);
     free(memory->machines);
     free(memory);
@@ -506,7 +511,8 @@ int network_apply_each(struct network_memory *memory, const struct network_state
         run(&apply, link);
     }
     netlink_close(apply.route);
-    netlink_close(apply.filter);
+    if (apply.problem.code) /* answers may be left in it */
+        netlink_close(steal(&memory->filter));
     netdevs_release(&apply.devs);
     netaddresses_release(&apply.addresses);
     netplan_release(&apply.plan);

@@ -57,7 +57,7 @@ static void add_chain(struct nft_batch *b, struct nftnl_chain *chain, const char
 {
     nftnl_chain_set_str(chain, NFTNL_CHAIN_TABLE, b->table);
     nftnl_chain_set_str(chain, NFTNL_CHAIN_NAME, name);
-    struct nlmsghdr *msg = nft_message(out(b), NFT_MSG_NEWCHAIN, NLM_F_CREATE, next_seq(b));
+    struct nlmsghdr *msg = nft_message(NFT_MSG_NEWCHAIN, NLM_F_CREATE, next_seq(b));
     nftnl_chain_nlmsg_build_payload(msg, chain);
     nft_message_end(out(b), msg);
     nftnl_chain_free(chain);
@@ -263,7 +263,7 @@ static void put_set(struct nft_batch *b, const struct nft_set *set)
         nftnl_set_set_data(s, NFTNL_SET_DESC_CONCAT, fields, sizeof(fields));
     }
     put_byte_order(s, set);
-    struct nlmsghdr *msg = nft_message(out(b), NFT_MSG_NEWSET, NLM_F_CREATE, next_seq(b));
+    struct nlmsghdr *msg = nft_message(NFT_MSG_NEWSET, NLM_F_CREATE, next_seq(b));
     nftnl_set_nlmsg_build_payload(msg, s);
     nft_message_end(out(b), msg);
     nftnl_set_free(s);
@@ -277,7 +277,7 @@ void nft_set_end(struct nft_batch *b, struct nft_set *set)
         nftnl_set_set_str(part, NFTNL_SET_TABLE, b->table);
         nftnl_set_set_str(part, NFTNL_SET_NAME, set->name);
         nftnl_set_set_u32(part, NFTNL_SET_ID, set->id);
-        struct nlmsghdr *msg = nft_message(out(b), NFT_MSG_NEWSETELEM, NLM_F_CREATE, next_seq(b));
+        struct nlmsghdr *msg = nft_message(NFT_MSG_NEWSETELEM, NLM_F_CREATE, next_seq(b));
         nftnl_set_elems_nlmsg_build_payload(msg, part);
         nft_message_end(out(b), msg);
         nftnl_set_free(part);
@@ -307,8 +307,7 @@ struct nftnl_rule *nft_rule(struct nft_batch *b, const char *chain)
 
 void nft_rule_end(struct nft_batch *b, struct nftnl_rule *rule)
 {
-    struct nlmsghdr *msg =
-        nft_message(out(b), NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, next_seq(b));
+    struct nlmsghdr *msg = nft_message(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, next_seq(b));
     nftnl_rule_nlmsg_build_payload(msg, rule);
     nft_message_end(out(b), msg);
     nftnl_rule_free(rule);

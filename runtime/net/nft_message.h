@@ -20,11 +20,11 @@ enum {
     NFT_FIRST_SEQ = 16,     /* of what is in a table; messages for the table itself come before */
 };
 
-/* Begin a message at the end of @out. It is all zero behind its header, padding too, so that the
- * same message is the same bytes each time. At most 64 KiB. */
-struct nlmsghdr *nft_message(struct buf *out, uint16_t type, uint16_t flags, uint32_t seq);
+/* Begin a message; no other may be begun before its end. It is all zero behind its header, padding
+ * too, so that the same message is the same bytes each time. At most 64 KiB. */
+struct nlmsghdr *nft_message(uint16_t type, uint16_t flags, uint32_t seq);
 
-/* It is whole. */
+/* It is whole: append it to @out. */
 void nft_message_end(struct buf *out, const struct nlmsghdr *msg);
 
 /* The message that begins, or ends, a batch. */

@@ -27,7 +27,7 @@ static void put_table(struct buf *out, uint16_t type, uint16_t flags, uint32_t s
     struct nftnl_table *table = nftnl_table_alloc();
     check(table);
     nftnl_table_set_str(table, NFTNL_TABLE_NAME, name);
-    struct nlmsghdr *msg = nft_message(out, type, flags, seq);
+    struct nlmsghdr *msg = nft_message(type, flags, seq);
     nftnl_table_nlmsg_build_payload(msg, table);
     nft_message_end(out, msg);
     nftnl_table_free(table);
@@ -65,7 +65,7 @@ static void put_elements(struct buf *out, const struct nft_batch *b,
         int number = parts[i]->set;
         for (size_t k = 0; k < NFT_ELEMENTS_MAX && i < n && parts[i]->set == number; k++)
             put_element(set, named, parts[i++], remove);
-        struct nlmsghdr *msg = nft_message(out, remove ? NFT_MSG_DELSETELEM : NFT_MSG_NEWSETELEM,
+        struct nlmsghdr *msg = nft_message(remove ? NFT_MSG_DELSETELEM : NFT_MSG_NEWSETELEM,
                                            remove ? 0 : NLM_F_CREATE, (*seq)++);
         nftnl_set_elems_nlmsg_build_payload(msg, set);
         nft_message_end(out, msg);
@@ -83,12 +83,12 @@ static void put_chain_removal(struct buf *out, const struct nft_batch *b, const 
     nftnl_rule_set_u32(rules, NFTNL_RULE_FAMILY, NFT_FAMILY);
     nftnl_rule_set_str(rules, NFTNL_RULE_TABLE, b->table);
     nftnl_rule_set_str(rules, NFTNL_RULE_CHAIN, name);
-    struct nlmsghdr *msg = nft_message(out, NFT_MSG_DELRULE, 0, (*seq)++);
+    struct nlmsghdr *msg = nft_message(NFT_MSG_DELRULE, 0, (*seq)++);
     nftnl_rule_nlmsg_build_payload(msg, rules);
     nft_message_end(out, msg);
     nftnl_chain_set_str(chain, NFTNL_CHAIN_TABLE, b->table);
     nftnl_chain_set_str(chain, NFTNL_CHAIN_NAME, name);
-    msg = nft_message(out, NFT_MSG_DELCHAIN, 0, (*seq)++);
+    msg = nft_message(NFT_MSG_DELCHAIN, 0, (*seq)++);
     nftnl_chain_nlmsg_build_payload(msg, chain);
     nft_message_end(out, msg);
     nftnl_rule_free(rules);

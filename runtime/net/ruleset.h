@@ -49,7 +49,7 @@ struct ruleset_memory {
 struct ruleset_result {
     bool changed;
     bool replaced; /* as a whole: what it had before is not known */
-    size_t bytes; /* of the last update that told the difference only; 0: none */
+    size_t bytes;  /* of the last update that told the difference only; 0: none */
 };
 
 /* Build the table of @plan into the empty batch @b. Pure. */

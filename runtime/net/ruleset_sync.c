@@ -21,22 +21,11 @@ static bool is_untouched(struct netlink *nl, const struct ruleset_memory *memory
            generation == memory->generation;
 }
 
-/* The room for further messages is not needed any more. */
-static void shrink(struct buf *messages)
-{
-    struct buf exact = BUF_INIT;
-    buf_append(&exact, messages->data, messages->len);
-    buf_release(messages);
-    *messages = exact;
-}
-
 /* What the kernel has is @b, which becomes what is remembered. */
 static void remember(struct ruleset_memory *memory, struct nft_batch *b, bool known,
                      uint32_t generation)
 {
     nft_batch_release(&memory->last);
-    shrink(&b->fixed);
-    shrink(&b->chains);
     memory->last = *b;
     *b = (struct nft_batch){0};
     memory->known = known;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/base/cgroup_warm.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/quota.h"
 #include "runtime/image/image.h"
@@ -130,6 +131,7 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
         rv = check_machine(rt, spec, err);
     if (rv < 0)
         return rv;
+    cgroup_warm(rt);
     cleanup_free char *parent = str_printf("%s/containers", rt->data_dir);
     cleanup_free char *dir = container_data_dir(rt, spec->id);
     cleanup_free char *fresh = str_printf("%s/.new-%s", parent, spec->id);

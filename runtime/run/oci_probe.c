@@ -5,9 +5,11 @@
 #include "runtime/base/internal.h"
 #include "runtime/base/process.h"
 #include "runtime/run/oci.h"
+#include "runtime/runtime.h"
 #include "runtime/shim/protocol.h"
 
 #include <dirent.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define PROBE_PREFIX "probe-"
@@ -169,6 +171,66 @@ static int probe_vm(const struct runtime *rt, struct oci_runtime *oci)
     return 0;
 }
 
+/* --- what a trial found holds until the machine, or something that took part, changes ----------
+ */
+
+static char *note_path(const struct runtime *rt, const struct oci_runtime *oci)
+{
+    return str_printf("%s/tried-%s", rt->run_dir, oci->name);
+}
+
+static void put_file(struct buf *out, const char *path)
+{
+    struct stat st = {0};
+    stat(path, &st);
+    buf_printf(out, "%s %llu %lld.%ld\n", path, (unsigned long long)st.st_ino,
+               (long long)st.st_ctim.tv_sec, st.st_ctim.tv_nsec);
+}
+
+/* The note begins with this. The version is asked for anew: it shows that the program still starts,
+ * and what a script calls. */
+static void put_conditions(const struct runtime *rt, const struct oci_runtime *oci,
+                           const char *version, struct buf *out)
+{
+    cleanup_free char *shim = str_printf("%s/wherry-shim", rt->program_dir);
+    buf_printf(out, "%s %s %s %s\n", rt->boot_id, runtime_cgroup_mode(rt), rt->cgroup_parent,
+               version);
+    put_file(out, oci->path);
+    put_file(out, shim);
+}
+
+static bool recall(const struct runtime *rt, struct oci_runtime *oci, const struct buf *conditions)
+{
+    cleanup_free char *path = note_path(rt, oci);
+    cleanup_buf struct buf note = BUF_INIT;
+    if (file_read(path, OUTPUT_MAX, &note, NULL) < 0 || note.len != conditions->len + 2 ||
+        !str_starts(note.data, conditions->data))
+        return false;
+    oci->rro = note.data[conditions->len] == 'r';
+    oci->hide = note.data[conditions->len + 1] == 'h' ? second_hierarchy(rt) : NULL;
+    return true;
+}
+
+static void remember(const struct runtime *rt, const struct oci_runtime *oci,
+                     const struct buf *conditions)
+{
+    cleanup_free char *path = note_path(rt, oci);
+    cleanup_free char *note =
+        str_printf("%s%c%c", conditions->data, oci->rro ? 'r' : '-', oci->hide ? 'h' : '-');
+    file_write_fast(path, note, strlen(note), 0600, NULL);
+}
+
+/* With mounts that are read-only all the way down, else without. */
+static bool try_all(const struct runtime *rt, struct oci_runtime *oci, struct buf *said)
+{
+    oci->rro = true;
+    if (try_hidden(rt, oci, said))
+        return true;
+    oci->rro = false;
+    buf_reset(said);
+    return try_hidden(rt, oci, said);
+}
+
 int oci_probe(const struct runtime *rt, struct oci_runtime *oci)
 {
     oci->path = find_program(oci->wanted);
@@ -179,22 +241,20 @@ int oci_probe(const struct runtime *rt, struct oci_runtime *oci)
     if (str_ends(oci->path, "/wherry-vm"))
         return probe_vm(rt, oci);
     cleanup_buf struct buf said = BUF_INIT;
-    oci->rro = true;
-    bool works = try_hidden(rt, oci, &said);
-    if (!works) {
-        oci->rro = false;
-        buf_reset(&said);
-        works = try_hidden(rt, oci, &said);
+    cleanup_buf struct buf conditions = BUF_INIT;
+    cleanup_free char *version = ask_version(oci->path);
+    put_conditions(rt, oci, version, &conditions);
+    if (!recall(rt, oci, &conditions)) {
+        if (!try_all(rt, oci, &said)) {
+            oci->hide = NULL;
+            oci->reason = str_copy(said.len ? said.data : "failed without a word");
+            return ERR_UNAVAILABLE;
+        }
+        remember(rt, oci, &conditions);
     }
-    if (works) {
-        if (!oci->rro)
-            log_info("container",
-                     "with %s what is mounted below a read-only volume can be written to",
-                     oci->name);
-        oci->version = ask_version(oci->path);
-        return 0;
-    }
-    oci->hide = NULL;
-    oci->reason = str_copy(said.len ? said.data : "failed without a word");
-    return ERR_UNAVAILABLE;
+    if (!oci->rro)
+        log_info("container", "with %s what is mounted below a read-only volume can be written to",
+                 oci->name);
+    oci->version = steal(&version);
+    return 0;
 }

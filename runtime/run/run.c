@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "runtime/base/cgroup_warm.h"
 #include "runtime/base/internal.h"
 #include "runtime/base/process.h"
 #include "runtime/base/vm_frame.h"
@@ -444,6 +445,7 @@ int container_start(struct runtime *rt, const char *id, int64_t run, struct err 
     int rv = container_record_load(rt, id, &s.record, err);
     if (rv < 0)
         return rv;
+    cgroup_warm(rt);
     s.data_dir = container_data_dir(rt, id);
     s.state_dir = container_state_dir(rt, id);
     s.rootfs = str_printf("%s/" SHIM_DIR_ROOTFS, s.state_dir);

@@ -5,12 +5,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/sendfile.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -116,6 +119,24 @@ static void reset_signals(void)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
+/* crun keeps a container from writing to its program through /proc/self/exe (CVE-2019-5736): it
+ * makes a copy that nobody can change and starts a second time, unless it is such a copy already.
+ * Returns if it cannot be done for it. Not for runc, which is twenty times as large. */
+static void exec_sealed(char **argv)
+{
+    const char *name = strrchr(argv[0], '/');
+    if (!name || strcmp(name, "/crun") != 0)
+        return;
+    int file = open(argv[0], O_RDONLY | O_CLOEXEC);
+    int copy = memfd_create("crun", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    ssize_t n;
+    while ((n = sendfile(copy, file, NULL, INT_MAX)) > 0) {
+    }
+    if (n == 0 &&
+        fcntl(copy, F_ADD_SEALS, F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE) == 0)
+        fexecve(copy, argv, environ);
+}
+
 static void run_oci(struct shim *shim, int in_fd, int out_fd, int err_fd)
 {
     /* An OCI runtime whose shim was killed must not go on and make an orphan. */
@@ -136,6 +157,7 @@ static void run_oci(struct shim *shim, int in_fd, int out_fd, int err_fd)
     if (rv == 0) {
         reset_signals();
         what = shim->oci_argv[0];
+        exec_sealed(shim->oci_argv);
         execv(shim->oci_argv[0], shim->oci_argv);
         rv = -errno;
     }
