@@ -38,10 +38,14 @@ static int64_t *index_at(void *row, size_t offset)
 void apply_put(struct apply *apply, enum table table, void *row)
 {
     const struct table_info *info = table_info(table);
-    if (*index_at(row, info->created_index) == 0)
+    bool is_new = *index_at(row, info->created_index) == 0;
+    if (is_new)
         *index_at(row, info->created_index) = apply->index;
     *index_at(row, info->modified_index) = apply->index;
-    row_put(apply->store, table, row);
+    if (is_new)
+        row_add(apply->store, table, row);
+    else
+        row_put(apply->store, table, row);
     apply->changed |= 1U << table;
     if (table == TABLE_CLUSTER)
         apply->store->level = 0;

@@ -83,6 +83,9 @@ void row_put(struct store *store, enum table table, const void *row);
 /* The same, but what the row names (mentions.c) is known to be as before. */
 void row_put_only(struct store *store, enum table table, const void *row);
 
+/* Insert a row that is not there yet. */
+void row_add(struct store *store, enum table table, const void *row);
+
 /* Delete row @id. It need not be there. */
 void row_delete(struct store *store, enum table table, int64_t id);
 
@@ -146,6 +149,7 @@ void rows_of_word(struct store *store, enum table table, int64_t word, void *ret
                   size_t *ret_n);
 
 /* Note what a row says that was written, or deleted; after a restore, what all of them say. */
+void mentions_add(struct store *store, enum table table, const void *row);
 void mentions_put(struct store *store, enum table table, int64_t id, const void *row);
 void mentions_drop(struct store *store, enum table table, int64_t id);
 void mentions_make(struct store *store);

@@ -229,10 +229,10 @@ static void write_words(struct store *store, enum table table, const void *row, 
     run_for_extra(store, SQL_MENTION_PUT, id, new, new_n, old, old_n);
 }
 
-/* A row of which there are no mentions yet. */
-static void add_row(struct store *store, enum table table, const void *row)
+void mentions_add(struct store *store, enum table table, const void *row)
 {
-    write_words(store, table, row, &(struct buf)BUF_INIT);
+    if (has_mentions(table))
+        write_words(store, table, row, &(struct buf)BUF_INIT);
 }
 
 void mentions_put(struct store *store, enum table table, int64_t id, const void *row)
@@ -260,7 +260,7 @@ static void add_rows(struct store *store, enum table table)
     sql_cached(&store->sql, &stmt, text);
     while (sql_step(stmt)) {
         row_decode(table, stmt, row);
-        add_row(store, table, row);
+        mentions_add(store, table, row);
         record_release(info->type, row);
     }
     sqlite3_finalize(stmt);
@@ -287,7 +287,7 @@ void mentions_make(struct store *store)
             add_rows(store, (enum table)table);
     contents_between(&apply, "", "~", &contents, &n);
     for (size_t i = 0; i < n; i++)
-        add_row(store, TABLE_CONTENT, &contents[i]);
+        mentions_add(store, TABLE_CONTENT, &contents[i]);
     record_free_list(&content_type, contents, n);
     run(store, "CREATE INDEX temp.mention_row ON mention(id)");
     sql_run(sql(&store->sql, SQL_COMMIT));

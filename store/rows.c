@@ -244,7 +244,7 @@ static bool write_row(struct store *store, enum table table, enum row_statement 
     return sqlite3_changes(store->sql.db) > 0;
 }
 
-void row_put_only(struct store *store, enum table table, const void *row)
+static void put(struct store *store, enum table table, const void *row, bool is_new)
 {
     const struct table_info *info = table_info(table);
     cleanup_buf struct buf record = BUF_INIT;
@@ -259,8 +259,19 @@ void row_put_only(struct store *store, enum table table, const void *row)
     buf_reserve(&record, USUAL_RECORD_BYTES);
     record_encode(info->type, row, &record);
     bool has_index = name || info->columns[0].name;
-    if (!has_index || !write_row(store, table, ROW_UPDATE, row, name, &record))
+    if (is_new || !has_index || !write_row(store, table, ROW_UPDATE, row, name, &record))
         write_row(store, table, ROW_PUT, row, name, &record);
+}
+
+void row_put_only(struct store *store, enum table table, const void *row)
+{
+    put(store, table, row, false);
+}
+
+void row_add(struct store *store, enum table table, const void *row)
+{
+    put(store, table, row, true);
+    mentions_add(store, table, row);
 }
 
 void row_put(struct store *store, enum table table, const void *row)
@@ -323,6 +334,20 @@ void store_list(struct store *store, enum table table, enum column column, int64
     rows_take(table, stmt, ret_rows, ret_n);
     for (size_t i = 0; table == TABLE_CONTENT && i < *ret_n; i++)
         secret_key_fill(store, *(struct content **)ret_rows + i);
+}
+
+void store_each(struct store *store, enum table table, void (*cb)(void *arg, const void *row),
+                void *arg)
+{
+    check(table != TABLE_CONTENT);
+    const struct record_type *type = table_info(table)->type;
+    cleanup_free void *row = mem_alloc(1, type->size);
+    sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_LIST);
+    while (sql_step(stmt)) {
+        row_decode(table, stmt, row);
+        cb(arg, row);
+        record_release(type, row);
+    }
 }
 
 void rows_of_word(struct store *store, enum table table, int64_t word, void *ret_rows,

@@ -120,6 +120,9 @@ void sql_open(struct sql *sql)
 {
     *sql = (struct sql){.db = open_database()};
     raise_limit(sql->db);
+    /* Each of some 50 tables and indexes takes a page at least, and a commit copies each page that
+     * it touched twice. A snapshot brings its own size. */
+    execute(sql->db, "PRAGMA page_size = 2048");
     for (size_t i = 0; i < ARRAY_SIZE(pragmas); i++)
         execute(sql->db, pragmas[i]);
     char text[64];
@@ -156,13 +159,24 @@ void sql_fill_schema(struct sql *sql, int level)
         execute(sql->db, schema_statement(i));
 }
 
-void sql_close(struct sql *sql)
+static void forget_statements(struct sql *sql)
 {
     for (size_t i = 0; i < SQL_MAX; i++)
-        sqlite3_finalize(sql->statements[i]);
+        sqlite3_finalize(steal(&sql->statements[i]));
     for (size_t t = 0; t < TABLE_MAX; t++)
         for (size_t i = 0; i < ROW_MAX; i++)
-            sqlite3_finalize(sql->rows[t][i]);
+            sqlite3_finalize(steal(&sql->rows[t][i]));
+}
+
+void sql_rest(struct sql *sql)
+{
+    forget_statements(sql);
+    sqlite3_db_release_memory(sql->db);
+}
+
+void sql_close(struct sql *sql)
+{
+    forget_statements(sql);
     check(sqlite3_close(sql->db) == SQLITE_OK);
     *sql = (struct sql){0};
 }

@@ -129,6 +129,9 @@ int sql_open_image(struct sql *sql, const void *image, size_t len, bool trusted,
 void sql_trim_schema(struct sql *sql, int level);
 void sql_fill_schema(struct sql *sql, int level);
 
+/* Forget prepared statements and cached pages. No query may be under way. */
+void sql_rest(struct sql *sql);
+
 /* Close. Fine when zeroed. */
 void sql_close(struct sql *sql);
 

@@ -21,6 +21,11 @@ void store_free(struct store *store)
     free(store);
 }
 
+void store_rest(struct store *store)
+{
+    sql_rest(&store->sql);
+}
+
 void store_advance(struct store *store, int64_t index)
 {
     check(index > store->meta.index && !store->applying);

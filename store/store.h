@@ -56,6 +56,9 @@ struct store *store_new(void);
 /* Free it. NULL is fine. */
 void store_free(struct store *store);
 
+/* Free what only makes it faster: prepared statements and second copies of pages. */
+void store_rest(struct store *store);
+
 /* Apply the batch of the entry at @index, which must be greater than store_index(). @ret_results
  * gets one result per change (the caller frees the array). Fails, without having changed anything,
  * only for a batch that is damaged or of an unknown kind: the member must stop then. A change whose
@@ -88,6 +91,11 @@ int store_find(struct store *store, enum table table, const char *name, void *re
  * *@ret_rows is NULL when there are none. */
 void store_list(struct store *store, enum table table, enum column column, int64_t value,
                 void *ret_rows, size_t *ret_n);
+
+/* Call @cb with each row of @table, by id: no list of all is made. The row is borrowed for the
+ * call, and @cb must not read the same table as a whole. Not for configs and secrets. */
+void store_each(struct store *store, enum table table, void (*cb)(void *arg, const void *row),
+                void *arg);
 
 /* Events with id > @after, at most @max, by id; what tasks said as they ended only as far as this
  * process has applied it. *@ret_lost is true when older ones were dropped. */

@@ -80,6 +80,16 @@ static void add_spec(struct keep_job *job, const struct spec *spec)
         add_ref(job, image_ref_format(&listed.ref));
 }
 
+static void add_service(void *job, const void *row)
+{
+    add_spec(job, &((const struct service *)row)->spec);
+}
+
+static void add_revision(void *job, const void *row)
+{
+    add_spec(job, &((const struct revision *)row)->spec);
+}
+
 static void work_keep(void *arg)
 {
     struct keep_job *job = arg;
@@ -136,18 +146,9 @@ static void keep(struct imagecare *care)
 {
     struct daemon *d = care->daemon;
     struct keep_job *job = mem_alloc(1, sizeof(*job));
-    struct service *services;
-    struct revision *revisions;
-    size_t n;
     job->care = care;
-    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
-    for (size_t i = 0; i < n; i++)
-        add_spec(job, &services[i].spec);
-    record_free_list(&service_type, services, n);
-    store_list(d->store, TABLE_REVISION, BY_NONE, 0, &revisions, &n);
-    for (size_t i = 0; i < n; i++)
-        add_spec(job, &revisions[i].spec);
-    record_free_list(&revision_type, revisions, n);
+    store_each(d->store, TABLE_SERVICE, add_service, job);
+    store_each(d->store, TABLE_REVISION, add_revision, job);
     filecare_plan(&job->files, d);
     for (size_t i = 0; i < job->files.digests_n; i++)
         add_ref(job, str_copy(job->files.digests[i]));

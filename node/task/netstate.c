@@ -409,6 +409,7 @@ static void add_service(struct netstate *net, const struct service *service,
     size_t n;
     const struct task *const *tasks = serving_of(serving, service, RANK_STARTING, &n);
     struct network_service *s = &net->services[net->state.services_n];
+    *s = (struct network_service){0};
     if (!read_address(net, address, six, &s->address))
         return;
     struct in6_addr *backends = mem_alloc(n, sizeof(*backends));
@@ -421,27 +422,42 @@ static void add_service(struct netstate *net, const struct service *service,
     net->state.services_n++;
 }
 
+/* What is gathered of the services, one after the other. */
+struct gathering {
+    struct netstate *net;
+    const struct serving *serving;
+    size_t publishes_cap, services_cap;
+};
+
+static void *make_room(void *list, size_t size, size_t needed, size_t *cap)
+{
+    if (needed <= *cap)
+        return list;
+    *cap = 2 * needed;
+    return mem_resize(list, *cap, size);
+}
+
+static void gather_service(void *arg, const void *row)
+{
+    struct gathering *g = arg;
+    struct netstate *net = g->net;
+    const struct service *service = row;
+    net->publishes = make_room(net->publishes, sizeof(*net->publishes),
+                               net->state.publishes_n + service->spec.ports_n, &g->publishes_cap);
+    net->services = make_room(net->services, sizeof(*net->services),
+                              net->state.services_n + 2 * service->addresses_n, &g->services_cap);
+    for (size_t k = 0; k < service->spec.ports_n && !service->removed; k++)
+        add_publish(net, service, &service->spec.ports[k], g->serving);
+    for (size_t k = 0; k < 2 * service->addresses_n; k++)
+        add_service(net, service, &service->addresses[k / 2], k % 2, g->serving);
+}
+
 static void add_services(struct netstate *net, struct store *store, const struct serving *serving)
 {
-    struct service *services;
-    size_t services_n;
-    size_t ports = 0, addresses = 0;
-    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &services_n);
-    for (size_t i = 0; i < services_n; i++) {
-        ports += services[i].spec.ports_n;
-        addresses += services[i].addresses_n;
-    }
-    net->publishes = mem_alloc(ports, sizeof(*net->publishes));
-    net->services = mem_alloc(2 * addresses, sizeof(*net->services));
-    for (size_t i = 0; i < services_n; i++) {
-        for (size_t k = 0; k < services[i].spec.ports_n && !services[i].removed; k++)
-            add_publish(net, &services[i], &services[i].spec.ports[k], serving);
-        for (size_t k = 0; k < 2 * services[i].addresses_n; k++)
-            add_service(net, &services[i], &services[i].addresses[k / 2], k % 2, serving);
-    }
+    store_each(store, TABLE_SERVICE, gather_service,
+               &(struct gathering){.net = net, .serving = serving});
     net->state.publishes = net->publishes;
     net->state.services = net->services;
-    record_free_list(&service_type, services, services_n);
 }
 
 bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths *paths)

@@ -52,6 +52,35 @@ static void test_a_restored_store_goes_on_alike(void **state)
     assert_same_digest(w->store, w->twin);
 }
 
+static void test_a_store_that_rested_goes_on_alike(void **state)
+{
+    struct world *w = *state;
+    some_state(w);
+    for (int64_t slot = 201; slot <= 210; slot++) {
+        store_rest(w->twin);
+        assert_int_equal(place(w, "app.web", slot, 2).err.code, 0);
+    }
+    assert_same_digest(w->store, w->twin);
+}
+
+static void expect_task(void *next, const void *row)
+{
+    assert_true(record_equal(&task_type, (*(const struct task **)next)++, row));
+}
+
+static void test_rows_one_by_one_are_those_of_the_list(void **state)
+{
+    struct world *w = *state;
+    struct task *tasks;
+    size_t n;
+    some_state(w);
+    store_list(w->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    const struct task *next = tasks;
+    store_each(w->store, TABLE_TASK, expect_task, &next);
+    assert_int_equal(next - tasks, 200);
+    record_free_list(&task_type, tasks, n);
+}
+
 static int try_restore(struct store *store, const struct buf *bytes)
 {
     struct err err = {0};
@@ -459,6 +488,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_a_restored_store_goes_on_alike),
+        TEST(test_a_store_that_rested_goes_on_alike),
+        TEST(test_rows_one_by_one_are_those_of_the_list),
         TEST(test_a_damaged_snapshot_leaves_the_old_state),
         TEST(test_a_database_that_is_no_state_is_refused),
         TEST(test_a_repeated_request_gets_its_first_result),
