@@ -142,9 +142,10 @@ static int run_stalls(struct cli *cli, const void *options, int words_n, char **
         cli_print_json_one(cli, &stalls_reply_type, &reply);
     else
         printf("longest %" PRId64 ".%03d ms; %" PRId64 " over 20 ms, %" PRId64
-               " over 100 ms, of %" PRId64 " turns since the last time this was asked\n",
+               " over 100 ms, of %" PRId64 " turns since the last time this was asked\n"
+               "its start took %" PRId64 " ms\n",
                reply.longest_us / 1000, (int)(reply.longest_us % 1000), reply.over_20ms,
-               reply.over_100ms, reply.turns);
+               reply.over_100ms, reply.turns, reply.start_us / 1000);
     return 0;
 }
 

@@ -711,6 +711,7 @@ struct stalls_reply {
     int64_t turns;
     int64_t over_20ms;
     int64_t over_100ms;
+    int64_t start_us; /* that the daemon took to load what is stored, before its first turn */
 } RECORD(stalls_reply);
 
 /* --- recover: what a member whose cluster lost its quorum has; no verb ---------------------- */

@@ -129,7 +129,9 @@ static void on_watch(void *arg, unsigned tables)
 {
     struct daemon *d = arg;
     if (!d->waiters)
-        return;                  /* still loading */
+        return; /* still loading */
+    /* After a large entry timers would be due at once, and make a long turn longer. */
+    uv_update_time(&d->loop);
     upkeep_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     if (tables & 1U << TABLE_CLUSTER) {
@@ -676,6 +678,7 @@ int node_run(const struct node_options *options, struct err *err)
         uv_unref((uv_handle_t *)&signals[i]);
     }
     struct pulse *pulse = pulse_new(d);
+    stalls_started(d->stalls);
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
     pulse_free(pulse);

@@ -50,6 +50,13 @@ struct stalls *stalls_new(struct uv_loop_s *loop)
     return s;
 }
 
+void stalls_started(struct stalls *s)
+{
+    int64_t now = clock_mono_ns();
+    s->seen.start_us = (now - s->last_ns) / 1000;
+    s->last_ns = now;
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     free(handle->data);
@@ -63,5 +70,5 @@ void stalls_free(struct stalls *s)
 void stalls_take(struct stalls *s, struct stalls_reply *ret)
 {
     *ret = s->seen;
-    s->seen = (struct stalls_reply){0};
+    s->seen = (struct stalls_reply){.start_us = ret->start_us};
 }

@@ -14,6 +14,9 @@ struct uv_loop_s;
 /* Measure every turn of @loop from now on; before the loop runs. */
 struct stalls *stalls_new(struct uv_loop_s *loop);
 
+/* The loop runs from now on: the time since stalls_new() was the start, and is no turn. */
+void stalls_started(struct stalls *s);
+
 /* Stop measuring and free, once the loop has run a last time. */
 void stalls_free(struct stalls *s);
 

@@ -153,7 +153,7 @@ lose_leader() {
     rm -f "$(socket "$l")"
     daemon_start "$l"
     wait_for 20 "members" members_up "$l" 3
-    w "$l" debug stalls --json | jq '.[0].longest_us / 1000' | sample_each stall_start
+    w "$l" debug stalls --json | jq -r '.[0] | "stall_start \(.longest_us / 1000)\nstart \(.start_us / 1000)"' >>"$samples"
     stalls_sample stall_leader
 }
 

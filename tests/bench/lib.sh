@@ -111,6 +111,7 @@ stall_update|the same, updating 30|ms|< 20 ms||
 stall_host|the same, a host lost (the others)|ms|< 20 ms||
 stall_leader|the same, the leader killed (the others)|ms|< 20 ms||
 stall_start|the same, as it starts again|ms|< 20 ms||
+start|its start, before the first turn|ms|||
 stall_load|the same, 1,000 services and an image load|ms|< 20 ms||
 services|1,000 services until they are accepted|ms|||
 ROWS

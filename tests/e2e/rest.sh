@@ -14,6 +14,8 @@ writes() { w "$1" network create "$2"; }
 
 test_case "all members come to rest, and stay there" wait_for 30 "rest" rest_on 1 2 3
 test_case "with ten threads at most" wait_for 30 "the end of workers" few_threads 2
+start_is_told() { w 2 debug stalls --json | jq -e '.[0].start_us > 0'; }
+test_case "a member says how long its start took" start_is_told
 roles 1 2 3
 test_case "a resting cluster takes a change" writes "$f" first
 test_case "and rests again" wait_for 30 "rest" rest_on 1 2 3
