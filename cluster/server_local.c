@@ -185,21 +185,35 @@ static void on_written(uv_write_t *request, int status)
         parse(l);
 }
 
+static void put_frame(const struct reply *reply, struct buf *out)
+{
+    if (wire_put_frame(&reply_type, reply, out) <= WIRE_MESSAGE_MAX)
+        return;
+    struct err err;
+    cleanup_of(reply) struct reply instead = {.id = reply->id};
+    err_set(&err, ERR_TOOBIG, "the answer has more than 4 MiB; ask for less");
+    reply_set_err(&instead, &err);
+    buf_reset(out);
+    wire_put_frame(&reply_type, &instead, out);
+}
+
 static void send_frame(struct local *l, const struct reply *reply)
 {
+    struct buf frame = BUF_INIT;
+    put_frame(reply, &frame);
+    uv_buf_t rest = uv_buf_init(frame.data, (unsigned)frame.len);
+    /* A request costs two more system calls. It is needed where on_written() has work to do. */
+    int sent = l->paused || l->ending ? 0 : uv_try_write((uv_stream_t *)&l->pipe, &rest, 1);
+    if (sent > 0)
+        rest = uv_buf_init(frame.data + sent, (unsigned)(frame.len - (size_t)sent));
+    if (rest.len == 0) {
+        buf_release(&frame);
+        return;
+    }
     struct writing *w = mem_alloc(1, sizeof(*w));
     w->local = l;
-    if (wire_put_frame(&reply_type, reply, &w->frame) > WIRE_MESSAGE_MAX) {
-        struct err err;
-        cleanup_of(reply) struct reply instead = {.id = reply->id};
-        err_set(&err, ERR_TOOBIG, "the answer has more than 4 MiB; ask for less");
-        reply_set_err(&instead, &err);
-        buf_reset(&w->frame);
-        wire_put_frame(&reply_type, &instead, &w->frame);
-    }
-    uv_buf_t buf = uv_buf_init(w->frame.data, (unsigned)w->frame.len);
-    int rv = uv_write(&w->request, (uv_stream_t *)&l->pipe, &buf, 1, on_written);
-    if (rv < 0) {
+    w->frame = frame;
+    if (uv_write(&w->request, (uv_stream_t *)&l->pipe, &rest, 1, on_written) < 0) {
         buf_release(&w->frame);
         free(w);
         local_close(l);
