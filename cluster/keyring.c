@@ -26,6 +26,7 @@ struct keyring {
     size_t n;
     bool on_disk; /* the file is there */
     bool stale;   /* it does not have exactly those that it is to have */
+    int64_t additions;
 };
 
 static const char first_line[] = "wherry key 1\n";
@@ -154,6 +155,7 @@ static void make_durable(struct keyring *ring, size_t i)
 
 int keyring_add(struct keyring *ring, const struct seal_key *key, bool durable, struct err *err)
 {
+    ring->additions++;
     check(key->generation > 0);
     size_t i = 0;
     while (i < ring->n && !same_key(&ring->keys[i].key, key))
@@ -208,6 +210,11 @@ int keyring_keep(struct keyring *ring, int64_t generation, const struct bytes *c
     if (!any)
         return erase(ring, err);
     return ring->stale ? save(ring, err) : 0;
+}
+
+int64_t keyring_additions(const struct keyring *ring)
+{
+    return ring->additions;
 }
 
 int keyring_clear(struct keyring *ring, struct err *err)

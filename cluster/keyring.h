@@ -43,6 +43,9 @@ const struct seal_key *keyring_find(const struct keyring *ring, int64_t generati
 int keyring_keep(struct keyring *ring, int64_t generation, const struct bytes *check, bool durable,
                  struct err *err);
 
+/* How often keyring_add() was called. */
+int64_t keyring_additions(const struct keyring *ring);
+
 /* Forget all, and remove the file. */
 int keyring_clear(struct keyring *ring, struct err *err);
 

@@ -11,13 +11,14 @@
 
 enum {
     LOOK_MS = 10000,
+    TIDY_LOOKS = 3,
 };
 
 struct tidy {
     struct daemon *daemon;
     uv_timer_t timer;
     int64_t index; /* of the state when we last looked */
-    bool dirty;    /* it had changed */
+    int quiet;     /* looks since it changed */
 };
 
 /* Let go of the pages of code, tables and symbols that only the start and the busy time used:
@@ -42,7 +43,8 @@ static int forget_code(struct dl_phdr_info *object, size_t size, void *arg)
 }
 
 /* Once state and transfers have rested for a whole period: a trim in the midst of work would only
- * make the kernel clear the same pages again. */
+ * make the kernel clear the same pages again. And twice again, since the first looks of an
+ * idle member still read the state. */
 static void on_look(uv_timer_t *timer)
 {
     struct tidy *t = timer->data;
@@ -51,9 +53,10 @@ static void on_look(uv_timer_t *timer)
     bool transfers = mem_was_reused();
     if (index != t->index || transfers) {
         t->index = index;
-        t->dirty = true;
-    } else if (t->dirty) {
-        t->dirty = false;
+        t->quiet = 0;
+    } else if (t->quiet < TIDY_LOOKS) {
+        if (t->quiet++ == 0 && t->daemon->store)
+            store_rest(t->daemon->store);
         mem_trim();
         dl_iterate_phdr(forget_code, NULL);
     }
@@ -63,7 +66,6 @@ struct tidy *tidy_new(struct daemon *d)
 {
     struct tidy *t = mem_alloc(1, sizeof(*t));
     t->daemon = d;
-    t->dirty = true;
     uv_timer_init(&d->loop, &t->timer);
     t->timer.data = t;
     tick_next(&t->timer, on_look, LOOK_MS);

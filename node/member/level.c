@@ -67,8 +67,8 @@ static void on_raised(void *arg, const struct change_result *result)
 void level_step(struct daemon *d)
 {
     char who[128];
-    if (d->member->raising_level || d->stopping || store_count(d->store, TABLE_CLUSTER) == 0 ||
-        store_level(d->store) >= LEVEL_KNOWN || has_laggard(d, LEVEL_KNOWN, who, sizeof(who)))
+    if (d->member->raising_level || d->stopping || store_level(d->store) >= LEVEL_KNOWN ||
+        store_count(d->store, TABLE_CLUSTER) == 0 || has_laggard(d, LEVEL_KNOWN, who, sizeof(who)))
         return;
     d->member->raising_level = true;
     struct change_level_raise change = {.level = LEVEL_KNOWN};

@@ -24,6 +24,8 @@
 #include "store/level.h"
 #include "store/node_labels.h"
 
+#include <sys/param.h>
+
 enum {
     STEER_MS = 200,
     AT_REST_MS = 1000,     /* between two looks while raft rests */
@@ -46,6 +48,7 @@ struct members {
     int64_t retiring_ms; /* boot time until which it is not to vote */
     int64_t assigning;   /* whose role is being changed, 0: none */
     int64_t steer_ms;    /* boot time of the next step at the earliest */
+    bool steady;         /* there was no step to take, and nothing has happened since */
     int64_t sulking;     /* the member that could not get its role last */
     int64_t sulk_ms;     /* until then */
     bool describe_again; /* it became another while it was written */
@@ -152,6 +155,7 @@ static void steer(struct members *m)
         m->going_ms = 0;
     struct shape_step next = shape_next(s.all, s.n, d->id, d->removed || d->leave);
     standings_release(&s);
+    m->steady = next.kind == SHAPE_STAY && clock_boot_ms() >= MAX(m->sulk_ms, m->retiring_ms);
     switch (next.kind) {
     case SHAPE_STAY:
         break;
@@ -258,13 +262,15 @@ static void on_timer(uv_timer_t *timer)
         describe(m);
     expelled_step(m->expelled, now);
     introduce_step(m->daemon->member->introduce, now);
-    if (consensus_is_ready(m->daemon->consensus) && recovered_step(m->daemon) && !m->changing &&
-        now >= m->steer_ms)
+    bool at_rest = consensus_is_resting(m->daemon->consensus) && m->described && !m->changing &&
+                   !m->leave_ms && !m->daemon->leave;
+    m->steady &= at_rest;
+    if (consensus_is_ready(m->daemon->consensus) && !m->steady && recovered_step(m->daemon) &&
+        !m->changing && now >= m->steer_ms)
         steer(m);
     if (consensus_is_ready(m->daemon->consensus))
         level_step(m->daemon);
-    if (consensus_is_resting(m->daemon->consensus) && m->described && !m->changing &&
-        !m->leave_ms && !m->daemon->leave)
+    if (at_rest && !m->changing)
         tick_next(timer, on_timer, AT_REST_MS);
     else
         uv_timer_start(timer, on_timer, STEER_MS, 0);
@@ -272,6 +278,7 @@ static void on_timer(uv_timer_t *timer)
 
 void members_wake(struct members *m)
 {
+    m->steady = false;
     if (uv_timer_get_due_in(&m->timer) > STEER_MS)
         uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
 }

@@ -91,6 +91,10 @@ static bool judge(struct netpath *path, int64_t now_ms)
 
 bool netpath_round(struct netpath *path, int64_t now_ms)
 {
+    /* If it is the machine that is lost, the round that the tunnel was spared is not to delay that.
+     */
+    if (path->spared > 0 && path->ways[NETPROBE_PLAIN].waiting)
+        path->ways[NETPROBE_TUNNEL].lost = 1;
     for (int i = 0; i < NETPROBE_KINDS; i++)
         if (path->ways[i].waiting)
             note(&path->ways[i], true);
@@ -98,6 +102,15 @@ bool netpath_round(struct netpath *path, int64_t now_ms)
         path->ways[NETPROBE_TUNNEL].lost == 0 && path->ways[NETPROBE_TUNNEL].answered > 0)
         try_smaller(path);
     return judge(path, now_ms);
+}
+
+bool netpath_tunnel_due(struct netpath *path)
+{
+    bool calm = path->plain && path->up;
+    for (int i = 0; i < NETPROBE_KINDS; i++)
+        calm &= path->ways[i].lost == 0;
+    path->spared = calm ? (path->spared + 1) % NETPATH_SPARE_EVERY : 0;
+    return path->spared == 0;
 }
 
 uint16_t netpath_size_due(struct netpath *path)

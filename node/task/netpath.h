@@ -8,7 +8,8 @@
  * NETPATH_PLAIN_AFTER answers in a row, and until NETPATH_PLAIN_UNTIL were missing in a row; the
  * tunnel as broken after NETPATH_DOWN_AFTER. When packets as large as they may be are lost while
  * small ones get through, smaller ones are tried until one is answered; the largest is tried again
- * now and then. Pure.
+ * now and then. While the plain route is taken and nothing is lost, the tunnel is asked only every
+ * NETPATH_SPARE_EVERY rounds. Pure.
  */
 #ifndef WHERRY_NODE_TASK_NETPATH_H
 #define WHERRY_NODE_TASK_NETPATH_H
@@ -24,6 +25,7 @@ enum {
     NETPATH_PLAIN_AFTER = 3,
     NETPATH_PLAIN_UNTIL = 2,
     NETPATH_DOWN_AFTER = 3,
+    NETPATH_SPARE_EVERY = 5,
     NETPATH_SIZE_LOST = 3,   /* of one size in a row: it is too large */
     NETPATH_SIZE_EVERY = 10, /* rounds between two large packets while they get through */
     NETPATH_SIZE_RETRY = 60, /* rounds before the largest is tried again */
@@ -52,6 +54,7 @@ struct netpath {
     uint16_t trying;   /* the size that is being tried */
     unsigned size_in;  /* rounds until a large packet is due */
     unsigned plain_in; /* … by the plain route */
+    unsigned spared;   /* rounds in a row in which the tunnel was not asked */
 };
 
 /* Start with nothing known. */
@@ -63,6 +66,9 @@ void netpath_set_full(struct netpath *path, uint16_t mtu);
 /* A round begins: pings that were not answered are lost. True when something changed that routes
  * depend on. */
 bool netpath_round(struct netpath *path, int64_t now_ms);
+
+/* Is the tunnel to be asked in this round? */
+bool netpath_tunnel_due(struct netpath *path);
 
 /* The size of a large packet to be sent in this round; 0: none is due. */
 uint16_t netpath_size_due(struct netpath *path);

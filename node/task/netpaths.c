@@ -112,7 +112,8 @@ static void on_round(uv_timer_t *timer)
     for (size_t i = 0; i < paths->n; i++) {
         struct netpath *path = &paths->list[i];
         netpath_set_full(path, (uint16_t)paths->mtu);
-        ask(paths, path, NETPROBE_TUNNEL, 0);
+        if (netpath_tunnel_due(path))
+            ask(paths, path, NETPROBE_TUNNEL, 0);
         ask(paths, path, NETPROBE_PLAIN, netpath_plain_size(path));
         uint16_t size = netpath_size_due(path);
         if (size)

@@ -50,6 +50,7 @@ struct netsync {
     int64_t generation;            /* asked for */
     struct network_memory *memory; /* of the job that runs */
     struct netpaths *paths;        /* NULL before the first time that all was in place */
+    struct net_job *kept;          /* the last one, if the next may do the same again */
     char error[240];
     char held[600]; /* as in the last job, or what rules of others do */
     char port[600]; /* as network_port_advice */
@@ -59,6 +60,8 @@ struct netsync {
 struct net_job {
     struct netsync *netsync;
     int64_t generation;
+    int64_t index; /* of the state that it was made from */
+    bool routine;  /* nobody asked for it */
     struct netstate net;
     struct err err;
 };
@@ -68,6 +71,34 @@ static void work(void *arg)
     struct net_job *job = arg;
     netstate_leave_held_ports(&job->net);
     network_apply_each(job->netsync->memory, &job->net.state, job->net.connected, &job->err);
+}
+
+static void free_job(struct net_job *job)
+{
+    if (job)
+        netstate_release(&job->net);
+    free(job);
+}
+
+/* NULL: the state has not arrived yet. An idle member reads it once more after the last change,
+ * and from then on applies the same. */
+static struct net_job *next_job(struct netsync *n)
+{
+    struct daemon *d = n->daemon;
+    struct net_job *job = steal(&n->kept);
+    bool routine = !n->dirty && !n->disturbed && !n->put_off;
+    if (job && routine && job->index == store_index(d->store) &&
+        job->net.state.underlay.s_addr == d->ip.s_addr && job->net.ipv6 == network_has_ipv6())
+        return job;
+    free_job(job);
+    job = mem_alloc(1, sizeof(*job));
+    *job = (struct net_job){.netsync = n,
+                            .generation = n->generation,
+                            .index = store_index(d->store),
+                            .routine = routine};
+    if (!netstate_init(&job->net, d, n->paths))
+        free(steal(&job));
+    return job;
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -127,8 +158,11 @@ static void done(void *arg)
                                              : MEND_MS;
         uv_timer_start(&n->timer, on_timer, next, 0);
     }
-    netstate_release(&job->net);
-    free(job);
+    /* A port that is held was taken out of it. */
+    if (job->routine && job->err.code == 0 && !job->net.held[0])
+        n->kept = job;
+    else
+        free_job(job);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -138,13 +172,10 @@ static void on_timer(uv_timer_t *timer)
         return;
     if (!reconcile_has_read(n->daemon->task->reconcile))
         return; /* containers that run on must not be cut off: it will request when it knows them */
+    struct net_job *job = next_job(n);
     n->dirty = n->disturbed = n->put_off = false;
-    struct net_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct net_job){.netsync = n, .generation = n->generation};
-    if (!netstate_init(&job->net, n->daemon, n->paths)) {
-        free(job); /* the state has not arrived yet: a change will wake us */
-        return;
-    }
+    if (!job)
+        return; /* a change will wake us */
     n->running = true;
     jobs_run(n->daemon->network_jobs, work, done, job);
 }
@@ -209,6 +240,7 @@ void netsync_stop(struct netsync *n)
 void netsync_free(struct netsync *n)
 {
     check(n->stopping && !n->running);
+    free_job(n->kept);
     network_memory_free(n->memory);
     free(n);
 }
@@ -242,7 +274,10 @@ int64_t netsync_request(struct netsync *n)
 {
     n->dirty = true;
     n->generation++;
-    if (!n->running && !n->stopping)
+    /* From the first request on: more of them must not put the job off. */
+    bool soon =
+        uv_is_active((uv_handle_t *)&n->timer) && uv_timer_get_due_in(&n->timer) <= GATHER_MS;
+    if (!n->running && !n->stopping && !soon)
         uv_timer_start(&n->timer, on_timer, GATHER_MS, 0);
     return n->generation;
 }

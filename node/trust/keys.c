@@ -31,7 +31,9 @@ struct keys {
     bool asking;
     size_t next; /* whom to ask, by place in the table */
     bool was_missing;
-    int64_t unlock_ms; /* not before: the next attempt to unlock */
+    int64_t settled_index;     /* of the state that the ring last followed, 0: none; */
+    int64_t settled_additions; /* and the ring's own count then */
+    int64_t unlock_ms;         /* not before: the next attempt to unlock */
 };
 
 /* --- founding -------------------------------------------------------------------------------- */
@@ -174,10 +176,13 @@ static void settle(struct keys *k, const struct cluster *cluster)
     if (!held(d, cluster) && !cluster->keys.locked && node_is_holder(d, d->id))
         return; /* the older ones stay until the present one is here */
     if (keyring_keep(d->keyring, cluster->keys.generation, &cluster->keys.check,
-                     !cluster->keys.locked, &err) < 0)
+                     !cluster->keys.locked, &err) < 0) {
         log_error("keys", "%s", err.msg);
-    else
-        identity_drop_ca_key(d->identity);
+        return;
+    }
+    identity_drop_ca_key(d->identity);
+    k->settled_index = store_index(d->store);
+    k->settled_additions = keyring_additions(d->keyring);
 }
 
 static void note_missing(struct keys *k, bool missing)
@@ -250,6 +255,9 @@ static void on_timer(uv_timer_t *timer)
     struct daemon *d = k->daemon;
     struct cluster cluster;
     if (d->stopping || d->removed || !daemon_is_synced(d))
+        return;
+    if (k->settled_index == store_index(d->store) &&
+        k->settled_additions == keyring_additions(d->keyring))
         return;
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
         return;

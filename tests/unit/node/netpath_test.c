@@ -24,7 +24,8 @@ static bool run(struct netpath *path, const struct world *world)
         uint16_t size = kind == NETPROBE_SIZE    ? netpath_size_due(path)
                         : kind == NETPROBE_PLAIN ? netpath_plain_size(path)
                                                  : 0;
-        if (kind == NETPROBE_SIZE && !size)
+        if ((kind == NETPROBE_SIZE && !size) ||
+            (kind == NETPROBE_TUNNEL && !netpath_tunnel_due(path)))
             continue;
         uint16_t number = netpath_sent(path, (enum netprobe_kind)kind, now_ms * 1000000);
         const struct netprobe_answer answer = {path->peer, (enum netprobe_kind)kind, number};
@@ -69,6 +70,29 @@ static void plain_routes_are_taken_when_they_are_sure(void **state)
     assert_int_equal(run_for(&path, &filtered, NETPATH_PLAIN_UNTIL + 1), 1);
     assert_false(path.plain);
     assert_true(path.up);
+}
+
+/* Whichever round of the spared ones it is in. */
+static void a_spare_tunnel_is_asked_seldom_and_losses_are_seen(void **state)
+{
+    (void)state;
+    const struct world fine = {true, true, 1450}, lost = {0}, no_tunnel = {false, true, 1450};
+    for (int phase = 0; phase < NETPATH_SPARE_EVERY; phase++) {
+        struct netpath path;
+        begin(&path);
+        run_for(&path, &fine, 10 + phase);
+        uint16_t before = path.ways[NETPROBE_TUNNEL].number;
+        run_for(&path, &fine, 4 * NETPATH_SPARE_EVERY);
+        assert_int_equal(path.ways[NETPROBE_TUNNEL].number - before, 4);
+        struct netpath other = path;
+        run_for(&path, &lost, NETPATH_DOWN_AFTER);
+        assert_true(path.up);
+        run(&path, &lost);
+        assert_false(path.up || path.plain);
+        run_for(&other, &no_tunnel, NETPATH_SPARE_EVERY + NETPATH_DOWN_AFTER);
+        assert_false(other.up);
+        assert_true(other.plain);
+    }
 }
 
 static void a_plain_route_that_loses_large_packets_is_none(void **state)
@@ -148,6 +172,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(plain_routes_are_taken_when_they_are_sure),
+        cmocka_unit_test(a_spare_tunnel_is_asked_seldom_and_losses_are_seen),
         cmocka_unit_test(a_plain_route_that_loses_large_packets_is_none),
         cmocka_unit_test(a_broken_tunnel_is_noticed),
         cmocka_unit_test(the_size_that_gets_through_is_found),
