@@ -27,6 +27,7 @@
  *     containers/ID/             bundle (config.json, rootfs mount), what the shim writes
  *     netns/ID                   the network namespace, bind-mounted
  *     oci/                       state of the OCI runtime
+ *     tried-NAME                 what the trial of an OCI runtime found
  */
 #ifndef WHERRY_RUNTIME_RUNTIME_H
 #define WHERRY_RUNTIME_RUNTIME_H

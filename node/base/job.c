@@ -19,7 +19,7 @@
 #include <uv.h>
 
 enum {
-    RETRY_MS = 100, /* when the system has no thread to give */
+    RETRY_MS = 100, /* when the system has no thread or descriptor to give */
     ENDING_MS = 1,  /* between looks at whether the last worker is gone */
 };
 
@@ -114,6 +114,21 @@ static void *worker(void *arg)
 /* --- how many there are ----------------------------------------------------------------------- */
 
 static void on_period(uv_timer_t *timer);
+static void on_finished(uv_poll_t *poll, int status, int events);
+
+/* False: the process has no descriptor left just now. */
+static bool listen_to_workers(struct jobs *jobs)
+{
+    if (jobs->event_fd >= 0)
+        return true;
+    jobs->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (jobs->event_fd < 0)
+        return false;
+    check(uv_poll_init(jobs->timer.loop, &jobs->poll, jobs->event_fd) == 0);
+    jobs->poll.data = jobs;
+    uv_poll_start(&jobs->poll, UV_READABLE, on_finished);
+    return true;
+}
 
 /* One worker for each job, as far as they are allowed. */
 static void hire(uv_timer_t *timer)
@@ -124,7 +139,7 @@ static void hire(uv_timer_t *timer)
         wanted = jobs->workers_max;
     if (wanted > jobs->needed)
         jobs->needed = wanted;
-    while (jobs->workers < wanted && thread_start(worker, jobs)) {
+    while (jobs->workers < wanted && listen_to_workers(jobs) && thread_start(worker, jobs)) {
         atomic_fetch_add(&jobs->alive, 1);
         jobs->workers++;
     }
@@ -157,7 +172,8 @@ static void on_closed(uv_handle_t *handle)
     struct jobs *jobs = handle->data;
     void (*on_stopped)(void *arg) = jobs->on_stopped;
     void *arg = jobs->stop_arg;
-    close(jobs->event_fd);
+    if (jobs->event_fd >= 0)
+        close(jobs->event_fd);
     sem_destroy(&jobs->wake);
     pthread_mutex_destroy(&jobs->lock);
     free(jobs);
@@ -167,7 +183,10 @@ static void on_closed(uv_handle_t *handle)
 static void on_timer_closed(uv_handle_t *handle)
 {
     struct jobs *jobs = handle->data;
-    uv_close((uv_handle_t *)&jobs->poll, on_closed);
+    if (jobs->event_fd >= 0)
+        uv_close((uv_handle_t *)&jobs->poll, on_closed);
+    else
+        on_closed(handle);
 }
 
 static void finish_stop(uv_timer_t *timer)
@@ -207,14 +226,12 @@ static void on_finished(uv_poll_t *poll, int status, int events)
 struct jobs *jobs_new(struct uv_loop_s *loop, size_t threads)
 {
     struct jobs *jobs = mem_alloc(1, sizeof(*jobs));
-    jobs->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    check(jobs->event_fd >= 0);
     check(sem_init(&jobs->wake, 0, 0) == 0);
     check(pthread_mutex_init(&jobs->lock, NULL) == 0);
-    check(uv_poll_init(loop, &jobs->poll, jobs->event_fd) == 0);
     check(uv_timer_init(loop, &jobs->timer) == 0);
-    jobs->poll.data = jobs->timer.data = jobs;
-    uv_poll_start(&jobs->poll, UV_READABLE, on_finished);
+    jobs->timer.data = jobs;
+    jobs->event_fd = -1;
+    listen_to_workers(jobs);
     jobs->workers_max = threads;
     jobs->idle_ms = JOBS_IDLE_MS;
     pthread_once(&plain_nice_once, read_plain_nice);

@@ -6,10 +6,11 @@
  * and "exec" start a process. A container's end needs none: its control group is emptied by us and
  * the runtime's note of it is a folder below run_dir/oci.
  *
- * That a runtime is there does not say that it works: each is tried once, by running a container.
- * The default when the runtime is opened, the others after that, in a thread of their own, or when
- * one is asked for. A container's runtime is noted in its state folder when it is started, so that
- * a command in it finds the one that made it, whatever the default is by then.
+ * That a runtime is there does not say that it works: each is tried by running a container, once
+ * for each boot and each version of it. The default when the runtime is opened, the others after
+ * that, in a thread of their own, or when one is asked for. A container's runtime is noted in its
+ * state folder when it is started, so that a command in it finds the one that made it, whatever the
+ * default is by then.
  */
 #ifndef WHERRY_RUNTIME_RUN_OCI_H
 #define WHERRY_RUNTIME_RUN_OCI_H

@@ -5,7 +5,6 @@
 #include "runtime/base/internal.h"
 #include "runtime/base/process.h"
 #include "runtime/run/oci.h"
-#include "runtime/runtime.h"
 #include "runtime/shim/protocol.h"
 
 #include <dirent.h>
@@ -193,8 +192,7 @@ static void put_conditions(const struct runtime *rt, const struct oci_runtime *o
                            const char *version, struct buf *out)
 {
     cleanup_free char *shim = str_printf("%s/wherry-shim", rt->program_dir);
-    buf_printf(out, "%s %s %s %s\n", rt->boot_id, runtime_cgroup_mode(rt), rt->cgroup_parent,
-               version);
+    buf_printf(out, "%s %d %s %s\n", rt->boot_id, (int)rt->cgroup_mode, rt->cgroup_parent, version);
     put_file(out, oci->path);
     put_file(out, shim);
 }

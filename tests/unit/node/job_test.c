@@ -150,6 +150,25 @@ static void test_one_worker_takes_jobs_one_after_the_other(void **state)
     assert_false(lab.disorder);
 }
 
+static void test_jobs_wait_for_a_descriptor(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    struct rlimit limit;
+    begin(&lab);
+    struct jobs *first = lab.jobs;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    struct jobs *unused = jobs_new(&lab.loop, 1);
+    lab.jobs = jobs_new(&lab.loop, WORKERS);
+    queue(&lab, 1);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    jobs_stop(first, on_stopped, &lab);
+    jobs_stop(unused, on_stopped, &lab);
+    end(&lab);
+    assert_int_equal(lab.done, WORKERS);
+}
+
 static void test_a_stop_finishes_what_waits(void **state)
 {
     (void)state;
@@ -202,6 +221,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_workers_come_with_work_and_go_without),
         cmocka_unit_test(test_one_worker_takes_jobs_one_after_the_other),
+        cmocka_unit_test(test_jobs_wait_for_a_descriptor),
         cmocka_unit_test(test_a_stop_finishes_what_waits),
         cmocka_unit_test(test_workers_do_not_inherit_the_priority_of_the_loop),
         cmocka_unit_test(test_ticks_fall_on_multiples_of_their_period),
