@@ -57,7 +57,9 @@ static void *destroy(void *context)
     return NULL;
 }
 
-long syscall(long number, ...)
+/* Like the C library's it takes six arguments, however many were given: the last may be a word of
+ * the caller's stack, which the kernel ignores. */
+__attribute__((no_sanitize_address)) long syscall(long number, ...)
 {
     long a[ARGUMENTS];
     va_list args;

@@ -189,6 +189,8 @@ static void look_for_files(struct buf *out)
                                        "run/netns",
                                        "run/oci",
                                        "run/exits",
+                                       "run/tried-crun",
+                                       "run/tried-runc",
                                        "image.tar",
                                        NULL};
     char *keep[ARRAY_SIZE(rest)] = {0};
