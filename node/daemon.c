@@ -594,6 +594,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->resolve_jobs = jobs_new(&d->loop, RESOLVE_THREADS);
         d->blob_jobs = jobs_new(&d->loop, BLOB_THREADS);
         d->network_jobs = jobs_new(&d->loop, 1);
+        jobs_set_idle(d->network_jobs, NETSYNC_MEND_MS + JOBS_IDLE_MS); /* it keeps its worker */
         d->images->blobs = blobs_new(d);
         builds_sweep(d);
         d->image_peers = blobs_peers(d->images->blobs);

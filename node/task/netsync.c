@@ -25,7 +25,6 @@ enum {
     BURST_MS = 2000,  /* within this time; */
     PUT_OFF_MS = 200, /* further ones share one so much later */
     RETRY_MS = 1000,
-    MEND_MS = 10000,
     HEARD_MS = 100, /* after a change by others: they come in numbers */
 };
 
@@ -155,7 +154,7 @@ static void done(void *arg)
                         : n->disturbed       ? HEARD_MS
                         : n->put_off         ? PUT_OFF_MS
                         : job->err.code != 0 ? RETRY_MS
-                                             : MEND_MS;
+                                             : NETSYNC_MEND_MS;
         uv_timer_start(&n->timer, on_timer, next, 0);
     }
     /* A port that is held was taken out of it. */

@@ -19,6 +19,10 @@ struct netsync;
 struct network_status_reply;
 struct node;
 
+enum {
+    NETSYNC_MEND_MS = 10000, /* between two applications while nothing changes */
+};
+
 /* Begin: everything happens on the loop of the daemon. @on_applied comes after each attempt. */
 struct netsync *netsync_new(struct daemon *d, void (*on_applied)(struct daemon *d));
 
