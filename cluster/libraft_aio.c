@@ -22,7 +22,6 @@ enum {
     ERRNO_MAX = 4095, /* the kernel returns -errno */
 };
 
-/* Registers as in syscall(2), "Architecture calling conventions". */
 static long call_kernel(long number, long a0, long a1, long a2, long a3, long a4, long a5)
 {
 #ifdef __x86_64__

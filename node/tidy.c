@@ -43,8 +43,8 @@ static int forget_code(struct dl_phdr_info *object, size_t size, void *arg)
 }
 
 /* Once state and transfers have rested for a whole period: a trim in the midst of work would only
- * make the kernel clear the same pages again. And twice again, since the first looks of an
- * idle member still read the state. */
+ * make the kernel clear the same pages again. Twice more after that, since an idle member
+ * reads its state once more. */
 static void on_look(uv_timer_t *timer)
 {
     struct tidy *t = timer->data;

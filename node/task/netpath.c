@@ -91,8 +91,7 @@ static bool judge(struct netpath *path, int64_t now_ms)
 
 bool netpath_round(struct netpath *path, int64_t now_ms)
 {
-    /* If it is the machine that is lost, the round that the tunnel was spared is not to delay that.
-     */
+    /* The machine may be lost: a round without a ping by the tunnel must not delay seeing it. */
     if (path->spared > 0 && path->ways[NETPROBE_PLAIN].waiting)
         path->ways[NETPROBE_TUNNEL].lost = 1;
     for (int i = 0; i < NETPROBE_KINDS; i++)

@@ -3,7 +3,7 @@
  * cgroup_warm - have the kernel ready for moving a process into a control group.
  *
  * The first move after a pause waits 10 to 20 ms for a grace period of RCU; those that follow it
- * closely do not (Documentation/admin-guide/cgroup-v2.rst, "favordynmods"). That is a third of a
+ * closely do not. That is up to a third of a
  * container's start. So while the container is being made, a thread moves this process into the
  * group that it is in already, which changes nothing, and does the waiting.
  */

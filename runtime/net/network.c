@@ -34,8 +34,7 @@ struct network_memory {
     struct ruleset_memory rules;
     struct ruleset_result last;
     struct conntrack_ways ways;
-    /* Kept open: after a change of rules, closing waits some 10 ms for the kernel to free the old.
-     */
+    /* Kept open: closing it waits some 10 ms for the kernel to free old rules. */
     struct netlink *filter;
     uint32_t mtu;
     bool unpruned;              /* connections that were to be forgotten could not be */

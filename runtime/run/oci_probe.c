@@ -170,8 +170,7 @@ static int probe_vm(const struct runtime *rt, struct oci_runtime *oci)
     return 0;
 }
 
-/* --- what a trial found holds until the machine, or something that took part, changes ----------
- */
+/* A trial's result holds until the next boot, or until a program that took part changes. */
 
 static char *note_path(const struct runtime *rt, const struct oci_runtime *oci)
 {
