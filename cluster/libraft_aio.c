@@ -5,7 +5,7 @@
  * which the member answers nobody. No write is under way by then, so a thread can do the waiting.
  *
  * libraft has no hook for it but calls syscall(3), so this program has its own, which passes all
- * other calls on as the C library does. On other processors the loop waits as before.
+ * other calls on as the C library does. That takes amd64 or arm64; elsewhere the loop waits.
  */
 #include "base/thread.h"
 

@@ -148,8 +148,10 @@ bool certificate_not_sealed_by(struct store *store, int64_t generation, struct c
 void rows_of_word(struct store *store, enum table table, int64_t word, void *ret_rows,
                   size_t *ret_n);
 
-/* Note what a row says that was written, or deleted; after a restore, what all of them say. */
+/* Note what a new row says: it has no mentions yet. */
 void mentions_add(struct store *store, enum table table, const void *row);
+
+/* Note what a row says that was written, or deleted; after a restore, what all of them say. */
 void mentions_put(struct store *store, enum table table, int64_t id, const void *row);
 void mentions_drop(struct store *store, enum table table, int64_t id);
 void mentions_make(struct store *store);

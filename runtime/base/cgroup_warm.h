@@ -3,9 +3,9 @@
  * cgroup_warm - have the kernel ready for moving a process into a control group.
  *
  * The first move after a pause waits 10 to 20 ms for a grace period of RCU; those that follow it
- * closely do not. That is up to a third of a
- * container's start. So while the container is being made, a thread moves this process into the
- * group that it is in already, which changes nothing, and does the waiting.
+ * closely do not. That is up to a third of a container's start. So while the container is being
+ * made, a thread moves this process into the group that it is in already, which changes nothing,
+ * and does the waiting.
  */
 #ifndef WHERRY_RUNTIME_BASE_CGROUP_WARM_H
 #define WHERRY_RUNTIME_BASE_CGROUP_WARM_H
