@@ -63,7 +63,7 @@ enum {
     CONSENSUS_CONTROL_MAX = 192 << 10, /* bytes of a message that is not bulk, about */
     CONSENSUS_PENDING_MAX = 64 << 20,  /* bytes that proposals take which wait */
     CONSENSUS_READS_MAX = 16384,       /* reads that wait */
-    CONSENSUS_REST_MS = 250,           /* between two beats of a resting leader */
+    CONSENSUS_REST_MS = 500,           /* between two beats of a resting leader */
 };
 
 /* A node whose raft id is not its node id: it lost the log of that id and got a new one. */
@@ -162,7 +162,7 @@ struct consensus_position consensus_position(const struct consensus *consensus);
  * a majority has. Members of releases that cannot rest never tell one. */
 bool consensus_rest(struct consensus *consensus);
 
-/* Member @from told us, its leader, its @position. It must do so at least twice a second. */
+/* Member @from told us, its leader, its @position. It must answer each of our beats. */
 void consensus_rest_heard(struct consensus *consensus, int64_t from,
                           struct consensus_position position);
 

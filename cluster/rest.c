@@ -13,8 +13,9 @@
 
 enum {
     QUIET_MS = 1000,      /* without a new entry or a disturbance, before a leader rests */
-    HEARD_MS = 1000,      /* a member that was silent for longer does not count */
+    HEARD_MS = 750,       /* a member that has not answered the last beat does not count */
     HEAD_START_BEATS = 2, /* heartbeats that count as missed once the leader's connection closes */
+    TURN_BEATS = 2,       /* between the elections of two voters whose leader fell silent */
 };
 
 static raft_time now_of(struct consensus *c)
@@ -74,6 +75,29 @@ void rest_end(struct consensus *c)
     shim_set_timer(c, r->heartbeat_timeout);
 }
 
+/* Voters that stand before us when the leader falls silent. */
+static unsigned voters_before(const struct raft *r)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        const struct raft_server *server = &r->configuration.servers[i];
+        n += server->role == RAFT_VOTER && server->id < r->id &&
+             server->id != r->follower_state.current_leader.id;
+    }
+    return n;
+}
+
+/* All who rested have the same log and miss the same beat. So they stand in the order of their ids,
+ * the first at the next tick, where libraft would wait a random time to keep them apart. */
+static void stand_in_turn(struct consensus *c)
+{
+    struct raft *r = &c->raft;
+    raft_time now = now_of(c), drawn = r->follower_state.randomized_election_timeout;
+    raft_time wait = (raft_time)r->heartbeat_timeout * TURN_BEATS * voters_before(r);
+    if (wait < drawn && drawn <= now)
+        r->election_timer_start = now + wait - drawn;
+}
+
 bool rest_skips_tick(struct consensus *c)
 {
     if (!c->resting)
@@ -86,7 +110,9 @@ bool rest_skips_tick(struct consensus *c)
         return true;
     }
     rest_end(c);
-    c->doubted_leader = consensus_leader(c); /* makes up for the slower beat */
+    /* Both make up for the slower beat. */
+    c->doubted_leader = consensus_leader(c);
+    stand_in_turn(c);
     return true;
 }
 

@@ -305,14 +305,21 @@ int tls_handshake(struct tls *tls, struct err *err)
     return code;
 }
 
+/* Clearing walks the whole queue, even an empty one. */
+static void forget_errors(void)
+{
+    if (ERR_peek_error() != 0)
+        ERR_clear_error();
+}
+
 int tls_read(struct tls *tls, void *out, size_t size)
 {
-    ERR_clear_error();
+    forget_errors();
     int rv = SSL_read(tls->ssl, out, size > INT_MAX ? INT_MAX : (int)size);
     if (rv > 0)
         return rv;
     int why = SSL_get_error(tls->ssl, rv);
-    ERR_clear_error();
+    forget_errors();
     if (why == SSL_ERROR_WANT_READ)
         return 0;
     return why == SSL_ERROR_ZERO_RETURN ? ERR_UNAVAILABLE : ERR_CORRUPT;
@@ -321,14 +328,14 @@ int tls_read(struct tls *tls, void *out, size_t size)
 int tls_write(struct tls *tls, const void *data, size_t len)
 {
     check(len > 0 && len <= TLS_RECORD_MAX);
-    ERR_clear_error();
+    forget_errors();
     if (++tls->written == REKEY_RECORDS) {
         tls->written = 0;
         if (SSL_key_update(tls->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) != 1)
             return ERR_INTERNAL;
     }
     int rv = SSL_write(tls->ssl, data, (int)len);
-    ERR_clear_error();
+    forget_errors();
     return rv == (int)len ? 0 : ERR_UNAVAILABLE;
 }
 

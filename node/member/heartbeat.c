@@ -7,7 +7,6 @@
 #include "cluster/bus.h"
 #include "cluster/consensus.h"
 #include "node/base/daemon.h"
-#include "node/base/tick.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
@@ -69,8 +68,7 @@ struct heartbeat {
     struct node *nodes; /* the table, as of nodes_index */
     size_t nodes_n;
     int64_t nodes_index;
-    int64_t judged_ms;
-    int64_t beaten_ms;     /* when we last sent a beat */
+    int64_t judge_due_ms;
     int64_t answered_ms;   /* when a leader last answered us, */
     int64_t answered_by;   /* and which; 0: we have led since */
     int64_t leader_commit; /* what it said */
@@ -83,8 +81,8 @@ struct heartbeat {
 
 enum {
     JUDGE_MS = CONSENSUS_REST_MS,
-    EARLY_MS = CONSENSUS_REST_MS / 2, /* a beat that is due so soon goes with the leader's */
-    ELECTION_MAX_MS = 1000,           /* of the former leader's silence, which counts against it */
+    LATE_MS = 250,          /* a timer or a beat that is later than this was held up */
+    ELECTION_MAX_MS = 1250, /* of the former leader's silence, which counts against it */
 };
 
 static struct seen *seen_of(struct heartbeat *h, int64_t id)
@@ -134,9 +132,8 @@ static void on_beat_timer(uv_timer_t *timer)
     if (h->ready)
         return;
     /* At rest the leader's beat prompts ours, and the timer only stands by. */
-    h->beaten_ms = clock_boot_ms();
     uv_timer_start(timer, on_beat_timer,
-                   HEARTBEAT_MS + (consensus_is_resting(h->daemon->consensus) ? EARLY_MS : 0), 0);
+                   HEARTBEAT_MS + (consensus_is_resting(h->daemon->consensus) ? LATE_MS : 0), 0);
     if (leader != 0 && leader != h->daemon->id)
         send_beat(h, leader, false);
     if (leader != 0 || !h->daemon->reach->addresses)
@@ -184,6 +181,22 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
                    PROPOSE_TIMEOUT_MS, on_judged, mem_copy(&j, sizeof(j)));
 }
 
+static void on_judge_timer(uv_timer_t *timer);
+
+/* At the next beat, or when a member's time runs out before that. */
+static void judge_later(struct heartbeat *h, int64_t now)
+{
+    /* In step with tick_next(), but never longer than followers expect. */
+    int64_t wait = JUDGE_MS - (int64_t)(uv_now(&h->daemon->loop) % JUDGE_MS);
+    for (size_t i = 0; i < h->seen_n; i++) {
+        int64_t left = h->seen[i].last_ms + HEARTBEAT_TTL_MS - now;
+        if (left > 0 && left < wait)
+            wait = left;
+    }
+    uv_timer_start(&h->judge_timer, on_judge_timer, (uint64_t)wait, 0);
+    h->judge_due_ms = now + wait;
+}
+
 static void on_judge_check(uv_check_t *check)
 {
     struct heartbeat *h = check->data;
@@ -191,9 +204,8 @@ static void on_judge_check(uv_check_t *check)
     uv_idle_stop(&h->judge_idle);
     int64_t now = clock_boot_ms();
     /* While we were away nobody's time ran. */
-    int64_t late = now - h->judged_ms - JUDGE_MS;
-    h->judged_ms = now;
-    if (late > JUDGE_MS)
+    int64_t late = now - h->judge_due_ms;
+    if (late > LATE_MS)
         for (size_t i = 0; i < h->seen_n; i++) {
             int64_t last = h->seen[i].last_ms + late;
             h->seen[i].last_ms = last < now ? last : now;
@@ -207,6 +219,7 @@ static void on_judge_check(uv_check_t *check)
     }
     for (size_t i = 0; i < h->nodes_n; i++)
         judge(h, &h->nodes[i], now);
+    judge_later(h, now);
     if (!consensus_rest(h->daemon->consensus))
         return;
     for (size_t i = 0; i < h->seen_n; i++)
@@ -222,7 +235,6 @@ static void on_idle(uv_idle_t *idle)
 static void on_judge_timer(uv_timer_t *timer)
 {
     struct heartbeat *h = timer->data;
-    tick_next(timer, on_judge_timer, JUDGE_MS);
     uv_check_start(&h->judge_check, on_judge_check);
     uv_idle_start(&h->judge_idle, on_idle);
 }
@@ -274,25 +286,25 @@ void heartbeat_on_leader(struct heartbeat *h, bool ready)
     h->was_synced |= ready;
     h->ready = ready;
     h->seen_n = 0;
-    h->judged_ms = clock_boot_ms();
     if (!ready) {
         uv_timer_stop(&h->judge_timer);
         uv_timer_start(&h->beat_timer, on_beat_timer, 0, 0);
         return;
     }
-    tick_next(&h->judge_timer, on_judge_timer, JUDGE_MS);
+    int64_t now = clock_boot_ms();
     if (h->answered_by != 0)
-        seen_of(h, h->answered_by)->last_ms = MAX(h->answered_ms, h->judged_ms - ELECTION_MAX_MS);
+        seen_of(h, h->answered_by)->last_ms = MAX(h->answered_ms, now - ELECTION_MAX_MS);
     h->answered_by = 0;
+    judge_later(h, now);
 }
 
 /* Our leader, or a member that thinks it is, rests. */
 static void follow_rest(struct heartbeat *h, int64_t from, struct consensus_position position)
 {
-    if (!consensus_rest_follow(h->daemon->consensus, from, position))
-        send_beat(h, from, false);
-    else if (clock_boot_ms() - h->beaten_ms >= HEARTBEAT_MS - EARLY_MS)
+    if (consensus_rest_follow(h->daemon->consensus, from, position))
         heartbeat_now(h);
+    else
+        send_beat(h, from, false);
 }
 
 void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, size_t len)

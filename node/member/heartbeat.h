@@ -9,7 +9,7 @@
  * own loop was running, and beats that wait in a socket are read before anyone is judged.
  *
  * While raft rests (consensus.h) these beats stand in for its heartbeats: the leader sends its
- * answer unasked, four times a second, and a member replies to every second one.
+ * answer unasked, twice a second, and the members' beats reply to it.
  */
 #ifndef WHERRY_NODE_MEMBER_HEARTBEAT_H
 #define WHERRY_NODE_MEMBER_HEARTBEAT_H

@@ -407,7 +407,7 @@ static struct sim_stats rest_for_a_day(const struct sim_options *options)
     for (raft_time end = s->now + 10000; s->now < end; sim_step(s))
         SIM_CHECK(s, all_rest(s), "a member woke without a cause");
     uint64_t messages = s->stats.messages - before.messages;
-    SIM_CHECK(s, messages < 150, "%" PRIu64 " messages in ten seconds of rest", messages);
+    SIM_CHECK(s, messages < 100, "%" PRIu64 " messages in ten seconds of rest", messages);
 
     sim_leader(s)->paused_until = s->now + 200;
     run_for(s, 1000);
@@ -449,7 +449,7 @@ static void an_idle_cluster_rests_and_fails_over_as_quickly(void **state)
     if (PLAN_DAYS < 10) /* too few for a mean */
         return;
     assert_in_range(killed_ms, 1, 500);
-    assert_in_range(silent_ms, 1, 700);
+    assert_in_range(silent_ms, 1, 620);
 }
 
 static void a_seed_means_the_same_every_time(void **state)

@@ -179,11 +179,15 @@ static void disks_are_known_to_all(void **state)
     assert_false(heartbeat_is_short(beats, 2));
 }
 
-/* @ms pass in turns of the judge, with beats of those in @alive ("23") in each. */
+enum {
+    STEP_MS = 250
+};
+
+/* @ms pass in steps, with a turn of the judge and beats of those in @alive ("23") in each. */
 static void live(int64_t ms, const char *alive)
 {
     for (int64_t end = boot_ms + ms; boot_ms < end;) {
-        boot_ms += JUDGE_MS;
+        boot_ms += STEP_MS;
         for (const char *c = alive; *c; c++)
             hear(*c - '0', false);
         on_judge_check(&beats->judge_check);
@@ -205,7 +209,7 @@ static void who_beats_stays_up_and_is_answered(void **state)
     heartbeat_on_leader(beats, true);
     live(20000, "23");
     assert_int_equal(proposed, 0);
-    assert_int_equal(answers, 2 * 20000 / JUDGE_MS);
+    assert_int_equal(answers, 2 * 20000 / STEP_MS);
 }
 
 static void who_is_silent_is_down_and_comes_back(void **state)
@@ -223,6 +227,20 @@ static void who_is_silent_is_down_and_comes_back(void **state)
     assert_int_equal(proposed, 1);
     live(250, "23");
     assert_true(is_up(3));
+}
+
+static void the_judge_does_not_wait_for_its_next_beat(void **state)
+{
+    (void)state;
+    while (uv_now(&d.loop) % JUDGE_MS > JUDGE_MS - 10) /* that beat would come first */
+        uv_update_time(&d.loop);
+    heartbeat_on_leader(beats, true);
+    live(1000, "23");
+    live(2250, "2");
+    boot_ms += 245;
+    on_judge_check(&beats->judge_check);
+    assert_true(is_up(3));
+    assert_int_equal(uv_timer_get_due_in(&beats->judge_timer), 5);
 }
 
 static void a_new_leader_gives_each_one_time_to_live(void **state)
@@ -328,6 +346,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(who_beats_stays_up_and_is_answered),
         TEST(who_is_silent_is_down_and_comes_back),
+        TEST(the_judge_does_not_wait_for_its_next_beat),
         TEST(a_new_leader_gives_each_one_time_to_live),
         TEST(a_new_leader_raises_nobody_it_has_not_heard),
         TEST(disks_are_known_to_all),
