@@ -128,8 +128,10 @@ static void on_barrier(struct raft_barrier *req, int status)
     struct consensus *c =
         (struct consensus *)(void *)((char *)req - offsetof(struct consensus, barrier));
     c->barrier_pending = false;
-    if (status == 0)
+    if (status == 0) {
+        backlog_finish(c);
         c->ready_term = c->barrier_term;
+    }
     consensus_wake(c);
 }
 
@@ -206,7 +208,7 @@ static void tell_failure(struct consensus *c)
 void consensus_free(struct consensus *c)
 {
     check(!c->batches && !c->pending.first && !c->done.first && !c->changes && !c->changes_done);
-    check(c->reads_n == 0);
+    check(c->reads_n == 0 && !c->backlog.first);
     fsm_release(c);
     shim_release(c);
     if (c->acknowledged_fd >= 0)
@@ -260,6 +262,7 @@ static void on_raft_closed(struct raft *r)
 
 static void begin_stop(struct consensus *c)
 {
+    backlog_finish(c);
     c->phase = STOPPING;
     int64_t known = known_committed(c);
     struct err err;
@@ -276,6 +279,7 @@ static void work(struct consensus *c)
 {
     shim_complete_sends(c, 0);
     consensus_after_raft(c);
+    backlog_turn(c);
     if (c->failed) {
         propose_give_up(c, ERR_NOTLEADER);
         membership_give_up(c, ERR_NOTLEADER);

@@ -10,6 +10,7 @@
  *     shim_promise.c   the record of what was acknowledged
  *     shim_send.c, shim_receive.c   the same for messages
  *     fsm.c         apply, snapshot, restore
+ *     backlog.c     slow entries are applied on a thread, and later ones wait
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
  *     rest.c        no timer and no heartbeats while nothing changes
@@ -54,12 +55,19 @@ struct consensus_hazards {
     bool unexamined_folder;       /* it starts with less than it had, or crashes on it */
 };
 
+/* Makes entries slow that are not, in a test. */
+struct consensus_slowness {
+    unsigned every; /* those whose index is a multiple of this; 0: none */
+    unsigned ms;    /* without a loop: how long a slow one takes */
+};
+
 /* How a test starts it. */
 struct consensus_options {
     /* A disk and clock of the test's own instead of raft_uv; then there need be no loop and the
      * test calls consensus_turn(). Copied. */
     const struct raft_io *io;
     struct consensus_hazards hazards;
+    struct consensus_slowness slow;
 };
 
 /* What we know of sending to one member. */
@@ -149,6 +157,13 @@ struct applied {
     size_t n;
 };
 
+/* Entries that wait for the store. */
+struct backlog {
+    struct backlog_entry *first, *last;
+    size_t bytes;
+    struct backlog_work *work; /* on the first; NULL only when there is none */
+};
+
 /* The state of one consensus. */
 struct consensus {
     struct consensus_config config; /* its id is our raft id */
@@ -158,6 +173,7 @@ struct consensus {
     char *dir;
     int lock_fd;
     struct consensus_hazards hazards;
+    struct consensus_slowness slow;
     struct raft raft;
     struct raft_io io;    /* what libraft calls: the inner one with our functions over it */
     struct raft_io inner; /* the functions it had */
@@ -268,6 +284,7 @@ struct consensus {
     raft_time read_asked_at;
 
     /* Apply and snapshot. */
+    struct backlog backlog;
     struct buf snapshot; /* the copy of the store that is being written */
     int64_t snapshot_index;
     size_t changes_since_snapshot;
@@ -432,13 +449,35 @@ int fsm_pass_known(struct consensus *consensus, struct err *err);
 /* @n changes were applied since the last count, 0: a snapshot begins. Says to libraft when the next
  * one is due. */
 void fsm_count_changes(struct consensus *consensus, size_t n);
+/* Apply the batch of entry @index now, unless we have failed. Its results are consensus->applied.
+ */
+void fsm_apply(struct consensus *consensus, int64_t index, const void *batch, size_t len);
+/* Before and after entry @index is applied in another way; @err is why it was not, or NULL. */
+void fsm_forget_results(struct consensus *consensus);
+void fsm_note_applied(struct consensus *consensus, int64_t index, struct err *err);
 /* Tell the store of entries that were not for it. */
 void fsm_advance(struct consensus *consensus);
 /* Free what the fsm holds. */
 void fsm_release(struct consensus *consensus);
 
+/* backlog.c */
+
+/* libraft applies entry @index. True: a copy waits. False: the caller applies it now. */
+bool backlog_take(struct consensus *consensus, int64_t index, const void *batch, size_t len);
+/* The entry that libraft applied last was proposed as @batch. True: it waits, and propose_applied()
+ * follows. */
+bool backlog_hold(struct consensus *consensus, struct batch *batch);
+/* Apply all that waits, however long it takes. */
+void backlog_finish(struct consensus *consensus);
+/* Without a loop: end the work that is due. */
+void backlog_turn(struct consensus *consensus);
+/* @index, or the one before the first that waits. */
+raft_index backlog_limit(const struct consensus *consensus, raft_index index);
+
 /* proposal.c */
 
+/* The store has the entry of @batch, whose results are consensus->applied, or we have failed. */
+void propose_applied(struct batch *batch);
 /* Append what is pending to the log, or refuse it when we do not lead. */
 void propose_flush(struct consensus *consensus);
 /* Answer what is done. True when something was. */

@@ -228,6 +228,7 @@ int consensus_start_with(const struct consensus_config *config,
     consensus_set_ids(c, NULL, 0);
     c->lock_fd = c->acknowledged_fd = -1;
     c->hazards = options->hazards;
+    c->slow = options->slow;
     raft_configuration_init(&c->put.configuration);
     fsm_init(c);
     int rv = open_disk(c, options, err);

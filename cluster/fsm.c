@@ -28,7 +28,7 @@ void fsm_count_changes(struct consensus *c, size_t n)
     raft_set_snapshot_threshold(&c->raft, entries ? entries : SNAPSHOT_ENTRIES);
 }
 
-static void release_applied(struct consensus *c)
+void fsm_forget_results(struct consensus *c)
 {
     free(c->applied.results);
     c->applied = (struct applied){0};
@@ -46,50 +46,65 @@ static int open_entry(const struct consensus *c, const struct raft_buffer *buf, 
     return entry_decode(*ret_copy, padded, ret_payload, ret_len, err);
 }
 
-/* Apply the entry at @index unless the store has it already, from what was known at start. */
-static int apply_entry(struct consensus *c, raft_index index, const struct raft_buffer *buf,
-                       struct err *err)
+void fsm_note_applied(struct consensus *c, int64_t index, struct err *err)
 {
-    release_applied(c);
-    if ((int64_t)index <= store_index(c->config.store))
-        return 0;
+    if (err) {
+        err_wrap(err, "apply entry %" PRId64 " of the log in %s", index, c->dir);
+        consensus_fail(c, err);
+    } else if (c->applied.n > 0) {
+        fsm_count_changes(c, c->applied.n);
+    }
+}
+
+void fsm_apply(struct consensus *c, int64_t index, const void *batch, size_t len)
+{
+    struct err err;
+    fsm_forget_results(c);
+    if (c->failed)
+        return;
+    int rv =
+        store_apply(c->config.store, index, batch, len, &c->applied.results, &c->applied.n, &err);
+    fsm_note_applied(c, index, rv < 0 ? &err : NULL);
+}
+
+/* Apply the entry at @index unless the store has it already, from what was known at start. */
+static void apply_entry(struct consensus *c, int64_t index, const struct raft_buffer *buf)
+{
+    fsm_forget_results(c);
+    if (c->failed || index <= store_index(c->config.store))
+        return;
     /* Else the heap grows and shrinks with each such entry, and the kernel clears its pages. */
     if (buf->len >= BUSY_ENTRY_BYTES)
         mem_reuse();
     const void *payload;
     size_t len;
+    struct err err;
     cleanup_free char *copy = NULL;
-    int rv = open_entry(c, buf, &copy, &payload, &len, err);
-    if (rv == 0)
-        rv = store_apply(c->config.store, (int64_t)index, payload, len, &c->applied.results,
-                         &c->applied.n, err);
-    return rv < 0 ? err_wrap(err, "apply entry %llu of the log in %s", index, c->dir) : 0;
+    if (open_entry(c, buf, &copy, &payload, &len, &err) < 0)
+        fsm_note_applied(c, index, &err);
+    else if (!backlog_take(c, index, payload, len))
+        fsm_apply(c, index, payload, len);
 }
 
 static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct consensus *c = fsm->data;
-    struct err err;
     libraft_complete(&c->raft); /* whoever waits for the last result */
-    *result = &c->applied;
-    if (!c->failed && apply_entry(c, c->raft.last_applied + 1, buf, &err) < 0)
-        consensus_fail(c, &err);
-    if (c->failed)
-        return LIBRAFT_IGNORES_FAILURES ? 0 : RAFT_SHUTDOWN;
-    if (c->applied.n > 0)
-        fsm_count_changes(c, c->applied.n);
-    return 0;
+    *result = NULL;
+    apply_entry(c, (int64_t)c->raft.last_applied + 1, buf);
+    return c->failed && !LIBRAFT_IGNORES_FAILURES ? RAFT_SHUTDOWN : 0;
 }
 
 static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
 {
     struct consensus *c = fsm->data;
-    /* The store may lack what libraft takes for applied. */
-    if (c->failed)
-        return RAFT_BUSY;
     /* A member applies what others have on their disks. A snapshot of more than is on its own would
      * leave a hole behind the log there. libraft asks again. */
     if (c->raft.last_stored < c->raft.last_applied)
+        return RAFT_BUSY;
+    backlog_finish(c);
+    /* The store may lack what libraft takes for applied. */
+    if (c->failed)
         return RAFT_BUSY;
     c->taking = true;
     fsm_advance(c);
@@ -144,6 +159,7 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 {
     struct consensus *c = fsm->data;
     struct err err;
+    backlog_finish(c);
     if (c->failed)
         return RAFT_CORRUPT;
     /* At the start fsm_load() did it. */
@@ -169,29 +185,18 @@ void fsm_init(struct consensus *c)
     };
 }
 
-static int load(struct consensus *c, const struct raft_snapshot *snapshot, raft_index first,
-                const struct raft_entry *entries, size_t n, struct err *err)
-{
-    if (snapshot && restore(c, &snapshot->bufs[0], err) < 0)
-        return err_wrap(err, "%s/snapshot-%llu-%llu-*", c->dir, snapshot->term, snapshot->index);
-    raft_index known = (raft_index)c->progress_saved;
-    for (size_t i = 0; i < n && first + i <= known; i++) {
-        if (entries[i].type != RAFT_COMMAND)
-            continue;
-        if (apply_entry(c, first + i, &entries[i].buf, err) < 0)
-            return err->code;
-        if (c->applied.n > 0)
-            fsm_count_changes(c, c->applied.n);
-    }
-    return 0;
-}
-
 void fsm_load(struct consensus *c, const struct raft_snapshot *snapshot, raft_index first,
               const struct raft_entry *entries, size_t n)
 {
     struct err err;
-    if (load(c, snapshot, first, entries, n, &err) < 0)
+    if (snapshot && restore(c, &snapshot->bufs[0], &err) < 0) {
+        err_wrap(&err, "%s/snapshot-%llu-%llu-*", c->dir, snapshot->term, snapshot->index);
         consensus_fail(c, &err);
+    }
+    raft_index known = (raft_index)c->progress_saved;
+    for (size_t i = 0; i < n && first + i <= known && !c->failed; i++)
+        if (entries[i].type == RAFT_COMMAND)
+            apply_entry(c, (int64_t)(first + i), &entries[i].buf);
 }
 
 int fsm_pass_known(struct consensus *c, struct err *err)
@@ -211,12 +216,12 @@ int fsm_pass_known(struct consensus *c, struct err *err)
 
 void fsm_advance(struct consensus *c)
 {
-    if ((int64_t)c->raft.last_applied > store_index(c->config.store))
+    if (!c->backlog.first && (int64_t)c->raft.last_applied > store_index(c->config.store))
         store_advance(c->config.store, (int64_t)c->raft.last_applied);
 }
 
 void fsm_release(struct consensus *c)
 {
-    release_applied(c);
+    fsm_forget_results(c);
     buf_release(&c->snapshot);
 }

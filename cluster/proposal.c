@@ -100,22 +100,33 @@ static void free_batch(struct batch *b)
     free(b);
 }
 
+/* @applied NULL: nobody knows what became of it. */
+static void finish_batch(struct batch *b, const struct applied *applied)
+{
+    size_t i = 0;
+    for (struct proposal *p; (p = pop(&b->proposals)); i++) {
+        if (applied) {
+            check(i < applied->n);
+            p->result = applied->results[i];
+        }
+        finish(b->consensus, p, applied ? 0 : ERR_UNKNOWN);
+    }
+    free_batch(b);
+}
+
+void propose_applied(struct batch *b)
+{
+    finish_batch(b, b->consensus->failed ? NULL : &b->consensus->applied);
+}
+
 static void on_applied(struct raft_apply *req, int status, void *result)
 {
     struct batch *b = (struct batch *)(void *)((char *)req - offsetof(struct batch, req));
-    struct consensus *c = b->consensus;
-    const struct applied *applied = result;
-    size_t i = 0;
-    for (struct proposal *p; (p = pop(&b->proposals)); i++) {
-        if (c->failed)
-            status = RAFT_SHUTDOWN;
-        if (status == 0) {
-            check(applied && i < applied->n);
-            p->result = applied->results[i];
-        }
-        finish(c, p, status == 0 ? 0 : ERR_UNKNOWN);
-    }
-    free_batch(b);
+    (void)result;
+    if (status != 0 || b->consensus->failed)
+        finish_batch(b, NULL);
+    else if (!backlog_hold(b->consensus, b))
+        propose_applied(b);
 }
 
 /* Take from what is pending as much as fits an entry. */

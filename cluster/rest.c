@@ -33,7 +33,7 @@ struct consensus_position consensus_position(const struct consensus *c)
     const struct raft *r = &c->raft;
     raft_index last = (raft_index)consensus_last_index(c);
     bool idle = consensus_leader(c) != 0 && !c->cut_off_by && !c->installing && c->writing == 0 &&
-                r->last_applied == last;
+                r->last_applied == last && !c->backlog.first;
     if (!idle)
         return (struct consensus_position){0};
     return (struct consensus_position){.term = (int64_t)r->current_term, .index = (int64_t)last};

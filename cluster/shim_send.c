@@ -115,16 +115,15 @@ static int lose(struct consensus *c, struct raft_io_send *req, raft_io_send_cb c
 
 /* While a large message is under way a heartbeat must not follow it in the log: the member would
  * refuse what it does not have yet, and get all of it again. Let it follow what the member has. */
-static bool anchor(const struct consensus *c, const struct peer *peer, raft_time now,
+static void anchor(const struct consensus *c, const struct peer *peer, raft_time now,
                    struct raft_append_entries *p)
 {
     raft_term term = log_mirror_term(&c->mirror, peer->matched);
     if (!peer->large_end || now >= peer->large_deadline || p->prev_log_index <= peer->matched ||
         term == 0)
-        return false;
+        return;
     p->prev_log_index = peer->matched;
     p->prev_log_term = term;
-    return true;
 }
 
 static int send_append(struct consensus *c, struct raft_io_send *req, const struct raft_message *m,
@@ -141,8 +140,11 @@ static int send_append(struct consensus *c, struct raft_io_send *req, const stru
     struct raft_message anchored = *m;
     if (LIBRAFT_IGNORES_FAILURES && n < p->n_entries && !peer->rest)
         peer->rest = p->prev_log_index + n + 1;
-    if (LIBRAFT_IGNORES_FAILURES && n == 0 && anchor(c, peer, now, &anchored.append_entries))
-        p = &anchored.append_entries;
+    if (LIBRAFT_IGNORES_FAILURES && n == 0)
+        anchor(c, peer, now, &anchored.append_entries);
+    /* No member's store is ahead of the leader's. */
+    anchored.append_entries.leader_commit = backlog_limit(c, p->leader_commit);
+    p = &anchored.append_entries;
     if (transmit(c, &anchored, n, bytes > CONSENSUS_CONTROL_MAX) < 0)
         return lose(c, req, cb);
     peer->told_committed =
@@ -180,7 +182,7 @@ void shim_announce_commit(struct consensus *c)
 {
     const struct raft *r = &c->raft;
     raft_index commit = r->commit_index;
-    if (r->state != RAFT_LEADER || commit != raft_last_index(&c->raft))
+    if (r->state != RAFT_LEADER || commit != raft_last_index(&c->raft) || c->backlog.first)
         return;
     for (size_t i = 0; i < c->peers_n; i++) {
         struct peer *peer = &c->peers[i];

@@ -163,7 +163,7 @@ static void apply_change(struct pass *pass, const struct change *change,
 
 /* --- a batch ------------------------------------------------------------------------------- */
 
-/* False: the pass was spoiled, and the state is as before. */
+/* Leaves the transaction open. False: the pass was spoiled, and the state is as before. */
 static bool apply_all(struct pass *pass, const struct change *changes, size_t n,
                       struct change_result *ret_results)
 {
@@ -185,7 +185,6 @@ static bool apply_all(struct pass *pass, const struct change *changes, size_t n,
     }
     contents_collect_now(&between);
     store_forget_old(store, &before);
-    sql_run(sql(&store->sql, SQL_COMMIT));
     pass->changed |= between.changed;
     return true;
 }
@@ -209,10 +208,10 @@ static int check_begin(struct store *store, const struct change *changes, size_t
     return 0;
 }
 
-int store_apply(struct store *store, int64_t index, const void *batch, size_t len,
-                struct change_result **ret_results, size_t *ret_n, struct err *err)
+int batch_write(struct store *store, int64_t index, const void *batch, size_t len,
+                struct written *ret_written, struct err *err)
 {
-    check(index > store->meta.index && !store->applying);
+    check(index > store->meta.index && !store->applying && !store->aside);
     int64_t now_ms;
     struct change *changes;
     size_t n;
@@ -234,8 +233,25 @@ int store_apply(struct store *store, int64_t index, const void *batch, size_t le
         check(apply_all(&pass, changes, n, results));
     }
     free_changes(changes, n);
-    *ret_results = results;
-    *ret_n = n;
-    store_notify(store, pass.changed);
+    *ret_written = (struct written){.results = results, .n = n, .tables = pass.changed};
     return 0;
+}
+
+void batch_commit(struct store *store, const struct written *written,
+                  struct change_result **ret_results, size_t *ret_n)
+{
+    sql_run(sql(&store->sql, SQL_COMMIT));
+    *ret_results = written->results;
+    *ret_n = written->n;
+    store_notify(store, written->tables);
+}
+
+int store_apply(struct store *store, int64_t index, const void *batch, size_t len,
+                struct change_result **ret_results, size_t *ret_n, struct err *err)
+{
+    struct written written;
+    int rv = batch_write(store, index, batch, len, &written, err);
+    if (rv == 0)
+        batch_commit(store, &written, ret_results, ret_n);
+    return rv;
 }

@@ -224,6 +224,19 @@ static int decode_header(struct scan *scan, int64_t *ret_now_ms, size_t *ret_n, 
     return 0;
 }
 
+bool batch_is_slow(const void *data, size_t len)
+{
+    struct scan scan = {.data = data, .len = len};
+    struct err err;
+    int64_t now_ms;
+    size_t n;
+    uint64_t kind;
+    if (len >= BATCH_SLOW_BYTES)
+        return true;
+    return decode_header(&scan, &now_ms, &n, &err) == 0 && scan_array(&scan, &n) &&
+           scan_uint(&scan, &kind) && (kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE);
+}
+
 static int decode_changes(struct scan *scan, struct change *changes, size_t n, struct err *err)
 {
     size_t memory = 0;

@@ -521,6 +521,7 @@ enum {
     REQUEST_ID_BYTES = 16,
     BATCH_BYTES_MAX = 1 << 20,
     BATCH_HEADER_BYTES = 16,
+    BATCH_SLOW_BYTES = 32 << 10, /* so much takes a few milliseconds to apply */
 };
 
 /* A change on its way. */
@@ -570,6 +571,10 @@ void batch_set_level(struct buf *batch, int level);
 
 /* The level that whoever applies a batch must know, by its header. */
 int batch_level(const void *data, size_t len);
+
+/* True when a batch may take long to apply: it is large, or begins with a change of a whole stack.
+ * Nothing is decoded; a damaged batch may get either answer. */
+bool batch_is_slow(const void *data, size_t len);
 
 /* Decode a batch into an array of changes, which the caller releases and frees. ERR_UNSUPPORTED
  * names an unknown version or kind (that member must stop, never diverge), ERR_CORRUPT the rest. */

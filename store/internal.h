@@ -58,7 +58,21 @@ struct store {
     int level;     /* the active one, 0: to be read from the cluster's row */
     char *collect; /* see contents_collect_later() */
     struct last_words last_words[LAST_WORDS_MAX]; /* a ring, by the event's id */
+    bool aside; /* a batch is being applied aside, and @sql is a view of the state before it */
 };
+
+/* A batch whose transaction is not committed yet. */
+struct written {
+    struct change_result *results;
+    size_t n;
+    unsigned tables; /* that it changed */
+};
+
+/* The two halves of store_apply(). After a failure no transaction is open. */
+int batch_write(struct store *store, int64_t index, const void *batch, size_t len,
+                struct written *ret_written, struct err *err);
+void batch_commit(struct store *store, const struct written *written,
+                  struct change_result **ret_results, size_t *ret_n);
 
 /* How a table of rows maps to its record. Columns end at a NULL name. */
 struct table_info {

@@ -9,6 +9,7 @@
 void store_snapshot(struct store *store, struct buf *out)
 {
     check(!store->applying);
+    sql_make_writable(&store->sql);
     meta_save(&store->sql, &store->meta);
     /* Members of earlier releases must be able to read it while they may be among us. */
     int level = store_level(store);
@@ -129,7 +130,7 @@ static int level_verify(struct sql *sql_, struct err *err)
 
 static int restore(struct store *store, const void *data, size_t len, bool trusted, struct err *err)
 {
-    check(!store->applying);
+    check(!store->applying && !store->aside);
     struct sql sql;
     struct store_meta meta;
     int rv = sql_open_image(&sql, data, len, trusted, err);
@@ -204,6 +205,7 @@ void store_digest(struct store *store, unsigned char out[32])
         "SELECT * FROM port ORDER BY number", "SELECT * FROM lease ORDER BY pool, number",
     };
     check(!store->applying);
+    sql_make_writable(&store->sql);
     meta_save(&store->sql, &store->meta);
     struct digest *digest = digest_new();
     for (size_t i = 0; i < ARRAY_SIZE(queries); i++)

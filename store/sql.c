@@ -276,6 +276,60 @@ int sql_open_image(struct sql *sql, const void *image, size_t len, bool trusted,
     return 0;
 }
 
+/* --- a view -------------------------------------------------------------------------------- */
+
+static unsigned char *pages_of(const struct sql *sql, sqlite3_int64 *ret_len)
+{
+    unsigned char *pages = sqlite3_serialize(sql->db, "main", ret_len, SQLITE_SERIALIZE_NOCOPY);
+    check(pages && *ret_len > 0);
+    return pages;
+}
+
+/* The tables of the connection (mentions.c) are not among the pages. They are small. */
+static void copy_temp(sqlite3 *to, sqlite3 *from)
+{
+    sqlite3_backup *backup = sqlite3_backup_init(to, "temp", from, "temp");
+    if (!backup || sqlite3_backup_step(backup, -1) != SQLITE_DONE ||
+        sqlite3_backup_finish(backup) != SQLITE_OK)
+        broken(to, "copy the tables of the connection");
+}
+
+void sql_open_view(struct sql *view, struct sql *of)
+{
+    sqlite3_int64 len;
+    unsigned char *pages = pages_of(of, &len);
+    execute(of->db, "PRAGMA cache_spill = OFF");
+    *view = (struct sql){.db = open_database(), .borrows = true};
+    if (sqlite3_deserialize(view->db, "main", pages, len, len, SQLITE_DESERIALIZE_READONLY) !=
+        SQLITE_OK)
+        broken(view->db, "open a view");
+    execute(view->db, "PRAGMA temp_store = MEMORY");
+    execute(view->db, "PRAGMA cache_size = -256");
+    copy_temp(view->db, of->db);
+}
+
+void sql_close_view(struct sql *view, struct sql *of)
+{
+    sqlite3_int64 len, viewed_len;
+    if (view->borrows)
+        check(pages_of(of, &len) == pages_of(view, &viewed_len) && len == viewed_len);
+    sql_close(view);
+}
+
+void sql_make_writable(struct sql *sql)
+{
+    struct sql copy;
+    struct err err;
+    sqlite3_int64 len;
+    if (!sql->borrows)
+        return;
+    const unsigned char *pages = pages_of(sql, &len);
+    check(sql_open_image(&copy, pages, (size_t)len, true, &err) == 0);
+    copy_temp(copy.db, sql->db);
+    sql_close(sql);
+    *sql = copy;
+}
+
 /* --- statements ---------------------------------------------------------------------------- */
 
 sqlite3_stmt *sql_cached(struct sql *sql, sqlite3_stmt **stmt, const char *text)

@@ -113,6 +113,7 @@ enum row_statement {
 
 struct sql {
     sqlite3 *db;
+    bool borrows; /* its pages are those of another, see sql_open_view() */
     sqlite3_stmt *statements[SQL_MAX];
     sqlite3_stmt *rows[TABLE_MAX][ROW_MAX];
 };
@@ -123,6 +124,15 @@ void sql_open(struct sql *sql);
 /* Open the database in @len bytes at @image, which are copied. The schema and, unless @trusted, the
  * pages are checked, the rows are not. ERR_CORRUPT; then there is nothing to close. */
 int sql_open_image(struct sql *sql, const void *image, size_t len, bool trusted, struct err *err);
+
+/* Open a second, read-only handle on the pages of @of, which are not copied. Another thread may
+ * write to @of until sql_close_view(), but not commit: from now on @of keeps all that a transaction
+ * writes in its cache. */
+void sql_open_view(struct sql *view, struct sql *of);
+void sql_close_view(struct sql *view, struct sql *of);
+
+/* Before @sql is written to: a view gets a copy of the pages. */
+void sql_make_writable(struct sql *sql);
 
 /* Drop the tables and indexes that releases of @level do not have, which must be empty, and make
  * them again. */

@@ -17,6 +17,7 @@ void store_free(struct store *store)
 {
     if (!store)
         return;
+    check(!store->aside);
     sql_close(&store->sql);
     free(store);
 }
@@ -28,7 +29,7 @@ void store_rest(struct store *store)
 
 void store_advance(struct store *store, int64_t index)
 {
-    check(index > store->meta.index && !store->applying);
+    check(index > store->meta.index && !store->applying && !store->aside);
     store->meta.index = index;
 }
 

@@ -289,6 +289,7 @@ static int64_t run_day(uint64_t seed)
 {
     struct day day = {.w = world_new(seed, seed % 3 == 2 ? 5 : 3)};
     day.writes = mem_alloc(WRITES_MAX, sizeof(*day.writes));
+    day.w->slow = (struct consensus_slowness){.every = 23, .ms = 30};
     day.w->threshold = seed % 2 ? 40 : 400;
     day.w->trailing = seed % 2 ? 8 : 50;
     world_form(day.w, day.w->n);

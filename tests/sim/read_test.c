@@ -171,6 +171,7 @@ static int64_t run_day(uint64_t seed)
 {
     struct day *day = mem_alloc(1, sizeof(*day));
     struct world *w = day->w = world_new(seed, seed % 3 == 2 ? 5 : 3);
+    w->slow = (struct consensus_slowness){.every = 23, .ms = 30};
     w->threshold = 100;
     w->trailing = 20;
     world_form(w, w->n);

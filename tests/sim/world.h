@@ -70,6 +70,7 @@ struct world {
     struct member members[MEMBERS_MAX + 1]; /* by id */
     int n;
     struct consensus_hazards hazards;
+    struct consensus_slowness slow;
     unsigned threshold, trailing;
     /* the network */
     bool cut[MEMBERS_MAX + 1][MEMBERS_MAX + 1]; /* from, to */
@@ -270,7 +271,7 @@ static inline void member_start(struct member *member, bool bootstrap)
 {
     struct world *w = member->world;
     struct raft_io io = disk_io(&member->disk);
-    struct consensus_options options = {.io = &io, .hazards = w->hazards};
+    struct consensus_options options = {.io = &io, .hazards = w->hazards, .slow = w->slow};
     struct consensus_config config = {
         .dir = member->dir,
         .id = member->id,

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * What must hold. The linker gives us store_apply(), store_snapshot() and store_restore_trusted()
- * before they get to the store (--wrap), so each entry is looked at on each member, at its very
- * index.
+ * What must hold. The linker gives us each apply, snapshot and restore before it gets to the store
+ * (--wrap), so each entry is looked at on each member, at its very index.
  *
  *  - At an index every member applies the same bytes with the same results, always, also when it
  *    applies its log anew after a restart; equal index, equal digest.
@@ -302,6 +301,30 @@ static void on_first(struct checks *k, struct store *store, const void *batch, s
 /* --- before it gets to the store -----------------------------------------------------------------
  */
 
+static void on_applied(struct store *store, int64_t index, const void *batch, size_t len,
+                       const struct change_result *results, size_t n)
+{
+    struct checks *k = watching;
+    if (!k)
+        return;
+    struct entry_record *e = record_at(k, index);
+    uint64_t batch_hash = hash_bytes(1, batch, len) | 1;
+    uint64_t results_hash = hash_results(results, n);
+    SIM_CHECK(k->sim, !e->batch || e->batch == batch_hash,
+              "member %" PRId64 " applies another entry at index %" PRId64, member_of(k, store),
+              index);
+    SIM_CHECK(k->sim, !e->batch || e->results == results_hash,
+              "member %" PRId64 " has other results at index %" PRId64, member_of(k, store), index);
+    if (!e->batch)
+        on_first(k, store, batch, len, results);
+    e->batch = batch_hash;
+    e->results = results_hash;
+    sim_trace_number(k->sim, index);
+    sim_trace_number(k->sim, (int64_t)results_hash);
+    if (index % DIGEST_EVERY == 0)
+        compare_digest(k, store);
+}
+
 int __real_store_apply(struct store *store, int64_t index, const void *batch, size_t len,
                        struct change_result **ret_results, size_t *ret_n, struct err *err);
 int __wrap_store_apply(struct store *store, int64_t index, const void *batch, size_t len,
@@ -309,26 +332,50 @@ int __wrap_store_apply(struct store *store, int64_t index, const void *batch, si
 int __wrap_store_apply(struct store *store, int64_t index, const void *batch, size_t len,
                        struct change_result **ret_results, size_t *ret_n, struct err *err)
 {
-    struct checks *k = watching;
     int rv = __real_store_apply(store, index, batch, len, ret_results, ret_n, err);
-    if (rv < 0 || !k)
-        return rv;
-    struct entry_record *e = record_at(k, index);
-    uint64_t batch_hash = hash_bytes(1, batch, len) | 1;
-    uint64_t results_hash = hash_results(*ret_results, *ret_n);
-    SIM_CHECK(k->sim, !e->batch || e->batch == batch_hash,
-              "member %" PRId64 " applies another entry at index %" PRId64, member_of(k, store),
-              index);
-    SIM_CHECK(k->sim, !e->batch || e->results == results_hash,
-              "member %" PRId64 " has other results at index %" PRId64, member_of(k, store), index);
-    if (!e->batch)
-        on_first(k, store, batch, len, *ret_results);
-    e->batch = batch_hash;
-    e->results = results_hash;
-    sim_trace_number(k->sim, index);
-    sim_trace_number(k->sim, (int64_t)results_hash);
-    if (index % DIGEST_EVERY == 0)
-        compare_digest(k, store);
+    if (rv == 0)
+        on_applied(store, index, batch, len, *ret_results, *ret_n);
+    return rv;
+}
+
+/* Entries that are being applied aside: one for each member at most. */
+static struct begun {
+    struct aside *aside;
+    struct store *store;
+    int64_t index;
+    const void *batch;
+    size_t len;
+} begun[IDS_MAX + 1];
+
+static struct begun *find_begun(const struct aside *aside)
+{
+    size_t i = 0;
+    while (begun[i].aside != aside)
+        check(++i < ARRAY_SIZE(begun));
+    return &begun[i];
+}
+
+struct aside *__real_aside_begin(struct store *store, int64_t index, const void *batch, size_t len);
+struct aside *__wrap_aside_begin(struct store *store, int64_t index, const void *batch, size_t len);
+struct aside *__wrap_aside_begin(struct store *store, int64_t index, const void *batch, size_t len)
+{
+    struct aside *aside = __real_aside_begin(store, index, batch, len);
+    *find_begun(NULL) = (struct begun){aside, store, index, batch, len};
+    return aside;
+}
+
+int __real_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
+                     struct err *err);
+int __wrap_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
+                     struct err *err);
+int __wrap_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
+                     struct err *err)
+{
+    struct begun *slot = find_begun(aside), b = *slot;
+    slot->aside = NULL;
+    int rv = __real_aside_end(aside, ret_results, ret_n, err);
+    if (rv == 0)
+        on_applied(b.store, b.index, b.batch, b.len, *ret_results, *ret_n);
     return rv;
 }
 

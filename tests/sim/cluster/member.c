@@ -149,7 +149,8 @@ static void on_hook(uv_prepare_t *hook)
     finish_jobs(m);
     agents_step(m->agents);
     consensus_turn(c);
-    if (c->sent_first || c->done.first || c->changes || c->changes_done || c->pending.first)
+    if (c->sent_first || c->done.first || c->changes || c->changes_done || c->pending.first ||
+        c->backlog.first)
         member_wake(m);
 }
 
@@ -206,7 +207,8 @@ static void start_consensus(struct member *m, bool bootstrap)
 {
     struct sim *s = m->sim;
     struct raft_io io = disk_io(&m->disk);
-    struct consensus_options options = {.io = &io, .hazards = s->options.hazards};
+    struct consensus_options options = {
+        .io = &io, .hazards = s->options.hazards, .slow = {.every = 17, .ms = 15}};
     cleanup_free char *dir = str_printf("%s/raft", m->dir);
     struct consensus_config config = {
         .dir = dir,

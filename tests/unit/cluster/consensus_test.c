@@ -311,6 +311,25 @@ static void test_a_node_with_a_new_raft_id(void **state)
     WORLD_UNTIL(w, member_tokens(three) == 25);
 }
 
+/* With real threads: the stop comes while one is at work, or before the loop has heard that it is
+ * done.
+ */
+static void test_a_stop_waits_for_a_slow_entry(void **state)
+{
+    struct world *w = *state;
+    struct member *m = &w->members[1];
+    struct outcome o;
+    member_found(m);
+    m->consensus->slow.every = 1;
+    member_write(m, 3);
+    member_propose(m, &o);
+    WORLD_UNTIL(w, m->consensus->backlog.first);
+    member_stop(m);
+    assert_true(o.done);
+    assert_int_equal(o.code, 0);
+    assert_int_equal(o.result.err.code, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -325,6 +344,7 @@ int main(void)
         TEST(test_membership_errors),
         TEST(test_a_fourth_member_catches_up_by_snapshot),
         TEST(test_a_stop_answers_all),
+        TEST(test_a_stop_waits_for_a_slow_entry),
         TEST(test_a_node_with_a_new_raft_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

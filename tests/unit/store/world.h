@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "store/aside.h"
 #include "store/level.h"
 #include "store/store.h"
 
@@ -69,6 +70,18 @@ static struct change_result feed(struct store *store, int64_t index, const struc
     return last;
 }
 
+static struct change_result feed_aside(struct store *store, int64_t index, const struct buf *batch)
+{
+    cleanup_free struct change_result *results = NULL;
+    size_t n;
+    struct err err = {0};
+    struct aside *aside = aside_begin(store, index, batch->data, batch->len);
+    aside_work(aside);
+    if (aside_end(aside, &results, &n, &err) < 0)
+        fail_msg("aside_end: %s", err.msg);
+    return results[n - 1];
+}
+
 /* Apply a batch of one change to both stores. */
 static struct change_result submit_as(struct world *w, enum change_kind kind, const void *body,
                                       const unsigned char *request_id)
@@ -84,7 +97,7 @@ static struct change_result submit_as(struct world *w, enum change_kind kind, co
     batch_encode(w->now_ms, &encoded, 1, &batch);
     w->index++;
     struct change_result result = feed(w->store, w->index, &batch);
-    struct change_result other = feed(w->twin, w->index, &batch);
+    struct change_result other = feed_aside(w->twin, w->index, &batch);
     assert_int_equal(result.err.code, other.err.code);
     assert_string_equal(result.err.msg, other.err.msg);
     assert_int_equal(result.id, other.id);

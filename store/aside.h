@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * aside - store_apply() for a slow batch, with the work on another thread.
+ *
+ *     loop: aside_begin ──► any thread: aside_work ──► loop: aside_end
+ *
+ * Until the end the store reads as it did before the batch, snapshots and copies included. Nothing
+ * may be applied, advanced or restored meanwhile. The state is not copied: the work is an open
+ * transaction, and readers see the pages that it has not written back yet.
+ */
+#ifndef WHERRY_STORE_ASIDE_H
+#define WHERRY_STORE_ASIDE_H
+
+#include "store/store.h"
+
+struct aside;
+
+/* Begin with the batch of the entry at @index. @batch is borrowed until the end. */
+struct aside *aside_begin(struct store *store, int64_t index, const void *batch, size_t len);
+
+/* Do the work, once. Touches nothing that readers of the store do. */
+void aside_work(struct aside *aside);
+
+/* After the work: make it the state, call the watchers and free @aside. Results and failures are
+ * those of store_apply(). */
+int aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
+              struct err *err);
+
+#endif
