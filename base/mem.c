@@ -13,7 +13,7 @@
 enum {
     CACHED_BYTES = 1024,
     LARGE_BYTES = 64 << 10,
-    REUSE_BYTES = 1 << 20,       /* mem_reuse(): larger blocks still come from the kernel */
+    REUSE_BYTES = 4 << 20,       /* mem_reuse(): larger blocks still come from the kernel */
     REUSE_KEEP_BYTES = 16 << 20, /* … and so much may be free at the end of the heap */
 };
 

@@ -26,7 +26,7 @@ void *mem_copy(const void *p, size_t len) __attribute__((returns_nonnull));
 void mem_tune(void);
 
 /* Large blocks come and go in quick succession now, as in a transfer: from here to the next
- * mem_trim() free ones of up to 1 MiB are kept for the next, rather than have the kernel clear
+ * mem_trim() free ones of up to 4 MiB are kept for the next, rather than have the kernel clear
  * pages for each anew, which costs more than all else that is done with them. What is kept is
  * bounded by what was in use at once. Any thread; cheap, call it for each. */
 void mem_reuse(void);

@@ -16,6 +16,8 @@
 #include "base/base.h"
 #include "base/thread.h"
 
+#include <sys/resource.h>
+
 enum {
     BACKLOG_BYTES_MAX = 16 << 20, /* beyond this the loop waits for the thread */
 };
@@ -38,14 +40,20 @@ struct backlog_work {
     raft_time due; /* without a loop: when it counts as done */
 };
 
+static void work_and_tell(struct backlog_work *work)
+{
+    aside_work(work->aside);
+    uv_sem_post(&work->done);
+    uv_async_send(&work->goodbye);
+}
+
 /* A thread of its own: one of libuv's pool would keep the memory that it needed for ever. */
 static void *work_on_thread(void *arg)
 {
-    struct backlog_work *work = arg;
-    aside_work(work->aside);
+    if (getpriority(PRIO_PROCESS, 0) < 0) /* of this thread: it began with the loop's */
+        setpriority(PRIO_PROCESS, 0, 0);
+    work_and_tell(arg);
     mem_thread_end();
-    uv_sem_post(&work->done);
-    uv_async_send(&work->goodbye);
     return NULL;
 }
 
@@ -114,7 +122,7 @@ static void begin_work(struct consensus *c)
     check(uv_async_init(c->config.loop, &work->goodbye, on_goodbye) == 0);
     work->goodbye.data = work;
     if (!thread_start(work_on_thread, work))
-        work_on_thread(work);
+        work_and_tell(work);
 }
 
 /* Apply what waits: up to the next slow entry, whose work begins, or all of it. */

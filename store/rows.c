@@ -228,6 +228,13 @@ int store_find(struct store *store, enum table table, const char *name, void *re
     return take_one(store, table, stmt, ret_row);
 }
 
+int store_find_service(struct store *store, const char *stack, const char *name,
+                       struct service *ret_service)
+{
+    cleanup_free char *full = joined(stack, '.', name);
+    return store_find(store, TABLE_SERVICE, full, ret_service);
+}
+
 /* False: the statement wrote no row. */
 static bool write_row(struct store *store, enum table table, enum row_statement statement,
                       const void *row, const char *name, const struct buf *record)

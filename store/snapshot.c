@@ -67,7 +67,8 @@ struct store *store_copy(struct store *store)
         const char *name = (const char *)sqlite3_column_text(tables, 0);
         if (str_equal(name, "content"))
             copy_contents(store, copy);
-        else if (!str_equal(name, "secret_key") && !str_equal(name, "request"))
+        else if (!str_equal(name, "secret_key") && !str_equal(name, "request") &&
+                 !str_equal(name, "event"))
             copy_table(store, copy, name);
     }
     sqlite3_finalize(tables);

@@ -87,6 +87,10 @@ int store_get(struct store *store, enum table table, int64_t id, void *ret_row);
  * ERR_NOTFOUND. */
 int store_find(struct store *store, enum table table, const char *name, void *ret_row);
 
+/* The same for service @name of @stack. NULL is "". */
+int store_find_service(struct store *store, const char *stack, const char *name,
+                       struct service *ret_service);
+
 /* All rows whose @column is @value, by id; free with record_free_list(store_table_type(table)…).
  * *@ret_rows is NULL when there are none. */
 void store_list(struct store *store, enum table table, enum column column, int64_t value,
@@ -132,7 +136,7 @@ void store_watch(struct store *store, store_watch_cb cb, void *arg);
 void store_snapshot(struct store *store, struct buf *out);
 
 /* Another store with the same state to try changes on, but for what is in configs and secrets. It
- * knows no request ids. */
+ * has no request ids and no events. */
 struct store *store_copy(struct store *store);
 
 /* Replace the whole state by what store_snapshot() gave, here or on another member. ERR_CORRUPT

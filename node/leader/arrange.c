@@ -113,9 +113,8 @@ void arrange(struct store *store, struct deploy_request *deploy)
     const int level = store_level(store);
     for (size_t i = 0; i < deploy->services_n; i++) {
         struct service service;
-        cleanup_free char *title =
-            str_printf("%s.%s", str_or_empty(deploy->name), str_or_empty(deploy->services[i].name));
-        bool known = store_find(store, TABLE_SERVICE, title, &service) == 0;
+        bool known =
+            store_find_service(store, deploy->name, deploy->services[i].name, &service) == 0;
         arrange_image_check(&deploy->services[i].spec,
                             known && !service.removed ? &service.spec : NULL, level);
         if (!known)

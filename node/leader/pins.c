@@ -193,8 +193,7 @@ static void on_closed(uv_handle_t *handle)
 static bool find_deployed(struct daemon *d, const char *stack, const char *service,
                           struct service *ret)
 {
-    cleanup_free char *name = str_printf("%s.%s", str_or_empty(stack), str_or_empty(service));
-    if (store_find(d->store, TABLE_SERVICE, name, ret) < 0)
+    if (store_find_service(d->store, stack, service, ret) < 0)
         return false;
     if (!ret->removed)
         return true;

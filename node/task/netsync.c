@@ -21,6 +21,7 @@ enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_NETWORK | 1U << TABLE_NODE | 1U << TABLE_TASK |
                1U << TABLE_SERVICE,
     GATHER_MS = 5,
+    LONG_TURN_MS = 2,
     BURST_MAX = 20,   /* changes of services alone that get a job at once, */
     BURST_MS = 2000,  /* within this time; */
     PUT_OFF_MS = 200, /* further ones share one so much later */
@@ -171,6 +172,12 @@ static void on_timer(uv_timer_t *timer)
         return;
     if (!reconcile_has_read(n->daemon->task->reconcile))
         return; /* containers that run on must not be cut off: it will request when it knows them */
+    /* The scheduler's round is due with us, and both read all services: read the sockets between.
+     */
+    if (uv_hrtime() / 1000000 > uv_now(timer->loop) + LONG_TURN_MS) {
+        uv_timer_start(timer, on_timer, 1, 0);
+        return;
+    }
     struct net_job *job = next_job(n);
     n->dirty = n->disturbed = n->put_off = false;
     if (!job)

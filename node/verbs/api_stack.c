@@ -61,10 +61,11 @@ struct deploying {
     size_t added;                  /* of them, so far */
 };
 
-static bool is_named(const struct deploy_request *r, const char *service)
+/* The search begins at @likely, since a file mostly keeps its order. */
+static bool is_named(const struct deploy_request *r, const char *service, size_t likely)
 {
     for (size_t i = 0; i < r->services_n; i++)
-        if (str_equal(r->services[i].name, service))
+        if (str_equal(r->services[(likely + i) % r->services_n].name, service))
             return true;
     return false;
 }
@@ -73,23 +74,28 @@ static bool is_named(const struct deploy_request *r, const char *service)
 static void find_left(struct daemon *d, const struct deploy_request *r, struct deploy_reply *reply)
 {
     struct service *services;
+    struct stack stack;
     size_t n;
-    store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    if (r->prune || store_find(d->store, TABLE_STACK, str_or_empty(r->name), &stack) < 0)
+        return;
+    store_list(d->store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    record_release(&stack_type, &stack);
     reply->left = mem_alloc(n, sizeof(char *));
-    for (size_t i = 0; i < n && !r->prune; i++)
-        if (str_equal(services[i].stack, r->name) && !services[i].removed &&
-            !is_named(r, services[i].name))
+    for (size_t i = 0; i < n; i++)
+        if (!services[i].removed && !is_named(r, services[i].name, i))
             reply->left[reply->left_n++] = str_copy(services[i].name);
     record_free_list(&service_type, services, n);
 }
 
-static struct deploying *deploying_new(struct api_call *c, const struct deploy_request *r,
+/* Takes over what is in @r. */
+static struct deploying *deploying_new(struct api_call *c, struct deploy_request *r,
                                        int64_t expected_revision)
 {
     struct deploying *w = mem_alloc(1, sizeof(*w));
     w->call = c;
     w->expected_revision = expected_revision;
-    record_copy(&deploy_request_type, r, &w->request);
+    w->request = *r;
+    *r = (struct deploy_request){0};
     arrange(c->daemon->store, &w->request);
     return w;
 }
@@ -237,8 +243,8 @@ void api_deploy(struct api_call *c, const void *request)
     free(change.services);
     if (!may || !may_run(c, r))
         return;
-    struct deploying *w = deploying_new(c, r, revision);
-    find_left(c->daemon, r, &w->reply);
+    struct deploying *w = deploying_new(c, &isolated, revision);
+    find_left(c->daemon, &w->request, &w->reply);
     portcheck(c->daemon, &w->request, on_ports, w);
 }
 

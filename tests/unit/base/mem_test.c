@@ -17,7 +17,7 @@
 
 enum {
     PIECE = 256 << 10,
-    HUGE_BYTES = 4 << 20,
+    HUGE_BYTES = 8 << 20,
 };
 
 /* True when a block of @size bytes is one that the kernel maps for it alone. */

@@ -4,12 +4,13 @@
  * come to the same state: random changes leave here what they left in that release.
  *
  * The expected digests are that release's. A changed generator needs new ones: copy this file into
- * a tree of commit 22d5497 with world.h, where level 8 is no LEVEL_FIRST and store_copy() is not
- * there, and run it with PRINT=1.
+ * a tree of commit 22d5497 with world.h, where level 8 is no LEVEL_FIRST and neither store_copy()
+ * nor aside.h is there, and run it with PRINT=1.
  */
 #include "world.h"
 
 #include "base/digest.h"
+#include "store/internal.h"
 
 #include <stdio.h>
 
@@ -405,13 +406,20 @@ static void restore_twin(struct world *w)
         fail_msg("%s", err.msg);
 }
 
-/* A copy to try changes on has the same rows, but for what is in configs and secrets. */
+/* A copy to try changes on has the same rows, but for events and what is in configs and secrets. */
 static void check_copy(struct store *store)
 {
     struct content *contents;
     size_t n;
     struct store *copy = store_copy(store);
-    assert_same_digest(store, copy);
+    struct store *eventless = store_new();
+    cleanup_buf struct buf image = BUF_INIT;
+    struct err err;
+    store_snapshot(store, &image);
+    assert_int_equal(store_restore_trusted(eventless, image.data, image.len, &err), 0);
+    assert_int_equal(sqlite3_exec(eventless->sql.db, "DELETE FROM event", NULL, NULL, NULL), 0);
+    assert_same_digest(eventless, copy);
+    store_free(eventless);
     assert_int_equal(store_count(copy, TABLE_CONTENT), store_count(store, TABLE_CONTENT));
     store_list(copy, TABLE_CONTENT, BY_NONE, 0, &contents, &n);
     for (size_t i = 0; i < n; i++)
