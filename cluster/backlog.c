@@ -43,6 +43,8 @@ struct backlog_work {
 static void work_and_tell(struct backlog_work *work)
 {
     aside_work(work->aside);
+    mem_thread_end();
+    mem_reuse(); /* the loop's work with the entry is still to come */
     uv_sem_post(&work->done);
     uv_async_send(&work->goodbye);
 }
@@ -53,7 +55,6 @@ static void *work_on_thread(void *arg)
     if (getpriority(PRIO_PROCESS, 0) < 0) /* of this thread: it began with the loop's */
         setpriority(PRIO_PROCESS, 0, 0);
     work_and_tell(arg);
-    mem_thread_end();
     return NULL;
 }
 

@@ -233,8 +233,12 @@ bool batch_is_slow(const void *data, size_t len)
     uint64_t kind;
     if (len >= BATCH_SLOW_BYTES)
         return true;
-    return decode_header(&scan, &now_ms, &n, &err) == 0 && scan_array(&scan, &n) &&
-           scan_uint(&scan, &kind) && (kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE);
+    if (decode_header(&scan, &now_ms, &n, &err) < 0)
+        return false;
+    if (n >= BATCH_SLOW_CHANGES)
+        return true;
+    return scan_array(&scan, &n) && scan_uint(&scan, &kind) &&
+           (kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE);
 }
 
 static int decode_changes(struct scan *scan, struct change *changes, size_t n, struct err *err)

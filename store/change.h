@@ -522,6 +522,7 @@ enum {
     BATCH_BYTES_MAX = 1 << 20,
     BATCH_HEADER_BYTES = 16,
     BATCH_SLOW_BYTES = 32 << 10, /* so much takes a few milliseconds to apply */
+    BATCH_SLOW_CHANGES = 128,    /* so many may, too */
 };
 
 /* A change on its way. */

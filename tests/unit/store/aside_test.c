@@ -181,6 +181,17 @@ static void large_batches_and_whole_stacks_are_slow(void **state)
     assert_true(is_slow(CHANGE_STACK_REMOVE, &(struct change_stack_remove){.name = "a"}));
     assert_true(is_slow(CHANGE_STACK_DEPLOY, &(struct change_stack_deploy){.name = "a"}));
     assert_false(batch_is_slow("", 0));
+
+    struct buf changes[BATCH_SLOW_CHANGES];
+    cleanup_buf struct buf one = BUF_INIT;
+    struct change_service_remove removal = {.service_id = 1};
+    change_encode(&(struct change){.kind = CHANGE_SERVICE_REMOVE, .body = &removal}, &one);
+    for (size_t n = 1; n <= BATCH_SLOW_CHANGES; n++) {
+        cleanup_buf struct buf batch = BUF_INIT;
+        changes[n - 1] = one;
+        batch_encode(1, changes, n, &batch);
+        assert_int_equal(batch_is_slow(batch.data, batch.len), n == BATCH_SLOW_CHANGES);
+    }
 }
 
 int main(void)
