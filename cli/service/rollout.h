@@ -32,7 +32,7 @@ enum {
     ROLLOUT_STEADY_MS = 700,        /* without a health check */
     ROLLOUT_STEADY_AGAIN_MS = 3000, /* … when it has ended before */
     ROLLOUT_MANY = 10,              /* replicas */
-    ROLLOUT_FIRST_MS = 400,         /* of many, the first on each member has to run so long */
+    ROLLOUT_FIRST_MS = 300,         /* of many, the first on each member has to run so long */
     ROLLOUT_LAST_MS = 50,           /* … and all of them so long */
 };
 
