@@ -186,6 +186,7 @@ load_many() {
     start=$(now)
     w 1 rm --detach many
     "$probe" gone "$(socket 1)" many "$start" >/dev/null
+    stalls_sample stall_unload
     for n in 1 2 3; do w $n image rm demo/nginx:1 >/dev/null; done
 }
 
@@ -240,7 +241,7 @@ for i in $(seq "$rounds"); do
     lose_host "$(leader 1)" host_leader
 done
 remove
-for i in 1 2 3; do
+for i in $(seq $((3 * rounds))); do # the longest of many turns varies much
     say "1,000 services, round $i"
     load_many
 done

@@ -113,6 +113,7 @@ stall_leader|the same, the leader killed (the others)|ms|< 20 ms||
 stall_start|the same, as it starts again|ms|< 20 ms||
 start|its start, before the first turn|ms|||
 stall_load|the same, 1,000 services and an image load|ms|< 20 ms||
+stall_unload|the same, removing the 1,000|ms|||
 services|1,000 services until they are accepted|ms|||
 ROWS
 }

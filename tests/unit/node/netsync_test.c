@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* When the network's job runs, and when it reads the state anew. The job itself and the clock are
+ * replaced: the file is part of this program, so that its timer fires when the test says so. */
+#include "../store/world.h"
+
+#include <uv.h>
+
+static uint64_t turn_ms; /* that the turn of the loop has taken so far */
+static uv_loop_t *the_loop;
+#define uv_hrtime() ((uv_now(the_loop) + turn_ms) * 1000000)
+
+#include "node/task/netsync.c" /* NOLINT(bugprone-suspicious-include) */
+
+static struct daemon d;
+static struct task_parts task_parts;
+static struct netsync *netsync;
+static struct net_job *running;
+static int reads; /* of the state */
+
+bool reconcile_has_read(const struct reconcile *r)
+{
+    (void)r;
+    return true;
+}
+
+bool netstate_init(struct netstate *net, struct daemon *daemon, const struct netpaths *paths)
+{
+    (void)daemon, (void)paths;
+    *net = (struct netstate){.ipv6 = network_has_ipv6()};
+    reads++;
+    return true;
+}
+
+void jobs_run(struct jobs *jobs, job_work_cb job_work, job_done_cb job_done, void *arg)
+{
+    (void)jobs, (void)job_work, (void)job_done;
+    assert_null(running);
+    running = arg;
+}
+
+struct netpaths *netpaths_new(struct daemon *daemon, void (*on_change)(void *arg), void *arg)
+{
+    (void)daemon, (void)on_change, (void)arg;
+    return NULL;
+}
+
+static void on_applied(struct daemon *daemon)
+{
+    (void)daemon;
+}
+
+static uint64_t due_in(void)
+{
+    return uv_timer_get_due_in(&netsync->timer);
+}
+
+/* Time passes until the timer is due; the job runs and ends. */
+static void run_next_job(void)
+{
+    d.loop.time += due_in();
+    uv_timer_stop(&netsync->timer);
+    on_timer(&netsync->timer);
+    assert_non_null(running);
+    done(steal(&running));
+}
+
+static int set_up(void **state)
+{
+    world_setup(state);
+    d = (struct daemon){.store = ((struct world *)*state)->store, .task = &task_parts};
+    assert_int_equal(uv_loop_init(&d.loop), 0);
+    the_loop = &d.loop;
+    turn_ms = 0;
+    netsync = netsync_new(&d, on_applied);
+    netsync_request(netsync);
+    run_next_job();
+    reads = 0;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    netsync_stop(netsync);
+    uv_run(&d.loop, UV_RUN_DEFAULT);
+    netsync_free(netsync);
+    assert_int_equal(uv_loop_close(&d.loop), 0);
+    return world_teardown(state);
+}
+
+static void requests_that_keep_coming_do_not_put_the_job_off(void **state)
+{
+    (void)state;
+    for (uint64_t ms = 0; ms < GATHER_MS; ms++, d.loop.time++) {
+        netsync_request(netsync);
+        assert_int_equal(due_in(), GATHER_MS - ms);
+    }
+}
+
+static void a_burst_of_changes_of_services_shares_a_later_job(void **state)
+{
+    (void)state;
+    for (int i = 0; i < BURST_MAX; i++) {
+        netsync_on_change(netsync, 1U << TABLE_SERVICE);
+        assert_int_equal(due_in(), GATHER_MS);
+        run_next_job();
+    }
+    netsync_on_change(netsync, 1U << TABLE_SERVICE);
+    assert_int_equal(due_in(), PUT_OFF_MS);
+    netsync_on_change(netsync, 1U << TABLE_TASK);
+    assert_int_equal(due_in(), GATHER_MS);
+}
+
+static void an_idle_member_reads_the_state_once(void **state)
+{
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(due_in(), NETSYNC_MEND_MS);
+        run_next_job();
+    }
+    assert_int_equal(reads, 1);
+    init_cluster(*state);
+    run_next_job();
+    assert_int_equal(reads, 2);
+}
+
+static void a_long_turn_leaves_the_job_to_the_next(void **state)
+{
+    (void)state;
+    netsync_request(netsync);
+    turn_ms = LONG_TURN_MS + 1;
+    on_timer(&netsync->timer);
+    assert_null(running);
+    assert_int_equal(due_in(), 1);
+    turn_ms = 0;
+    run_next_job();
+}
+
+int main(void)
+{
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
+    const struct CMUnitTest tests[] = {
+        TEST(requests_that_keep_coming_do_not_put_the_job_off),
+        TEST(a_burst_of_changes_of_services_shares_a_later_job),
+        TEST(an_idle_member_reads_the_state_once),
+        TEST(a_long_turn_leaves_the_job_to_the_next),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
