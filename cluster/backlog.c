@@ -16,7 +16,10 @@
 #include "base/base.h"
 #include "base/thread.h"
 
+#include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 enum {
     BACKLOG_BYTES_MAX = 16 << 20, /* beyond this the loop waits for the thread */
@@ -31,12 +34,14 @@ struct backlog_entry {
     char payload[];
 };
 
-/* The work on the first entry. It may outlive its consensus, until the thread has said goodbye. */
+/* The work on the first entry. */
 struct backlog_work {
-    uv_async_t goodbye;
-    uv_sem_t done;
-    struct consensus *consensus; /* NULL: it was ended before the goodbye */
+    struct consensus *consensus;
     struct aside *aside;
+    /* An eventfd that the thread writes last. With a uv_async_t the loop
+     * would spin while the thread has lost its processor inside uv_async_send(). */
+    int done_fd;
+    uv_poll_t poll;
     raft_time due; /* without a loop: when it counts as done */
 };
 
@@ -45,8 +50,7 @@ static void work_and_tell(struct backlog_work *work)
     aside_work(work->aside);
     mem_thread_end();
     mem_reuse(); /* the loop's work with the entry is still to come */
-    uv_sem_post(&work->done);
-    uv_async_send(&work->goodbye);
+    check(eventfd_write(work->done_fd, 1) == 0);
 }
 
 /* A thread of its own: one of libuv's pool would keep the memory that it needed for ever. */
@@ -58,10 +62,17 @@ static void *work_on_thread(void *arg)
     return NULL;
 }
 
+static void wait_for_thread(const struct backlog_work *work)
+{
+    eventfd_t count;
+    while (eventfd_read(work->done_fd, &count) < 0)
+        poll(&(struct pollfd){.fd = work->done_fd, .events = POLLIN}, 1, -1);
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     struct backlog_work *work = handle->data;
-    uv_sem_destroy(&work->done);
+    close(work->done_fd);
     free(work);
 }
 
@@ -83,57 +94,59 @@ static void pass_first(struct consensus *c)
 static void end_work(struct consensus *c)
 {
     struct backlog_work *work = steal(&c->backlog.work);
+    struct aside *aside = work->aside;
     struct err err;
-    if (c->config.loop)
-        uv_sem_wait(&work->done);
-    else
-        aside_work(work->aside);
-    work->consensus = NULL;
+    if (c->config.loop) {
+        wait_for_thread(work);
+        uv_close((uv_handle_t *)&work->poll, on_closed);
+    } else {
+        aside_work(aside);
+        free(work);
+    }
     fsm_forget_results(c);
-    int rv = aside_end(work->aside, &c->applied.results, &c->applied.n, &err);
+    int rv = aside_end(aside, &c->applied.results, &c->applied.n, &err);
     fsm_note_applied(c, c->backlog.first->index, rv < 0 ? &err : NULL);
     pass_first(c);
-    if (!c->config.loop)
-        free(work);
 }
 
 static void go_on(struct consensus *c, bool to_the_end);
 
-static void on_goodbye(uv_async_t *goodbye)
+static void on_done(uv_poll_t *poll, int status, int events)
 {
-    struct backlog_work *work = goodbye->data;
-    struct consensus *c = work->consensus;
-    if (c) {
-        end_work(c);
-        go_on(c, false);
-    }
-    uv_close((uv_handle_t *)goodbye, on_closed);
+    (void)status, (void)events;
+    struct consensus *c = ((struct backlog_work *)poll->data)->consensus;
+    end_work(c);
+    go_on(c, false);
 }
 
-static void begin_work(struct consensus *c)
+/* False: the process has no descriptor left. */
+static bool begin_work(struct consensus *c)
 {
     const struct backlog_entry *entry = c->backlog.first;
+    int fd = c->config.loop ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
+    if (c->config.loop && fd < 0)
+        return false;
     struct backlog_work *work = c->backlog.work = mem_alloc(1, sizeof(*work));
     work->consensus = c;
     work->aside = aside_begin(c->config.store, entry->index, entry->payload, entry->len);
+    work->done_fd = fd;
     work->due = c->io.time(&c->io) + c->slow.ms;
     if (!c->config.loop)
-        return;
-    check(uv_sem_init(&work->done, 0) == 0);
-    check(uv_async_init(c->config.loop, &work->goodbye, on_goodbye) == 0);
-    work->goodbye.data = work;
+        return true;
+    check(uv_poll_init(c->config.loop, &work->poll, fd) == 0);
+    work->poll.data = work;
+    uv_poll_start(&work->poll, UV_READABLE, on_done);
     if (!thread_start(work_on_thread, work))
         work_and_tell(work);
+    return true;
 }
 
 /* Apply what waits: up to the next slow entry, whose work begins, or all of it. */
 static void go_on(struct consensus *c, bool to_the_end)
 {
     for (const struct backlog_entry *entry; (entry = c->backlog.first);) {
-        if (entry->slow && !to_the_end && !c->failed) {
-            begin_work(c);
+        if (entry->slow && !to_the_end && !c->failed && begin_work(c))
             return;
-        }
         fsm_apply(c, entry->index, entry->payload, entry->len);
         pass_first(c);
     }

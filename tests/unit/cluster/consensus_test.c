@@ -2,6 +2,8 @@
 /* What consensus does when all goes well, and its refusals. */
 #include "consensus_world.h"
 
+#include <sys/resource.h>
+
 static int set_up(void **state)
 {
     *state = world_new("consensus");
@@ -330,6 +332,21 @@ static void test_a_stop_waits_for_a_slow_entry(void **state)
     assert_int_equal(o.result.err.code, 0);
 }
 
+static void test_without_descriptors_a_slow_entry_is_applied_on_the_loop(void **state)
+{
+    struct world *w = *state;
+    struct member *m = &w->members[1];
+    struct rlimit limit;
+    member_found(m);
+    world_settle(w);
+    m->consensus->slow.every = 1;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
+    member_write(m, 3);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(member_tokens(m), 3);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -345,6 +362,7 @@ int main(void)
         TEST(test_a_fourth_member_catches_up_by_snapshot),
         TEST(test_a_stop_answers_all),
         TEST(test_a_stop_waits_for_a_slow_entry),
+        TEST(test_without_descriptors_a_slow_entry_is_applied_on_the_loop),
         TEST(test_a_node_with_a_new_raft_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
