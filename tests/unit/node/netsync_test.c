@@ -60,7 +60,7 @@ static void run_next_job(void)
     d.loop.time += due_in();
     uv_timer_stop(&netsync->timer);
     on_timer(&netsync->timer);
-    assert_non_null(running);
+    check(running);
     done(steal(&running));
 }
 
