@@ -15,6 +15,13 @@ enum {
     LOOK_BACK = 40, /* writes looked for: those a late store would lack */
 };
 
+/* libraft leaks 16 bytes when it is closed while it installs a snapshot. */
+const char *__lsan_default_suppressions(void);
+const char *__lsan_default_suppressions(void)
+{
+    return "leak:libraft.so\n";
+}
+
 struct day {
     struct world *w;
     int64_t written;
