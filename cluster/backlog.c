@@ -7,8 +7,8 @@
  *
  *     apply ──slow, or others wait──► backlog ──first: aside, the rest: on the loop──► answered
  *
- * Reads wait for the store's index, so they need not know of this. What takes the store to be where
- * libraft is (a snapshot, a restore, a new leader, the stop) calls backlog_finish() first.
+ * Reads wait for the store's index, so they need not know of this. A snapshot, a restore, a new
+ * leader and the stop need the store to be as far as libraft, so they call backlog_finish() first.
  */
 #include "cluster/consensus_internal.h"
 #include "store/aside.h"
@@ -38,8 +38,8 @@ struct backlog_entry {
 struct backlog_work {
     struct consensus *consensus;
     struct aside *aside;
-    /* An eventfd that the thread writes last. With a uv_async_t the loop
-     * would spin while the thread has lost its processor inside uv_async_send(). */
+    /* An eventfd that the thread writes last. With a uv_async_t the loop would spin while the
+     * thread has lost its processor inside uv_async_send(). */
     int done_fd;
     uv_poll_t poll;
     raft_time due; /* without a loop: when it counts as done */

@@ -6,7 +6,7 @@
  *
  * Until the end the store reads as it did before the batch, snapshots and copies included. Nothing
  * may be applied, advanced or restored meanwhile. The state is not copied: the work is an open
- * transaction, and readers see the pages that it has not written back yet.
+ * transaction, and readers see the database's pages, which change only at the commit.
  */
 #ifndef WHERRY_STORE_ASIDE_H
 #define WHERRY_STORE_ASIDE_H

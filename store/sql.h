@@ -129,6 +129,8 @@ int sql_open_image(struct sql *sql, const void *image, size_t len, bool trusted,
  * write to @of until sql_close_view(), but not commit: from now on @of keeps all that a transaction
  * writes in its cache. */
 void sql_open_view(struct sql *view, struct sql *of);
+
+/* Close @view, once the other thread is done with @of. Then @of may commit. */
 void sql_close_view(struct sql *view, struct sql *of);
 
 /* Before @sql is written to: a view gets a copy of the pages. */

@@ -172,8 +172,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     if (!reconcile_has_read(n->daemon->task->reconcile))
         return; /* containers that run on must not be cut off: it will request when it knows them */
-    /* The scheduler's round is due with us, and both read all services: read the sockets between.
-     */
+    /* The scheduler's round may just have run, and both read all services: poll in between. */
     if (uv_hrtime() / 1000000 > uv_now(timer->loop) + LONG_TURN_MS) {
         uv_timer_start(timer, on_timer, 1, 0);
         return;
