@@ -46,13 +46,19 @@ static bool is_same(struct consensus_position a, struct consensus_position b)
 
 /* --- the end of a rest ------------------------------------------------------------------------ */
 
-/* A follower is as patient with a resting leader as with any other: silence counts from the moment
- * when a heartbeat would be late. The last heartbeat of the time-out is left for libraft, so that
- * after a stall of our own the sockets are read first. */
+/* A follower is as patient with a resting leader as with any other: silence counts from one
+ * heartbeat before the next beat is due. */
+static raft_time silence_begins(const struct consensus *c)
+{
+    return c->rested_at + CONSENSUS_REST_MS - c->raft.heartbeat_timeout;
+}
+
+/* The last heartbeat of the time-out is left for libraft, so that after a stall of our own the
+ * sockets are read first. */
 static raft_time silence_of_leader(struct consensus *c)
 {
     const struct raft *r = &c->raft;
-    raft_time now = now_of(c), since = c->rested_at + CONSENSUS_REST_MS - r->heartbeat_timeout;
+    raft_time now = now_of(c), since = silence_begins(c);
     raft_time most = r->election_timeout - r->heartbeat_timeout;
     if (now <= since)
         return 0;
@@ -98,10 +104,22 @@ static void stand_in_turn(struct consensus *c)
         r->election_timer_start = now + wait - drawn;
 }
 
+/* A follower can be woken while its leader rests on, for example by a request for its vote. The
+ * election time-out is shorter than a beat, so it must not run until the beat is due. */
+static void wait_for_beat(struct consensus *c)
+{
+    raft_time now = now_of(c);
+    if (c->raft.state == RAFT_FOLLOWER && c->rested_at != 0 && c->doubted_leader == 0 &&
+        now < silence_begins(c))
+        c->raft.election_timer_start = now;
+}
+
 bool rest_skips_tick(struct consensus *c)
 {
-    if (!c->resting)
+    if (!c->resting) {
+        wait_for_beat(c);
         return false;
+    }
     if (c->raft.state == RAFT_LEADER)
         return true;
     raft_time now = now_of(c), until = c->rested_at + patience_ms(&c->raft);

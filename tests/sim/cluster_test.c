@@ -7,7 +7,7 @@
  *     cluster_test --days N [--from M]   N days from seed M on
  *     cluster_test --without P …         the same without a precaution, by its name below
  *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
- * plans
+ *                                        broken-link, plans
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -431,6 +431,48 @@ static struct sim_stats rest_for_a_day(const struct sim_options *options)
     return stats;
 }
 
+/* The first follower is cut off from the leader and asks for votes all the time. That wakes the
+ * second, which must go on waiting for the leader's next beat. */
+static void cut_off_a_follower(struct sim *s, bool hears, bool is_heard)
+{
+    struct member *leader = sim_leader(s), *cut_off = a_follower(s);
+    struct member *other = &s->members[cut_off->id % s->n + 1];
+    raft_time end = s->now + 10000;
+    if (!hears)
+        faults_cut(s, leader->id, cut_off->id, LINK_SILENT, end);
+    if (!is_heard)
+        faults_cut(s, cut_off->id, leader->id, LINK_SILENT, end);
+    for (; s->now < end; sim_step(s))
+        SIM_CHECK(s, consensus_leader(other->d->consensus) == leader->id,
+                  "%s hears the leader and gave it up", other->name);
+    come_to_rest(s);
+}
+
+static struct sim_stats rest_with_a_broken_link(const struct sim_options *options)
+{
+    struct sim *s = sim_new(options, 3);
+    s->calm = true;
+    come_to_rest(s);
+    uint64_t terms = s->stats.terms;
+    cut_off_a_follower(s, false, false);
+    cut_off_a_follower(s, true, false);
+    cut_off_a_follower(s, false, true);
+    SIM_CHECK(s, s->stats.terms == terms, "a broken link cost a term");
+    struct sim_stats stats = s->stats;
+    sim_free(s);
+    return stats;
+}
+
+static void a_broken_link_unseats_no_resting_leader(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= PLAN_DAYS; seed++) {
+        struct sim_options options = day_of(seed);
+        struct sim_stats stats;
+        assert_int_equal(live_apart(rest_with_a_broken_link, &options, &stats), 0);
+    }
+}
+
 /* In virtual time, so the same on every machine. */
 static void an_idle_cluster_rests_and_fails_over_as_quickly(void **state)
 {
@@ -541,6 +583,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         remove_the_only_voter(options);
     else if (strcmp(name, "rest") == 0)
         rest_for_a_day(options);
+    else if (strcmp(name, "broken-link") == 0)
+        rest_with_a_broken_link(options);
     else if (strcmp(name, "plans") == 0)
         deploy_for_a_day(options);
     else
@@ -596,6 +640,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_comes_back_to_strangers_only_is_a_member_still),
         cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
         cmocka_unit_test(an_idle_cluster_rests_and_fails_over_as_quickly),
+        cmocka_unit_test(a_broken_link_unseats_no_resting_leader),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };

@@ -38,7 +38,7 @@ static raft_time in(struct sim *s, unsigned least, unsigned most)
     return s->now + least + sim_below(s, most - least + 1);
 }
 
-static void cut(struct sim *s, int64_t from, int64_t to, enum link_state state, raft_time until)
+void faults_cut(struct sim *s, int64_t from, int64_t to, enum link_state state, raft_time until)
 {
     if (from == to)
         return;
@@ -49,8 +49,8 @@ static void cut(struct sim *s, int64_t from, int64_t to, enum link_state state, 
 
 static void cut_both(struct sim *s, int64_t a, int64_t b, enum link_state state, raft_time until)
 {
-    cut(s, a, b, state, until);
-    cut(s, b, a, state, until);
+    faults_cut(s, a, b, state, until);
+    faults_cut(s, b, a, state, until);
     if (state == LINK_REFUSED && a != b)
         bus_reset(s, a, b);
 }
@@ -138,7 +138,7 @@ static bool inject(struct sim *s, enum fault what)
         cut_both(s, m->id, other->id, some_state(s), in(s, 100, 5000));
         return m != other;
     case FAULT_ONE_WAY:
-        cut(s, m->id, other->id, LINK_SILENT, in(s, 100, 5000));
+        faults_cut(s, m->id, other->id, LINK_SILENT, in(s, 100, 5000));
         return m != other;
     case FAULT_ISOLATE:
         isolate(s, m);

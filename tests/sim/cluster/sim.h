@@ -277,6 +277,8 @@ size_t clients_waiting(const struct clients *c);
 /* faults.c */
 
 void faults_step(struct sim *s);
+/* The link from @from to @to, that way alone, is in @state until @until. */
+void faults_cut(struct sim *s, int64_t from, int64_t to, enum link_state state, raft_time until);
 
 /* checks.c */
 
