@@ -7,7 +7,7 @@
  *     cluster_test --days N [--from M]   N days from seed M on
  *     cluster_test --without P …         the same without a precaution, by its name below
  *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
- *                                        broken-link, plans
+ *                                        minority, plans
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -431,45 +431,67 @@ static struct sim_stats rest_for_a_day(const struct sim_options *options)
     return stats;
 }
 
-/* The first follower is cut off from the leader and asks for votes all the time. That wakes the
- * second, which must go on waiting for the leader's next beat. */
-static void cut_off_a_follower(struct sim *s, bool hears, bool is_heard)
+/* Some seconds of trouble for @m alone. Cut off from the leader, it asks for votes all the time and
+ * wakes those who rest. */
+static void trouble(struct sim *s, struct member *m)
 {
-    struct member *leader = sim_leader(s), *cut_off = a_follower(s);
-    struct member *other = &s->members[cut_off->id % s->n + 1];
-    raft_time end = s->now + 10000;
-    if (!hears)
-        faults_cut(s, leader->id, cut_off->id, LINK_SILENT, end);
-    if (!is_heard)
-        faults_cut(s, cut_off->id, leader->id, LINK_SILENT, end);
-    for (; s->now < end; sim_step(s))
-        SIM_CHECK(s, consensus_leader(other->d->consensus) == leader->id,
-                  "%s hears the leader and gave it up", other->name);
-    come_to_rest(s);
+    raft_time end = s->now + 2000 + sim_below(s, 8000);
+    int64_t leader = sim_leader(s)->id, other = 1 + sim_below(s, (unsigned)s->n);
+    unsigned what = sim_below(s, 10);
+    if (what <= 4)
+        faults_cut(s, leader, m->id, LINK_SILENT, end);
+    if (what >= 2 && what <= 5)
+        faults_cut(s, m->id, leader, LINK_SILENT, end);
+    if (what == 6)
+        faults_cut(s, other, m->id, LINK_SILENT, end);
+    if (what == 7 && other != m->id && s->members[other].running)
+        bus_reset(s, m->id, other);
+    if (what == 8)
+        m->paused_until = end;
+    if (what == 9)
+        member_crash(m, sim_chance(s, 50) ? FAULT_KILL : FAULT_POWER);
 }
 
-static struct sim_stats rest_with_a_broken_link(const struct sim_options *options)
+/* Three or five members at rest. Those who hear the leader must keep it, whatever happens to a
+ * minority. */
+static struct sim_stats trouble_a_minority(const struct sim_options *options)
 {
-    struct sim *s = sim_new(options, 3);
+    struct sim *s = sim_new(options, options->seed % 4 ? 3 : 5);
     s->calm = true;
     come_to_rest(s);
     uint64_t terms = s->stats.terms;
-    cut_off_a_follower(s, false, false);
-    cut_off_a_follower(s, true, false);
-    cut_off_a_follower(s, false, true);
-    SIM_CHECK(s, s->stats.terms == terms, "a broken link cost a term");
+    int64_t leader = sim_leader(s)->id;
+    for (int round = 0; round < 4; round++) {
+        uint64_t troubled = 0;
+        for (int i = 0; i < s->n / 2; i++) {
+            int64_t id = 1 + sim_below(s, (unsigned)s->n);
+            while (id == leader || (troubled >> id & 1))
+                id = id % s->n + 1;
+            troubled |= UINT64_C(1) << id;
+            trouble(s, &s->members[id]);
+        }
+        for (raft_time end = s->now + 10000; s->now < end; sim_step(s))
+            for (int id = 1; id <= s->n; id++)
+                SIM_CHECK(s,
+                          (troubled >> id & 1) ||
+                              consensus_leader(s->members[id].d->consensus) == leader,
+                          "n%d hears the leader and gave it up", id);
+        sim_heal(s);
+        come_to_rest(s);
+    }
+    SIM_CHECK(s, s->stats.terms == terms, "a minority's trouble cost a term");
     struct sim_stats stats = s->stats;
     sim_free(s);
     return stats;
 }
 
-static void a_broken_link_unseats_no_resting_leader(void **state)
+static void a_minority_never_unseats_a_resting_leader(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= PLAN_DAYS; seed++) {
         struct sim_options options = day_of(seed);
         struct sim_stats stats;
-        assert_int_equal(live_apart(rest_with_a_broken_link, &options, &stats), 0);
+        assert_int_equal(live_apart(trouble_a_minority, &options, &stats), 0);
     }
 }
 
@@ -583,8 +605,8 @@ static bool live_staged(const char *name, const struct sim_options *options)
         remove_the_only_voter(options);
     else if (strcmp(name, "rest") == 0)
         rest_for_a_day(options);
-    else if (strcmp(name, "broken-link") == 0)
-        rest_with_a_broken_link(options);
+    else if (strcmp(name, "minority") == 0)
+        trouble_a_minority(options);
     else if (strcmp(name, "plans") == 0)
         deploy_for_a_day(options);
     else
@@ -640,7 +662,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(who_comes_back_to_strangers_only_is_a_member_still),
         cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
         cmocka_unit_test(an_idle_cluster_rests_and_fails_over_as_quickly),
-        cmocka_unit_test(a_broken_link_unseats_no_resting_leader),
+        cmocka_unit_test(a_minority_never_unseats_a_resting_leader),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };
