@@ -53,6 +53,11 @@ static const char *file_name(const char *path)
     return slash ? slash + 1 : path;
 }
 
+static int64_t allowance_of(int base_fd)
+{
+    return lseek(base_fd, 0, SEEK_END) * BUNDLE_COPIES_MAX;
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static void put_run(struct buf *out, const struct chunk_run *run, const char *bytes)
@@ -63,8 +68,9 @@ static void put_run(struct buf *out, const struct chunk_run *run, const char *by
         buf_append(out, bytes, (size_t)run->size);
 }
 
+/* @allowance: bytes that may still be copied from the base. */
 static void put_window(struct chunk_index *base, list_cb list_of, const struct buf *window,
-                       struct buf *out)
+                       int64_t *allowance, struct buf *out)
 {
     cleanup_buf struct buf list = BUF_INIT;
     cleanup_buf struct buf bytes = BUF_INIT;
@@ -73,7 +79,9 @@ static void put_window(struct chunk_index *base, list_cb list_of, const struct b
     check(chunk_index_match(base, list.data, list.len, (int64_t)window->len, &runs));
     check(gzip_fold(window->data, window->len, &bytes));
     /* Tokens take more room than their codes. */
-    bool by_tokens = window->len - (size_t)runs.found < bytes.len;
+    bool by_tokens = window->len - (size_t)runs.found < bytes.len && runs.found <= *allowance;
+    if (by_tokens)
+        *allowance -= runs.found;
     buf_putc(out, by_tokens ? OF_TOKENS : OF_BYTES);
     for (size_t i = 0, at = 0; by_tokens && i < runs.n; at += (size_t)runs.runs[i++].size)
         put_run(out, &runs.runs[i], window->data + at);
@@ -89,7 +97,7 @@ static int write_windows(int whole_fd, int base_fd, int out_fd, struct err *err)
     cleanup_buf struct buf out = BUF_INIT;
     struct chunk_index base = {0};
     list_cb list_of = lseek(base_fd, 0, SEEK_END) <= FINE_MAX ? chunks_list_fine : chunks_list;
-    int64_t place = 0;
+    int64_t place = 0, allowance = allowance_of(base_fd);
     int rv = 0;
     for (bool room = true; room && gzip_unfold_file(base_fd, place, &window); buf_reset(&out)) {
         list_of(window.data, window.len, &out);
@@ -97,7 +105,7 @@ static int write_windows(int whole_fd, int base_fd, int out_fd, struct err *err)
         place = gzip_next_place(window.data, window.len);
     }
     for (place = 0; rv == 0 && gzip_unfold_file(whole_fd, place, &window); buf_reset(&out)) {
-        put_window(&base, list_of, &window, &out);
+        put_window(&base, list_of, &window, &allowance, &out);
         rv = fd_write_all(out_fd, out.data, out.len);
         place = gzip_next_place(window.data, window.len);
     }
@@ -157,10 +165,9 @@ static int read_header(FILE *in, struct header *h, struct err *err)
     return good ? 0 : damaged(err);
 }
 
-static int unfold_base(const char *base, bool named, const struct header *h, int tokens_fd,
-                       struct err *err)
+static int open_base(const char *base, bool named, const struct header *h, int *ret_fd,
+                     struct err *err)
 {
-    cleanup_buf struct buf window = BUF_INIT;
     cleanup_close int fd = open(base, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     char digest[DIGEST_TEXT];
     if (fd < 0 && errno == ENOENT && !named)
@@ -177,6 +184,35 @@ static int unfold_base(const char *base, bool named, const struct header *h, int
                        "%.60s is damaged, or not the bundle that it was made from (%.19s...): "
                        "name that with --since",
                        base, h->base_digest);
+    *ret_fd = steal_fd(&fd);
+    return 0;
+}
+
+/* Twelve bytes copy megabytes, so a small file could fill the disk. Leaves @in where it was. */
+static int check_copies(FILE *in, int64_t allowance, struct err *err)
+{
+    off_t start = ftello(in);
+    uint32_t size;
+    uint64_t from;
+    while (allowance >= 0 && getc(in) != EOF) {
+        while (allowance >= 0 && fread(&size, sizeof(size), 1, in) == 1 && size != 0 &&
+               fread(&from, sizeof(from), 1, in) == 1) {
+            if (from != UINT64_MAX)
+                allowance -= le32toh(size);
+            else if (fseeko(in, le32toh(size), SEEK_CUR) < 0)
+                return damaged(err);
+        }
+    }
+    if (allowance < 0)
+        return err_set(err, ERR_TOOBIG,
+                       "it is damaged, or would unpack to over %d times its base: copy it again",
+                       BUNDLE_COPIES_MAX);
+    return fseeko(in, start, SEEK_SET) < 0 ? damaged(err) : 0;
+}
+
+static int unfold_base(int fd, int tokens_fd, struct err *err)
+{
+    cleanup_buf struct buf window = BUF_INIT;
     for (int64_t place = 0; gzip_unfold_file(fd, place, &window);) {
         if (write_scratch(tokens_fd, &window, err) < 0)
             return err->code;
@@ -223,6 +259,7 @@ static int read_windows(FILE *in, int tokens_fd, int whole_fd, struct err *err)
 static int apply(FILE *in, const char *path, const char *base, const char *folder, int whole_fd,
                  struct err *err)
 {
+    cleanup_close int base_fd = -1;
     cleanup_close int tokens_fd = -1;
     struct header h;
     char digest[DIGEST_TEXT];
@@ -230,8 +267,10 @@ static int apply(FILE *in, const char *path, const char *base, const char *folde
         return err->code;
     cleanup_free char *beside =
         str_printf("%.*s%s", (int)(file_name(path) - path), path, file_name(h.base_name));
-    if (bundle_nameless_file(folder, &tokens_fd, err) < 0 ||
-        unfold_base(base ? base : beside, base != NULL, &h, tokens_fd, err) < 0 ||
+    if (open_base(base ? base : beside, base != NULL, &h, &base_fd, err) < 0 ||
+        check_copies(in, allowance_of(base_fd), err) < 0 ||
+        bundle_nameless_file(folder, &tokens_fd, err) < 0 ||
+        unfold_base(base_fd, tokens_fd, err) < 0 ||
         read_windows(in, tokens_fd, whole_fd, err) < 0 ||
         digest_file_text(whole_fd, digest, err) < 0)
         return err->code;

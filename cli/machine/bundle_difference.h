@@ -17,6 +17,12 @@
 
 struct err;
 
+enum {
+    /* A difference copies at most this many times the size of its base. Beyond that, the writer
+     * includes the bytes themselves. */
+    BUNDLE_COPIES_MAX = 32,
+};
+
 /* True when the file @fd is a difference, of whichever version. */
 bool bundle_is_difference(int fd);
 
@@ -25,7 +31,8 @@ int bundle_difference_write(int whole_fd, const char *base, int out_fd, struct e
 
 /* Make the whole bundle from the difference at @path, as a nameless file in @folder that the caller
  * closes. Without @base, that is looked for beside @path. ERR_NOTFOUND: it is missing.
- * ERR_CONFLICT: it is another file. ERR_CORRUPT: the result does not have its digest. */
+ * ERR_CONFLICT: it is another file. ERR_CORRUPT: the result does not have its digest.
+ * ERR_TOOBIG: it copies more than BUNDLE_COPIES_MAX allows; nothing was written. */
 int bundle_difference_apply(const char *path, const char *base, const char *folder, int *ret_fd,
                             struct err *err);
 
