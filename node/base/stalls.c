@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "cluster/api.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <uv.h>
 
@@ -38,9 +39,20 @@ static void on_prepare(uv_prepare_t *handle)
         log_warn("loop", "one turn took %lld ms", (long long)(busy_us / 1000));
 }
 
+/* libuv forgets how long it slept when a signal interrupts it, so the sleep would count as work.
+ * Workers block all signals, so the SIGCHLD of their children would go to the loop's thread. */
+static void block_sigchld(void)
+{
+    sigset_t child;
+    sigemptyset(&child);
+    sigaddset(&child, SIGCHLD);
+    pthread_sigmask(SIG_BLOCK, &child, NULL);
+}
+
 struct stalls *stalls_new(struct uv_loop_s *loop)
 {
     struct stalls *s = mem_alloc(1, sizeof(*s));
+    block_sigchld();
     uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
     uv_prepare_init(loop, &s->prepare);
     s->prepare.data = s;

@@ -11,7 +11,8 @@ struct stalls;
 struct stalls_reply;
 struct uv_loop_s;
 
-/* Measure every turn of @loop from now on; before the loop runs. */
+/* Measure every turn of @loop from now on; before the loop runs. Blocks SIGCHLD in the calling
+ * thread, which must be the loop's. */
 struct stalls *stalls_new(struct uv_loop_s *loop);
 
 /* The loop runs from now on: the time since stalls_new() was the start, and is no turn. */
