@@ -72,7 +72,7 @@ all_whole() {
 }
 newest_is() { # newest_is MEMBER INDEX: or a later one
     local newest
-    newest=$(w 1 backup ls --node "n$1" --json | jq '.[0].index // 0') && [ "$newest" -ge "$2" ]
+    newest=$(w 1 backup ls --node "n$1" --json | jq 'map(.index) | max // 0') && [ "$newest" -ge "$2" ]
 }
 everywhere() {
     local now
@@ -114,6 +114,7 @@ killed() { # wherever it was, what has the name of a backup is one
     rm "$LAB_DATA"/3/backups/*.backup
     touch "$LAB_DATA/3/backups/$cluster-20990101T000000Z-1-n3.backup" # a clock was ahead
     daemon_start 3
+    everywhere || return 1 # two are kept, so it takes two backups to replace that file
     everywhere && wait_for 20 "no leftovers" not eval 'ls "$LAB_DATA/3/backups" | grep -e "\.tmp\." -e -20990101T' && all_whole
 }
 test_case "a member that is killed leaves no half of one" killed
