@@ -431,24 +431,37 @@ static struct sim_stats rest_for_a_day(const struct sim_options *options)
     return stats;
 }
 
+enum trouble {
+    MISSES_LEADER,
+    MISSED_BY_LEADER,
+    CUT_FROM_LEADER,
+    MISSES_ANOTHER,
+    RESET,
+    PAUSED,
+    CRASHED,
+};
+
 /* Some seconds of trouble for @m alone. Cut off from the leader, it asks for votes all the time and
  * wakes those who rest. */
 static void trouble(struct sim *s, struct member *m)
 {
+    static const enum trouble weighted[] = {
+        MISSES_LEADER,    MISSES_LEADER,  CUT_FROM_LEADER, CUT_FROM_LEADER, CUT_FROM_LEADER,
+        MISSED_BY_LEADER, MISSES_ANOTHER, RESET,           PAUSED,          CRASHED};
     raft_time end = s->now + 2000 + sim_below(s, 8000);
     int64_t leader = sim_leader(s)->id, other = 1 + sim_below(s, (unsigned)s->n);
-    unsigned what = sim_below(s, 10);
-    if (what <= 4)
+    enum trouble what = weighted[sim_below(s, ARRAY_SIZE(weighted))];
+    if (what == MISSES_LEADER || what == CUT_FROM_LEADER)
         faults_cut(s, leader, m->id, LINK_SILENT, end);
-    if (what >= 2 && what <= 5)
+    if (what == MISSED_BY_LEADER || what == CUT_FROM_LEADER)
         faults_cut(s, m->id, leader, LINK_SILENT, end);
-    if (what == 6)
+    if (what == MISSES_ANOTHER)
         faults_cut(s, other, m->id, LINK_SILENT, end);
-    if (what == 7 && other != m->id && s->members[other].running)
+    if (what == RESET && other != m->id && s->members[other].running)
         bus_reset(s, m->id, other);
-    if (what == 8)
+    if (what == PAUSED)
         m->paused_until = end;
-    if (what == 9)
+    if (what == CRASHED)
         member_crash(m, sim_chance(s, 50) ? FAULT_KILL : FAULT_POWER);
 }
 
