@@ -58,20 +58,21 @@ say = $(if $(filter 0,$(V)),@echo "  $(1)",)
 
 # Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim, the image helper and wherry-vm,
 # which are programs of their own.
+sources = $(sort $(shell find $(1) -name '*.c'))
 BASE = $(wildcard base/*.c base/*/*.c)
-STORE = $(wildcard store/*.c)
-CLUSTER = $(wildcard cluster/*.c)
+STORE = $(call sources,store)
+CLUSTER = $(call sources,cluster)
 SCHEDULER = $(wildcard scheduler/*.c)
-RUNTIME = $(filter-out runtime/shim/% runtime/fetch/% runtime/vm/%,$(wildcard runtime/*.c runtime/*/*.c))
-NODE = $(wildcard node/*.c node/*/*.c)
-CLI = $(wildcard cli/*.c cli/*/*.c)
+RUNTIME = $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/%,$(call sources,runtime))
+NODE = $(call sources,node)
+CLI = $(call sources,cli)
 SHIM = $(wildcard runtime/shim/*.c)
 SHIM_SHARED = runtime/shim/message.c runtime/shim/ring.c
-FETCH = $(wildcard runtime/fetch/*.c)
-FETCH_SHARED = runtime/image/image_name.c runtime/image/image_manifest.c runtime/image/platform.c \
-  runtime/image/machine32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
+FETCH = $(call sources,runtime/image_helper)
+FETCH_SHARED = runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
+  runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
 VM_SRC = $(wildcard runtime/vm/*.c)
-VM_SHARED = $(addprefix runtime/,base/oci_json.c base/process.c base/vm_frame.c net/netdial.c net/netlink.c) \
+VM_SHARED = $(addprefix runtime/,common/oci_json.c common/process.c common/vm_frame.c net/netdial.c net/netlink.c) \
   $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c shorten.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
@@ -165,7 +166,7 @@ clean:
 	rm -rf build wherry wherry-shim wherry-image wherry-vm
 
 include deploy/static/static.mk
-include node/page/page.mk
+include node/ui/ui.mk
 include deploy/package.mk
 include tests/tests.mk
 

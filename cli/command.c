@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From the arguments to the command, and the help texts. */
 #include "base/base.h"
-#include "cli/call/advice.h"
-#include "cli/call/cli.h"
-#include "cli/call/settings.h"
+#include "cli/common/advice.h"
+#include "cli/common/cli.h"
+#include "cli/common/settings.h"
 #include "cli/habit.h"
 #include "cli/topics.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 #include <errno.h>
 

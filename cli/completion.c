@@ -2,7 +2,7 @@
 #include "cli/completion.h"
 
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/topics.h"
 
 /* --- bash, and zsh through its emulation -------------------------------------------------------

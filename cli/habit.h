@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_HABIT_H
 #define WHERRY_CLI_HABIT_H
 
-#include "cli/call/args.h"
+#include "cli/common/args.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wherry - the table of commands. Each is described and carried out in a file of its own. */
 #include "base/mem.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "node/disk/recover.h"
 #include "node/node.h"
 #include "node/status/hostcheck.h"

@@ -2,7 +2,7 @@
 #include "cli/manual.h"
 
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/text/utf8.h"
 #include "cli/topics.h"
 

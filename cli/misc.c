@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* version, help, completion, manual, debug. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/completion.h"
 #include "cli/manual.h"
 #include "cli/topics.h"

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/manager.h"
+#include "node/common/sd_notify.h"
 
 #include <errno.h>
 #include <sys/resource.h>
@@ -32,7 +32,7 @@ int again_run(struct err *err)
     /* The loop's thread, which this is, was given more than what it starts is to have (daemon.c).
      */
     setpriority(PRIO_PROCESS, 0, 0);
-    manager_give_back();
+    sd_notify_give_back();
     execv("/proc/self/exe", arguments);
     return err_errno(err, errno, "start anew");
 }

@@ -3,9 +3,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/consensus.h"
+#include "cluster/raft/consensus.h"
+#include "node/api/parts.h"
 #include "node/backup/parts.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/images/parts.h"
 #include "node/join/parts.h"
 #include "node/leader/leader.h"
@@ -15,17 +16,16 @@
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/page/parts.h"
-#include "node/reach/addresses.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
-#include "node/reach/read.h"
-#include "node/reach/who.h"
+#include "node/peers/addresses.h"
+#include "node/peers/forward.h"
+#include "node/peers/node_label.h"
+#include "node/peers/parts.h"
+#include "node/peers/read.h"
 #include "node/session/parts.h"
 #include "node/task/parts.h"
 #include "node/task/report.h"
 #include "node/trust/parts.h"
-#include "node/verbs/parts.h"
+#include "node/ui/parts.h"
 
 struct daemon *core_new(void)
 {
@@ -84,7 +84,7 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
     if (leader_id == 0)
         log_info("raft", "no leader");
     else if (leader_id != d->id)
-        log_info("raft", "%s leads", who_is(d, leader_id).text);
+        log_info("raft", "%s leads", node_label(d, leader_id).text);
     else if (ready)
         log_info("raft", "we lead (term %lld)", (long long)consensus_term(d->consensus));
     members_wake(d->member->members);

@@ -1,45 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life of the daemon: it opens its parts from the bottom up and closes them top down. */
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
+#include "node/api/parts.h"
 #include "node/backup/parts.h"
 #include "node/images/parts.h"
 #include "node/join/parts.h"
 #include "node/member/parts.h"
-#include "node/reach/parts.h"
-#include "node/reach/portcheck.h"
+#include "node/peers/parts.h"
+#include "node/peers/portcheck.h"
 #include "node/session/parts.h"
 #include "node/task/parts.h"
 #include "node/trust/parts.h"
-#include "node/verbs/parts.h"
 
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "cluster/identity.h"
-#include "cluster/keyring.h"
-#include "cluster/server.h"
+#include "cluster/bus/bus.h"
+#include "cluster/pki/identity.h"
+#include "cluster/pki/keyring.h"
+#include "cluster/raft/consensus.h"
+#include "cluster/rpc/server.h"
 #include "node/acme/sites.h"
 #include "node/again.h"
-#include "node/await.h"
+#include "node/api/api.h"
+#include "node/api/callers.h"
+#include "node/await_address.h"
 #include "node/backup/backup.h"
 #include "node/backup/backup_schedule.h"
 #include "node/backup/restore.h"
-#include "node/base/job.h"
-#include "node/base/manager.h"
-#include "node/base/stalls.h"
-#include "node/base/waiters.h"
 #include "node/builds/builds.h"
+#include "node/common/job.h"
+#include "node/common/sd_notify.h"
+#include "node/common/stalls.h"
+#include "node/common/waiters.h"
 #include "node/core.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
 #include "node/docker/docker.h"
-#include "node/http/web.h"
 #include "node/images/blobs.h"
 #include "node/images/imagecare.h"
-#include "node/ingress/floating.h"
+#include "node/ingress/floating_ip.h"
 #include "node/ingress/haproxy.h"
 #include "node/ingress/ingress.h"
 #include "node/join/join.h"
@@ -54,14 +55,9 @@
 #include "node/member/space.h"
 #include "node/member/witness.h"
 #include "node/notify/notify.h"
-#include "node/page/links.h"
-#include "node/page/parts.h"
-#include "node/page/pasted.h"
-#include "node/page/sampler.h"
-#include "node/pulse.h"
-#include "node/reach/addresses.h"
-#include "node/reach/forward.h"
-#include "node/registry/upkeep.h"
+#include "node/peers/addresses.h"
+#include "node/peers/forward.h"
+#include "node/registry/replication.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
 #include "node/task/lease.h"
@@ -73,11 +69,15 @@
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
+#include "node/ui/compose_upload.h"
+#include "node/ui/login_links.h"
+#include "node/ui/parts.h"
+#include "node/ui/sampler.h"
 #include "node/update/outdated.h"
 #include "node/update/updater.h"
-#include "node/verbs/api.h"
-#include "node/verbs/callers.h"
-#include "runtime/base/registry.h"
+#include "node/watchdog.h"
+#include "node/web/web.h"
+#include "runtime/common/registry.h"
 #include "runtime/runtime.h"
 
 #include <arpa/inet.h>
@@ -132,7 +132,7 @@ static void on_watch(void *arg, unsigned tables)
         return; /* still loading */
     /* After a large entry timers would be due at once, and make a long turn longer. */
     uv_update_time(&d->loop);
-    upkeep_on_change(d, tables); /* first: proposals that end below read the catalog */
+    replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
     if (tables & 1U << TABLE_CLUSTER) {
         keys_on_change(d->trust->keys);
@@ -149,7 +149,7 @@ static void on_watch(void *arg, unsigned tables)
         reconcile_on_change(d->task->reconcile, tables);
         netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
-        floating_on_change(d->floating, tables);
+        floating_ip_on_change(d->floating, tables);
         if (d->dns) /* while we stop, entries are applied still */
             dns_on_change(d->dns, tables);
         imagecare_on_change(d->images->imagecare, tables);
@@ -219,7 +219,7 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
         addresses_on_message(d->reach->addresses, from, data, len);
         break;
     case BUS_FLOATING:
-        floating_on_message(d->floating, from, data, len);
+        floating_ip_on_message(d->floating, from, data, len);
         break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);
@@ -289,7 +289,7 @@ static void start_machine(struct daemon *d)
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
-    d->floating = floating_new(d);
+    d->floating = floating_ip_new(d);
     d->task->reconcile = reconcile_new(d);
     d->task->lease = lease_new(d);
 }
@@ -352,7 +352,7 @@ int daemon_start_member(struct daemon *d, bool bootstrap, struct err *err)
     if (!d->witness)
         d->backup->schedule = backup_schedule_new(d);
     d->waiters = waiters_new(&d->loop);
-    upkeep_on_change(d, 1U << TABLE_PUSHED);
+    replication_on_change(d, 1U << TABLE_PUSHED);
     blobs_on_member(d->images->blobs);
     members_on_change(d->member->members);
     keys_on_change(d->trust->keys);
@@ -385,9 +385,9 @@ static void stop_carriers(struct daemon *d)
     d->server = NULL;
     if (d->web)
         web_free(steal(&d->web));
-    links_free(steal(&d->page->links));
+    login_links_free(steal(&d->page->links));
     sampler_free(steal(&d->page->sampler));
-    pasted_stop(d);
+    compose_upload_stop(d);
     stalls_free(d->stalls);
     d->stalls = NULL;
     tidy_free(d->tidy);
@@ -455,10 +455,10 @@ static void stop_parts(struct daemon *d)
         lease_stop(d->task->lease);
         reconcile_stop(d->task->reconcile);
         netsync_stop(d->task->netsync);
-        upkeep_stop(d);
+        replication_stop(d);
         imagecare_stop(d->images->imagecare);
         dns_free(steal(&d->dns));
-        floating_free(steal(&d->floating));
+        floating_ip_free(steal(&d->floating));
         ingress_free(steal(&d->ingress));
     }
     if (d->task->standalone) {
@@ -656,8 +656,8 @@ int node_run(const struct node_options *options, struct err *err)
         return err_set(err, ERR_DENIED, "the daemon must run as root: try 'sudo wherry node'");
     mem_tune();
     log_open(options->log_json ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT);
-    manager_take();
-    manager_tell("STATUS=Starting: reading what is stored\n");
+    sd_notify_take();
+    sd_notify_send("STATUS=Starting: reading what is stored\n");
     struct daemon *d = core_new();
     d->options = *options;
     d->data_dir = str_copy(options->data_dir ? options->data_dir : NODE_DATA_DIR);
@@ -678,11 +678,11 @@ int node_run(const struct node_options *options, struct err *err)
         uv_signal_start(&signals[i], on_signal, numbers[i]);
         uv_unref((uv_handle_t *)&signals[i]);
     }
-    struct pulse *pulse = pulse_new(d);
+    struct watchdog *pulse = watchdog_new(d);
     stalls_started(d->stalls);
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
     }
-    pulse_free(pulse);
+    watchdog_free(pulse);
     int code = d->exit_code;
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
         uv_close((uv_handle_t *)&signals[i], NULL);

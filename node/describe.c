@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What this machine is: from the daemon's options and the kernel. */
 #include "node/backup/backup_schedule.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 
 #include "base/base.h"
 #include "base/container/architecture.h"
 #include "base/container/vm_options.h"
-#include "cluster/authority.h"
-#include "cluster/identity.h"
-#include "runtime/image/machine32.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/identity.h"
+#include "runtime/container/oci.h"
+#include "runtime/image/format/compat32.h"
 #include "runtime/net/network.h"
-#include "runtime/run/oci.h"
 #include "scheduler/filter.h"
 #include "store/level.h"
 

@@ -2,8 +2,8 @@
 #include "node/tidy.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
-#include "node/base/tick.h"
+#include "node/common/daemon.h"
+#include "node/common/tick.h"
 
 #include <link.h>
 #include <sys/mman.h>

@@ -4,12 +4,12 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/ingress/haproxy.h"
 #include "node/task/docker_socket.h"
+#include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/run/container.h"
 #include "runtime/runtime.h"
 
 #include <dirent.h>

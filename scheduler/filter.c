@@ -2,7 +2,7 @@
 #include "scheduler/filter.h"
 
 #include "scheduler/companion.h"
-#include "scheduler/homes.h"
+#include "scheduler/volume_affinity.h"
 
 #include "base/base.h"
 #include "base/container/architecture.h"
@@ -20,7 +20,7 @@ static bool has_node_port(const struct spec *spec)
 static void seek_homes(struct demand *demand, const struct lookup *lookup, const struct spec *spec)
 {
     for (size_t i = 0; i < spec->mounts_n; i++) {
-        const struct volume_home *volume = homes_volume(lookup, &spec->mounts[i]);
+        const struct volume_home *volume = volume_affinity_volume(lookup, &spec->mounts[i]);
         if (!volume)
             continue;
         if (!volume->node_id)
@@ -48,7 +48,8 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
             str_equal(companion->spec.network_of, service->name))
             seek_homes(demand, lookup, &companion->spec);
     }
-    int64_t tied = demand->homeless && demand->home == HOME_ANY ? homes_tied(lookup, service) : 0;
+    int64_t tied =
+        demand->homeless && demand->home == HOME_ANY ? volume_affinity_tied(lookup, service) : 0;
     if (tied)
         demand->home = tied;
 }
@@ -59,7 +60,7 @@ bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, c
     if (spec->mode == MODE_GLOBAL)
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++) {
-        const struct volume_home *volume = homes_volume(lookup, &spec->mounts[i]);
+        const struct volume_home *volume = volume_affinity_volume(lookup, &spec->mounts[i]);
         if (!volume || volume->node_id != 0 || *volume->away == '\0')
             continue;
         snprintf(out, size, "%.40s, the home of volume %.30s, to join", volume->away, volume->name);
@@ -71,7 +72,7 @@ bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, c
 void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t node_id)
 {
     for (size_t i = 0; i < demand->spec->mounts_n; i++) {
-        struct volume_home *volume = homes_volume(lookup, &demand->spec->mounts[i]);
+        struct volume_home *volume = volume_affinity_volume(lookup, &demand->spec->mounts[i]);
         if (volume && !volume->node_id)
             volume->node_id = node_id;
     }

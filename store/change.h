@@ -16,11 +16,11 @@
 #ifndef WHERRY_STORE_CHANGE_H
 #define WHERRY_STORE_CHANGE_H
 
+#include "store/catalog.h"
+#include "store/docker_run.h"
 #include "store/model.h"
 #include "store/notifier.h"
-#include "store/pushed.h"
 #include "store/site.h"
-#include "store/solo.h"
 
 #include "base/err.h"
 

@@ -163,12 +163,12 @@ void rows_of_word(struct store *store, enum table table, int64_t word, void *ret
                   size_t *ret_n);
 
 /* Note what a new row says: it has no mentions yet. */
-void mentions_add(struct store *store, enum table table, const void *row);
+void references_add(struct store *store, enum table table, const void *row);
 
 /* Note what a row says that was written, or deleted; after a restore, what all of them say. */
-void mentions_put(struct store *store, enum table table, int64_t id, const void *row);
-void mentions_drop(struct store *store, enum table table, int64_t id);
-void mentions_make(struct store *store);
+void references_put(struct store *store, enum table table, int64_t id, const void *row);
+void references_drop(struct store *store, enum table table, int64_t id);
+void references_make(struct store *store);
 
 /* Read and write the meta table. */
 int meta_load(struct sql *sql, struct store_meta *ret_meta, struct err *err);

@@ -129,7 +129,7 @@ enum unhealthy_action {
 /* Whether a service without a check of its own runs the HEALTHCHECK of its image. */
 enum image_check_use {
     IMAGE_CHECK_UNSET
-        WORD("unset"), /* no; in a deploy: the member decides (node/leader/arrange.h) */
+        WORD("unset"), /* no; in a deploy: the member decides (node/leader/stable_order.h) */
     IMAGE_CHECK_ON WORD("on"),
     IMAGE_CHECK_OFF WORD("off"),
 } WORDS(image_check_use);
@@ -288,7 +288,7 @@ struct spec {
     size_t environment_n;
     struct pair *labels; /* sorted by key */
     size_t labels_n;
-    /* What a Docker client wrote and no other field gives back (node/docker/swarm_spec.h). */
+    /* What a Docker client wrote and no other field gives back (node/docker/swarm/swarm_spec.h). */
     struct pair *swarm FIELD(.since = 9);
     size_t swarm_n;
     char *user;
@@ -368,7 +368,7 @@ static inline bool spec_is_solo(const struct spec *spec)
 
 /* --- rows of the state ------------------------------------------------------------------- */
 
-/* A value encrypted by a key that the state does not hold (cluster/seal.h). */
+/* A value encrypted by a key that the state does not hold (cluster/pki/seal.h). */
 struct sealed {
     int64_t generation; /* of the cluster key; 0: by another */
     struct bytes data;

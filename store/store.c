@@ -8,7 +8,7 @@ struct store *store_new(void)
 {
     struct store *store = mem_alloc(1, sizeof(*store));
     sql_open(&store->sql);
-    mentions_make(store);
+    references_make(store);
     meta_save(&store->sql, &store->meta);
     return store;
 }

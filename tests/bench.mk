@@ -77,7 +77,7 @@ bench-swarm: deps
 .PHONY: bench-page
 bench-page: deps-test
 	$(MAKE) all
-	tests/bench/page.sh
+	tests/bench/ui.sh
 
 bench-wear: deps
 	$(MAKE) all $(O)/tests/bench/load
@@ -125,7 +125,7 @@ bench-members: deps
 bench-peers: deps-test
 	$(MAKE) all
 	tests/bench/peers.sh
-	tests/bench/difference.sh
+	tests/bench/layer_delta.sh
 
 .PHONY: bench-machines
 bench-machines: deps-test

@@ -42,9 +42,9 @@ mkdir "$root/programs.new"
 cp "$root"/src/build/release/bin/wherry{,-shim,-image} "$root/programs.new/"
 mv "$root"/src/build/outside/* "$root/src/build/release/bin/"
 rm -rf "$root/programs" && mv "$root/programs.new" "$root/programs"
-WHERRY_PROGRAMS=$root/programs WHERRY_PREVIOUS=$top/build/release/bin tests/e2e/upgrade.sh || status=1
+WHERRY_PROGRAMS=$root/programs WHERRY_PREVIOUS=$top/build/release/bin tests/e2e/machines/upgrade.sh || status=1
 
 # Its Docker client and Compose.
 inside apt-get install -qy --no-install-recommends docker-cli docker-compose >>"$root.log"
-DOCKER=$root/usr/bin/docker COMPOSE=$root/usr/bin/docker-compose tests/e2e/docker.sh || status=1
+DOCKER=$root/usr/bin/docker COMPOSE=$root/usr/bin/docker-compose tests/e2e/docker/docker.sh || status=1
 exit $status

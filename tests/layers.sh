@@ -4,113 +4,133 @@
 cd "$(dirname "$0")/.." || exit 2
 
 # From the top down: a folder | what lives there | what it may include, of that which stands below it.
-# The folders of a room may also include what the room's own line names of other rooms.
+# A folder may also include what the line of its top directory names of other directories. A folder of the
+# third level counts as part of its parent.
 declare -A may place
 while IFS='|' read -r folder _ list; do
     folder=${folder// /}
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli            | the program: runs a command, or the daemon                | cli cluster/wire cluster/client cluster/api cluster/backup store/model store/options store/route base
-cli/machine    | installs and upgrades machines through ssh; bundles       | cli
-cli/push       | sends this machine's images to the cluster                | cli
-cli/import     | takes over what runs in Docker                            | cli
-cli/cluster    | commands about members, keys, backups                     | cli
-cli/resource   | commands about images, volumes, networks, secrets         | cli
-cli/container  | commands about containers                                 | cli
-cli/service    | commands about stacks, services, jobs                     | cli
-cli/builds     | the images that a Compose file builds                     | cli
-cli/call       | whom a command calls, and how                             | cli/compose cli/text
-cli/compose    | the Compose reader                                        | cli/text
-cli/text       | what a terminal shows and takes                           |
-node           | the daemon itself: it wires the others                    | node cluster scheduler runtime store base
-node/docker    | Docker's Engine API, translated to the verbs              | node
-node/http      | the HTTP API and the metrics                              | node
-node/verbs     | one file for each noun that can be called                 | node
-node/registry  | pushed images: stored twice, listed, found again          | node/images node/member node/call node/reach node/base
-node/ingress   | web sites: routes, and the HAProxy that serves them       | node/acme node/status node/task node/trust node/base
-node/acme      | certificates of sites: ordered, signed, renewed           | node/status node/dns node/trust node/member node/reach node/base
-node/page      | the web page (app/), its samples, links and pasted files  | node/call node/base
-node/notify    | messages about what is wrong, to chats and mailboxes      | node/status node/trust node/member node/call node/base
-node/update    | newer images of services: found, and rolled out           | node/leader node/member node/call node/base
-node/status    | what is wrong on this machine and in the cluster          | node/member
-node/backup    | backups, and clusters that start from one                 | node/join node/trust node/member node/base
-node/join      | how a machine becomes a member, gets a new log, and leaves | node/task node/trust node/member node/disk node/reach node/base
-node/leader    | what only the leader does                                 | node/member node/call node/reach node/base
-node/session   | commands in containers, connections into them             | node/task node/call node/reach node/base
-node/dns       | names of services, answered                               | node/task node/base
-node/task      | tasks of this machine: from a row to a healthy container, its network | node/trust node/member node/call node/reach node/base
-node/builds    | builds: who has an image, who builds it, how far it is    | node/images node/call node/reach node/base
-node/images    | images: their upkeep, and to and from other members       | node/call node/reach node/base
-node/trust     | certificates, keys, registries' passwords, contents of secrets | node/member node/reach node/base
-node/member    | who belongs, who is alive, who votes; changes on their way | node/disk node/reach node/base
-node/disk      | the log on this machine: set aside, recovered; copied disks | node/reach node/base
-node/call      | a call that is being answered, here or by another member  | node/reach node/base
-node/reach     | where the other members are, and calls to them            | node/base
-node/base      | what the others stand on: the daemon's facts, jobs, who may do what |
-scheduler      | what should run next, and where                           | store/model base
-cluster        | consensus, the connections between members, calls         | store base
-runtime        | containers, images, volumes and networks of one machine   | runtime base
-runtime/builder | images from Dockerfiles: buildah in a sandbox            | runtime
-runtime/files  | files of containers: copied, compared, saved              | runtime
-runtime/volume | volumes and their snapshots                               | runtime/run runtime/spec runtime/image runtime/base
-runtime/run    | a container's life                                        | runtime
-runtime/spec   | from a container's options to an OCI bundle               | runtime/image runtime/shim runtime/base
-runtime/vm     | the program that runs a container in a virtual machine    | runtime/net runtime/base
-runtime/net    | the machine's part of the networks                        | runtime/base
-runtime/fetch  | the program that pulls, pushes and unpacks images         | runtime/image
-runtime/image  | images of this machine                                    | runtime/base
-runtime/shim   | the program that stays beside a container                 |
-runtime/base   | what the others stand on: an open runtime, control groups, processes | base
-store          | the replicated state                                      | base
-base/dockerfile | Dockerfiles, and what else an image is built from        | base
-base/container | what a container may be given: its options                | base
-base/record    | records on disk and on the wire                           | base
-base           | what every room uses                                      |
+cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/options store/route base
+cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
+cli/push             | sends local images to the cluster                         | cli
+cli/import           | takes over what runs in Docker                            | cli
+cli/cluster          | commands about nodes, keys and backups                    | cli
+cli/ingress          | commands about sites and their certificates               | cli
+cli/resource         | commands about images, volumes, networks and secrets      | cli
+cli/container        | commands about containers                                 | cli
+cli/service          | commands about stacks, services and jobs                  | cli
+cli/mounts           | local files and folders that a Compose file mounts        | cli
+cli/builds           | the images that a Compose file builds                     | cli
+cli/common           | options, and which node a command calls                   | cli/compose cli/text
+cli/compose          | the Compose reader                                        | cli/text
+cli/text             | terminal input and output                                 |
+node                 | the daemon: wires the other directories together          | node cluster scheduler runtime store base
+node/docker          | Docker's Engine API, translated to our API methods        | node
+node/web             | the HTTP API, the metrics, and the files of the web UI    | node
+node/oci             | the registry protocol                                     | node
+node/http            | the HTTP server                                           | node/common
+node/api             | the API methods, one file for each noun                   | node
+node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common
+node/ingress         | sites: routes, and the HAProxy that serves them           | node/acme node/status node/task node/trust node/auth node/common
+node/acme            | certificates of sites: ordered, signed and renewed        | node/status node/dns node/trust node/member node/peers node/auth node/common
+node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
+node/notify          | notifications to chats and mailboxes                      | node/status node/trust node/member node/call node/common
+node/update          | automatic image updates                                   | node/leader node/member node/call node/common
+node/status          | what is wrong on this node and in the cluster             | node/member
+node/backup          | backups, and clusters that start from one                 | node/join node/trust node/member node/common
+node/join            | joining, replacing the raft log, and leaving              | node/task node/trust node/member node/disk node/peers node/common
+node/leader          | what only the leader does                                 | node/member node/call node/peers node/common
+node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
+node/dns             | the name server for services                              | node/task node/common
+node/task            | this node's tasks, their containers and their network     | node/trust node/member node/call node/peers node/common
+node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common
+node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common
+node/trust           | certificates, keys, registry passwords and secret contents | node/member node/peers node/common
+node/member          | membership, liveness, voters, and proposing changes       | node/disk node/peers node/auth node/common
+node/disk            | this node's raft log: quarantine, recovery, cloned disks  | node/peers node/common
+node/call            | a call that is being answered, here or by another node    | node/peers node/auth node/common
+node/peers           | the addresses of other nodes, and calls to them           | node/common
+node/auth            | who may do what                                           |
+node/common          | the daemon's shared state, worker threads and timers      |
+scheduler            | what should run next, and where                           | store/model base
+cluster/api          | the API methods, with their requests and replies          | cluster
+cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
+cluster/log          | raft's log on disk, and its messages                      |
+cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/source
+cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/source
+cluster/pki          | certificates, tokens and keys                             |
+cluster              | backup files and node addresses                           | cluster store base
+runtime              | containers, images, volumes and networks of one node      | runtime base
+runtime/builder      | images from Dockerfiles: buildah in a sandbox             | runtime
+runtime/files        | files of containers: copied, compared and saved           | runtime
+runtime/volume       | volumes and their snapshots                               | runtime/container runtime/bundle runtime/image runtime/common
+runtime/container    | a container's lifecycle                                   | runtime
+runtime/bundle       | from a container's options to an OCI bundle               | runtime/image runtime/shim runtime/common
+runtime/vm           | the binary that runs a container in a virtual machine     | runtime/net runtime/common
+runtime/net          | this node's part of the networks                          | runtime/common
+runtime/image_helper | the binary that pulls, pushes and unpacks images          | runtime/image
+runtime/image        | this node's images                                        | runtime/common
+runtime/shim         | the binary that stays beside each container               |
+runtime/common       | an open runtime, cgroups and child processes              | base
+store/apply          | how each kind of change is checked and applied            | store
+store                | the replicated state                                      | store base
+base/dockerfile      | Dockerfiles, and what else an image is built from         | base
+base/container       | the options of a container                                | base
+base/delta           | finds what two large files share                          | base
+base/record          | records on disk and on the wire                           | base
+base                 | what every directory uses                                 |
 END
 
 # What is not so, and why.
 declare -A exception
 exception['*:node/node.h']=1 # the daemon's options; upgrades are tested from the versions that stood there
 
-rooms=(base store cluster scheduler runtime node cli)
+tops=(base store cluster scheduler runtime node cli)
 bad=0
+layer_of() { # layer_of FILE: sets layer
+    [[ $1 =~ ^[^/]+/[^/]+/|^[^/]+/ ]]
+    layer=${BASH_REMATCH[0]%/}
+}
 while read -r folder; do
     [ "${place[$folder]}" ] && continue
     echo "$folder/ is new: list it in tests/layers.sh, with what lives there and what it may include"
     bad=1
-done < <(find "${rooms[@]}" -name '*.[ch]' -printf '%h\n' | sort -u)
+done < <(find "${tops[@]}" -name '*.[ch]' -printf '%h\n' | cut -d/ -f1,2 | sort -u)
 while IFS=: read -r file line text; do
     target=${text#*\"}
     target=${target%%\"*}
-    folder=${file%/*} room=${file%%/*} ok=0
-    [ "${target%/*}" = "$folder" ] && continue
+    layer_of "$file"
+    folder=$layer top=${file%%/*} ok=0
+    layer_of "$target"
+    [ "$layer" = "$folder" ] && continue
     # cli/main.c alone starts the daemon.
     [[ $file == cli/main.c && $target =~ ^node/(node|disk/recover|uninstall|status/hostcheck).h$ ]] && continue
-    for prefix in ${may[$folder]} ${may[$room]#*$room}; do
+    for prefix in ${may[$folder]} ${may[$top]#*"$top"}; do
         case $target in "$prefix"/* | "$prefix".h) ok=1 ;; esac
     done
-    [ $ok = 1 ] && [ "${place[${target%/*}]:-0}" -gt "${place[$folder]:-0}" ] && continue
+    [ $ok = 1 ] && [ "${place[$layer]:-0}" -gt "${place[$folder]:-0}" ] && continue
     [ "${exception[$folder:$target]}${exception[*:$target]}" ] && continue
     echo "$file:$line: $folder/ must not include $target"
     bad=1
-done < <(grep -rnE '^#include "' "${rooms[@]}" --include='*.c' --include='*.h')
+done < <(grep -rnE '^#include "' "${tops[@]}" --include='*.c' --include='*.h')
 # Third-party headers have one home each.
 home() { # home HEADER-REGEX ALLOWED-FILES-REGEX
     while IFS= read -r hit; do
         echo "$hit: this library's home is elsewhere"
         bad=1
-    done < <(grep -rnE "^#include <$1" "${rooms[@]}" --include='*.c' --include='*.h' | grep -vE "^($2)")
+    done < <(grep -rnE "^#include <$1" "${tops[@]}" --include='*.c' --include='*.h' | grep -vE "^($2)")
 }
 home 'raft' 'cluster/'
 home 'nng/' 'cluster/'
 home 'sqlite3' 'store/|runtime/'
-home 'archive' 'runtime/fetch/'
-home 'curl/' 'runtime/fetch/'
+home 'archive' 'runtime/image_helper/'
+home 'curl/' 'runtime/image_helper/'
 home 'msgpack' 'base/record/'
 home 'libfyaml' 'cli/'
 home 'http_parser' 'node/'
 home 'ldns/' 'node/'
-home 'seccomp.h' 'runtime/spec/seccomp_bpf.c'
+home 'seccomp.h' 'runtime/bundle/seccomp_bpf.c'
 home 'uv' 'cluster/|node/'
 exit $bad

@@ -3,7 +3,7 @@
 TEST_LIB = $(O)/libwherry.a
 UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(wildcard tests/unit/*/*_test.c))
 SIM = $(patsubst tests/sim/%.c,$(O)/tests/sim/%,$(wildcard tests/sim/*_test.c))
-FETCH_LIB_SRC = $(filter-out runtime/fetch/main.c,$(FETCH))
+FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 
 .PHONY: unit sim check-unit check-sim
 .SECONDARY:
@@ -20,7 +20,7 @@ $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 SIM_CLUSTER = $(wildcard tests/sim/cluster/*.c)
 $(O)/tests/sim/cluster_test: $(call obj,$(SIM_CLUSTER))
 $(O)/tests/sim/cluster_test: TEST_LDFLAGS = -Wl,-z,muldefs \
-  $(patsubst %,-Wl$(comma)--wrap=%,store_apply aside_begin aside_end store_snapshot store_restore_trusted)
+  $(patsubst %,-Wl$(comma)--wrap=%,store_apply async_apply_begin async_apply_end store_snapshot store_restore_trusted)
 
 unit: $(UNIT)
 sim: $(SIM)
@@ -65,16 +65,16 @@ include tests/fuzz.mk
 
 COUNTS = $(CURDIR)/build/counts
 # In check-long alone.
-ONLY_LONG = tests/e2e/build_long.sh tests/e2e/download.sh tests/e2e/machine_long.sh tests/e2e/twenty.sh
-ONLY_LONG += $(wildcard tests/e2e/vm_*.sh)
-E2E = $(filter-out tests/e2e/lib.sh $(ONLY_LONG),$(wildcard tests/e2e/*.sh))
+ONLY_LONG = tests/e2e/builds/build_long.sh tests/e2e/machines/download.sh tests/e2e/machines/machine_long.sh tests/e2e/cluster/twenty.sh
+ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh)
+E2E = $(filter-out $(ONLY_LONG),$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/systemd.sh tests/vm/check.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fault/linear fault/writer \
   fault/rundriver fault/rulechurn unit/runtime/container_test)
 # Those that take longest begin first, so that none of them goes on alone in the end.
-LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/ways e2e/upgrade e2e/package fault/single e2e/docker_rules fault/kills \
-  e2e/page e2e/rollout e2e/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
+LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
+  e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm check-long
 
@@ -119,7 +119,7 @@ check-long: all sim $(DRIVERS)
 	BUILDS=1 tests/vm/check.sh
 	tests/vm/machine.sh
 	LONG=10 tests/tidy.sh
-	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress_load.sh
-	LONG=1 tests/e2e/page.sh
+	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress/ingress_load.sh
+	LONG=1 tests/e2e/web/ui.sh
 	tests/release/rebuild.sh build/download-test
 	tests/debian13.sh

@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLI_BUILDS_BUILD_FOLLOW_H
 #define WHERRY_CLI_BUILDS_BUILD_FOLLOW_H
 
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 /* Start @request and wait for its end. Lines begin with @label. The build may list the keys of the
  * SSH agent at @agent (NULL: none) and sign with them. SIGINT, SIGTERM and SIGHUP cancel it. */

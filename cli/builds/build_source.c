@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/builds/context_use.h"
+#include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
 #include "cli/builds/dockerignore.h"
-#include "cli/call/files_send.h"
-#include "cli/compose/saved_text.h"
+#include "cli/common/files_send.h"
+#include "cli/compose/yaml/text_encoding.h"
 #include "cli/text/units.h"
 
 #include <errno.h>
@@ -95,7 +95,7 @@ static int read_text(const char *path, char **ret, struct err *err)
     int rv = file_read(path, DOCKERFILE_BYTES_MAX, &bytes, err);
     if (rv < 0)
         return rv;
-    saved_text_decode(bytes.data, bytes.len, &text);
+    text_encoding_decode(bytes.data, bytes.len, &text);
     if (strlen(str_or_empty(text.data)) != text.len)
         return err_set(err, ERR_INVALID, "%.150s is no text; save it as UTF-8", path);
     free(*ret);
@@ -181,7 +181,7 @@ static int scan(struct build_source *source, const char *folder, struct err *err
         return err->code;
     dockerignore_parse(&filter.ignored, str_or_empty(text));
     if (first && !source->build->order.recipe.whole_context)
-        context_use(&source->file, folder, &filter.unused);
+        context_filter(&source->file, folder, &filter.unused);
     source->scans = mem_resize(source->scans, source->scans_n + 1, sizeof(*source->scans));
     int rv = files_scan(folder, &options, &source->scans[source->scans_n], err);
     if (rv == 0)

@@ -12,7 +12,7 @@
 #define WHERRY_CLI_BUILDS_BUILD_SOURCE_H
 
 #include "base/dockerfile/dockerfile.h"
-#include "cli/call/files_scan.h"
+#include "cli/common/files_scan.h"
 #include "cli/compose/compose_build.h"
 
 struct cli;

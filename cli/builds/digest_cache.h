@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_BUILDS_DIGEST_CACHE_H
 #define WHERRY_CLI_BUILDS_DIGEST_CACHE_H
 
-#include "cli/call/files_scan.h"
+#include "cli/common/files_scan.h"
 
 /* Fill in the digest of @scan, which has names only, if the files are as they were when it was
  * noted for @image. */

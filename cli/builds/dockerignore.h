@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_BUILDS_DOCKERIGNORE_H
 #define WHERRY_CLI_BUILDS_DOCKERIGNORE_H
 
-#include "cli/call/files_scan.h"
+#include "cli/common/files_scan.h"
 
 /* Zeroed, it leaves nothing out. */
 struct dockerignore {

@@ -12,7 +12,7 @@
 #ifndef WHERRY_CLI_BUILDS_PROJECT_BUILD_H
 #define WHERRY_CLI_BUILDS_PROJECT_BUILD_H
 
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/compose/compose.h"
 
 struct build_options {

@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/cron.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -2,8 +2,8 @@
 /* ca: the cluster's certificate authority. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check-host: has this machine what a member needs? */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/table.h"
 
 struct check_options {

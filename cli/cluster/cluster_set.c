@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster inspect and set: what holds for the cluster as a whole. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 
 static int run_inspect(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)

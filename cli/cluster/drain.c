@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/text/confirm.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"

@@ -2,10 +2,10 @@
 /* events: what happened in the cluster. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/format.h"
-#include "cli/call/moment.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/format.h"
+#include "cli/common/moment.h"
 #include "cli/text/logprint.h"
 
 #include <time.h>

@@ -2,11 +2,11 @@
 /* leave: this machine goes out of its cluster. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
 #include "cli/cluster/drain.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/confirm.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 #include <time.h>
 

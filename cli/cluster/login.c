@@ -2,13 +2,13 @@
 /* login, logout, context: clusters that this user calls from here. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/context.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/context.h"
 #include "cli/text/secret_input.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 /* From --token, WHERRY_TOKEN or standard input. */
 static int take_token(const struct cli *cli, char **ret, struct err *err)
@@ -331,7 +331,7 @@ static int run_use(struct cli *cli, const void *options, int words_n, char **wor
     return contexts_change(edit_use, words[0], err);
 }
 
-static const struct command context_use = {
+static const struct command context_filter = {
     .name = "use",
     .usage = "CONTEXT",
     .summary = "call that cluster from now on; 'local' is this machine's own socket",
@@ -388,6 +388,6 @@ const struct command command_context = {
     .name = "context",
     .usage = "",
     .summary = "list and choose the clusters that were logged in to",
-    .subcommands = (const struct command *const[]){&context_ls, &context_use, &context_rm,
+    .subcommands = (const struct command *const[]){&context_ls, &context_filter, &context_rm,
                                                    &context_show, NULL},
 };

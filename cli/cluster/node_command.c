@@ -2,9 +2,9 @@
 /* node: the daemon, and commands about members. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
 #include "cli/cluster/node_set.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

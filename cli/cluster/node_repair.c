@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* node repair: a new log for this machine's member. */
-#include "cli/call/cli.h"
 #include "cli/cluster/node_set.h"
+#include "cli/common/cli.h"
 
 #include "base/err.h"
 

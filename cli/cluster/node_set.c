@@ -2,8 +2,8 @@
 /* node drain, pause, activate, rm: what members are for, and that they are no more. */
 #include "cli/cluster/node_set.h"
 #include "base/base.h"
-#include "cli/call/cli.h"
 #include "cli/cluster/drain.h"
+#include "cli/common/cli.h"
 #include "cli/service/plan.h"
 #include "cli/text/confirm.h"
 

@@ -3,10 +3,10 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/image_transfer.h"
 #include "cli/cluster/backup_file.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/image_transfer.h"
 
 enum {
     RESTORE_MS = 180000, /* to read and check it, write it to disk and lead */

@@ -2,9 +2,9 @@
 /* status: how the cluster is, and what to do, on one screen. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
 #include "cli/cluster/status_text.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/progress.h"
 
 #include <time.h>

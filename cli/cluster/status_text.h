@@ -6,7 +6,7 @@
 #ifndef WHERRY_CLI_CLUSTER_STATUS_TEXT_H
 #define WHERRY_CLI_CLUSTER_STATUS_TEXT_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct buf;
 

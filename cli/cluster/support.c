@@ -8,8 +8,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/tar_write.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/container/container.h"
 #include "cli/text/part_file.h"
 

@@ -3,8 +3,8 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 
 #include <fcntl.h>
 #include <spawn.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* uninstall: a machine is as it was before. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/confirm.h"
 
 struct uninstall_options {

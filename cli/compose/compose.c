@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "cli/compose/compose_files.h"
-#include "cli/compose/compose_ingress.h"
+#include "cli/compose/ingress/compose_ingress.h"
 
 #include <limits.h>
 
@@ -163,7 +163,7 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
     r->services = value;
     p->services = mem_alloc(value->n, sizeof(*p->services));
     r->drafts = mem_alloc(value->n, sizeof(*r->drafts));
-    cleanup_free bool *chosen = compose_choose_services(r);
+    cleanup_free bool *chosen = compose_select_services(r);
     for (size_t i = 0; i < value->n; i++) {
         const struct yaml_pair *pair = &value->pairs[i];
         size_t at = p->services_n;

@@ -2,8 +2,8 @@
 #include "cli/compose/compose_build.h"
 
 #include "base/base.h"
-#include "cli/compose/compose_container.h"
 #include "cli/compose/compose_files.h"
+#include "cli/compose/keys/compose_container.h"
 
 #include <ctype.h>
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/compose/saved_text.h"
+#include "cli/compose/yaml/text_encoding.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -110,7 +110,7 @@ int compose_read_saved(const char *path, struct buf *text, struct err *err)
     cleanup_buf struct buf saved = BUF_INIT;
     int rc = file_read(path, COMPOSE_FILE_MAX, &saved, err);
     if (rc == 0)
-        saved_text_decode(str_or_empty(saved.data), saved.len, text);
+        text_encoding_decode(str_or_empty(saved.data), saved.len, text);
     return rc;
 }
 

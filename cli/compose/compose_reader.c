@@ -2,7 +2,7 @@
 #include "cli/compose/compose_files.h"
 
 #include "base/base.h"
-#include "cli/compose/saved_text.h"
+#include "cli/compose/yaml/text_encoding.h"
 
 #include <stdarg.h>
 
@@ -73,7 +73,7 @@ void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...
     va_start(args, fmt);
     buf_vprintf(&b, fmt, args);
     va_end(args);
-    const char *odd = at && at->text ? saved_text_lookalike(at->text) : NULL;
+    const char *odd = at && at->text ? text_encoding_lookalike(at->text) : NULL;
     if (odd)
         buf_printf(&b, "; it has %s", odd);
     note_add(r->errs->items, &r->errs->n, &r->errs->more, line, column, &b);

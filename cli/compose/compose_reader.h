@@ -12,7 +12,7 @@
 
 #include "base/container/option_forms.h"
 #include "cli/compose/compose.h"
-#include "cli/compose/yaml.h"
+#include "cli/compose/yaml/yaml.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -425,7 +425,7 @@ bool compose_profile_is_active(struct reader *r, const struct yaml *service);
 
 /* compose_choice.c: for each of r->services, whether options->services asks for it; NULL when that
  * is empty. The caller frees. */
-bool *compose_choose_services(struct reader *r);
+bool *compose_select_services(struct reader *r);
 
 /* compose_rollout.c: deploy.update_config and deploy.rollback_config */
 void compose_read_update(struct reader *r, const struct yaml *value, void *object);

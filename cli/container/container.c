@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * container - what the files of `wherry container` share: single containers of a machine, by the
- * verbs of cluster/api_container.h.
+ * verbs of cluster/api/api_container.h.
  */
 #ifndef WHERRY_CLI_CONTAINER_CONTAINER_H
 #define WHERRY_CLI_CONTAINER_CONTAINER_H
 
-#include "cli/call/args.h"
+#include "cli/common/args.h"
 
 struct command;
 

@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/container/logline.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/session.h"
 #include "cli/text/logprint.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container pause, resume, kill, wait, update: how a container runs. */
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
 
@@ -168,7 +168,8 @@ const struct command command_container_wait = {
 /* --- update ------------------------------------------------------------------------------------
  */
 
-/* The bits of enum container_update_field in runtime/run/update.h, which this room does not see. */
+/* The bits of enum container_update_field in runtime/container/update.h, which this room does not
+ * see. */
 enum {
     SET_CPU = 1,
     SET_CPU_SHARES = 2,

@@ -5,7 +5,7 @@
  */
 #include "base/base.h"
 #include "base/tar_write.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/container.h"
 #include "cli/container/container_job.h"
 #include "cli/container/pieces.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container diff, commit, checkpoint: what a container made of its own. */
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
 #include "cli/container/container_job.h"

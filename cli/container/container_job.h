@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLI_CONTAINER_CONTAINER_JOB_H
 #define WHERRY_CLI_CONTAINER_CONTAINER_JOB_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct cli;
 struct err;

@@ -2,7 +2,7 @@
 /* container logs: what one container wrote. 'wherry logs' is the same for whole services. */
 #include "base/base.h"
 #include "base/container/logline.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/container.h"
 #include "cli/text/logprint.h"
 

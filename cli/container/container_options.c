@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/container/signals.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/compose/compose_container.h"
+#include "cli/common/cli.h"
+#include "cli/compose/keys/compose_container.h"
 
 #include <unistd.h>
 

@@ -6,8 +6,8 @@
 #ifndef WHERRY_CLI_CONTAINER_CONTAINER_OPTIONS_H
 #define WHERRY_CLI_CONTAINER_CONTAINER_OPTIONS_H
 
-#include "cli/call/args.h"
-#include "cluster/api.h"
+#include "cli/common/args.h"
+#include "cluster/api/api.h"
 
 struct err;
 

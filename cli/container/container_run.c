@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container create and run: a container of no stack. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/image_transfer.h"
+#include "cli/common/cli.h"
+#include "cli/common/image_transfer.h"
 #include "cli/container/container.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"

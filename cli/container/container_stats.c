@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container stats: what containers use, once or again and again. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/format.h"
+#include "cli/common/cli.h"
+#include "cli/common/format.h"
 #include "cli/container/container.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"

@@ -2,8 +2,8 @@
 /* docker enable, disable and cert: how Docker's tools reach the cluster. */
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 
 #include <openssl/pem.h>
 

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/logsource.h"
 #include "cli/text/logprint.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

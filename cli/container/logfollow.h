@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_CONTAINER_LOGFOLLOW_H
 #define WHERRY_CLI_CONTAINER_LOGFOLLOW_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct cli;
 struct err;

@@ -5,13 +5,13 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/moment.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/moment.h"
 #include "cli/container/logfollow.h"
 #include "cli/container/logsource.h"
 #include "cli/text/logprint.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 struct logs_options {
     bool follow;

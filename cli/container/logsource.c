@@ -2,7 +2,7 @@
 #include "cli/container/logsource.h"
 
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 enum {
     ANSWER_MS = 20000, /* above the wait: the member asks another one */

@@ -13,7 +13,7 @@
 #define WHERRY_CLI_CONTAINER_LOGSOURCE_H
 
 #include "base/container/logline.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct client;
 struct err;

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/container.h"
 
 #include <errno.h>

@@ -8,8 +8,8 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/container/port_listen.h"
 #include "cli/container/relays.h"
 #include "cli/container/session.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * relay - one local TCP connection, and what is on its way between it and its other half in a
- * container (cluster/api_port.h).
+ * container (cluster/api/api_port.h).
  *
  *     local socket ──relay_serve()──► in  ──relay_give(), relay_taken()──► the container
  *     local socket ◄──relay_serve()── out ◄──relay_ask(), relay_put()───── the container
@@ -12,7 +12,7 @@
 #define WHERRY_CLI_CONTAINER_RELAY_H
 
 #include "base/buf.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <stdbool.h>
 

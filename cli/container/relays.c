@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "cli/call/cli.h"
-#include "cli/call/line.h"
+#include "cli/common/cli.h"
+#include "cli/common/line.h"
 #include "cli/text/terminal.h"
-#include "cluster/client.h"
+#include "cluster/rpc/client.h"
 
 #include <poll.h>
 #include <pthread.h>

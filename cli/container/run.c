@@ -5,8 +5,8 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/line.h"
+#include "cli/common/cli.h"
+#include "cli/common/line.h"
 #include "cli/text/terminal.h"
 
 #include <errno.h>

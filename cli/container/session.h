@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * session - give standard input and output to a session of a member (cluster/api_exec.h).
+ * session - give standard input and output to a session of a member (cluster/api/api_exec.h).
  *
  * Two threads with a connection each: one asks for output and waits for it there, the other sends
  * what is typed; so a key is on its way at once. Broken connections are made anew and go on where
@@ -9,7 +9,7 @@
 #ifndef WHERRY_CLI_CONTAINER_SESSION_H
 #define WHERRY_CLI_CONTAINER_SESSION_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <stdbool.h>
 

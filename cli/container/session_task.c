@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/container/session.h"
 
 /* How well a name fits. */

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/tar_write.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/import/steps.h"
+#include "cli/import/commands.h"
 #include "store/model.h"
 
 #include <fcntl.h>
@@ -18,14 +18,14 @@ static int inspect_all(const char *kind, json_t **ret, struct err *err)
     cleanup_buf struct buf ids = BUF_INIT;
     cleanup_buf struct buf text = BUF_INIT;
     struct step inspect = {0};
-    int rv = step_run(STEP("docker", kind, "ls", str_equal(kind, "container") ? "-qa" : "-q"), &ids,
-                      err);
+    int rv = import_command_run(
+        STEP("docker", kind, "ls", str_equal(kind, "container") ? "-qa" : "-q"), &ids, err);
     if (rv < 0 || ids.len == 0)
         return rv;
-    step_add(&inspect, STEP("docker", kind, "inspect", "--"));
+    import_command_add(&inspect, STEP("docker", kind, "inspect", "--"));
     for (char *rest = ids.data, *id; (id = strsep(&rest, "\n")) && *id;)
-        step_add(&inspect, STEP(id));
-    rv = step_run(inspect.words, &text, err);
+        import_command_add(&inspect, STEP(id));
+    rv = import_command_run(inspect.words, &text, err);
     free(inspect.words);
     /* It fails if one has gone since the list was made, but still prints the others. */
     *ret = json_loadb(str_or_empty(text.data), text.len, 0, NULL);
@@ -42,7 +42,8 @@ int docker_read(struct docker *docker, struct err *err)
         inspect_all("image", &docker->images, err) < 0 ||
         inspect_all("volume", &docker->volumes, err) < 0 ||
         inspect_all("network", &docker->networks, err) < 0 ||
-        step_run(STEP("docker", "info", "-f", "{{.Swarm.ControlAvailable}}"), &manager, err) < 0)
+        import_command_run(STEP("docker", "info", "-f", "{{.Swarm.ControlAvailable}}"), &manager,
+                           err) < 0)
         return err_wrap(err, "ask Docker what it runs");
     if (!str_equal(manager.data, "true\n"))
         return 0;

@@ -4,9 +4,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/import/steps.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/import/commands.h"
 #include "cli/import/swarm_file.h"
 #include "cli/service/project.h"
 #include "cli/text/confirm.h"
@@ -198,17 +198,17 @@ static int carry_out(struct import *im, const struct import_options *o,
         else if (!str_equal(target[i][0], "WHERRY_TOKEN") && (im->cli->host || im->cli->context))
             unsetenv(target[i][0]);
     }
-    step_add(&deploy, STEP("wherry", "deploy", "--no-build", im->project.name,
-                           o->timeout_ms ? timeout : NULL));
+    import_command_add(&deploy, STEP("wherry", "deploy", "--no-build", im->project.name,
+                                     o->timeout_ms ? timeout : NULL));
     for (size_t i = 0; i < files->n; i++)
-        step_add(&deploy, STEP("-f", files->items[i]));
+        import_command_add(&deploy, STEP("-f", files->items[i]));
     for (size_t i = 0; i < o->project.profiles.n; i++)
-        step_add(&deploy, STEP("--profile", o->project.profiles.items[i]));
+        import_command_add(&deploy, STEP("--profile", o->project.profiles.items[i]));
     for (size_t i = 0; i < o->project.env_files.n; i++)
-        step_add(&deploy, STEP("--env-file", o->project.env_files.items[i]));
+        import_command_add(&deploy, STEP("--env-file", o->project.env_files.items[i]));
     for (size_t i = 0; i < o->project.services.n; i++)
-        step_add(&deploy, STEP("--service", o->project.services.items[i]));
-    int rv = import_switch(im, deploy.words, err);
+        import_command_add(&deploy, STEP("--service", o->project.services.items[i]));
+    int rv = import_cutover(im, deploy.words, err);
     free(deploy.words);
     return rv;
 }
@@ -225,7 +225,7 @@ static int import_one(struct import *im, const struct import_options *o, struct 
         items[files.n++] = paths.data + at;
     struct project_options found = o->project;
     found.files = files;
-    if (project_load(&found, im->name, &im->project, err) < 0 || import_survey(im, err) < 0)
+    if (project_load(&found, im->name, &im->project, err) < 0 || import_plan(im, err) < 0)
         return err->code;
     if (im->cli->json)
         cli_print_json_one(im->cli, &import_plan_type, &im->plan);

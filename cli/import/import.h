@@ -2,8 +2,8 @@
 /*
  * import - take over a Compose project or a Swarm's stack from this machine's Docker.
  *
- * import_survey() compares Docker, the Compose file and the cluster, and changes nothing.
- * import_switch() carries its plan out. Docker's services are stopped, and nothing of Docker's is
+ * import_plan() compares Docker, the Compose file and the cluster, and changes nothing.
+ * import_cutover() carries its plan out. Docker's services are stopped, and nothing of Docker's is
  * removed. Blocking; one thread.
  */
 #ifndef WHERRY_CLI_IMPORT_IMPORT_H
@@ -62,10 +62,10 @@ void import_remark(struct import *import, bool loss, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Fill in the plan from the other fields. Fails for what makes the import impossible. */
-int import_survey(struct import *import, struct err *err);
+int import_plan(struct import *import, struct err *err);
 
 /* Copy all that can be copied while Docker serves, stop it, copy the volumes, and run the command
  * @deploy. After a failure or an interruption the stack is removed and Docker serves again. */
-int import_switch(struct import *import, const char *const *deploy, struct err *err);
+int import_cutover(struct import *import, const char *const *deploy, struct err *err);
 
 #endif

@@ -3,10 +3,10 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "cli/call/commands.h"
+#include "cli/common/commands.h"
 #include "cli/machine/apply.h"
 #include "cli/machine/bundle.h"
-#include "cli/machine/flags.h"
+#include "cli/machine/node_flags.h"
 #include "cli/machine/remove.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/units.h"
@@ -38,7 +38,7 @@ static int add_word(struct fleet *fleet, const char *word, const struct machine_
     return 0;
 }
 
-static void sum_up(const struct access *a, int64_t took_ms)
+static void sum_up(const struct cluster_access *a, int64_t took_ms)
 {
     char took[UNITS_TEXT];
     size_t n = a->members.nodes_n;
@@ -53,7 +53,7 @@ static void sum_up(const struct access *a, int64_t took_ms)
                  "'upgrade' work, through ssh, until it is open");
 }
 
-static int add_hosts(struct access *a, const struct add_options *o, int n, char **words,
+static int add_hosts(struct cluster_access *a, const struct add_options *o, int n, char **words,
                      struct err *err)
 {
     cleanup_of(machine_spec) struct machine_spec spec = {
@@ -62,7 +62,7 @@ static int add_hosts(struct access *a, const struct add_options *o, int n, char 
     int64_t begun_ms = clock_boot_ms();
     int rv = fleet_init(&fleet, a->cli, &o->enroll.fleet, err);
     for (size_t i = 0; i < o->labels.n && rv == 0; i++)
-        rv = flags_add_pair(o->labels.items[i], &spec.labels, &spec.labels_n, err);
+        rv = node_flags_add_pair(o->labels.items[i], &spec.labels, &spec.labels_n, err);
     for (int i = 0; i < n && rv == 0; i++)
         rv = add_word(&fleet, words[i], &spec, err);
     if (rv < 0)
@@ -83,9 +83,9 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
 {
     cleanup_free char *path = str_printf("%s/cluster.yaml", root);
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct access a = {0};
+    cleanup_access struct cluster_access a = {0};
     if (bundle_unpack(o->bundle, o->since, root, err) < 0 ||
-        (file_exists(path) && definition_load(path, &d, err) < 0) ||
+        (file_exists(path) && cluster_file_load(path, &d, err) < 0) ||
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;
     if (n == 0 && d.machines_n == 0 && !a.cluster)
@@ -107,7 +107,7 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
 static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     struct add_options o = *(const struct add_options *)options;
-    cleanup_access struct access a = {0};
+    cleanup_access struct cluster_access a = {0};
     cleanup_scratch struct scratch scratch = {0};
     if (o.bundle && (o.enroll.programs.from || cli->json))
         return err_set(err, ERR_INVALID, "--bundle does not go with --from or --json");

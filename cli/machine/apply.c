@@ -2,9 +2,9 @@
 #include "cli/machine/apply.h"
 
 #include "base/base.h"
-#include "cli/machine/flags.h"
-#include "cli/machine/health.h"
+#include "cli/machine/node_flags.h"
 #include "cli/machine/remove.h"
+#include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/table.h"
 
@@ -36,14 +36,14 @@ static int restart(struct machine *m, const char *options, struct err *err)
 {
     const struct service_list_reply none = {0};
     machine_say(m, "restarting its daemon");
-    if (health_ask_key(m, err) < 0 || enroll_runtime(m, err) < 0)
+    if (restart_safety_ask_key(m, err) < 0 || enroll_runtime(m, err) < 0)
         return err->code;
     if (ssh_step(m, LIST("configure", m->fleet->seconds, options), err) < 0) {
-        health_await(m, &none, 0, &(struct err){0}); /* it went back, and may be locked */
+        restart_safety_await(m, &none, 0, &(struct err){0}); /* it went back, and may be locked */
         return err->code;
     }
     /* Not for services: a new label may be meant to move them. */
-    if (health_await(m, &none, 0, err) < 0)
+    if (restart_safety_await(m, &none, 0, err) < 0)
         return err->code;
     machine_say(m, "updated");
     return 0;
@@ -59,7 +59,7 @@ static int set_options(struct machine *m, struct applying *p, struct err *err)
         return err_set(err, ERR_CONFLICT,
                        "a member keeps its role: run 'wherry machine rm %s', and apply again",
                        m->name);
-    if (flags_change(m->facts.options, &spec, false, &options, &changes, err) < 0)
+    if (node_flags_change(m->facts.options, &spec, false, &options, &changes, err) < 0)
         return err->code;
     if (changes.len == 0 || !apply_step(p, "update", "machine", m->name, changes.data))
         return 0;
@@ -68,7 +68,7 @@ static int set_options(struct machine *m, struct applying *p, struct err *err)
 
 static int set_availability(struct machine *m, struct applying *p, struct err *err)
 {
-    const struct node_info *member = access_member(p->access, m->name);
+    const struct node_info *member = cluster_access_member(p->access, m->name);
     char active[] = "active", *wanted = m->spec->availability ? m->spec->availability : active;
     cleanup_free char *detail = str_printf("availability %s", wanted);
     struct node_set_request request = {
@@ -96,7 +96,7 @@ static int compare(struct machine *m, void *arg, struct err *err)
     else if (!p->acting)
         machine_say(m, "member %s", m->name);
     if (member && !p->options->enroll.dry_run &&
-        access_note_host(p->access, m->name, m->host, err) < 0)
+        cluster_access_note_host(p->access, m->name, m->host, err) < 0)
         return err->code;
     return member && set_options(m, p, err) < 0 ? err->code : set_availability(m, p, err);
 }
@@ -164,7 +164,7 @@ static void print_plan(struct cli *cli, const struct plan_reply *plan, bool comp
 }
 
 /* Settings must not land on a cluster that only happens to be the current one. */
-static int check_cluster(const struct fleet *fleet, const struct access *a, struct err *err)
+static int check_cluster(const struct fleet *fleet, const struct cluster_access *a, struct err *err)
 {
     size_t failed = 0;
     for (size_t i = 0; i < fleet->n; i++) {
@@ -199,8 +199,8 @@ static int list_changes(struct fleet *fleet, struct applying *p, struct err *err
     return 0;
 }
 
-int apply_definition(struct access *a, const struct definition *d, const struct apply_options *o,
-                     struct err *err)
+int apply_definition(struct cluster_access *a, const struct definition *d,
+                     const struct apply_options *o, struct err *err)
 {
     cleanup_fleet struct fleet fleet = {0};
     struct applying p = {.access = a, .definition = d, .options = o};
@@ -224,12 +224,12 @@ int apply_definition(struct access *a, const struct definition *d, const struct 
     return fleet_failure(&fleet) ? 0 : prune_machines(&p, err);
 }
 
-int apply_open(struct access *a, struct cli *cli, const struct definition *d,
+int apply_open(struct cluster_access *a, struct cli *cli, const struct definition *d,
                const struct enroll_options *o, struct err *err)
 {
     if (!cli->context)
         cli->context = d->name;
-    int rv = access_open(a, cli, &o->fleet, false, err);
+    int rv = cluster_access_open(a, cli, &o->fleet, false, err);
     a->visiting = o->dry_run;
     return rv;
 }
@@ -239,8 +239,8 @@ static int run_apply(struct cli *cli, const void *options, int words_n, char **w
 {
     const struct apply_options *o = options;
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct access a = {0};
-    if (definition_load(words_n ? words[0] : "cluster.yaml", &d, err) < 0 ||
+    cleanup_access struct cluster_access a = {0};
+    if (cluster_file_load(words_n ? words[0] : "cluster.yaml", &d, err) < 0 ||
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;
     return apply_definition(&a, &d, o, err);

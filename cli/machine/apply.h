@@ -8,7 +8,7 @@
 #ifndef WHERRY_CLI_MACHINE_APPLY_H
 #define WHERRY_CLI_MACHINE_APPLY_H
 
-#include "cli/machine/definition.h"
+#include "cli/machine/cluster_file.h"
 #include "cli/machine/enroll.h"
 
 struct apply_options {
@@ -17,7 +17,7 @@ struct apply_options {
 };
 
 struct applying {
-    struct access *access;
+    struct cluster_access *access;
     const struct definition *definition;
     const struct apply_options *options;
     bool acting;
@@ -35,13 +35,13 @@ bool apply_surplus(struct applying *p, const char *kind, const char *name);
 int apply_settings(struct applying *p, struct err *err);
 
 /* Open the cluster that @d means: that of --context, else that of its name, else the usual one. */
-int apply_open(struct access *a, struct cli *cli, const struct definition *d,
+int apply_open(struct cluster_access *a, struct cli *cli, const struct definition *d,
                const struct enroll_options *o, struct err *err);
 
 /* Print what differs and, unless it is a dry run, change it. Failures of machines are printed, and
  * set the exit status. */
-int apply_definition(struct access *a, const struct definition *d, const struct apply_options *o,
-                     struct err *err);
+int apply_definition(struct cluster_access *a, const struct definition *d,
+                     const struct apply_options *o, struct err *err);
 
 extern const struct command machine_apply, machine_export;
 

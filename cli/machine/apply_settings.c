@@ -41,7 +41,7 @@ static char *variable(const char *name)
 }
 
 /* Has @object another secret than this user applied last? */
-static bool is_new_secret(const struct access *a, const char *object, const char *secret,
+static bool is_new_secret(const struct cluster_access *a, const char *object, const char *secret,
                           size_t len, char ret_hash[DIGEST_HEX + 1])
 {
     cleanup_free char *salt = str_printf("%s %s", str_or_empty(a->cluster), object);
@@ -122,7 +122,7 @@ static int set_registry(struct applying *p, const struct registry_spec *s,
         return 0;
     if (change(p, "registry.set", &r, err) < 0)
         return err_wrap(err, "%.100s", object);
-    return password ? access_note_applied(p->access, object, hash, err) : 0;
+    return password ? cluster_access_note_applied(p->access, object, hash, err) : 0;
 }
 
 static int set_registries(struct applying *p, struct err *err)
@@ -200,7 +200,7 @@ static int set_notifier(struct applying *p, const struct notifier_spec *s,
         return 0;
     if (change(p, "notify.add", &r, err) < 0)
         return err_wrap(err, "%s", object);
-    return access_note_applied(p->access, object, hash, err);
+    return cluster_access_note_applied(p->access, object, hash, err);
 }
 
 static int set_notifiers(struct applying *p, struct err *err)

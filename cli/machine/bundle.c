@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/fileset.h"
-#include "cli/call/cli.h"
-#include "cli/call/image_transfer.h"
+#include "cli/common/cli.h"
+#include "cli/common/image_transfer.h"
 #include "cli/container/untar.h"
-#include "cli/machine/bundle_difference.h"
+#include "cli/machine/bundle_delta.h"
 #include "cli/machine/script.h"
 #include "cli/service/project.h"
 
@@ -23,7 +23,7 @@ int bundle_unpack(const char *path, const char *since, const char *root, struct 
     if (fd < 0)
         return err_errno(err, errno, "open %.150s", path);
     if (file_mkdirs(root, 0700, err) < 0 ||
-        (bundle_is_difference(fd) && bundle_difference_apply(path, since, root, &made, err) < 0))
+        (bundle_is_delta(fd) && bundle_delta_apply(path, since, root, &made, err) < 0))
         return err->code;
     if (untar(made < 0 ? fd : made, root, ".", false, err) < 0)
         return err_wrap(err,

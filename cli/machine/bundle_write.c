@@ -7,13 +7,13 @@
 #include "base/fileset.h"
 #include "base/tar_write.h"
 #include "cli/builds/project_build.h"
-#include "cli/call/commands.h"
-#include "cli/call/image_transfer.h"
-#include "cli/machine/bundle_difference.h"
-#include "cli/machine/definition.h"
-#include "cli/machine/programs.h"
+#include "cli/common/commands.h"
+#include "cli/common/image_transfer.h"
+#include "cli/machine/binaries.h"
+#include "cli/machine/bundle_delta.h"
+#include "cli/machine/cluster_file.h"
 #include "cli/machine/script.h"
-#include "cli/service/beside_parts.h"
+#include "cli/mounts/local_mounts_internal.h"
 #include "cli/service/project.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
@@ -150,7 +150,7 @@ static int add_images(struct cli *cli, const struct bundle_options *o, struct co
 static void make_relative(struct mount_spec *mount, const char *folder)
 {
     const char *part =
-        beside_may_claim(mount) && folder[1] ? fileset_below(mount->source, folder) : NULL;
+        local_mounts_may_claim(mount) && folder[1] ? fileset_below(mount->source, folder) : NULL;
     if (!part)
         return;
     char *name = *part ? str_printf("./%s", part) : str_copy(".");
@@ -226,7 +226,7 @@ static int write_difference(const char *root, const char *since, int fd, struct 
     cleanup_close int whole = -1;
     if (bundle_nameless_file(root, &whole, err) < 0 || write_whole(root, whole, err) < 0)
         return err->code;
-    return bundle_difference_write(whole, since, fd, err);
+    return bundle_delta_write(whole, since, fd, err);
 }
 
 static int pack(const char *root, const char *output, const struct bundle_options *o,
@@ -256,7 +256,7 @@ static int check_base(const char *since, const char *output, struct err *err)
         return err_set(err, ERR_INVALID,
                        "%.100s is needed to unpack the new bundle: give that another name with -o",
                        since);
-    if (bundle_is_difference(fd))
+    if (bundle_is_delta(fd))
         return err_set(err, ERR_INVALID,
                        "%.100s has only changes itself: give --since the last whole bundle", since);
     if (!S_ISREG(base.st_mode) || script_local(LIST("format", since), &format, err) < 0 ||
@@ -274,7 +274,7 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
     cleanup_of(definition) struct definition d = {0};
     cleanup_scratch struct scratch scratch = {0};
     struct project_options files = o->project;
-    struct programs programs = {0};
+    struct binaries programs = {0};
     struct stat st = {0};
     char size[UNITS_TEXT];
     if (words_n > 0 && files.files.n > 0)
@@ -290,11 +290,11 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     if (!o->force && file_exists(output))
         return err_set(err, ERR_EXISTS, "%.150s exists: --force replaces it", output);
-    if (o->definition && (definition_load(o->definition, &d, err) < 0 ||
+    if (o->definition && (cluster_file_load(o->definition, &d, err) < 0 ||
                           copy_in(o->definition, root, "cluster.yaml", err) < 0))
         return err->code;
     if (add_images(cli, o, &project, root, err) < 0 || add_stack(&project, root, err) < 0 ||
-        programs_gather(&o->programs, root, &programs, err) < 0 ||
+        binaries_gather(&o->programs, root, &programs, err) < 0 ||
         (!o->no_packages && add_packages(&project, &d, root, err) < 0) ||
         pack(root, output, o, err) < 0)
         return err->code;

@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/netip.h"
-#include "cli/machine/flags.h"
-#include "cli/machine/health.h"
+#include "cli/machine/node_flags.h"
+#include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 
 #include <arpa/inet.h>
@@ -16,9 +16,9 @@ enum {
 };
 
 struct enrolment {
-    struct access *access;
+    struct cluster_access *access;
     const struct enroll_options *options;
-    struct programs programs;
+    struct binaries programs;
 };
 
 static bool is_member(const struct machine *m)
@@ -46,17 +46,17 @@ static int take_name(struct machine *m, void *arg, struct err *err)
 
 static int adopt(struct machine *m, void *arg, struct err *err)
 {
-    struct access *a = arg;
+    struct cluster_access *a = arg;
     if (a->cluster || !is_member(m) || is_witness(m) || !*m->facts.version ||
         !str_equal(m->name, m->facts.name))
         return 0;
-    return access_log_in(a, m, err);
+    return cluster_access_log_in(a, m, err);
 }
 
 static int admit(struct machine *m, void *arg, struct err *err)
 {
-    const struct access *a = arg;
-    bool listed = access_member(a, m->name);
+    const struct cluster_access *a = arg;
+    bool listed = cluster_access_member(a, m->name);
     if (is_member(m) && a->cluster && !str_equal(m->facts.cluster, a->cluster))
         return err_set(err, ERR_EXISTS,
                        "it belongs to another cluster, %.8s: take it out of that first, or log in "
@@ -88,7 +88,7 @@ static int admit(struct machine *m, void *arg, struct err *err)
     return 0;
 }
 
-void enroll_admit(struct fleet *fleet, struct access *a)
+void enroll_admit(struct fleet *fleet, struct cluster_access *a)
 {
     const machine_work_cb steps[] = {take_name, adopt, admit};
     for (size_t k = 0; k < ARRAY_SIZE(steps); k++)
@@ -112,7 +112,7 @@ static int choose_options(struct machine *m, const char *checks, struct err *err
                            "it has no default route: name it by its IPv4 address");
     }
     /* A definition, which has the host, says everything. A command line only adds. */
-    return flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
+    return node_flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
 }
 
 /* We bring the runtime, and choose address and name. */
@@ -173,7 +173,7 @@ static int prepare(struct machine *m, void *arg, struct err *err)
     const struct enrolment *e = arg;
     const struct enroll_options *o = e->options;
     if (!is_member(m)) {
-        int rv = programs_stage(&e->programs, m, err);
+        int rv = binaries_stage(&e->programs, m, err);
         if (rv == ERR_NOTFOUND && *m->facts.kind) {
             buf_printf(&m->notes, "it keeps the %s of Wherry that it has\n", m->facts.kind);
             rv = ssh_step(m, LIST("clean"), err);
@@ -211,7 +211,7 @@ static int found(struct machine *m, void *arg, struct err *err)
     if (ssh_step(m, LIST("call", "init", pool ? "--pool" : NULL, pool), err) < 0 ||
         ssh_probe(m, err) < 0)
         return err->code;
-    return access_log_in(e->access, m, err);
+    return cluster_access_log_in(e->access, m, err);
 }
 
 /* Each machine gets a token of its own, which is taken back once it is used. */
@@ -232,19 +232,21 @@ static int join(struct machine *m, struct cli *cli, struct err *err)
 
 static int finish(struct machine *m, void *arg, struct err *err)
 {
-    struct access *a = ((const struct enrolment *)arg)->access;
+    struct cluster_access *a = ((const struct enrolment *)arg)->access;
     if (!a->cluster)
         return err_set(err, ERR_INVALID,
                        "a witness cannot found a cluster: add another machine first");
     if ((!is_member(m) && join(m, a->cli, err) < 0) ||
-        access_note_host(a, m->name, m->host, err) < 0 || health_await_member(m, err) < 0)
+        cluster_access_note_host(a, m->name, m->host, err) < 0 ||
+        restart_safety_await_member(m, err) < 0)
         return err->code;
     machine_say(m, "%smember %s, Wherry %s", m->options ? "" : "already ", m->name,
                 m->facts.version);
     return 0;
 }
 
-int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o, struct err *err)
+int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
+           struct err *err)
 {
     struct enrolment e = {.access = a, .options = o};
     bool needs_programs = false;
@@ -255,11 +257,11 @@ int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o
         needs_programs |= !m->err.code && !m->aside && !is_member(m);
     }
     if (needs_programs &&
-        (o->bundle_root ? programs_open(o->bundle_root, &e.programs, err)
-                        : programs_gather(&o->programs, fleet->scratch.path, &e.programs, err)) < 0)
+        (o->bundle_root ? binaries_open(o->bundle_root, &e.programs, err)
+                        : binaries_gather(&o->programs, fleet->scratch.path, &e.programs, err)) < 0)
         return err->code;
     fleet_each(fleet, prepare, &e);
-    programs_clean(fleet);
+    binaries_clean(fleet);
     if (o->dry_run)
         return 0;
     for (size_t i = 0; i < fleet->n; i++)
@@ -268,5 +270,5 @@ int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o
             return 0;
     for (size_t i = 0; i < fleet->n; i++)
         machine_do(fleet->machines[i], finish, &e);
-    return a->cluster ? access_refresh(a, err) : 0;
+    return a->cluster ? cluster_access_refresh(a, err) : 0;
 }

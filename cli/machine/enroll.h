@@ -7,8 +7,8 @@
 #ifndef WHERRY_CLI_MACHINE_ENROLL_H
 #define WHERRY_CLI_MACHINE_ENROLL_H
 
-#include "cli/machine/access.h"
-#include "cli/machine/programs.h"
+#include "cli/machine/binaries.h"
+#include "cli/machine/cluster_access.h"
 
 struct enroll_options {
     struct fleet_options fleet;
@@ -29,11 +29,12 @@ struct enroll_options {
 
 /* Give the machines their names, and fail those that cannot be members: of another cluster, or with
  * a name that is taken. If @a has no cluster and one of them is a member, log in through it. */
-void enroll_admit(struct fleet *fleet, struct access *a);
+void enroll_admit(struct fleet *fleet, struct cluster_access *a);
 
 /* Make members of the admitted machines, each of which has a spec. The first founds the cluster if
  * there is none. What fails on a machine is kept with it; the result is about the programs. */
-int enroll(struct fleet *fleet, struct access *a, const struct enroll_options *o, struct err *err);
+int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
+           struct err *err);
 
 /* Install the OCI runtime that m->spec names, if distributions have it. */
 int enroll_runtime(struct machine *m, struct err *err);

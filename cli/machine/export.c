@@ -3,7 +3,7 @@
 #include "cli/machine/apply.h"
 
 #include "base/base.h"
-#include "cli/machine/flags.h"
+#include "cli/machine/node_flags.h"
 #include "cli/machine/ssh.h"
 
 #include <ctype.h>
@@ -36,7 +36,7 @@ static void export_machine(struct machine *m, const struct node_info *member,
             pairs_set(&s->resources, &s->resources_n, member->resources[i].name, count);
         }
     } else {
-        flags_read(m->facts.options, s);
+        node_flags_read(m->facts.options, s);
     }
     free(s->name);
     s->name = str_copy(m->name);
@@ -112,23 +112,23 @@ static int run_export(struct cli *cli, const void *options, int words_n, char **
 {
     const struct export_options *o = options;
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct access a = {0};
+    cleanup_access struct cluster_access a = {0};
     cleanup_fleet struct fleet fleet = {0};
     cleanup_buf struct buf out = BUF_INIT;
     (void)words_n, (void)words;
-    if (access_open(&a, cli, &o->fleet, true, err) < 0 ||
+    if (cluster_access_open(&a, cli, &o->fleet, true, err) < 0 ||
         fleet_init(&fleet, cli, &o->fleet, err) < 0 || export_settings(cli, &d.settings, err) < 0 ||
         export_registries(cli, &d, err) < 0 || export_notifiers(cli, &d, err) < 0)
         return err->code;
     fleet.silent = true;
-    access_add_members(&a, &fleet);
+    cluster_access_add_members(&a, &fleet);
     ssh_connect(&fleet);
-    fleet_each(&fleet, access_check_member, &a);
+    fleet_each(&fleet, cluster_access_check_member, &a);
     d.name = str_copy(a.context);
     d.machines = mem_alloc(fleet.n + 1, sizeof(*d.machines));
     for (size_t i = 0; i < fleet.n; i++)
         export_machine(fleet.machines[i], &a.members.nodes[i], &d.machines[d.machines_n++]);
-    definition_write(&d, &out);
+    cluster_file_write(&d, &out);
     fputs(out.data, stdout);
     fleet_report(&fleet);
     return 0;

@@ -16,7 +16,7 @@
 #define WHERRY_CLI_MACHINE_FLEET_H
 
 #include "base/err.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/machine/subprocess.h"
 #include "cli/text/progress.h"
 

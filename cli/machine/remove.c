@@ -8,17 +8,17 @@
 #include "cli/text/table.h"
 
 struct removal {
-    struct access *access;
+    struct cluster_access *access;
     const struct remove_options *options;
     size_t members; /* among the machines */
     bool all;       /* the cluster ends */
 };
 
-static void add_named(struct fleet *fleet, const struct access *a, const char *word)
+static void add_named(struct fleet *fleet, const struct cluster_access *a, const char *word)
 {
     for (size_t i = 0; i < a->members.nodes_n; i++) {
         const struct node_info *member = &a->members.nodes[i];
-        cleanup_free char *host = access_host(a, member);
+        cleanup_free char *host = cluster_access_host(a, member);
         if (str_equal(member->name, word) || str_equal(host, word)) {
             fleet_add(fleet, host, member->name);
             return;
@@ -33,9 +33,9 @@ static void add_named(struct fleet *fleet, const struct access *a, const char *w
 static int identify(struct machine *m, void *arg, struct err *err)
 {
     const struct removal *r = arg;
-    struct access *a = r->access;
+    struct cluster_access *a = r->access;
     if (m->name)
-        return access_check_member(m, a, err);
+        return cluster_access_check_member(m, a, err);
     if (!*m->facts.cluster || (!a->cluster && r->options->force))
         return 0;
     if (!str_equal(m->facts.cluster, a->cluster))
@@ -43,7 +43,7 @@ static int identify(struct machine *m, void *arg, struct err *err)
                        "it belongs to another cluster, %.8s: 'wherry --context NEW-NAME machine "
                        "add %.80s' logs in to that",
                        m->facts.cluster, m->host);
-    if (access_member(a, m->facts.name))
+    if (cluster_access_member(a, m->facts.name))
         m->name = str_copy(m->facts.name);
     return 0;
 }
@@ -169,7 +169,7 @@ static int wipe(struct machine *m, void *arg, struct err *err)
 
 static int forget(struct machine *m, void *arg, struct err *err)
 {
-    return m->name ? access_note_host(arg, m->name, NULL, err) : 0;
+    return m->name ? cluster_access_note_host(arg, m->name, NULL, err) : 0;
 }
 
 static int carry_out(struct fleet *fleet, struct removal *r, struct err *err)
@@ -184,11 +184,11 @@ static int carry_out(struct fleet *fleet, struct removal *r, struct err *err)
     fleet_each(fleet, wipe, r);
     for (size_t i = 0; i < fleet->n; i++)
         machine_do(fleet->machines[i], forget, r->access);
-    return r->all && !fleet_failure(fleet) ? access_forget(r->access, err) : 0;
+    return r->all && !fleet_failure(fleet) ? cluster_access_forget(r->access, err) : 0;
 }
 
-int remove_machines(struct access *a, const struct remove_options *o, char *const *names, size_t n,
-                    struct err *err)
+int remove_machines(struct cluster_access *a, const struct remove_options *o, char *const *names,
+                    size_t n, struct err *err)
 {
     cleanup_fleet struct fleet fleet = {0};
     struct removal r = {.access = a, .options = o};
@@ -214,8 +214,8 @@ int remove_machines(struct access *a, const struct remove_options *o, char *cons
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct remove_options *o = options;
-    cleanup_access struct access a = {0};
-    if (access_open(&a, cli, &o->fleet, false, err) < 0 &&
+    cleanup_access struct cluster_access a = {0};
+    if (cluster_access_open(&a, cli, &o->fleet, false, err) < 0 &&
         !(o->force && a.cluster && cli_may_retry(err->code)))
         return err->code;
     return remove_machines(&a, o, words, (size_t)words_n, err);

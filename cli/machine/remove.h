@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLI_MACHINE_REMOVE_H
 #define WHERRY_CLI_MACHINE_REMOVE_H
 
-#include "cli/machine/access.h"
+#include "cli/machine/cluster_access.h"
 
 struct remove_options {
     struct fleet_options fleet;
@@ -14,8 +14,8 @@ struct remove_options {
 
 /* Remove the @n machines, each a member's name or a host, after asking. Nothing is removed unless
  * all can be. Failures of machines are printed, and set the exit status. */
-int remove_machines(struct access *a, const struct remove_options *o, char *const *names, size_t n,
-                    struct err *err);
+int remove_machines(struct cluster_access *a, const struct remove_options *o, char *const *names,
+                    size_t n, struct err *err);
 
 extern const struct command machine_rm;
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 /* The text of a file as a C string. deploy/package.mk has the dependencies. */
 #define EMBED(name, path)                                                                          \

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* upgrade: new programs on all members, one after the other, and back at the first fault. */
 #include "base/base.h"
-#include "cli/call/commands.h"
+#include "cli/common/commands.h"
+#include "cli/machine/binaries.h"
 #include "cli/machine/bundle.h"
-#include "cli/machine/health.h"
-#include "cli/machine/programs.h"
+#include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 
 enum {
@@ -23,7 +23,7 @@ struct upgrade_options {
 
 struct upgrade {
     const struct upgrade_options *options;
-    struct programs programs;
+    struct binaries programs;
     struct service_list_reply before;
     struct machine *switched[FLEET_MAX];
     size_t switched_n;
@@ -36,7 +36,7 @@ static int stage(struct machine *m, void *arg, struct err *err)
         return err_set(
             err, ERR_UNSUPPORTED,
             "its daemon is stopped, or was neither started by systemd nor by 'wherry machine add'");
-    if (programs_stage(&u->programs, m, err) < 0)
+    if (binaries_stage(&u->programs, m, err) < 0)
         return err->code;
     if (strverscmp(m->staged->version, m->facts.version) < 0 && !u->options->downgrade)
         return err_set(err, ERR_INVALID,
@@ -59,14 +59,14 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
     if (!strstr(m->facts.options, "--witness") &&
         ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
         return err_wrap(err, "back the state up");
-    if (health_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
-        (!o->no_drain && health_vacate(m, &u->before, err) < 0))
+    if (restart_safety_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
+        (!o->no_drain && restart_safety_vacate(m, &u->before, err) < 0))
         return err->code;
     machine_say(m, "restarting with %s", m->staged->version);
     if (ssh_step(m, LIST("switch", m->fleet->seconds), err) < 0)
         return err->code;
     u->switched[u->switched_n++] = m;
-    if (health_await(m, &u->before, o->steady_ms ? o->steady_ms : STEADY_MS, err) < 0)
+    if (restart_safety_await(m, &u->before, o->steady_ms ? o->steady_ms : STEADY_MS, err) < 0)
         return err->code;
     machine_say(m, "upgraded to %s", m->facts.version);
     return 0;
@@ -91,7 +91,7 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
                        "the cluster uses the new release already, and cannot go back; members have "
                        "the state from before in " BACKUP);
     if (u->switched_n == 0 || u->switched[u->switched_n - 1] != faulty) {
-        int rv = health_await(faulty, &none, 0, err);
+        int rv = restart_safety_await(faulty, &none, 0, err);
         machine_say(faulty, "failed");
         if (rv < 0)
             return err_wrap(
@@ -102,7 +102,7 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
         struct machine *m = u->switched[--u->switched_n];
         machine_say(m, "going back");
         if (ssh_step(m, LIST("back", m->fleet->seconds), err) < 0 ||
-            health_await(m, &none, 0, err) < 0)
+            restart_safety_await(m, &none, 0, err) < 0)
             return err_wrap(err, "the upgrade stopped, and %s could not go back", m->name);
         machine_say(m, "back on %s", m->facts.version);
     }
@@ -111,22 +111,24 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
 }
 
 /* The leader goes last, so that it changes only once. */
-static int roll(struct fleet *fleet, const struct access *a, struct upgrade *u, struct err *err)
+static int roll(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
+                struct err *err)
 {
     int64_t level = 0;
-    if (read_level(a->cli, &level, err) < 0 || health_note(a->cli, &u->before, err) < 0)
+    if (read_level(a->cli, &level, err) < 0 || restart_safety_note(a->cli, &u->before, err) < 0)
         return err->code;
     for (int leaders = 0; leaders <= 1; leaders++)
         for (size_t i = 0; i < fleet->n; i++) {
             struct machine *m = fleet->machines[i];
-            const struct node_info *member = access_member(a, m->name);
+            const struct node_info *member = cluster_access_member(a, m->name);
             if (member && member->leader == leaders && machine_do(m, upgrade_one, u) < 0)
                 return go_back(u, m, level, err);
         }
     return 0;
 }
 
-static int choose(struct fleet *fleet, const struct access *a, int n, char **names, struct err *err)
+static int choose(struct fleet *fleet, const struct cluster_access *a, int n, char **names,
+                  struct err *err)
 {
     for (size_t i = 0; i < a->members.nodes_n; i++)
         if (!str_equal(a->members.nodes[i].status, "up"))
@@ -135,12 +137,12 @@ static int choose(struct fleet *fleet, const struct access *a, int n, char **nam
                            "bring it back or remove it first",
                            a->members.nodes[i].name);
     for (int i = 0; i < n; i++)
-        if (!access_member(a, names[i]))
+        if (!cluster_access_member(a, names[i]))
             return err_set(err, ERR_NOTFOUND,
                            "there is no member '%.80s'; programs are named with --from", names[i]);
     for (size_t i = 0; i < a->members.nodes_n && fleet->n < FLEET_MAX; i++) {
         const struct node_info *member = &a->members.nodes[i];
-        cleanup_free char *host = access_host(a, member);
+        cleanup_free char *host = cluster_access_host(a, member);
         bool named = n == 0;
         for (int k = 0; k < n; k++)
             named |= str_equal(names[k], member->name);
@@ -150,34 +152,34 @@ static int choose(struct fleet *fleet, const struct access *a, int n, char **nam
     return 0;
 }
 
-static int find_programs(const struct upgrade_options *o, const char *root, struct programs *ret,
+static int find_programs(const struct upgrade_options *o, const char *root, struct binaries *ret,
                          struct err *err)
 {
     if (o->since && !o->bundle)
         return err_set(err, ERR_INVALID, "--since goes with --bundle");
     if (!o->bundle)
-        return programs_gather(&o->programs, root, ret, err);
+        return binaries_gather(&o->programs, root, ret, err);
     if (o->programs.from)
         return err_set(err, ERR_INVALID, "a bundle has its own programs: leave --from out");
     return bundle_unpack(o->bundle, o->since, root, err) < 0 ? err->code
-                                                             : programs_open(root, ret, err);
+                                                             : binaries_open(root, ret, err);
 }
 
 static int run_upgrade(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)
 {
     const struct upgrade_options *o = options;
-    cleanup_access struct access a = {0};
+    cleanup_access struct cluster_access a = {0};
     cleanup_fleet struct fleet fleet = {0};
     struct upgrade u = {.options = o};
-    if (access_open(&a, cli, &o->fleet, true, err) < 0 ||
+    if (cluster_access_open(&a, cli, &o->fleet, true, err) < 0 ||
         fleet_init(&fleet, cli, &o->fleet, err) < 0)
         return err->code;
     cleanup_free char *root = str_printf("%s/new", fleet.scratch.path);
     if (choose(&fleet, &a, words_n, words, err) < 0 || find_programs(o, root, &u.programs, err) < 0)
         return err->code;
     ssh_connect(&fleet);
-    fleet_each(&fleet, access_check_member, &a);
+    fleet_each(&fleet, cluster_access_check_member, &a);
     if (!fleet_failure(&fleet))
         fleet_each(&fleet, stage, &u);
     const struct machine *failure = fleet_failure(&fleet);
@@ -185,7 +187,7 @@ static int run_upgrade(struct cli *cli, const void *options, int words_n, char *
              : o->dry_run ? 0
                           : roll(&fleet, &a, &u, err);
     service_list_reply_cleanup(&u.before);
-    programs_clean(&fleet);
+    binaries_clean(&fleet);
     fleet_report(&fleet);
     fleet_print_json(&fleet);
     return rv;

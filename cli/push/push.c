@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* push: an image of this machine into the cluster, without the layers that a member has. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/push/saved.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/push/local_image.h"
 #include "cli/push/send.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -17,7 +17,7 @@ struct push_options {
 
 struct push {
     struct cli *cli;
-    struct saved saved;
+    struct local_image saved;
     struct push_offer found; /* the cluster's answer, and what was sent since */
     struct push_layer config;
     struct push_manifest_reply stored;
@@ -41,7 +41,7 @@ static int send_layer(struct push *p, size_t i, struct err *err)
     struct push_layer *layer = &p->found.layers[i];
     const char *compression;
     tell(p, what);
-    if (saved_compress(&p->saved.fds[i + 1], &compression, err) < 0)
+    if (local_image_compress(&p->saved.fds[i + 1], &compression, err) < 0)
         return err->code;
     free(layer->compression);
     layer->compression = str_copy(compression);
@@ -103,7 +103,7 @@ static int push(struct push *p, const char *image, const char *archive, struct e
     if (cli_call(p->cli, "push.offer", &p->saved.offer, &nothing, err) < 0)
         return err->code;
     tell(p, "reading the image");
-    if (saved_open(&p->saved, image, archive, err) < 0 ||
+    if (local_image_open(&p->saved, image, archive, err) < 0 ||
         cli_call(p->cli, "push.offer", &p->saved.offer, &p->found, err) < 0)
         return err->code;
     if (p->found.layers_n != p->saved.offer.layers_n)
@@ -125,7 +125,7 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
     if (strchr(p.result.name, '@') || str_starts(p.result.name, "sha256:"))
         return err_set(err, ERR_INVALID, "give the image a name and a tag: --name shop:2");
     int rv = push(&p, words[0], o->file, err);
-    saved_release(&p.saved);
+    local_image_release(&p.saved);
     push_offer_cleanup(&p.found);
     push_layer_cleanup(&p.config);
     push_manifest_reply_cleanup(&p.stored);

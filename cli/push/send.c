@@ -2,12 +2,12 @@
 #include "cli/push/send.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
+#include "base/delta/chunks.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/image_transfer.h"
-#include "cli/push/saved.h"
+#include "cli/common/cli.h"
+#include "cli/common/image_transfer.h"
+#include "cli/push/local_image.h"
 
 #include <unistd.h>
 
@@ -75,7 +75,7 @@ static bool send_difference(struct sending *s, const struct push_layer *blob)
     struct err err;
     for (bool more = blob->size >= CHUNKS_WORTH; more;)
         more = index_window(s);
-    if (s->old.n == 0 || saved_scratch(&rest, &err) < 0 || !compare(s, rest))
+    if (s->old.n == 0 || local_image_scratch(&rest, &err) < 0 || !compare(s, rest))
         return false;
     cleanup_free struct push_run *runs = mem_alloc(s->runs.n, sizeof(*runs));
     for (size_t i = 0; i < s->runs.n; i++)

@@ -3,9 +3,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/labels.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/labels.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 

@@ -2,9 +2,9 @@
 /* image: the images of one member. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/image_transfer.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/image_transfer.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

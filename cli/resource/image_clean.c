@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image save, image prune, image check: take images along, and keep those here well. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/image_transfer.h"
+#include "cli/common/cli.h"
+#include "cli/common/image_transfer.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

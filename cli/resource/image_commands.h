@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLI_RESOURCE_IMAGE_COMMANDS_H
 #define WHERRY_CLI_RESOURCE_IMAGE_COMMANDS_H
 
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 extern const struct command command_image_inspect, command_image_history, command_image_save,
     command_image_prune, command_image_check, command_image_outdated;

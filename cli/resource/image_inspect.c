@@ -2,7 +2,7 @@
 /* image inspect, image history: what an image is made of. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image outdated: which services could run a newer image. */
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* volume: the volumes of a machine. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/labels.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/labels.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_copy.h"

@@ -2,8 +2,8 @@
 /* volume snapshot: what was in volumes at one moment. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/text/table.h"

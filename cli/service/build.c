@@ -2,7 +2,7 @@
 /* build: the images of a Compose file, without a deploy. */
 #include "base/base.h"
 #include "cli/builds/project_build.h"
-#include "cli/call/commands.h"
+#include "cli/common/commands.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 

@@ -2,13 +2,13 @@
 /* deploy and plan: from a Compose file to services that run. */
 #include "base/base.h"
 #include "cli/builds/project_build.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/service/beside.h"
-#include "cli/service/former.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/mounts/local_mounts.h"
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
+#include "cli/service/upgrade_check.h"
 #include "cli/text/table.h"
 
 #include <time.h>
@@ -28,7 +28,7 @@ struct plan_options {
     bool adopt;
     bool pull;
     bool exit_code;
-    struct beside_options beside;
+    struct local_mounts_options beside;
     struct build_options builds;
 };
 
@@ -52,9 +52,9 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     struct build_options builds = o->builds;
     builds.pull = o->pull;
     builds.dry_run = true;
-    if (former_check(cli, &project, err) < 0 ||
+    if (upgrade_check(cli, &project, err) < 0 ||
         project_build(cli, &project, &builds, &images, err) < 0 ||
-        beside_foresee(cli, &project, &o->beside, &mounts, err) < 0) {
+        local_mounts_dry_run(cli, &project, &o->beside, &mounts, err) < 0) {
         compose_project_release(&project);
         return err->code;
     }
@@ -67,7 +67,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     compose_project_release(&project);
     if (rv < 0)
         return rv;
-    beside_add_notes(&plan, &mounts);
+    local_mounts_add_notes(&plan, &mounts);
     project_build_report(&images, &plan);
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);
@@ -122,7 +122,7 @@ struct deploy_options {
     bool pull;
     bool detach;
     bool dry_run;
-    struct beside_options beside;
+    struct local_mounts_options beside;
     struct build_options builds;
     int64_t timeout_ms;
 };
@@ -256,7 +256,7 @@ int project_deploy(struct cli *cli, struct compose_project *project, const char 
                    struct err *err)
 {
     const struct deploy_options o = {.pull = true};
-    if (beside_prepare(cli, project, &o.beside, err) < 0)
+    if (local_mounts_prepare(cli, project, &o.beside, err) < 0)
         return err->code;
     return deploy(cli, &o, project, origin, err);
 }
@@ -282,9 +282,9 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     struct build_options builds = o->builds;
     builds.pull = o->pull;
-    if (former_check(cli, &project, err) < 0 ||
+    if (upgrade_check(cli, &project, err) < 0 ||
         project_build(cli, &project, &builds, NULL, err) < 0 ||
-        beside_prepare(cli, &project, &o->beside, err) < 0) {
+        local_mounts_prepare(cli, &project, &o->beside, err) < 0) {
         compose_project_release(&project);
         return err->code;
     }

@@ -3,11 +3,11 @@
  */
 #include "cli/service/hand.h"
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/halt.h"
 #include "cli/service/rollout.h"
+#include "cli/service/stop_on_full_disk.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
@@ -94,7 +94,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
     struct empty reply;
     int rv = 0;
     if (strcmp(action, "stop") == 0)
-        halt_on_full_disks(cli, words_n, words, false,
+        stop_on_full_disks(cli, words_n, words, false,
                            o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS);
     for (int i = 0; i < words_n && rv == 0; i++)
         rv = add_word(cli, words[i], &names, err);

@@ -2,8 +2,8 @@
 /* history: the revisions of a service. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

@@ -2,8 +2,8 @@
 /* job: services that run to their end, their runs and their schedules. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"

@@ -2,10 +2,10 @@
 /* ls, ps and inspect: what there is. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
-#include "cli/call/filter.h"
-#include "cli/service/tally.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/common/filter.h"
+#include "cli/service/service_state.h"
 #include "cli/text/port_ranges.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
@@ -20,8 +20,8 @@ static void add_service(struct table *table, const struct service_info *s)
     port_ranges(s->ports, s->ports_n, &ports);
     table_add(table, s->name);
     table_add(table, s->mode);
-    table_addf(table, "%" PRId64 "/%" PRId64, tally_well(s), s->replicas);
-    table_add(table, tally_state(s));
+    table_addf(table, "%" PRId64 "/%" PRId64, service_state_is_healthy(s), s->replicas);
+    table_add(table, service_state_text(s));
     table_add(table, s->image);
     table_add(table, ports.data);
     table_add(table, units_ago(s->updated_ms, clock_wall_ms(), updated));

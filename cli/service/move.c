@@ -2,8 +2,8 @@
 /* move: a task goes to another member. */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
 

@@ -2,7 +2,7 @@
 #include "cli/service/plan.h"
 
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/text/table.h"
 
 void plan_print(const struct plan_reply *plan, const char *nothing)

@@ -5,7 +5,7 @@
 #ifndef WHERRY_CLI_SERVICE_PLAN_H
 #define WHERRY_CLI_SERVICE_PLAN_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct cli;
 struct err;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/service/project.h"
 
-#include "cli/call/args.h"
+#include "cli/common/args.h"
 
 #include "base/base.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/text/table.h"
 
 #include <limits.h>

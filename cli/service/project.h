@@ -5,9 +5,9 @@
 #ifndef WHERRY_CLI_SERVICE_PROJECT_H
 #define WHERRY_CLI_SERVICE_PROJECT_H
 
-#include "cli/call/args.h"
+#include "cli/common/args.h"
 #include "cli/compose/compose.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct cli;
 struct err;

@@ -2,7 +2,7 @@
 #include "cli/service/rollout.h"
 
 #include "base/base.h"
-#include "cli/service/tally.h"
+#include "cli/service/service_state.h"
 
 enum {
     EXIT_NOT_RUN = 126, /* as shells have it: the command cannot be run … */
@@ -259,7 +259,7 @@ static void judge_first(struct rollout *r, const struct service_info *s,
 static bool is_done(struct rollout *r, const struct service_info *s, bool good, int64_t now_ms)
 {
     bool sure = health_is_checked(&s->spec.health) || str_equal(s->state, "stopped") ||
-                s->replicas == 0 || str_ends(s->mode, "-job") || tally_is_complete(s);
+                s->replicas == 0 || str_ends(s->mode, "-job") || service_state_is_complete(s);
     int64_t steady_ms = r->ends ? ROLLOUT_STEADY_AGAIN_MS : ROLLOUT_STEADY_MS;
     if (!good) {
         r->good_since_ms = 0;
@@ -308,10 +308,10 @@ static void describe(struct rollout *r, const struct service_info *s, const stru
         buf_printf(&line, "scheduled (%.60s)", s->spec.job.schedule);
     } else {
         bool ends = going && r->ends && !job;
-        int64_t well = ends ? e->steady + s->complete : tally_well(s);
+        int64_t well = ends ? e->steady + s->complete : service_state_is_healthy(s);
         int64_t updated = ends ? e->fresh + s->complete : s->updated;
         buf_printf(&line, "%" PRId64 "/%" PRId64 " %s", well < s->replicas ? well : s->replicas,
-                   s->replicas, job || tally_is_complete(s) ? "complete" : "running");
+                   s->replicas, job || service_state_is_complete(s) ? "complete" : "running");
         if (r->updating && r->verdict != VERDICT_DONE)
             buf_printf(&line, ", %" PRId64 "/%" PRId64 " updated",
                        updated < s->replicas ? updated : s->replicas, s->replicas);

@@ -19,7 +19,7 @@
 #ifndef WHERRY_CLI_SERVICE_ROLLOUT_H
 #define WHERRY_CLI_SERVICE_ROLLOUT_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct cli;
 struct err;

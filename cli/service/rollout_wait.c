@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "base/clock.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 #include "cli/service/rollout.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"

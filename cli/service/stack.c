@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rm and scale: changes without a file. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/service/halt.h"
 #include "cli/service/plan.h"
 #include "cli/service/rollout.h"
+#include "cli/service/stop_on_full_disk.h"
 
 enum {
     TIMEOUT_DEFAULT_MS = 300000,
@@ -68,7 +68,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 {
     const struct wait_options *o = options;
     int rv = 0, asked = 0;
-    halt_on_full_disks(cli, words_n, words, true, timeout_of(o));
+    stop_on_full_disks(cli, words_n, words, true, timeout_of(o));
     for (int i = 0; i < words_n && rv == 0; i++) {
         if (ask_to_remove(cli, words[i], err) == 0)
             words[asked++] = words[i];

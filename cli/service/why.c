@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* why: what of services is not as it should be, and for what cause. */
 #include "base/base.h"
-#include "cli/call/cli.h"
-#include "cli/call/commands.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
 #include "cli/text/table.h"
 
 static void print_items(const struct why_reply *reply)

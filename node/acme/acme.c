@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cluster/cert.h"
+#include "cluster/pki/cert.h"
 #include "node/acme/jws.h"
 #include "node/acme/renewal.h"
 
@@ -79,27 +79,27 @@ static int exchange(struct acme *acme, const char *method, const char *url, cons
     static const char *const headers[] = {"Content-Type: application/jose+json", NULL};
     const char *ca = acme->keys->issuer.acme.ca;
     cleanup_free char *to = str_copy(url);
-    struct outgoing_request request = {.url = to,
-                                       .method = method,
-                                       .headers = body ? headers : NULL,
-                                       .body = body,
-                                       .ca = ca,
-                                       .only_ca = *str_or_empty(ca),
-                                       .cancel = acme->cancel};
-    outgoing_answer_release(&acme->answer);
+    struct http_client_request request = {.url = to,
+                                          .method = method,
+                                          .headers = body ? headers : NULL,
+                                          .body = body,
+                                          .ca = ca,
+                                          .only_ca = *str_or_empty(ca),
+                                          .cancel = acme->cancel};
+    http_client_answer_release(&acme->answer);
     json_decref(steal(&acme->json));
     acme->retry_after_ms = 0;
     if (!str_starts(to, "https://") || strlen(to) > URL_MAX)
         return err_set(err, ERR_DENIED, "the CA's answer lacks an https URL that it must have");
-    if (outgoing_send(&request, &acme->answer, err) < 0) {
+    if (http_client_send(&request, &acme->answer, err) < 0) {
         err->code = ERR_UNAVAILABLE;
         return err_wrap(err, "the CA cannot be reached");
     }
     acme->json = json_loadb(str_or_empty(acme->answer.body.data), acme->answer.body.len, 0, NULL);
     acme->retry_after_ms =
-        renewal_retry_after_ms(outgoing_header(&acme->answer, "retry-after"), clock_wall_ms());
+        renewal_retry_after_ms(http_client_header(&acme->answer, "retry-after"), clock_wall_ms());
     free(acme->nonce);
-    acme->nonce = str_copy(outgoing_header(&acme->answer, "replay-nonce"));
+    acme->nonce = str_copy(http_client_header(&acme->answer, "replay-nonce"));
     return judge_answer(acme, err);
 }
 
@@ -167,7 +167,7 @@ int acme_login(struct acme *acme, struct err *err)
     pthread_mutex_unlock(&lock);
     if (rv < 0)
         return rv;
-    acme->account = str_copy(outgoing_header(&acme->answer, "location"));
+    acme->account = str_copy(http_client_header(&acme->answer, "location"));
     if (!acme->account)
         return err_set(err, ERR_DENIED, "the CA does not say where our account is");
     json_t *known = json_object_get(acme->json, "contact");
@@ -183,5 +183,5 @@ void acme_release(struct acme *acme)
     json_decref(acme->json);
     free(acme->nonce);
     free(acme->account);
-    outgoing_answer_release(&acme->answer);
+    http_client_answer_release(&acme->answer);
 }

@@ -14,7 +14,7 @@
 #ifndef WHERRY_NODE_ACME_ACME_H
 #define WHERRY_NODE_ACME_ACME_H
 
-#include "node/base/outgoing.h"
+#include "node/common/http_client.h"
 #include "node/trust/site_key.h"
 
 #include <jansson.h>
@@ -31,7 +31,7 @@ struct acme {
     char *nonce;
     char *account; /* its URL */
     /* The last answer, until the next request. */
-    struct outgoing_answer answer;
+    struct http_client_response answer;
     json_t *json;           /* NULL: it was not JSON */
     int64_t retry_after_ms; /* 0: it did not say */
 };

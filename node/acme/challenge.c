@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/netip.h"
 #include "node/acme/acme.h"
-#include "node/base/child.h"
+#include "node/common/child.h"
 
 enum {
     PROBE_MS = 5000,
@@ -37,10 +37,10 @@ static enum sight look_http(const struct order *o, const char *address, const ch
     for (int tls = 0; tls < 2; tls++) {
         cleanup_free char *url =
             str_printf("%s://%s/.well-known/%s", tls ? "https" : "http", o->row.host, path);
-        cleanup_outgoing struct outgoing_answer answer = {0};
-        struct outgoing_request request = {
+        cleanup_outgoing struct http_client_response answer = {0};
+        struct http_client_request request = {
             .url = url, .address = address, .timeout_ms = PROBE_MS, .cancel = &o->cancel};
-        if (outgoing_send(&request, &answer, &(struct err){0}) < 0)
+        if (http_client_send(&request, &answer, &(struct err){0}) < 0)
             return tls ? SIGHT_WRONG : SIGHT_NONE;
         if (answer.status == 200 && str_starts(str_or_empty(answer.body.data), expected))
             return SIGHT_RIGHT;
@@ -54,9 +54,9 @@ static enum sight look_dns(const char *server, const char *name, const char *typ
                            const char *expected)
 {
     struct lookup found = {0};
-    if (lookup_records(server, name, type, &found, NULL) < 0)
+    if (dns_lookup_records(server, name, type, &found, NULL) < 0)
         return SIGHT_NONE;
-    return lookup_has(&found, expected) ? SIGHT_RIGHT : SIGHT_WRONG;
+    return dns_lookup_has(&found, expected) ? SIGHT_RIGHT : SIGHT_WRONG;
 }
 
 /* --- before the order ------------------------------------------------------------------------- */
@@ -154,9 +154,9 @@ int challenge_choose(struct order *o, struct err *err)
     int rv = check_zone(o, no_check, err);
     if (rv != ERR_NOTFOUND || (wildcard && !s->has_hook))
         return rv;
-    rv = wildcard ? 0 : lookup_records(s->resolver, o->row.host, "A", &addresses, err);
+    rv = wildcard ? 0 : dns_lookup_records(s->resolver, o->row.host, "A", &addresses, err);
     if (rv == 0 && !wildcard)
-        rv = lookup_records(s->resolver, o->row.host, "AAAA", &addresses, err);
+        rv = dns_lookup_records(s->resolver, o->row.host, "AAAA", &addresses, err);
     if (rv < 0 && !no_check)
         return rv;
     o->row.by_hook = s->has_hook && !has_public(&addresses);
@@ -175,7 +175,7 @@ static char *record_name(const struct order *o)
 {
     cleanup_free char *name = str_printf("_acme-challenge.%s", base_name(o));
     struct lookup alias = {0};
-    lookup_records(o->keys.issuer.acme.resolver, name, "CNAME", &alias, NULL);
+    dns_lookup_records(o->keys.issuer.acme.resolver, name, "CNAME", &alias, NULL);
     const char *to = alias.values[0]; /* a stranger's text, on its way to a script */
     bool plain = *to != '-' && to[strspn(to, "abcdefghijklmnopqrstuvwxyz0123456789-_.")] == '\0';
     if (alias.n == 0 || !plain)
@@ -230,7 +230,7 @@ static int present_by_hook(const struct order *o, struct err *err)
     int rv = run_hook(o, "present", name, err);
     if (rv < 0 || s->no_check)
         return rv;
-    lookup_authorities(s->resolver, name, &all);
+    dns_lookup_authorities(s->resolver, name, &all);
     for (size_t i = 0; i < all.n && !o->cancel; i++)
         if (look_dns(all.values[i], name, "TXT", o->row.txt) != SIGHT_NONE)
             str_fill(servers.values[servers.n++], sizeof(servers.values[0]), all.values[i]);

@@ -3,20 +3,20 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/api.h"
-#include "cluster/consensus.h"
-#include "node/acme/chore.h"
+#include "cluster/api/api.h"
+#include "cluster/raft/consensus.h"
+#include "node/acme/cert_work.h"
 #include "node/acme/renewal.h"
 #include "node/acme/sites.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/shape.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
-#include "node/reach/who.h"
+#include "node/peers/forward.h"
+#include "node/peers/node_label.h"
+#include "node/peers/parts.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
 
@@ -88,7 +88,7 @@ static void work_end(struct work *w)
 {
     struct issuing *s = w->issuing;
     w->site->work = NULL;
-    chore_release(&w->order);
+    cert_work_release(&w->order);
     free(w);
     s->works_n--;
     issuing_wake(s);
@@ -129,7 +129,7 @@ static void work_store(struct work *w)
     cleanup_of(certificate) struct certificate old = {0};
     store_find(d->store, TABLE_CERTIFICATE, w->site->host, &old);
     if (w->err.code != 0 && w->chore != CHORE_ASK)
-        chore_note_problem(&w->order, w->chore, &w->err);
+        cert_work_note_problem(&w->order, w->chore, &w->err);
     plan_next(w, !str_equal(old.chain, w->order.row.chain));
     struct change_certificate_set change = {.certificate = w->order.row,
                                             .remove = w->chore == CHORE_REMOVE,
@@ -170,9 +170,9 @@ static void work_begin(struct issuing *s, struct site *site, enum chore chore,
     *w = (struct work){.issuing = s, .site = site, .chore = chore, .order.misses = site->misses};
     site->work = w;
     s->works_n++;
-    chore_prepare(s->daemon, site->host, &w->order);
+    cert_work_prepare(s->daemon, site->host, &w->order);
     if (!slow) {
-        chore_do(s->daemon, chore, want, &w->order, &w->err);
+        cert_work_run(s->daemon, chore, want, &w->order, &w->err);
         work_store(w);
         return;
     }
@@ -230,7 +230,7 @@ static void tend_all(struct issuing *s, const struct wants *wants, int64_t gener
     size_t n;
     store_list(s->daemon->store, TABLE_CERTIFICATE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++) {
-        const struct want *want = wants_find(wants, rows[i].host);
+        const struct want *want = wanted_certs_find(wants, rows[i].host);
         if (want)
             has_row[want - wants->list] = true;
         tend(s, want, &rows[i], generation);
@@ -268,7 +268,7 @@ static void on_heir(void *arg, const struct err *failed, const struct reply *rep
     if (str_equal(status.key, "held") && is_locked(s) &&
         consensus_transfer_to(s->daemon->consensus, s->heir) == 0) {
         log_info("acme", "a locked leader gets no certificates: handing on to %s",
-                 who_is(s->daemon, s->heir).text);
+                 node_label(s->daemon, s->heir).text);
         s->heir_ms = clock_boot_ms() + HANDED_MS;
     }
     record_release(&status_reply_type, &status);
@@ -296,7 +296,7 @@ static void look(struct issuing *s)
     cleanup_of(wants) struct wants wants = {0};
     cleanup_site_keys struct site_keys keys = {0};
     struct err err;
-    wants_read(d->store, &wants);
+    wanted_certs_read(d->store, &wants);
     if (wants.list_n == 0 && store_count(d->store, TABLE_CERTIFICATE) == 0)
         return;
     int rv = sites_open(d, &keys, &err);

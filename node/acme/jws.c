@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "cluster/seal.h"
+#include "cluster/pki/seal.h"
 
 #include <openssl/core_names.h>
 #include <openssl/ec.h>

@@ -109,7 +109,7 @@ static int place(struct order *o, struct acme *acme, struct err *err)
     }
     if (rv < 0)
         return rv;
-    const char *location = str_or_empty(outgoing_header(&acme->answer, "location"));
+    const char *location = str_or_empty(http_client_header(&acme->answer, "location"));
     if (!*location)
         return err_set(err, ERR_DENIED, "the CA does not say where our order is");
     o->row.order_url = str_copy(location);

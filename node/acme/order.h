@@ -15,7 +15,7 @@
 #ifndef WHERRY_NODE_ACME_ORDER_H
 #define WHERRY_NODE_ACME_ORDER_H
 
-#include "node/acme/lookup.h"
+#include "node/acme/dns_lookup.h"
 #include "node/acme/site_cert.h"
 #include "node/trust/site_key.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
-#include "cluster/cert.h"
+#include "cluster/pki/cert.h"
 #include "node/acme/acme.h"
 #include "node/acme/jws.h"
 #include "node/dns/records.h"

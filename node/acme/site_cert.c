@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "cluster/cert.h"
+#include "cluster/pki/cert.h"
 #include "node/acme/jws.h"
 
 #include <openssl/x509v3.h>

@@ -4,8 +4,8 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cluster/cert.h"
-#include "cluster/seal.h"
+#include "cluster/pki/cert.h"
+#include "cluster/pki/seal.h"
 #include "store/site.h"
 
 #include <openssl/err.h>

@@ -2,10 +2,10 @@
 #include "node/acme/sites.h"
 
 #include "base/base.h"
-#include "cluster/consensus.h"
+#include "cluster/raft/consensus.h"
+#include "node/acme/dns_zone.h"
 #include "node/acme/issuing.h"
-#include "node/acme/zone.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/trust/contents.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"

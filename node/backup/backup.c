@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 
 enum {
     IDLE_MS = 60000, /* a copy that nobody asks for so long is dropped */

@@ -14,7 +14,7 @@
 #define WHERRY_NODE_BACKUP_RESTORE_H
 
 #include "cluster/backup.h"
-#include "store/refound.h"
+#include "store/apply/refound.h"
 
 #include <stdbool.h>
 

@@ -3,16 +3,16 @@
 #include "node/builds/builds.h"
 
 #include "base/base.h"
-#include "cluster/api_build.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "cluster/api/api_build.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/blobs.h"
 #include "node/images/parts.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
+#include "node/peers/exchange.h"
 #include "runtime/builder/builder.h"
+#include "runtime/common/peers.h"
 #include "runtime/image/image.h"
 
 enum {

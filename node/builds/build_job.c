@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/api.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "cluster/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/blobs.h"
 #include "node/images/parts.h"
-#include "node/reach/exchange.h"
+#include "node/peers/exchange.h"
 #include "runtime/builder/builder.h"
 
 #include <pthread.h>

@@ -7,7 +7,7 @@
 #ifndef WHERRY_NODE_BUILDS_BUILD_JOB_H
 #define WHERRY_NODE_BUILDS_BUILD_JOB_H
 
-#include "cluster/api_build.h"
+#include "cluster/api/api_build.h"
 
 struct build_job;
 struct daemon;

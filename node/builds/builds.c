@@ -2,12 +2,12 @@
 #include "node/builds/builds.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
-#include "node/base/isolation.h"
-#include "node/base/job.h"
+#include "node/auth/isolation.h"
 #include "node/builds/build_job.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "runtime/builder/builder.h"
 #include "store/level.h"
 

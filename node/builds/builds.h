@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * builds - the handlers of cluster/api_build.h.
+ * builds - the handlers of cluster/api/api_build.h.
  *
  * Builds run one after the other, on a thread that starts with the first. Loop thread.
  */

@@ -5,9 +5,9 @@
 #ifndef WHERRY_NODE_CALL_CALL_H
 #define WHERRY_NODE_CALL_CALL_H
 
-#include "cluster/api.h"
-#include "cluster/wire.h"
-#include "node/base/rights.h"
+#include "cluster/api/api.h"
+#include "cluster/rpc/wire.h"
+#include "node/auth/rights.h"
 
 #include "base/err.h"
 

@@ -2,10 +2,10 @@
 #include "node/call/elsewhere.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
 #include "node/call/call.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
+#include "node/common/daemon.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
 
 enum {
     EXTRA_MS = 10000, /* beside what the other may take */

@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/reach/addresses.h"
-#include "node/reach/parts.h"
-#include "node/reach/who.h"
+#include "node/common/daemon.h"
+#include "node/peers/addresses.h"
+#include "node/peers/node_label.h"
+#include "node/peers/parts.h"
 
 enum {
     FILE_MAX = 256,
@@ -62,7 +62,7 @@ void copy_on_refused(struct daemon *d, int64_t by, const char *host)
         return;
     d->is_copy = true;
     str_fill(d->copy_host, sizeof(d->copy_host), host);
-    log_error("members", "%s refuses us", who_is(d, by).text);
+    log_error("members", "%s refuses us", node_label(d, by).text);
     say(d);
     buf_printf(&text, "%s%s\n", head, host);
     if (file_write(path, text.data, text.len, 0600, &err) < 0)

@@ -2,8 +2,8 @@
 /*
  * copy - this machine's disk is a copy of a member's that runs elsewhere.
  *
- * The others refuse us (cluster/incarnation.h), for one member must not vote twice. From then on
- * this disk stays out, also after a restart and when the other one is gone: it may lack what the
+ * The others refuse us (cluster/bus/incarnation.h), for one member must not vote twice. From then
+ * on this disk stays out, also after a restart and when the other one is gone: it may lack what the
  * other one promised since it was copied. A file, DATA/identity/copy, says so; so do the log and
  * the status. No container of the tasks is started here, they run where the other one is. Loop
  * thread.

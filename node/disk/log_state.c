@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cluster/identity.h"
+#include "cluster/pki/identity.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
  * log_state - which raft log this member has: the file DATA/identity/raft.
  *
  * A log belongs to one raft id. A member that lost its log goes on under its node id with an empty
- * log and another raft id (cluster/raft_ids.c), and a folder that is gone must not be taken for one
- * that was never there. So this file says, outside of the folder, what has to be in it:
+ * log and another raft id (cluster/raft/raft_ids.c), and a folder that is gone must not be taken
+ * for one that was never there. So this file says, outside of the folder, what has to be in it:
  *
  *     text: "wherry-raft 1 CLUSTER NODE RAFT STATE\n"
  *

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/consensus.h"
-#include "cluster/identity.h"
+#include "cluster/pki/identity.h"
+#include "cluster/raft/consensus.h"
 #include "node/disk/log_state.h"
 #include "store/store.h"
 

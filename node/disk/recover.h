@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_DISK_RECOVER_H
 #define WHERRY_NODE_DISK_RECOVER_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct err;
 

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
-#include "node/task/container_of.h"
+#include "node/task/task_container.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -9,7 +9,7 @@
 #ifndef WHERRY_NODE_DNS_DNS_INTERNAL_H
 #define WHERRY_NODE_DNS_DNS_INTERNAL_H
 
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/dns/dns.h"
 #include "node/dns/names.h"
 

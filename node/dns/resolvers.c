@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/task/agent.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"

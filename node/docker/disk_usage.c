@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker system df`, of all members that are up. An image counts once, however many have it. */
-#include "node/docker/container.h"
-#include "node/docker/images.h"
-#include "node/docker/routes.h"
-#include "node/docker/swarm_json.h"
-#include "node/docker/volumes.h"
+#include "node/docker/common/routes.h"
+#include "node/docker/common/swarm_json.h"
+#include "node/docker/container/container.h"
+#include "node/docker/image/images.h"
+#include "node/docker/swarm/volumes.h"
 
 /* Of the catalog, result has the volumes, and at counts the members that still measure theirs. */
 

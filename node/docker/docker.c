@@ -2,9 +2,9 @@
 #include "node/docker/docker.h"
 
 #include "base/log.h"
-#include "node/docker/internal.h"
-#include "node/http/site.h"
+#include "node/docker/common/internal.h"
 #include "node/task/docker_socket.h"
+#include "node/web/server_name.h"
 
 #include <openssl/ssl.h>
 #include <sys/stat.h>
@@ -25,7 +25,7 @@ static int accept_any_issuer(int verified, X509_STORE_CTX *chain)
 static struct ssl_st *new_tls(void *arg)
 {
     const struct docker *docker = arg;
-    SSL *tls = site_new_tls(docker->site);
+    SSL *tls = server_name_new_tls(docker->site);
     check(tls && SSL_set_min_proto_version(tls, TLS1_3_VERSION) == 1);
     SSL_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, accept_any_issuer);
     SSL_set_num_tickets(tls, 0);
@@ -58,7 +58,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct docker *docker = timer->data;
     struct err err;
-    if (!site_is_ready(docker->site))
+    if (!server_name_is_ready(docker->site))
         return;
     uv_timer_stop(timer);
     if (listen_at(docker, docker->daemon->options.docker_tls, true, &err) == 0)
@@ -74,9 +74,9 @@ static int open_port(struct docker *docker, struct err *err)
     bool shared = o->http && !str_equal(o->http, "off") && !http_is_local_address(o->http);
     if (str_starts(o->docker_tls, "unix:") || http_check_address(o->docker_tls, err) < 0)
         return err_set(err, ERR_INVALID, "--docker-tls: expected an address like 0.0.0.0:2376");
-    if (site_new(docker->daemon, shared ? o->http : "0.0.0.0:0", &docker->site, err) < 0)
+    if (server_name_new(docker->daemon, shared ? o->http : "0.0.0.0:0", &docker->site, err) < 0)
         return err->code;
-    site_use_members(docker->site);
+    server_name_use_members(docker->site);
     uv_timer_start(&docker->timer, on_timer, 0, LOOK_MS);
     return 0;
 }
@@ -126,6 +126,6 @@ void docker_free(struct docker *docker)
     if (docker->port)
         http_stop(docker->port);
     if (docker->site)
-        site_free(docker->site);
+        server_name_free(docker->site);
     uv_close((uv_handle_t *)&docker->timer, free_closed);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where events come from. Each row of the state has a note of what was last told about it. */
-#include "node/docker/events.h"
+#include "node/docker/common/events.h"
 
-#include "node/docker/catalog.h"
-#include "node/docker/find.h"
-#include "node/docker/swarm_id.h"
+#include "node/docker/common/find.h"
+#include "node/docker/common/swarm_id.h"
+#include "node/docker/image/catalog.h"
 
 struct comparison {
     const struct docker_request *request;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This member and its cluster: `docker info`, `docker swarm`. */
-#include "node/docker/catalog.h"
-#include "node/docker/find.h"
-#include "node/docker/routes.h"
-#include "node/docker/swarm_id.h"
-#include "node/docker/swarm_json.h"
+#include "node/docker/common/find.h"
+#include "node/docker/common/routes.h"
+#include "node/docker/common/swarm_id.h"
+#include "node/docker/common/swarm_json.h"
+#include "node/docker/image/catalog.h"
 #include "runtime/runtime.h"
 #include "scheduler/filter.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From a request to its handler: version, route, body, rights, a fresh state, the container. */
-#include "cluster/consensus.h"
-#include "node/docker/events.h"
-#include "node/docker/filters.h"
-#include "node/docker/find.h"
-#include "node/docker/internal.h"
-#include "node/docker/routes.h"
-#include "node/verbs/api.h"
+#include "cluster/raft/consensus.h"
+#include "node/api/api.h"
+#include "node/docker/common/events.h"
+#include "node/docker/common/filters.h"
+#include "node/docker/common/find.h"
+#include "node/docker/common/internal.h"
+#include "node/docker/common/routes.h"
 
 #include <ctype.h>
 

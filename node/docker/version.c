@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What clients ask first. */
-#include "node/docker/routes.h"
+#include "node/docker/common/routes.h"
 
 #include <sys/utsname.h>
 

@@ -9,9 +9,9 @@
 #include "node/images/blobs_get.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
+#include "base/delta/chunks.h"
 #include "base/log.h"
-#include "node/images/blob_patching.h"
+#include "node/images/blob_patch_internal.h"
 #include "node/images/blobs.h"
 
 #include <unistd.h>

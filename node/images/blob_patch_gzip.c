@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* blob_patch_gzip - a gzip layer from the tokens of an older one (base/gzip_tokens.h). */
-#include "node/images/blob_patching.h"
+/* blob_patch_gzip - a gzip layer from the tokens of an older one (base/delta/gzip_tokens.h). */
+#include "node/images/blob_patch_internal.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
-#include "base/gzip_tokens.h"
+#include "base/delta/chunks.h"
+#include "base/delta/gzip_tokens.h"
 #include "node/images/blobs_get.h"
-#include "runtime/image/image_tokens.h"
+#include "runtime/image/image_gzip_tokens.h"
 
 #include <unistd.h>
 
@@ -31,8 +31,8 @@ static void index_old(struct gzip_patch *g)
     int64_t size = lseek(job->old_fd, 0, SEEK_END), place = 0;
     for (int64_t left = size / SPAN_MIN; left > 0 && gzip_place_offset(place) < size; left--) {
         if (!patch_goes_on(g->patch) ||
-            image_tokens_unfold(g->rt, job->old_fd, place, window, NULL) < 0 ||
-            image_tokens_keep(g->rt, &g->old_fd, window, job->size, NULL) < 0)
+            image_gzip_tokens_unfold(g->rt, job->old_fd, place, window, NULL) < 0 ||
+            image_gzip_tokens_keep(g->rt, &g->old_fd, window, job->size, NULL) < 0)
             return;
         buf_reset(&list);
         chunks_list_fine(window->data, window->len, &list);
@@ -49,7 +49,7 @@ static bool write_folded(struct gzip_patch *g, const struct chunk_runs *runs, in
     const struct patch_source source = {
         .old_fd = g->old_fd, .verb = "blob.token_ranges", .place = g->place};
     return patch_fill(p, &source, runs) &&
-           image_tokens_fold(g->rt, p->window, (size_t)window_bytes, &g->scratch, NULL) == 0 &&
+           image_gzip_tokens_fold(g->rt, p->window, (size_t)window_bytes, &g->scratch, NULL) == 0 &&
            (int64_t)g->scratch.len == span && patch_write(p, g->scratch.data, span);
 }
 

@@ -2,19 +2,19 @@
 #include "node/images/blobs.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
-#include "base/gzip_tokens.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "base/delta/chunks.h"
+#include "base/delta/gzip_tokens.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/blob_plan.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blob_wants.h"
 #include "node/images/parts.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
-#include "runtime/image/image_name.h"
+#include "node/peers/exchange.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/image_name.h"
+#include "runtime/image/image_gzip_tokens.h"
 #include "runtime/image/image_similar.h"
-#include "runtime/image/image_tokens.h"
 
 #include <stdatomic.h>
 
@@ -124,7 +124,7 @@ static void work_token_chunks(void *arg)
     const struct blob_read_request *r = &q->request.read;
     cleanup_buf struct buf window = BUF_INIT;
     cleanup_buf struct buf list = BUF_INIT;
-    if (image_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
+    if (image_gzip_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
         return;
     chunks_list_fine(window.data, window.len, &list);
     struct blob_read_reply reply = {.data = {(unsigned char *)list.data, list.len},
@@ -139,7 +139,7 @@ static void work_token_ranges(void *arg)
     const struct blob_read_request *r = &q->request.read;
     cleanup_buf struct buf window = BUF_INIT;
     cleanup_buf struct buf data = BUF_INIT;
-    if (image_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
+    if (image_gzip_tokens_of_blob(q->runtime, r->digest, r->offset, &window, &q->err) < 0)
         return;
     for (size_t i = 0; i < r->ranges_n && q->err.code == 0; i++) {
         const struct blob_range *range = &r->ranges[i];

@@ -13,7 +13,7 @@
 #ifndef WHERRY_NODE_IMAGES_BLOBS_H
 #define WHERRY_NODE_IMAGES_BLOBS_H
 
-#include "cluster/wire.h"
+#include "cluster/rpc/wire.h"
 
 #include <stdbool.h>
 

@@ -13,10 +13,10 @@
 #include "node/images/blob_verbs.h"
 #include "node/images/blob_wants.h"
 #include "node/images/blobs.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
-#include "runtime/image/image_json.h"
-#include "runtime/image/image_name.h"
+#include "node/peers/exchange.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/image_json.h"
+#include "runtime/image/format/image_name.h"
 
 #include <time.h>
 

@@ -10,8 +10,8 @@
 #define WHERRY_NODE_IMAGES_BLOBS_GET_H
 
 #include "node/images/blob_plan.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
+#include "node/peers/exchange.h"
+#include "runtime/common/peers.h"
 
 struct blobs;
 

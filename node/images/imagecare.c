@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
-#include "node/images/filecare.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/images/fileset_gc.h"
 #include "runtime/builder/builder.h"
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_catalog.h"
-#include "runtime/image/image_name.h"
 
 enum {
     SOON_MS = 1000,      /* after a change: more may follow it */
@@ -43,7 +43,7 @@ struct keep_job {
     char **refs; /* NULL-terminated */
     size_t n;
     size_t cap;
-    struct filecare files;
+    struct fileset_gc files;
     bool fetched;
     struct err err;
 };
@@ -62,7 +62,7 @@ static void add_ref(struct keep_job *job, char *ref)
 static void add_spec(struct keep_job *job, const struct spec *spec)
 {
     struct image_ref ref;
-    filecare_add_spec(&job->files, spec);
+    fileset_gc_add_spec(&job->files, spec);
     if (image_ref_parse(str_or_empty(spec->image), &ref, NULL) < 0)
         return;
     add_ref(job, image_ref_format(&ref));
@@ -102,7 +102,7 @@ static void on_soon(uv_timer_t *timer);
 
 static void free_job(struct keep_job *job)
 {
-    filecare_release(&job->files);
+    fileset_gc_release(&job->files);
     image_strings_free(job->refs);
     free(job);
 }
@@ -110,7 +110,7 @@ static void free_job(struct keep_job *job)
 static void work_files(void *arg)
 {
     struct keep_job *job = arg;
-    job->fetched = filecare_work(&job->files, job->care->daemon);
+    job->fetched = fileset_gc_work(&job->files, job->care->daemon);
 }
 
 static void done_files(void *arg)
@@ -149,7 +149,7 @@ static void keep(struct imagecare *care)
     job->care = care;
     store_each(d->store, TABLE_SERVICE, add_service, job);
     store_each(d->store, TABLE_REVISION, add_revision, job);
-    filecare_plan(&job->files, d);
+    fileset_gc_plan(&job->files, d);
     for (size_t i = 0; i < job->files.digests_n; i++)
         add_ref(job, str_copy(job->files.digests[i]));
     care->has_files = job->files.digests_n > 0;

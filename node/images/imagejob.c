@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
-#include "runtime/base/registry.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "runtime/builder/builder.h"
+#include "runtime/common/registry.h"
 #include "runtime/image/image.h"
 
 #include <pthread.h>

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cluster/seal.h"
-#include "runtime/base/cgroup.h"
-#include "runtime/base/process.h"
+#include "cluster/pki/seal.h"
+#include "runtime/common/cgroup.h"
+#include "runtime/common/process.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/network.h"
 #include "runtime/runtime.h"

@@ -6,7 +6,7 @@
 #include "node/ingress/haproxy_sync.h"
 
 #include "base/base.h"
-#include "cluster/seal.h"
+#include "cluster/pki/seal.h"
 
 #include <unistd.h>
 

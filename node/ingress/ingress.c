@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/seal.h"
+#include "cluster/pki/seal.h"
 #include "node/acme/sites.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/ingress/haproxy_sync.h"
 #include "store/route.h"
 

@@ -2,7 +2,7 @@
 #include "node/ingress/routes.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/trust/contents.h"

@@ -2,7 +2,7 @@
 #include "node/ingress/traffic.h"
 
 #include "base/base.h"
-#include "cluster/api_ingress.h"
+#include "cluster/api/api_ingress.h"
 #include "node/ingress/haproxy_sync.h"
 
 /* --- the log --------------------------------------------------------------------------------- */

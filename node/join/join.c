@@ -6,12 +6,12 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "cluster/identity.h"
-#include "cluster/keyring.h"
-#include "node/base/daemon.h"
-#include "node/base/waiters.h"
+#include "cluster/bus/bus.h"
+#include "cluster/pki/identity.h"
+#include "cluster/pki/keyring.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
+#include "node/common/waiters.h"
 #include "node/join/parts.h"
 #include "node/join/repair.h"
 #include "node/member/expelled.h"
@@ -19,8 +19,8 @@
 #include "node/member/pool.h"
 #include "node/member/propose.h"
 #include "node/member/witness.h"
-#include "node/reach/admission.h"
-#include "node/reach/peers.h"
+#include "node/peers/admission.h"
+#include "node/peers/peers.h"
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
@@ -445,7 +445,7 @@ static bool answer_member(struct daemon *d, struct bus_stranger *stranger,
     if (a->renew.len == REQUEST_ID_BYTES)
         repair_answer(d, stranger, a, public_key);
     else if (a->ask)
-        expelled_answer(d, stranger, a->node.id, public_key);
+        removal_check_answer(d, stranger, a->node.id, public_key);
     else
         return false;
     return true;

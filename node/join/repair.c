@@ -6,19 +6,19 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/acknowledged.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "cluster/identity.h"
-#include "node/base/daemon.h"
+#include "cluster/bus/bus.h"
+#include "cluster/log/acknowledged.h"
+#include "cluster/pki/identity.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
 #include "node/disk/copy.h"
 #include "node/disk/log_state.h"
 #include "node/join/parts.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/reach/admission.h"
-#include "node/reach/peers.h"
-#include "node/reach/who.h"
+#include "node/peers/admission.h"
+#include "node/peers/node_label.h"
+#include "node/peers/peers.h"
 
 enum {
     ASK_MS = 500,
@@ -246,7 +246,7 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
         err_set(&err, ERR_UNAVAILABLE, "%s is not in touch with a leader", d->name);
     } else if (bus_is_connected(d->bus, a->node.id)) {
         /* A copied disk with a damaged log must not take the other one's place. */
-        err_set(&err, ERR_BUSY, "%s is connected to %s and at work", who_is(d, a->node.id).text,
+        err_set(&err, ERR_BUSY, "%s is connected to %s and at work", node_label(d, a->node.id).text,
                 d->name);
     } else if (store_get(d->store, TABLE_NODE, a->node.id, &node) < 0) {
         err_set(&err, ERR_NOTFOUND, "id n%" PRId64 " is no member any more", a->node.id);
@@ -260,7 +260,7 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
                            PROPOSE_TIMEOUT_MS / 2, on_renewed, stranger);
             return;
         }
-        err_set(&err, ERR_DENIED, "%s has another key", who_is(d, a->node.id).text);
+        err_set(&err, ERR_DENIED, "%s has another key", node_label(d, a->node.id).text);
     }
     w.code = -err.code;
     w.message = err.msg;

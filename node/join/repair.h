@@ -56,6 +56,6 @@ bool repair_again(struct daemon *d);
  * majority. @cb comes once, now or later. Without an error and with d->join->again set the log is
  * given up, and the daemon has to stop and start itself anew. */
 typedef void (*repair_cb)(void *arg, const struct err *err);
-void repair_by_hand(struct daemon *d, repair_cb cb, void *arg);
+void repair_manually(struct daemon *d, repair_cb cb, void *arg);
 
 #endif

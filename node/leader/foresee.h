@@ -10,7 +10,7 @@
 #ifndef WHERRY_NODE_LEADER_FORESEE_H
 #define WHERRY_NODE_LEADER_FORESEE_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 #include "store/store.h"
 
 /* A copy of @store, to be freed with store_free(). */

@@ -2,7 +2,7 @@
 #include "node/leader/impact.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/member/members.h"
 

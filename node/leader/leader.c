@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/leader/dues.h"
 #include "node/leader/outages.h"
 #include "node/leader/steps.h"

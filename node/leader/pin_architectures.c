@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 #include <pthread.h>
 

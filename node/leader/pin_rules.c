@@ -2,7 +2,7 @@
 #include "node/leader/pin_rules.h"
 
 #include "base/base.h"
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 static bool has_digest(const char *image)
 {

@@ -3,15 +3,15 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cluster/api.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "cluster/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_catalog.h"
-#include "runtime/image/image_name.h"
 #include "store/level.h"
 
 #include <pthread.h>

@@ -2,8 +2,8 @@
 #include "node/leader/speccheck.h"
 
 #include "base/base.h"
-#include "cluster/api.h"
-#include "runtime/spec/seccomp.h"
+#include "cluster/api/api.h"
+#include "runtime/bundle/seccomp.h"
 #include "store/options.h"
 
 static int check_profile(const char *text, struct err *err)

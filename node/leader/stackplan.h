@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_LEADER_STACKPLAN_H
 #define WHERRY_NODE_LEADER_STACKPLAN_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 #include "store/store.h"
 
 /* Fill *@ret_reply (zeroed; release with record_release); with @brief only of services, not what

@@ -16,19 +16,19 @@
 struct bus_stranger;
 struct bytes;
 struct daemon;
-struct expelled;
+struct removal_check;
 
 /* Begin: everything happens on the loop of the daemon. */
-struct expelled *expelled_new(struct daemon *d);
+struct removal_check *removal_check_new(struct daemon *d);
 
 /* Free it. */
-void expelled_free(struct expelled *e);
+void removal_check_free(struct removal_check *e);
 
 /* Ask if it is time; @now_ms is boot time. */
-void expelled_step(struct expelled *e, int64_t now_ms);
+void removal_check_step(struct removal_check *e, int64_t now_ms);
 
 /* Tell @stranger, who has @public_key, whether node @id is a member still. */
-void expelled_answer(struct daemon *d, struct bus_stranger *stranger, int64_t id,
-                     const struct bytes *public_key);
+void removal_check_answer(struct daemon *d, struct bus_stranger *stranger, int64_t id,
+                          const struct bytes *public_key);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 

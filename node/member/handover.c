@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
 #include "node/member/members.h"
 
 enum {

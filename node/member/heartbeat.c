@@ -4,14 +4,14 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
+#include "cluster/bus/bus.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
-#include "node/reach/addresses.h"
-#include "node/reach/parts.h"
+#include "node/peers/addresses.h"
+#include "node/peers/parts.h"
 
 #include <sys/param.h>
 
@@ -115,7 +115,7 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
     cleanup_buf struct buf message = BUF_INIT;
     if (answer)
         list_full(h, &beat);
-    if (!answer || consensus_is_resting(h->daemon->consensus)) {
+    if (!answer || consensus_is_quiesced(h->daemon->consensus)) {
         struct consensus_position position = consensus_position(h->daemon->consensus);
         beat.term = position.term;
         beat.index = position.index;
@@ -133,7 +133,7 @@ static void on_beat_timer(uv_timer_t *timer)
         return;
     /* At rest the leader's beat prompts ours, and the timer only stands by. */
     uv_timer_start(timer, on_beat_timer,
-                   HEARTBEAT_MS + (consensus_is_resting(h->daemon->consensus) ? LATE_MS : 0), 0);
+                   HEARTBEAT_MS + (consensus_is_quiesced(h->daemon->consensus) ? LATE_MS : 0), 0);
     if (leader != 0 && leader != h->daemon->id)
         send_beat(h, leader, false);
     if (leader != 0 || !h->daemon->reach->addresses)
@@ -220,7 +220,7 @@ static void on_judge_check(uv_check_t *check)
     for (size_t i = 0; i < h->nodes_n; i++)
         judge(h, &h->nodes[i], now);
     judge_later(h, now);
-    if (!consensus_rest(h->daemon->consensus))
+    if (!consensus_quiesce(h->daemon->consensus))
         return;
     for (size_t i = 0; i < h->seen_n; i++)
         if (h->seen[i].heard && now - h->seen[i].last_ms < HEARTBEAT_TTL_MS)
@@ -301,7 +301,7 @@ void heartbeat_on_leader(struct heartbeat *h, bool ready)
 /* Our leader, or a member that thinks it is, rests. */
 static void follow_rest(struct heartbeat *h, int64_t from, struct consensus_position position)
 {
-    if (consensus_rest_follow(h->daemon->consensus, from, position))
+    if (consensus_quiesce_follow(h->daemon->consensus, from, position))
         heartbeat_now(h);
     else
         send_beat(h, from, false);
@@ -333,8 +333,8 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
         seen->heard = true;
         seen->is_short = beat.is_short;
         seen->free_bytes = beat.free_bytes;
-        consensus_rest_heard(h->daemon->consensus, from, position);
-        if (!consensus_is_resting(h->daemon->consensus)) /* else our next beat is the answer */
+        consensus_quiesce_heard(h->daemon->consensus, from, position);
+        if (!consensus_is_quiesced(h->daemon->consensus)) /* else our next beat is the answer */
             send_beat(h, from, true);
     }
     record_release(&beat_type, &beat);

@@ -3,14 +3,14 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "node/base/daemon.h"
+#include "cluster/bus/bus.h"
+#include "node/common/daemon.h"
 #include "node/member/heartbeat.h"
 #include "node/member/parts.h"
-#include "node/reach/addresses.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
-#include "node/reach/peers.h"
+#include "node/peers/addresses.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
+#include "node/peers/peers.h"
 #include "store/store.h"
 
 enum {

@@ -6,21 +6,21 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
-#include "node/base/tick.h"
+#include "cluster/bus/bus.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
+#include "node/common/tick.h"
 #include "node/member/expelled.h"
+#include "node/member/feature_level.h"
 #include "node/member/heartbeat.h"
 #include "node/member/introduce.h"
-#include "node/member/level.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/recovered.h"
-#include "node/reach/addresses.h"
-#include "node/reach/parts.h"
-#include "node/reach/who.h"
-#include "runtime/run/oci.h"
+#include "node/peers/addresses.h"
+#include "node/peers/node_label.h"
+#include "node/peers/parts.h"
+#include "runtime/container/oci.h"
 #include "store/level.h"
 #include "store/node_labels.h"
 
@@ -59,7 +59,7 @@ struct members {
     bool was_there;      /* the state had our row */
     struct node *nodes;  /* the members as last given to the bus */
     size_t nodes_n;
-    struct expelled *expelled;
+    struct removal_check *expelled;
     int64_t handing;  /* the leader that was removed last */
     int64_t leave_ms; /* boot time at which it is cut off at the latest; 0: there is none */
 };
@@ -125,7 +125,7 @@ static void on_configured(void *arg, int code)
 
 static void assign(struct members *m, int64_t id, enum consensus_role role)
 {
-    log_info("members", "%s becomes a %s", who_is(m->daemon, id).text,
+    log_info("members", "%s becomes a %s", node_label(m->daemon, id).text,
              role == ROLE_VOTER ? "voter" : "standby");
     m->changing = true;
     m->assigning = id;
@@ -165,7 +165,7 @@ static void steer(struct members *m)
         break;
     case SHAPE_REMOVE:
         if (next.id > 0)
-            log_info("members", "%s leaves", who_is(d, next.id).text);
+            log_info("members", "%s leaves", node_label(d, next.id).text);
         else
             log_info("members", "raft's member %lld leaves: its log is no more",
                      (long long)-next.id);
@@ -260,16 +260,16 @@ static void on_timer(uv_timer_t *timer)
         members_on_change(m); /* it has handed on, or its time is over */
     if (!m->described || m->described_level != store_level(m->daemon->store))
         describe(m);
-    expelled_step(m->expelled, now);
+    removal_check_step(m->expelled, now);
     introduce_step(m->daemon->member->introduce, now);
-    bool at_rest = consensus_is_resting(m->daemon->consensus) && m->described && !m->changing &&
+    bool at_rest = consensus_is_quiesced(m->daemon->consensus) && m->described && !m->changing &&
                    !m->leave_ms && !m->daemon->leave;
     m->steady &= at_rest;
     if (consensus_is_ready(m->daemon->consensus) && !m->steady && recovered_step(m->daemon) &&
         !m->changing && now >= m->steer_ms)
         steer(m);
     if (consensus_is_ready(m->daemon->consensus))
-        level_step(m->daemon);
+        feature_level_step(m->daemon);
     if (at_rest && !m->changing)
         tick_next(timer, on_timer, AT_REST_MS);
     else
@@ -295,7 +295,7 @@ struct members *members_new(struct daemon *d)
     struct members *m = mem_alloc(1, sizeof(*m));
     cleanup_free char *path = removed_path(d);
     m->daemon = d;
-    m->expelled = expelled_new(d);
+    m->expelled = removal_check_new(d);
     d->removed = file_exists(path);
     if (d->removed)
         log_error("members", "this machine was removed from the cluster; " REJOIN, d->data_dir);
@@ -309,7 +309,7 @@ static void on_closed(uv_handle_t *handle)
 {
     struct members *m = handle->data;
     record_free_list(&node_type, m->nodes, m->nodes_n);
-    expelled_free(m->expelled);
+    removal_check_free(m->expelled);
     free(m);
 }
 

@@ -13,16 +13,16 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
-#include "node/base/rights.h"
-#include "node/member/level.h"
+#include "cluster/bus/bus.h"
+#include "cluster/raft/consensus.h"
+#include "node/auth/rights.h"
+#include "node/common/daemon.h"
+#include "node/member/feature_level.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/space.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
 #include "store/level.h"
 
 enum proposal_state {
@@ -232,7 +232,7 @@ static int check_here(const struct proposal *q, struct err *err)
         return err_set(err, ERR_DENIED, "the token was taken back, or has expired");
     if (rights_check_change(d->store, &q->caller, (int)q->change.kind, q->change.body, err) < 0)
         return err->code;
-    int rv = level_check(d, &q->change, err);
+    int rv = feature_level_check(d, &q->change, err);
     return rv < 0 ? rv : members_check_going(d->member->members, &q->change, err);
 }
 
@@ -491,7 +491,7 @@ static int check_leading(struct daemon *d, const struct change *change, struct e
         return 0;
     int rv = space_check(d, err);
     if (rv == 0)
-        rv = level_check(d, change, err);
+        rv = feature_level_check(d, change, err);
     return rv < 0 ? rv : members_check_going(d->member->members, change, err);
 }
 

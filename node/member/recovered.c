@@ -3,8 +3,8 @@
 
 #include "base/err.h"
 #include "base/log.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 

@@ -20,7 +20,7 @@
 #ifndef WHERRY_NODE_MEMBER_SHAPE_H
 #define WHERRY_NODE_MEMBER_SHAPE_H
 
-#include "cluster/consensus.h"
+#include "cluster/raft/consensus.h"
 
 #include <stdbool.h>
 #include <stddef.h>

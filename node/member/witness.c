@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_NOTIFY_ALERTS_H
 #define WHERRY_NODE_NOTIFY_ALERTS_H
 
-#include "cluster/api_health.h"
+#include "cluster/api/api_health.h"
 #include "store/notifier.h"
 
 struct zone;

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/zone.h"
-#include "cluster/bus.h"
-#include "cluster/consensus.h"
-#include "node/base/daemon.h"
+#include "cluster/bus/bus.h"
+#include "cluster/raft/consensus.h"
 #include "node/call/call.h"
-#include "node/notify/courier.h"
+#include "node/common/daemon.h"
+#include "node/notify/delivery.h"
 #include "node/status/diagnose.h"
 
 #include <sys/param.h>
@@ -139,8 +139,8 @@ static void tell_quorum(struct notify *n, const struct notifier *row, struct wat
                             .resolved = &alert,
                             .resolved_n = !n->no_quorum};
     cleanup_free char *marker = marker_of(d, row);
-    courier_send(
-        d, &(struct courier_order){row, &notice, .marker = marker, .cb = on_quorum_told, .arg = w});
+    delivery_send(d, &(struct delivery_request){row, &notice, .marker = marker,
+                                                .cb = on_quorum_told, .arg = w});
 }
 
 /* --- with one ------------------------------------------------------------------------------ */
@@ -169,11 +169,11 @@ static void tell_findings(struct notify *n, const struct notifier *row,
     alerts_judge(row, health, now_ms, is_quiet(d, &row->rules), &w->sightings, &notice, &open);
     if (notice.problems_n + notice.resolved_n > 0) {
         if (info.state != DELIVERY_SENDING && lane_enter(&w->findings))
-            courier_send(d, &(struct courier_order){row, &notice, &open, .cb = on_lane_free,
-                                                    .arg = &w->findings});
+            delivery_send(d, &(struct delivery_request){row, &notice, &open, .cb = on_lane_free,
+                                                        .arg = &w->findings});
     } else if (info.state == DELIVERY_RETRYING && w->sightings.seen_n <= open.alerts_n &&
                now_ms - w->sightings.since_ms >= row->rules.after_ms && lane_enter(&w->findings)) {
-        courier_give_up(d, row, on_lane_free, &w->findings);
+        delivery_give_up(d, row, on_lane_free, &w->findings);
     }
 }
 

@@ -13,7 +13,7 @@
 #ifndef WHERRY_NODE_NOTIFY_NOTIFY_H
 #define WHERRY_NODE_NOTIFY_NOTIFY_H
 
-#include "cluster/api_notify.h"
+#include "cluster/api/api_notify.h"
 
 struct daemon;
 struct health_reply;

@@ -3,7 +3,7 @@
 #include "node/notify/notify.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/status/diagnose.h"
 #include "node/trust/notifiers.h"
 

@@ -13,17 +13,17 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/blob_wants.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
 #include "node/registry/holders.h"
+#include "runtime/image/format/manifest_summary.h"
 #include "runtime/image/image_adopt.h"
-#include "runtime/image/image_outline.h"
 #include "runtime/image/image_upload.h"
 
 struct commit {
@@ -158,13 +158,13 @@ static void ask_next(void *arg)
 static int describe(struct commit *m, const char *text, size_t len)
 {
     struct pushed *row = &m->change.manifest;
-    struct image_outline outline;
+    struct manifest_summary outline;
     char digest[DIGEST_TEXT];
     fileset_digest(text, len, digest);
     if (*m->ref.digest && !str_equal(m->ref.digest, digest))
         return err_set(&m->err, ERR_CONFLICT, "the manifest has digest %s, not %s", digest,
                        m->ref.digest);
-    if (image_outline_parse(text, len, &outline, &m->err) < 0)
+    if (manifest_summary_parse(text, len, &outline, &m->err) < 0)
         return m->err.code;
     str_fill(m->ref.digest, sizeof(m->ref.digest), digest);
     if (*m->ref.tag)

@@ -3,15 +3,15 @@
 
 #include "base/base.h"
 #include "base/fileset.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/blob_plan.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blobs.h"
 #include "node/images/parts.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
-#include "runtime/image/image_json.h"
+#include "node/peers/exchange.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/image_json.h"
 
 #include <time.h>
 

@@ -7,7 +7,7 @@
 #ifndef WHERRY_NODE_REGISTRY_HOLDERS_H
 #define WHERRY_NODE_REGISTRY_HOLDERS_H
 
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -3,13 +3,13 @@
 #include "node/registry/push.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
+#include "base/delta/chunks.h"
 #include "base/digest.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/registry/holders.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/peers.h"
 #include "runtime/image/image_similar.h"
 #include "runtime/image/image_upload.h"
 

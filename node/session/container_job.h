@@ -4,7 +4,7 @@
  *
  * A verb begins a job and is answered with its id, which only who was told it knows; container.job
  * says how far it is. The newest few are remembered after their end. What a copy out writes, and a
- * copy in reads, is a file of the uploads' folder (node/verbs/api_image.c), so that it is cleaned
+ * copy in reads, is a file of the uploads' folder (node/api/api_image.c), so that it is cleaned
  * up like those. Loop thread.
  */
 #ifndef WHERRY_NODE_SESSION_CONTAINER_JOB_H

@@ -2,14 +2,14 @@
 #include "node/session/container_target.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
 #include "node/call/call.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
+#include "node/common/daemon.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
+#include "runtime/container/container.h"
 #include "runtime/image/image.h"
-#include "runtime/run/container.h"
 
 /* --- tasks ------------------------------------------------------------------------------------ */
 
@@ -30,8 +30,8 @@ static bool task_of_solo(struct daemon *d, const char *name, struct task *ret)
     cleanup_of(service) struct service s = {0};
     cleanup_of(task) struct task by_id = {0};
     return d->store && !task_of_id(d, name, &by_id) && !standalone_is_id(name) &&
-           !standalone_has(d->task->standalone, name) && solo_find(d->store, name, &s) == 0 &&
-           spec_is_solo(&s.spec) && solo_task(d->store, s.id, ret) == 0;
+           !standalone_has(d->task->standalone, name) && docker_run_find(d->store, name, &s) == 0 &&
+           spec_is_solo(&s.spec) && docker_run_task(d->store, s.id, ret) == 0;
 }
 
 int64_t container_solo(struct daemon *d, const struct container_request *r)
@@ -42,9 +42,9 @@ int64_t container_solo(struct daemon *d, const struct container_request *r)
     char node[64];
     if (!task_of_id(d, text, &task) && !task_of_solo(d, text, &task)) {
         cleanup_of(service) struct service s = {0};
-        bool unplaced = d->store && !*str_or_empty(r->node) &&
-                        !standalone_has(d->task->standalone, text) &&
-                        solo_find(d->store, text, &s) == 0 && solo_task(d->store, s.id, &task) < 0;
+        bool unplaced =
+            d->store && !*str_or_empty(r->node) && !standalone_has(d->task->standalone, text) &&
+            docker_run_find(d->store, text, &s) == 0 && docker_run_task(d->store, s.id, &task) < 0;
         return unplaced ? s.id : 0;
     }
     daemon_node_name(d, task.node_id, node, sizeof(node));

@@ -38,7 +38,7 @@ bool container_find(struct api_call *c, const char *text, struct container_targe
 /* Fill @ret for container @id of this member. False: the caller of @c does not see it. */
 bool container_target_of(struct api_call *c, const char *id, struct container_target *ret);
 
-/* The service of the cluster's single container (store/solo.h) that @r names, or 0. */
+/* The service of the cluster's single container (store/docker_run.h) that @r names, or 0. */
 int64_t container_solo(struct daemon *d, const struct container_request *r);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
-#include "node/base/waiters.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/common/waiters.h"
 #include "node/session/parts.h"
 
 #include <stdlib.h>

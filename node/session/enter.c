@@ -2,10 +2,10 @@
 #include "node/session/enter.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
-#include "node/base/isolation.h"
+#include "node/auth/isolation.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
+#include "node/common/daemon.h"
 #include "node/session/container_target.h"
 
 enum {
@@ -75,7 +75,7 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
     struct container_target target;
     struct container_request named = {(char *)(uintptr_t)node, (char *)(uintptr_t)container};
     int64_t solo = task_id == 0 ? container_solo(c->daemon, &named) : 0;
-    if (solo != 0 && solo_task(c->daemon->store, solo, &task) == 0) {
+    if (solo != 0 && docker_run_task(c->daemon->store, solo, &task) == 0) {
         task_id = task.id;
         record_release(&task_type, &task);
     }

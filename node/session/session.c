@@ -3,11 +3,11 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/waiters.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/waiters.h"
 #include "node/session/session_internal.h"
-#include "runtime/run/attach.h"
+#include "runtime/container/attach.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -18,7 +18,7 @@
 #ifndef WHERRY_NODE_SESSION_SESSION_H
 #define WHERRY_NODE_SESSION_SESSION_H
 
-#include "cluster/api_exec.h"
+#include "cluster/api/api_exec.h"
 
 struct api_call;
 struct daemon;

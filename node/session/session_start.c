@@ -2,13 +2,13 @@
 /* How sessions begin: a job starts the command, or connects to a shim. */
 #include "base/base.h"
 #include "base/digest.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/session/session_internal.h"
-#include "runtime/run/attach.h"
-#include "runtime/run/container.h"
-#include "runtime/run/exec.h"
+#include "runtime/container/attach.h"
+#include "runtime/container/container.h"
+#include "runtime/container/exec.h"
 
 #include <unistd.h>
 

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/waiters.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/waiters.h"
 #include "node/session/session.h"
 #include "node/session/tunnel_internal.h"
 

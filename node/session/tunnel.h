@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * tunnel - the TCP connections into containers of this member that a caller holds by port.* calls
- * (cluster/api_port.h).
+ * (cluster/api/api_port.h).
  *
  *     DIALING ──(job: container_dial)──► CONNECTING ──► OPEN ──► forgotten by port.write
  *          └──────────────┴── port.connect is answered with why not, and it is gone
@@ -15,7 +15,7 @@
 #ifndef WHERRY_NODE_SESSION_TUNNEL_H
 #define WHERRY_NODE_SESSION_TUNNEL_H
 
-#include "cluster/api_port.h"
+#include "cluster/api/api_port.h"
 
 struct api_call;
 struct daemon;

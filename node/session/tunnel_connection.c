@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/session/tunnel_internal.h"
-#include "runtime/run/dial.h"
+#include "runtime/container/dial.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 #include "node/member/clocks.h"
 
 #include <stdarg.h>

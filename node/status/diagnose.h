@@ -2,8 +2,8 @@
 /*
  * diagnose - what somebody should look after, said in words: the judgement behind `wherry status`.
  *
- * Facts in, findings out (cluster/api_health.h). Each member judges itself; the one that is asked
- * judges the cluster and the services too, from its copy of the state, and puts all together
+ * Facts in, findings out (cluster/api/api_health.h). Each member judges itself; the one that is
+ * asked judges the cluster and the services too, from its copy of the state, and puts all together
  * (api_health.c).
  *
  *     diagnose_member(&self, &reply);
@@ -17,7 +17,7 @@
 #ifndef WHERRY_NODE_STATUS_DIAGNOSE_H
 #define WHERRY_NODE_STATUS_DIAGNOSE_H
 
-#include "cluster/api_health.h"
+#include "cluster/api/api_health.h"
 #include "node/member/shape.h"
 #include "scheduler/scheduler.h"
 

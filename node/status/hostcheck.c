@@ -5,8 +5,8 @@
 #include "base/file.h"
 #include "base/netip.h"
 #include "node/node.h"
-#include "runtime/net/foreign.h"
-#include "runtime/net/legacy.h"
+#include "runtime/net/firewall/iptables_legacy.h"
+#include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
@@ -319,13 +319,13 @@ static void check_firewall(struct host_checks *checks)
     struct err err;
     char advice[FOREIGN_TEXT], port[FOREIGN_TEXT];
     if (netlink_open(NETLINK_NETFILTER, &nl, &err) < 0 ||
-        foreign_look(nl, true, &foreign, &err) < 0) {
+        other_firewalls_scan(nl, true, &foreign, &err) < 0) {
         say(checks, "firewall", warning, "its rules cannot be read: %s", err.msg);
         return;
     }
-    foreign_advice(&foreign, advice);
-    foreign_port_advice(&foreign, port);
-    if (!*port && legacy_guards_port())
+    other_firewalls_advice(&foreign, advice);
+    other_firewalls_port_advice(&foreign, port);
+    if (!*port && iptables_legacy_guards_port())
         str_fill(port, sizeof(port), "iptables-legacy -I INPUT -p tcp --dport 7400 -j ACCEPT");
     if (*advice)
         say(checks, "firewall", warning, "%s", advice);

@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_STATUS_HOSTCHECK_H
 #define WHERRY_NODE_STATUS_HOSTCHECK_H
 
-#include "cluster/api_host.h"
+#include "cluster/api/api_host.h"
 
 struct err;
 

@@ -6,17 +6,17 @@
 #include "base/container/vm_options.h"
 #include "base/log.h"
 #include "base/shorten.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
+#include "node/task/container_poll.h"
 #include "node/task/docker_socket.h"
 #include "node/task/hooks.h"
 #include "node/task/lease.h"
-#include "node/task/looks.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 #include "node/task/task_files.h"
-#include "runtime/run/update.h"
+#include "runtime/container/update.h"
 
 enum {
     RETRY_FIRST_MS = 1000,
@@ -286,8 +286,8 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, cons
     a->exit_code = exit_code;
     if (rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window))
         a->attempts = 0;
-    if (agent_solo_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
-        agent_solo_rest(a, message);
+    if (agent_docker_run_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
+        agent_docker_run_rest(a, message);
         return;
     }
     if (!may_restart(a, exit_code)) {
@@ -308,7 +308,7 @@ void agent_on_started(struct agent *a, const struct err *err)
     if (err->code != 0 && spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
         cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
         a->exit_code = EXIT_NOT_STARTED;
-        agent_solo_rest(a, message);
+        agent_docker_run_rest(a, message);
     } else if (err->code == ERR_NOTFOUND || err->code == ERR_CORRUPT) {
         /* Its image or files went away under it, or a power cut emptied them: from the top, and at
          * first at once. */
@@ -699,7 +699,7 @@ static void step_work(struct agent *a, int64_t now)
         agent_run_create(a);
         break;
     case AGENT_START:
-        if (spec_is_solo(&a->spec) && agent_solo_waits(a, now))
+        if (spec_is_solo(&a->spec) && agent_docker_run_waits(a, now))
             break;
         if (a->ready && a->task.desired != DESIRED_READY && has_own_address(&a->spec)) {
             /* The task before had it until now. */
@@ -774,7 +774,7 @@ void agent_step(struct agent *a)
         a->quiet_ms = 0;
         agent_report(a);
     }
-    agent_solo_step(a, now);
+    agent_docker_run_step(a, now);
     if (should_end(a) && a->phase < AGENT_DRAIN)
         begin_end(a);
     if (a->busy)

@@ -21,7 +21,7 @@
 #define WHERRY_NODE_TASK_AGENT_H
 
 #include "base/err.h"
-#include "runtime/run/container.h"
+#include "runtime/container/container.h"
 #include "store/model.h"
 
 struct daemon;
@@ -181,20 +181,21 @@ void agent_on_removed(struct agent *a, const struct err *err);
 void agent_on_limited(struct agent *a, const struct err *err);
 void agent_on_filed(struct agent *a, const struct err *err);
 
-/* --- agent_solo.c: a single container (store/solo.h), which rests in START ----------------------
+/* --- agent_solo.c: a single container (store/docker_run.h), which rests in START
+ * ----------------------
  */
 
 /* True when its run is to end: it was stopped, or restarted. */
-bool agent_solo_is_over(const struct agent *a);
+bool agent_docker_run_is_over(const struct agent *a);
 
 /* Do what a stop or a restart asks for. */
-void agent_solo_step(struct agent *a, int64_t now);
+void agent_docker_run_step(struct agent *a, int64_t now);
 
 /* Its run has ended for the reason @message, and none follows by itself. */
-void agent_solo_rest(struct agent *a, const char *message);
+void agent_docker_run_rest(struct agent *a, const char *message);
 
 /* In START: true when its next run does not begin now. */
-bool agent_solo_waits(struct agent *a, int64_t now);
+bool agent_docker_run_waits(struct agent *a, int64_t now);
 
 /* --- health.c --------------------------------------------------------------------------------- */
 

@@ -5,23 +5,23 @@
 #include "base/container/vm_options.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/task/agent.h"
-#include "node/task/container_of.h"
 #include "node/task/docker_socket.h"
 #include "node/task/image_check.h"
-#include "node/task/kept_logs.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/stopped_logs.h"
+#include "node/task/task_container.h"
 #include "node/task/task_files.h"
 #include "node/trust/contents.h"
+#include "runtime/container/inspect.h"
+#include "runtime/container/log.h"
+#include "runtime/container/memfile.h"
+#include "runtime/container/update.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/run/inspect.h"
-#include "runtime/run/log.h"
-#include "runtime/run/memfile.h"
-#include "runtime/run/update.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
 #include "store/options.h"
@@ -51,7 +51,7 @@ struct agent_job {
     size_t volumes_n;
     struct volume *volumes; /* of each mount what the state says; zeroed: nothing */
     bool keeps_log;         /* when the container is removed */
-    struct kept_log log;
+    struct stopped_log log;
     char *stack;
     struct task_files beside; /* borrows from the above */
     atomic_bool cancelled;
@@ -354,16 +354,16 @@ static void create_container(struct agent_job *job, char *const *paths)
     char **files = file_paths(job);
     if (find_image(job) == 0)
         image_check_fill(job->runtime, job->image, &job->spec.health);
-    container_of(&(struct container_of){.spec = &job->spec,
-                                        .id = job->id,
-                                        .image = job->image,
-                                        .hostname = job->hostname,
-                                        .address = job->address,
-                                        .node_address = job->node_address,
-                                        .netns = job->netns,
-                                        .mount_sources = paths,
-                                        .file_sources = files},
-                 &spec);
+    task_container(&(struct container_of){.spec = &job->spec,
+                                          .id = job->id,
+                                          .image = job->image,
+                                          .hostname = job->hostname,
+                                          .address = job->address,
+                                          .node_address = job->node_address,
+                                          .netns = job->netns,
+                                          .mount_sources = paths,
+                                          .file_sources = files},
+                   &spec);
     job->err = (struct err){0};
     int rv = container_create(job->runtime, &spec, &job->err);
     if (rv == ERR_EXISTS && container_is_damaged(job->runtime, job->id)) {
@@ -576,13 +576,13 @@ static void work_remove(void *arg)
 static void done_remove(struct agent_job *job)
 {
     if (job->keeps_log)
-        kept_logs_add(reconcile_kept_logs(job->agent->daemon->task->reconcile), &job->log);
+        stopped_logs_add(reconcile_kept_logs(job->agent->daemon->task->reconcile), &job->log);
     agent_on_removed(job->agent, &job->err);
 }
 
 void agent_run_remove(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_remove, true);
-    job->keeps_log = kept_log_of(a->daemon, &a->task, &job->log);
+    job->keeps_log = stopped_log_of(a->daemon, &a->task, &job->log);
     jobs_run(a->daemon->jobs, work_remove, on_done, job);
 }

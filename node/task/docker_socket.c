@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/run/root.h"
+#include "runtime/container/root.h"
 
 #include <errno.h>
 #include <fcntl.h>

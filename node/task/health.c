@@ -7,14 +7,14 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/task/agent.h"
 #include "node/task/image_check.h"
 #include "node/task/parts.h"
 #include "node/task/probe.h"
 #include "node/task/reconcile.h"
-#include "runtime/run/guest.h"
+#include "runtime/container/vm_guest.h"
 
 enum {
     INTERVAL_DEFAULT_MS = 30000,
@@ -172,7 +172,7 @@ static void aim(const struct agent *a, struct probe *probe)
     *probe = (struct probe){
         .kind = health->probe,
         .netns = a->spec.options.network_host ? NULL : str_copy(a->netns),
-        .guest = guest_dir(a->daemon->runtime, a->id),
+        .guest = vm_guest_dir(a->daemon->runtime, a->id),
         .address = str_copy(own ? a->task.addresses[0].address : "127.0.0.1"),
         .port = health->port,
         .path = str_copy(str_or_empty(health->path)),

@@ -5,11 +5,11 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/task/agent.h"
-#include "runtime/run/attach.h"
-#include "runtime/run/exec.h"
+#include "runtime/container/attach.h"
+#include "runtime/container/exec.h"
 
 #include <unistd.h>
 

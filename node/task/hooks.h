@@ -6,7 +6,7 @@
  * an unhealthy one does. pre_stop runs before the stop signal, for at most the grace period, and
  * cannot prevent the stop. A daemon that restarts in between runs the commands again.
  *
- * A shim owns each command (runtime/run/exec.h), so no thread waits for it. Loop thread.
+ * A shim owns each command (runtime/container/exec.h), so no thread waits for it. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_HOOKS_H
 #define WHERRY_NODE_TASK_HOOKS_H

@@ -2,8 +2,8 @@
 #include "node/task/image_check.h"
 
 #include "base/base.h"
+#include "runtime/bundle/container_record.h"
 #include "runtime/image/image.h"
-#include "runtime/spec/container_record.h"
 #include "store/model.h"
 
 /* An image must not keep the threads of the checks busy. */

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "node/base/daemon.h"
-#include "node/base/tick.h"
-#include "node/reach/parts.h"
-#include "node/reach/read.h"
+#include "node/common/daemon.h"
+#include "node/common/tick.h"
+#include "node/peers/parts.h"
+#include "node/peers/read.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
 

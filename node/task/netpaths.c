@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "cluster/api.h"
-#include "node/base/daemon.h"
-#include "node/base/tick.h"
+#include "cluster/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/tick.h"
 #include "node/task/netpath.h"
 
 enum {

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/api.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
+#include "cluster/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
 #include "node/task/netstate.h"

@@ -7,8 +7,8 @@
 
 struct task_parts {
     struct reconcile *reconcile;
-    struct lease *lease; /* to run tasks of single services */
-    struct looks *looks; /* at the containers of tasks; reconcile makes and ends it */
+    struct lease *lease;          /* to run tasks of single services */
+    struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
     struct netsync *netsync;
     struct report *report;
     struct standalone *standalone; /* containers of no stack */

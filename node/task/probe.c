@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "runtime/run/guest.h"
+#include "runtime/container/vm_guest.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -68,7 +68,7 @@ static int await(int fd, short events, int64_t until_ms, struct err *err)
 static int dial(const struct probe *p, int64_t until_ms, struct err *err)
 {
     if (p->guest)
-        return guest_dial(p->guest, (uint16_t)p->port, until_ms, err);
+        return vm_guest_dial(p->guest, (uint16_t)p->port, until_ms, err);
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons((uint16_t)p->port)};
     if (inet_pton(AF_INET, p->address, &to.sin_addr) != 1)
         return err_set(err, ERR_INVALID, "'%.60s' is no address", p->address);

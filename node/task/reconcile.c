@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
-#include "node/task/kept_logs.h"
-#include "node/task/looks.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/task/container_poll.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
+#include "node/task/stopped_logs.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 
@@ -40,7 +40,7 @@ struct reconcile {
     struct found *found;
     size_t found_n;
     size_t removing; /* jobs that remove strays */
-    struct kept_logs kept;
+    struct stopped_logs kept;
     int handles;
 };
 
@@ -52,7 +52,7 @@ struct discovery {
     struct reconcile *reconcile;
     struct found *found;
     size_t found_n;
-    struct kept_logs kept;
+    struct stopped_logs kept;
     struct err err;
 };
 
@@ -61,7 +61,7 @@ static void work_discover(void *arg)
     struct discovery *job = arg;
     struct runtime *rt = job->reconcile->daemon->runtime;
     char **ids = NULL;
-    kept_logs_load(&job->kept, rt);
+    stopped_logs_load(&job->kept, rt);
     if (container_list(rt, &ids, &job->err) < 0)
         return;
     size_t n = 0;
@@ -262,14 +262,14 @@ static void on_timer(uv_timer_t *timer)
     }
     if (r->dirty)
         read_tasks(r);
-    looks_gather(r->daemon->task->looks);
+    container_poll_gather(r->daemon->task->looks);
     for (struct agent *a = r->agents; a; a = a->next)
         agent_step(a);
-    looks_go(r->daemon->task->looks);
+    container_poll_run(r->daemon->task->looks);
     drop_gone(r);
     if (r->found_n > 0 && (daemon_is_synced(r->daemon) || r->daemon->removed))
         remove_strays(r);
-    kept_logs_sweep(&r->kept, r->daemon);
+    stopped_logs_sweep(&r->kept, r->daemon);
     reconcile_arm(r);
 }
 
@@ -357,7 +357,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->daemon = d;
     r->started_ms = clock_boot_ms();
     r->dirty = true;
-    d->task->looks = looks_new(d);
+    d->task->looks = container_poll_new(d);
     uv_timer_init(&d->loop, &r->timer);
     uv_fs_event_init(&d->loop, &r->exits);
     r->timer.data = r->exits.data = r;
@@ -381,7 +381,7 @@ static void on_closed(uv_handle_t *handle)
 void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
-    looks_end(steal(&r->daemon->task->looks));
+    container_poll_end(steal(&r->daemon->task->looks));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }
@@ -436,7 +436,7 @@ const struct agent *reconcile_agents(const struct reconcile *r)
     return r->agents;
 }
 
-struct kept_logs *reconcile_kept_logs(struct reconcile *r)
+struct stopped_logs *reconcile_kept_logs(struct reconcile *r)
 {
     return &r->kept;
 }

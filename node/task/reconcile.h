@@ -61,6 +61,6 @@ bool reconcile_has_read(const struct reconcile *r);
 const struct agent *reconcile_agents(const struct reconcile *r);
 
 /* The logs of stopped services here. Borrowed. */
-struct kept_logs *reconcile_kept_logs(struct reconcile *r);
+struct stopped_logs *reconcile_kept_logs(struct reconcile *r);
 
 #endif

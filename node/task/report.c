@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/base/daemon.h"
-#include "node/base/job.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/task/standalone_item.h"
 
 enum {

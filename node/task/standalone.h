@@ -14,7 +14,7 @@
 #ifndef WHERRY_NODE_TASK_STANDALONE_H
 #define WHERRY_NODE_TASK_STANDALONE_H
 
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 struct api_call;
 struct daemon;
@@ -45,7 +45,7 @@ bool standalone_has(const struct standalone *all, const char *name);
 /* True while one is being made: what it will use is not in use yet. */
 bool standalone_is_creating(const struct standalone *all);
 
-/* What the verbs of cluster/api_standalone.h do, on this member; @id is the container's. Each
+/* What the verbs of cluster/api/api_standalone.h do, on this member; @id is the container's. Each
  * answers @c. */
 void standalone_create(struct standalone *all, struct api_call *c,
                        const struct container_create_request *r);
@@ -56,7 +56,7 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
 /* Also lists the cluster's single containers that rest here, or @anywhere. */
 void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere);
 
-/* True for the task of a single container (store/solo.h) that rests: it waits for nothing. */
+/* True for the task of a single container (store/docker_run.h) that rests: it waits for nothing. */
 bool standalone_task_rests(const struct task *task);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "node/base/daemon.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
 #include "node/task/standalone_item.h"
 
 #include <string.h>

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/task/container_of.h"
 #include "node/task/standalone.h"
+#include "node/task/task_container.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
@@ -85,13 +85,13 @@ static int create_container(struct standalone_job *job, char *const *paths)
                                ? job->spec.hostname
                                : job->record.id + strlen("c-"); /* its name */
     const char *nobody = "# no network\n";                      /* could be asked */
-    container_of(&(struct container_of){.spec = &job->spec,
-                                        .id = job->record.id,
-                                        .hostname = hostname,
-                                        .netns = netns,
-                                        .resolv_conf = job->record.network_host ? NULL : nobody,
-                                        .mount_sources = paths},
-                 &spec);
+    task_container(&(struct container_of){.spec = &job->spec,
+                                          .id = job->record.id,
+                                          .hostname = hostname,
+                                          .netns = netns,
+                                          .resolv_conf = job->record.network_host ? NULL : nobody,
+                                          .mount_sources = paths},
+                   &spec);
     int rv = container_create(job->runtime, &spec, &job->err);
     record_release(&container_spec_type, &spec);
     return rv;

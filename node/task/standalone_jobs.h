@@ -7,7 +7,7 @@
 #define WHERRY_NODE_TASK_STANDALONE_JOBS_H
 
 #include "base/err.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 #include "node/task/standalone_rules.h"
 
 struct runtime;

@@ -2,7 +2,7 @@
 #include "node/task/standalone_rules.h"
 
 #include "base/cleanup.h"
-#include "node/task/looks.h"
+#include "node/task/container_poll.h"
 
 #include <stddef.h>
 

@@ -20,7 +20,7 @@
 #define WHERRY_NODE_TASK_STANDALONE_RULES_H
 
 #include "base/record/record.h"
-#include "runtime/run/container.h"
+#include "runtime/container/container.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "node/base/volume_files.h"
+#include "node/common/volume_files.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
 

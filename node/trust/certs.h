@@ -14,7 +14,7 @@
 #ifndef WHERRY_NODE_TRUST_CERTS_H
 #define WHERRY_NODE_TRUST_CERTS_H
 
-#include "cluster/wire.h"
+#include "cluster/rpc/wire.h"
 
 struct certs;
 struct daemon;

@@ -2,7 +2,7 @@
 #include "node/trust/contents.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
 #include "store/route.h"

@@ -3,9 +3,9 @@
  * contents - configs and secrets on their way: from a deploy into the state, and from there into a
  * container's files.
  *
- * A secret is sealed by a key of its own, and that by the cluster key (cluster/seal.h): a change of
- * the cluster key seals small keys anew, not what they protect. What a version is bound to, "kind
- * name@version", is authenticated with it.
+ * A secret is sealed by a key of its own, and that by the cluster key (cluster/pki/seal.h): a
+ * change of the cluster key seals small keys anew, not what they protect. What a version is bound
+ * to, "kind name@version", is authenticated with it.
  *
  * A deploy comes with what its file says, by name. contents_resolve() compares that with the newest
  * version there is, so that only another content is another version, and writes into the specs
@@ -17,8 +17,8 @@
 #define WHERRY_NODE_TRUST_CONTENTS_H
 
 #include "base/buf.h"
-#include "cluster/api.h"
-#include "cluster/seal.h"
+#include "cluster/api/api.h"
+#include "cluster/pki/seal.h"
 #include "store/store.h"
 
 struct daemon;

@@ -3,8 +3,8 @@
  * keys - the cluster key on this member: held, handed out, locked away.
  *
  * The replicated state says which cluster key is in use (struct cluster_keys); the key itself is
- * held by the members that are no witnesses (cluster/keyring.h) and goes from one to the other over
- * the bus only, never through the log:
+ * held by the members that are no witnesses (cluster/pki/keyring.h) and goes from one to the other
+ * over the bus only, never through the log:
  *
  *     joining       with the welcome, over the verified connection
  *     missing it    a member asks the others, once a second (member.key); not while it is locked
@@ -19,8 +19,8 @@
 #ifndef WHERRY_NODE_TRUST_KEYS_H
 #define WHERRY_NODE_TRUST_KEYS_H
 
-#include "cluster/seal.h"
-#include "cluster/wire.h"
+#include "cluster/pki/seal.h"
+#include "cluster/rpc/wire.h"
 #include "store/model.h"
 
 struct daemon;

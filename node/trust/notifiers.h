@@ -6,7 +6,7 @@
 #ifndef WHERRY_NODE_TRUST_NOTIFIERS_H
 #define WHERRY_NODE_TRUST_NOTIFIERS_H
 
-#include "cluster/api_notify.h"
+#include "cluster/api/api_notify.h"
 
 struct change_key_set;
 struct daemon;

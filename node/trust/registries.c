@@ -2,11 +2,11 @@
 #include "node/trust/registries.h"
 
 #include "base/base.h"
-#include "cluster/seal.h"
-#include "node/base/daemon.h"
+#include "cluster/pki/seal.h"
+#include "node/common/daemon.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
-#include "runtime/base/registry.h"
+#include "runtime/common/registry.h"
 
 #include <pthread.h>
 #include <strings.h>

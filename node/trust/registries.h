@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * registries - how this member reaches the registries of images: the answer to what the runtime
- * asks (runtime/base/registry.h).
+ * asks (runtime/common/registry.h).
  *
  *     state (passwords sealed) ──loop: registries_on_change()──► snapshot, with the cluster key
  *                                                                     │ any thread

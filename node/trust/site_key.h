@@ -7,7 +7,7 @@
 #ifndef WHERRY_NODE_TRUST_SITE_KEY_H
 #define WHERRY_NODE_TRUST_SITE_KEY_H
 
-#include "cluster/seal.h"
+#include "cluster/pki/seal.h"
 #include "store/store.h"
 
 /* issuer.secrets in the clear. */

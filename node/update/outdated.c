@@ -2,8 +2,8 @@
 #include "node/update/outdated.h"
 
 #include "base/base.h"
-#include "node/base/daemon.h"
 #include "node/call/call.h"
+#include "node/common/daemon.h"
 #include "runtime/image/image_newer.h"
 
 enum {

@@ -8,7 +8,7 @@
 #ifndef WHERRY_NODE_UPDATE_OUTDATED_H
 #define WHERRY_NODE_UPDATE_OUTDATED_H
 
-#include "node/base/job.h"
+#include "node/common/job.h"
 
 struct api_call;
 struct daemon;

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/files/copy.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 #include "runtime/net/network.h"
 

@@ -5,7 +5,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/image/image_json.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image_store.h"
 #include "runtime/volume/files_sync.h"
 

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/registry.h"
 #include "runtime/builder/sandbox_net.h"
-#include "runtime/image/image_name.h"
-#include "runtime/image/platform.h"
+#include "runtime/common/registry.h"
+#include "runtime/image/format/image_name.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/net/network.h"
 
 #include <errno.h>

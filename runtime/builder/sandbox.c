@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/cgroup.h"
 #include "runtime/builder/sandbox_net.h"
-#include "runtime/spec/idmap.h"
+#include "runtime/bundle/idmap.h"
+#include "runtime/common/cgroup.h"
 
 #include <errno.h>
 #include <fcntl.h>

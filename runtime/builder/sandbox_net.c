@@ -2,12 +2,12 @@
 #include "runtime/builder/sandbox_net.h"
 
 #include "base/base.h"
-#include "runtime/base/cgroup.h"
-#include "runtime/base/process.h"
 #include "runtime/builder/sandbox.h"
+#include "runtime/common/cgroup.h"
+#include "runtime/common/process.h"
+#include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netns.h"
-#include "runtime/net/nft_table.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,12 +3,12 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/process.h"
-#include "runtime/run/container.h"
-#include "runtime/run/freeze.h"
-#include "runtime/run/oci.h"
-#include "runtime/spec/container_record.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/process.h"
+#include "runtime/container/container.h"
+#include "runtime/container/freeze.h"
+#include "runtime/container/oci.h"
 
 #include <unistd.h>
 

@@ -5,13 +5,13 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/container.h"
+#include "runtime/container/freeze.h"
 #include "runtime/files/copy.h"
-#include "runtime/image/image_json.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image_store.h"
-#include "runtime/run/container.h"
-#include "runtime/run/freeze.h"
-#include "runtime/spec/container_record.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,9 +3,10 @@
  * copy - files out of and into a container, running or not, as tar archives.
  *
  * Neither the container's files nor the archive are read in this process: wherry-image does it,
- * confined, on a copy of the container's mounts (runtime/fetch/tarball.h), so volumes are seen as
- * the container sees them. Of one that does not run the root is mounted for the time; a path in a
- * volume of it leads into that volume, volumes below a folder that is copied are left out.
+ * confined, on a copy of the container's mounts (runtime/image_helper/unpack/tarball.h), so volumes
+ * are seen as the container sees them. Of one that does not run the root is mounted for the time; a
+ * path in a volume of it leads into that volume, volumes below a folder that is copied are left
+ * out.
  *
  * Whoever copies reaches what the container has mounted of its machine, and decides what runs in
  * it. Blocking; any thread.

@@ -2,9 +2,9 @@
 #include "runtime/files/diff.h"
 
 #include "base/base.h"
-#include "runtime/base/internal.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image.h"
-#include "runtime/spec/container_record.h"
 
 #include <dirent.h>
 #include <errno.h>

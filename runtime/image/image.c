@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <sys/xattr.h>
 

@@ -4,14 +4,14 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/manifest_summary.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image_fetch.h"
-#include "runtime/image/image_outline.h"
 #include "runtime/image/image_peers.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/image/index.h"
-#include "runtime/image/platform.h"
+#include "runtime/image/index/index.h"
 
 enum {
     DEPTH_MAX = 4, /* indexes in indexes */
@@ -90,7 +90,7 @@ static void note_architecture(struct adoption *a, const char *config)
 static int gather(struct adoption *a, const struct image_blob *document, int depth, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    struct image_outline o = {0};
+    struct manifest_summary o = {0};
     if (depth > DEPTH_MAX)
         return err_set(err, ERR_INVALID, "indexes are nested more than %d deep", DEPTH_MAX);
     int rv = obtain(a, document, err);
@@ -98,7 +98,8 @@ static int gather(struct adoption *a, const struct image_blob *document, int dep
     if (rv < 0 || (depth > 0 && document->size > IMAGE_DOCUMENT_MAX) ||
         (rv = image_store_read(a->rt, document->digest, &text, err)) < 0)
         return rv;
-    if ((rv = image_outline_parse(str_or_empty(text.data), text.len, &o, depth ? NULL : err)) < 0)
+    if ((rv = manifest_summary_parse(str_or_empty(text.data), text.len, &o, depth ? NULL : err)) <
+        0)
         return depth > 0 ? 0 : rv;
     if (depth == 0)
         str_fill(a->subject, sizeof(a->subject), o.subject);

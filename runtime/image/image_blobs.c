@@ -2,12 +2,12 @@
 /*
  * image_blobs - blobs as other machines are given them.
  */
-#include "runtime/base/peers.h"
+#include "runtime/common/peers.h"
 
 #include "base/base.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <errno.h>
 #include <fcntl.h>

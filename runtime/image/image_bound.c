@@ -2,9 +2,9 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_catalog.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 /* Did what @row stands for come by its digest? Then it has the name REPOSITORY@DIGEST as well. */
 static int came_by_digest(struct runtime *rt, const struct index_image *row, bool *ret,

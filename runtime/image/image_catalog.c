@@ -2,10 +2,10 @@
 #include "runtime/image/image_catalog.h"
 
 #include "base/base.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_newer.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 void image_catalog_free(struct image_catalog_entry *entries, size_t n)
 {

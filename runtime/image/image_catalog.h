@@ -9,8 +9,8 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_CATALOG_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_CATALOG_H
 
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_name.h"
 
 struct image_versions;
 

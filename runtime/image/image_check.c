@@ -14,13 +14,13 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image_adopt.h"
 #include "runtime/image/image_catalog.h"
-#include "runtime/image/image_json.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_tree.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/image/image_json.h"
+#include "runtime/image/format/image_json.h"
 
 #include "base/base.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image.h"
-#include "runtime/image/platform.h"
 
 enum {
     CONFIG_STRINGS_MAX = 4096, /* of one list */

@@ -5,11 +5,11 @@
 #include "runtime/image/image.h"
 
 #include "base/base.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image_files.h"
-#include "runtime/image/image_json.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 enum {
     STEPS_MAX = 4096, /* of an image's history, and labels */

@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_peers.h"
 #include "runtime/image/image_similar.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/load_names.h"
-#include "runtime/image/platform.h"
 
 #include <errno.h>
 #include <fcntl.h>

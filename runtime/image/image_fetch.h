@@ -6,7 +6,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FETCH_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_FETCH_H
 
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image_store.h"
 
 struct image_platform;

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/peers.h"
 #include "runtime/image/image_fetch.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <errno.h>
 #include <fcntl.h>

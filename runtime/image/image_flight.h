@@ -10,7 +10,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FLIGHT_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_FLIGHT_H
 
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 #include <pthread.h>
 #include <stdbool.h>

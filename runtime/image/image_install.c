@@ -8,11 +8,11 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_files.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/image_whiteout.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <errno.h>
 #include <fcntl.h>

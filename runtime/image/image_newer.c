@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/registry_settings.h"

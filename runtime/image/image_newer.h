@@ -9,7 +9,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 #include <stdatomic.h>
 

@@ -3,10 +3,10 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image_similar.h"
-#include "runtime/image/platform.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,11 +8,11 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_sweep.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #define GIB (1LL << 30)
 

@@ -12,12 +12,12 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_fetch.h"
 #include "runtime/image/image_peers.h"
-#include "runtime/image/index.h"
-#include "runtime/image/platform.h"
+#include "runtime/image/index/index.h"
 #include "runtime/image/registry_settings.h"
 
 enum {

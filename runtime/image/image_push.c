@@ -7,10 +7,10 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 #include "runtime/image/registry_settings.h"
 
 /* A push under way. */

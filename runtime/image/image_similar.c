@@ -2,11 +2,11 @@
 #include "runtime/image/image_similar.h"
 
 #include "base/base.h"
-#include "base/chunks.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/peers.h"
+#include "base/delta/chunks.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/peers.h"
 #include "runtime/image/image_files.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <fcntl.h>
 

@@ -6,7 +6,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_SIMILAR_H
 
-#include "runtime/image/image_json.h"
+#include "runtime/image/format/image_json.h"
 
 struct buf;
 struct runtime;
@@ -20,7 +20,8 @@ bool image_similar_layer(struct runtime *rt, const char *name, int64_t size,
  * registry learns something about the layer from the ranges that are asked of it. */
 int image_similar_open(struct runtime *rt, const char *name, int64_t size, bool same_repository);
 
-/* Append the chunks (base/chunks.h) of up to @len bytes of the blob @digest from @offset on. */
+/* Append the chunks (base/delta/chunks.h) of up to @len bytes of the blob @digest from @offset on.
+ */
 int image_blob_chunks(const struct runtime *rt, const char *digest, int64_t offset, size_t len,
                       struct buf *out, struct err *err);
 

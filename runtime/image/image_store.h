@@ -11,8 +11,8 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_STORE_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_STORE_H
 
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_json.h"
 
 struct buf;
 struct index_image;

@@ -4,10 +4,10 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_upload.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <dirent.h>
 #include <errno.h>

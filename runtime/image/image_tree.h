@@ -15,7 +15,7 @@
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_TREE_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_TREE_H
 
-#include "runtime/image/image_name.h"
+#include "runtime/image/format/image_name.h"
 
 #include <stdbool.h>
 #include <stdint.h>

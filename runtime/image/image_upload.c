@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/image/image_store.h"
 
 #include <dirent.h>

@@ -2,9 +2,9 @@
 #include "runtime/image/load_names.h"
 
 #include "base/base.h"
-#include "runtime/base/peers.h"
+#include "runtime/common/peers.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image_fetch.h"
-#include "runtime/image/image_json.h"
 
 #include <ctype.h>
 

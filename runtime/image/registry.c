@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/base/registry.h"
+#include "runtime/common/registry.h"
 
 #include "base/base.h"
 #include "base/container/architecture.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/image_helper.h"
-#include "runtime/image/image_name.h"
 #include "runtime/image/registry_settings.h"
 
 void registry_access_release(struct registry_access *access)

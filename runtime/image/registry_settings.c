@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/container/login.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/registry.h"
-#include "runtime/image/image_name.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/registry.h"
+#include "runtime/image/format/image_name.h"
 
 #include <errno.h>
 #include <jansson.h>

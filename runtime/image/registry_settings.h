@@ -3,7 +3,7 @@
  * registry_settings - tell wherry-image how to reach a registry.
  *
  * The settings go through a file without a name: credentials are in no argument, no environment
- * and no file. Format: runtime/fetch/settings.h.
+ * and no file. Format: runtime/image_helper/registry/settings.h.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_REGISTRY_SETTINGS_H
 #define WHERRY_RUNTIME_IMAGE_REGISTRY_SETTINGS_H

@@ -3,17 +3,17 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/net/conntrack.h"
-#include "runtime/net/foreign.h"
-#include "runtime/net/legacy.h"
+#include "runtime/net/firewall/conntrack.h"
+#include "runtime/net/firewall/iptables_legacy.h"
+#include "runtime/net/firewall/nft_table.h"
+#include "runtime/net/firewall/other_firewalls.h"
+#include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/netport.h"
 #include "runtime/net/netroute.h"
-#include "runtime/net/nft_table.h"
-#include "runtime/net/ruleset.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -287,21 +287,22 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     if (!memory->looked || memory->looked_generation != generation ||
         memory->looked_six != apply->plan.six) {
         memory->looked = false;
-        if ((rc = foreign_look(apply->filter, apply->plan.six, &foreign, err)) < 0)
+        if ((rc = other_firewalls_scan(apply->filter, apply->plan.six, &foreign, err)) < 0)
             return rc;
-        foreign_advice(&foreign, memory->warning);
-        foreign_port_advice(&foreign, memory->port);
+        other_firewalls_advice(&foreign, memory->warning);
+        other_firewalls_port_advice(&foreign, memory->port);
         memory->zones = foreign.firewalld;
         memory->looked = true;
         memory->looked_six = apply->plan.six;
-        if (foreign_open(&foreign, &why) < 0)
+        if (other_firewalls_open(&foreign, &why) < 0)
             warn(memory, &why);
         if ((rc = nft_generation(apply->filter, &memory->looked_generation, err)) < 0)
             return rc;
     }
-    if (legacy_open(memory->legacy, apply->plan.six, &why) < 0) /* they have no generation */
+    if (iptables_legacy_open(memory->legacy, apply->plan.six, &why) <
+        0) /* they have no generation */
         warn(memory, &why);
-    if (!memory->port[0] && legacy_guards_port())
+    if (!memory->port[0] && iptables_legacy_guards_port())
         str_fill(memory->port, sizeof(memory->port),
                  "iptables-legacy -I INPUT -p tcp --dport 7400 -j ACCEPT");
     return 0;
@@ -566,9 +567,9 @@ int network_clear(struct err *err)
     delete_ports(route, &devs, NULL, &problems[2]);
     clear_links(route, &devs, &problems[3]);
     nft_remove(filter, RULESET_TABLE, &problems[4]);
-    if (foreign_look(filter, true, &foreign, &problems[5]) == 0)
-        foreign_close(&foreign, &problems[5]);
-    legacy_close(&problems[6]);
+    if (other_firewalls_scan(filter, true, &foreign, &problems[5]) == 0)
+        other_firewalls_close(&foreign, &problems[5]);
+    iptables_legacy_close(&problems[6]);
     for (size_t i = 0; i < ARRAY_SIZE(problems); i++)
         if (problems[i].code)
             return err_set(err, problems[i].code, "%s", problems[i].msg);

@@ -3,8 +3,9 @@
  * The container's files in the jail. They are there twice:
  *
  * - Side by side below VM_SHARE, for the guest. The host's kernel enforces "read-only".
- * - Put together at the root's path in the bundle, where 'cp' looks for them (runtime/run/root.h).
- *   What exists only in the guest, such as a tmpfs, is empty and read-only there.
+ * - Put together at the root's path in the bundle, where 'cp' looks for them
+ * (runtime/container/root.h). What exists only in the guest, such as a tmpfs, is empty and
+ * read-only there.
  */
 #include "runtime/vm/vm.h"
 

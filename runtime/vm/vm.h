@@ -18,8 +18,8 @@
 #define WHERRY_RUNTIME_VM_VM_H
 
 #include "base/base.h"
-#include "runtime/base/oci_json.h"
-#include "runtime/base/vm_frame.h"
+#include "runtime/common/oci_json.h"
+#include "runtime/common/vm_frame.h"
 
 #include <sys/types.h>
 

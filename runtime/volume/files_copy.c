@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 #include "runtime/volume/files_sync.h"
 
 #include <dirent.h>

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
 
 #include <dirent.h>
 #include <errno.h>

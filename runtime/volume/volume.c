@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/quota.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/quota.h"
 #include "runtime/volume/files_sync.h"
 
 #include <errno.h>

@@ -4,11 +4,11 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/quota.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/quota.h"
+#include "runtime/container/container.h"
 #include "runtime/image/image.h"
-#include "runtime/run/container.h"
-#include "runtime/spec/container_record.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -5,11 +5,11 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/quota.h"
-#include "runtime/base/tree_copy.h"
-#include "runtime/run/container.h"
-#include "runtime/run/freeze.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/quota.h"
+#include "runtime/common/tree_copy.h"
+#include "runtime/container/container.h"
+#include "runtime/container/freeze.h"
 #include "runtime/volume/volume.h"
 
 #include <dirent.h>

@@ -11,11 +11,11 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/authority.h"
-#include "cluster/bus.h"
-#include "cluster/client.h"
-#include "cluster/identity.h"
-#include "cluster/server.h"
+#include "cluster/bus/bus.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/identity.h"
+#include "cluster/rpc/client.h"
+#include "cluster/rpc/server.h"
 
 #include <netinet/in.h>
 #include <signal.h>

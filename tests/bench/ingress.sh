@@ -5,7 +5,7 @@
 # and take turns. The site is a host with one route, which is the cheapest case.
 # Also: what an idle member takes with and without a site.
 . "$(dirname "$0")/../e2e/lib.sh"
-. "$top/tests/e2e/ingress/lib.sh"
+. "$top/tests/e2e/lib/ingress/lib.sh"
 . "$top/tests/bench/lib.sh"
 seconds=${BENCH_SECONDS:-5}
 begin bench-ingress 1

@@ -15,8 +15,8 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/api.h"
-#include "cluster/client.h"
+#include "cluster/api/api.h"
+#include "cluster/rpc/client.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>

@@ -5,8 +5,8 @@
 #
 #   sudo tests/bench/machines.sh [OPTION...]        of "wherry machine add", such as --minimal
 . "$(dirname "$0")/../e2e/lib.sh"
-. "$top/tests/e2e/machines/lib.sh"
-"$top/tests/e2e/machines/bare.sh" "$top/build/bare" || exit 1
+. "$top/tests/e2e/lib/machines/lib.sh"
+"$top/tests/e2e/lib/machines/bare.sh" "$top/build/bare" || exit 1
 machines_begin bench-machines
 trap 'finish >/dev/null' EXIT
 libraries=$(sh -c '. "$0/common.sh"; . "$0/local.sh"; packages_of "$@"' "$top/cli/machine" "$WHERRY"{,-image})

@@ -16,8 +16,8 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/api.h"
-#include "cluster/client.h"
+#include "cluster/api/api.h"
+#include "cluster/rpc/client.h"
 
 #include <fcntl.h>
 #include <signal.h>

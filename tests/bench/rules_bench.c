@@ -10,10 +10,10 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "runtime/net/firewall/nft_table.h"
+#include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
-#include "runtime/net/nft_table.h"
-#include "runtime/net/ruleset.h"
 
 #include <arpa/inet.h>
 #include <linux/netlink.h>

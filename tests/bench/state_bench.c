@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "cluster/backup.h"
-#include "cluster/entry.h"
+#include "cluster/log/entry.h"
 #include "store/level.h"
 #include "store/store.h"
 

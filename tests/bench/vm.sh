@@ -5,7 +5,7 @@
 #   sudo tests/bench/vm.sh      BENCH_ROUNDS=5
 . "$(dirname "$0")/lib.sh"
 . "$top/tests/e2e/lib.sh"
-. "$top/tests/e2e/vm/kernel.sh"
+. "$top/tests/e2e/lib/vm/kernel.sh"
 samples_begin vm
 begin bench-vm 0
 trap lab_down EXIT

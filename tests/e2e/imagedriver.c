@@ -31,11 +31,11 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/base/internal.h"
-#include "runtime/base/registry.h"
+#include "runtime/common/internal.h"
+#include "runtime/common/registry.h"
+#include "runtime/container/snapshot.h"
 #include "runtime/image/image.h"
-#include "runtime/image/index.h"
-#include "runtime/run/snapshot.h"
+#include "runtime/image/index/index.h"
 
 #include <errno.h>
 #include <fcntl.h>

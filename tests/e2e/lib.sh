@@ -66,7 +66,7 @@ load() { # load IMAGE HOST...
 test_case() {
     local what=$1 out
     shift
-    if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/vm/skipped"; then
+    if [ -n "${LAB_VM:-}" ] && grep -qxF "$name: $what" "$top/tests/e2e/lib/vm/skipped"; then
         echo "skip $name: $what"
     elif out=$("$@" 2>&1); then
         passed=$((passed + 1))

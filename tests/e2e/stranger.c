@@ -18,9 +18,9 @@
 #include "base/digest.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/bus_internal.h"
-#include "cluster/identity.h"
-#include "cluster/tls.h"
+#include "cluster/bus/bus_internal.h"
+#include "cluster/pki/identity.h"
+#include "cluster/pki/tls.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

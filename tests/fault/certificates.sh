@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Certificates of sites: from a real CA that also misbehaves, from a secret, from the site CA.
 # LONG adds the rarer cases.
-. "$(dirname "$0")/../e2e/acme/lib.sh"
+. "$(dirname "$0")/../e2e/lib/acme/lib.sh"
 begin certificates 3
 load nginx 1 && world_up || exit 1
 

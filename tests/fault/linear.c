@@ -20,8 +20,8 @@
 
 #include "base/clock.h"
 #include "base/err.h"
-#include "cluster/api.h"
-#include "cluster/client.h"
+#include "cluster/api/api.h"
+#include "cluster/rpc/client.h"
 
 #include <inttypes.h>
 #include <pthread.h>

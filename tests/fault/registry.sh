@@ -4,7 +4,7 @@
 # memory, or does not matter; and downloads that are killed go on where they were.
 # usage: tests/fault/registry.sh [IMAGEDRIVER [PROGRAM-DIR [IMAGES-DIR]]]
 here=$(realpath "$0")
-. "$(dirname "$0")/../e2e/registries/common.sh"
+. "$(dirname "$0")/../e2e/lib/registries/common.sh"
 
 stub 5450 "$images/redis.tar"
 until_up 5450

@@ -8,10 +8,10 @@
  * them can be followed by another that ends with the same one.
  */
 #include "base/err.h"
+#include "runtime/net/firewall/nft_table.h"
+#include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
-#include "runtime/net/nft_table.h"
-#include "runtime/net/ruleset.h"
 
 #include <arpa/inet.h>
 #include <linux/netlink.h>

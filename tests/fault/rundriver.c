@@ -20,9 +20,9 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "runtime/container/log.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/run/log.h"
 #include "tests/fault/leftovers.h"
 
 #include <arpa/inet.h>

@@ -4,7 +4,7 @@
 #define WHERRY_TESTS_RUNDRIVER_H
 
 #include "base/err.h"
-#include "runtime/run/container.h"
+#include "runtime/container/container.h"
 #include "runtime/runtime.h"
 
 #include <stdarg.h>

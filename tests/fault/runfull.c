@@ -7,9 +7,9 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "runtime/container/log.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
-#include "runtime/run/log.h"
 #include "tests/fault/rundriver.h"
 
 #include <errno.h>

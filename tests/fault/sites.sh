@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A site with a certificate of a real CA and an address that moves, while members die.
 # LONG: each member dies under load, and certificates last half a minute.
-. "$(dirname "$0")/../e2e/acme/lib.sh"
+. "$(dirname "$0")/../e2e/lib/acme/lib.sh"
 begin sites 3
 load nginx 1 2 3 && world_up && use_pebble >/dev/null || exit 1
 moving=100

@@ -8,9 +8,9 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/identity.h"
-#include "cluster/signature.h"
-#include "node/reach/book.h"
+#include "cluster/pki/identity.h"
+#include "cluster/pki/signature.h"
+#include "node/peers/book.h"
 
 #include <stdint.h>
 #include <stdlib.h>

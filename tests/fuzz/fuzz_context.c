@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cli/call/context.h"
+#include "cli/common/context.h"
 
 #include <stdint.h>
 #include <string.h>

@@ -2,17 +2,17 @@
 /* Any bytes unfold and fold to themselves; they are also taken as a window, and as a layer with a
  * table of contents. */
 #include "base/base.h"
-#include "base/gzip_tokens.h"
-#include "runtime/fetch/toc.h"
+#include "base/delta/gzip_tokens.h"
+#include "runtime/image_helper/registry/layer_toc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void as_layer(const uint8_t *data, size_t size)
 {
-    struct toc toc = {0};
+    struct layer_toc toc = {0};
     int64_t at = 0;
-    if (size >= TOC_FOOTER && toc_find(data + size - TOC_FOOTER, (int64_t)size, &toc) &&
-        toc_read(data + toc.offset, &toc)) {
+    if (size >= TOC_FOOTER && layer_toc_find(data + size - TOC_FOOTER, (int64_t)size, &toc) &&
+        layer_toc_read(data + toc.offset, &toc)) {
         for (size_t i = 0; i < toc.n; at += toc.pieces[i++].size)
             check(toc.pieces[i].offset == at && toc.pieces[i].size > 0);
         check(at == toc.offset);

@@ -7,10 +7,10 @@
 #include "base/container/architecture.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "runtime/image/format/image_json.h"
+#include "runtime/image/format/manifest_summary.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_json.h"
-#include "runtime/image/image_outline.h"
-#include "runtime/image/platform.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -25,8 +25,8 @@ static void manifest(const char *text, size_t len)
     enum image_document kind;
     struct err err;
     image_document_kind(text, len, &kind, &err);
-    struct image_outline outline = {0};
-    image_outline_parse(text, len, &outline, &err);
+    struct manifest_summary outline = {0};
+    manifest_summary_parse(text, len, &outline, &err);
     for (size_t i = 0; i < outline.parts_n; i++)
         check(image_digest_valid(outline.parts[i].digest) && outline.parts[i].size >= 0);
     free(outline.parts);

@@ -5,7 +5,7 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/authority.h"
-#include "cluster/seal.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/seal.h"
 
 #include <stdint.h>
 #include <stdlib.h>

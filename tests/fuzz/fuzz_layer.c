@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/fetch/layer.h"
+#include "runtime/image_helper/unpack/layer.h"
 
 #include <fcntl.h>
 #include <stdint.h>

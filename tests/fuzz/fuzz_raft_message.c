@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "cluster/transport.h"
+#include "cluster/log/transport.h"
 
 #include <stdint.h>
 #include <string.h>

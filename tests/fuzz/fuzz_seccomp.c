@@ -2,7 +2,7 @@
 /* Any bytes as a seccomp profile; one that is taken becomes a config's part for any container. */
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "runtime/spec/seccomp.h"
+#include "runtime/bundle/seccomp.h"
 
 #include <jansson.h>
 #include <stdint.h>

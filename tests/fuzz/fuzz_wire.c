@@ -6,9 +6,9 @@
 #include "base/err.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/bus_internal.h"
-#include "cluster/identity.h"
-#include "cluster/wire.h"
+#include "cluster/bus/bus_internal.h"
+#include "cluster/pki/identity.h"
+#include "cluster/rpc/wire.h"
 
 #include <stdlib.h>
 #include <string.h>

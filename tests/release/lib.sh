@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# What make.sh and tests/e2e/release.sh share: a stored cluster opened again, and what a build has of
+# What make.sh and tests/e2e/machines/release.sh share: a stored cluster opened again, and what a build has of
 # it and offers, as lines of text. A build keeps the promises of a release when it has all of that
 # release's lines. Read after tests/e2e/lib.sh.
 

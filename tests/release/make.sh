@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Keep what a release promises to its users: tests/e2e/release.sh sees to it that later builds hold it.
+# Keep what a release promises to its users: tests/e2e/machines/release.sh sees to it that later builds hold it.
 # When a release is made, of its own build (root):
 #
 #     make && tests/release/make.sh

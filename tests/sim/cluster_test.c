@@ -354,7 +354,7 @@ static void run_for(struct sim *s, raft_time ms)
 static bool all_rest(struct sim *s)
 {
     for (int id = 1; id <= s->n; id++)
-        if (s->members[id].running && !consensus_is_resting(s->members[id].d->consensus))
+        if (s->members[id].running && !consensus_is_quiesced(s->members[id].d->consensus))
             return false;
     return true;
 }

@@ -12,9 +12,9 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "cluster/transport.h"
+#include "cluster/log/transport.h"
 
-#include "cluster/libraft.h"
+#include "cluster/log/libraft.h"
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

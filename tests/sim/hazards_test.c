@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What libraft leaves open between members, staged: each with its precaution and without. Some of
  * it 0.22 has mended: then the precaution does no harm. */
-#include "cluster/entry.h"
+#include "cluster/log/entry.h"
 #include "world.h"
 
 #include <signal.h>

@@ -21,7 +21,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/consensus_internal.h"
+#include "cluster/raft/consensus_internal.h"
 #include "store/store.h"
 
 #include <inttypes.h>

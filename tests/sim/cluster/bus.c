@@ -5,8 +5,8 @@
  */
 #include "sim.h"
 
-#include "cluster/bus.h"
-#include "cluster/wire.h"
+#include "cluster/bus/bus.h"
+#include "cluster/rpc/wire.h"
 #include "node/core.h"
 #include "node/member/clocks.h"
 #include "node/member/expelled.h"
@@ -14,11 +14,11 @@
 #include "node/member/introduce.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/reach/addresses.h"
-#include "node/reach/admission.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
-#include "node/reach/read.h"
+#include "node/peers/addresses.h"
+#include "node/peers/admission.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
+#include "node/peers/read.h"
 
 enum {
     PARCEL_ASK = 64, /* a stranger's question whether it is a member still, and the answer */
@@ -116,7 +116,7 @@ static void move_due(struct sim *s)
     }
 }
 
-/* --- a call, as node/verbs/api.c takes it
+/* --- a call, as node/api/api.c takes it
  * ----------------------------------------------------------- */
 
 struct served {
@@ -203,8 +203,8 @@ static void answer_question(struct member *m, const struct parcel *p)
     memcpy(&proto.question, p->data, sizeof(proto.question));
     check(record_decode(&admission_type, p->data + sizeof(proto.question),
                         p->len - sizeof(proto.question), false, &asked, &err) == 0);
-    expelled_answer(m->d, mem_copy(&proto, sizeof(proto)), asked.node.id,
-                    &m->sim->members[p->from].key);
+    removal_check_answer(m->d, mem_copy(&proto, sizeof(proto)), asked.node.id,
+                         &m->sim->members[p->from].key);
     record_release(&admission_type, &asked);
 }
 

@@ -340,14 +340,14 @@ int __wrap_store_apply(struct store *store, int64_t index, const void *batch, si
 
 /* Entries that are being applied aside: one for each member at most. */
 static struct begun {
-    struct aside *aside;
+    struct async_apply *aside;
     struct store *store;
     int64_t index;
     const void *batch;
     size_t len;
 } begun[IDS_MAX + 1];
 
-static struct begun *find_begun(const struct aside *aside)
+static struct begun *find_begun(const struct async_apply *aside)
 {
     size_t i = 0;
     while (begun[i].aside != aside)
@@ -355,25 +355,28 @@ static struct begun *find_begun(const struct aside *aside)
     return &begun[i];
 }
 
-struct aside *__real_aside_begin(struct store *store, int64_t index, const void *batch, size_t len);
-struct aside *__wrap_aside_begin(struct store *store, int64_t index, const void *batch, size_t len);
-struct aside *__wrap_aside_begin(struct store *store, int64_t index, const void *batch, size_t len)
+struct async_apply *__real_async_apply_begin(struct store *store, int64_t index, const void *batch,
+                                             size_t len);
+struct async_apply *__wrap_async_apply_begin(struct store *store, int64_t index, const void *batch,
+                                             size_t len);
+struct async_apply *__wrap_async_apply_begin(struct store *store, int64_t index, const void *batch,
+                                             size_t len)
 {
-    struct aside *aside = __real_aside_begin(store, index, batch, len);
+    struct async_apply *aside = __real_async_apply_begin(store, index, batch, len);
     *find_begun(NULL) = (struct begun){aside, store, index, batch, len};
     return aside;
 }
 
-int __real_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
-                     struct err *err);
-int __wrap_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
-                     struct err *err);
-int __wrap_aside_end(struct aside *aside, struct change_result **ret_results, size_t *ret_n,
-                     struct err *err)
+int __real_async_apply_end(struct async_apply *aside, struct change_result **ret_results,
+                           size_t *ret_n, struct err *err);
+int __wrap_async_apply_end(struct async_apply *aside, struct change_result **ret_results,
+                           size_t *ret_n, struct err *err);
+int __wrap_async_apply_end(struct async_apply *aside, struct change_result **ret_results,
+                           size_t *ret_n, struct err *err)
 {
     struct begun *slot = find_begun(aside), b = *slot;
     slot->aside = NULL;
-    int rv = __real_aside_end(aside, ret_results, ret_n, err);
+    int rv = __real_async_apply_end(aside, ret_results, ret_n, err);
     if (rv == 0)
         on_applied(b.store, b.index, b.batch, b.len, *ret_results, *ret_n);
     return rv;

@@ -17,9 +17,9 @@
 #include "base/file.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/reach/parts.h"
-#include "node/reach/peers.h"
-#include "node/reach/read.h"
+#include "node/peers/parts.h"
+#include "node/peers/peers.h"
+#include "node/peers/read.h"
 #include "store/level.h"
 
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #include "sim.h"
 
 #include "base/digest.h"
-#include "cluster/identity.h"
-#include "cluster/signature.h"
+#include "cluster/pki/identity.h"
+#include "cluster/pki/signature.h"
 
 static const struct member *owner(const struct identity *identity)
 {

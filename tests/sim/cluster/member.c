@@ -8,9 +8,9 @@
 
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/bus.h"
-#include "cluster/identity.h"
-#include "node/base/job.h"
+#include "cluster/bus/bus.h"
+#include "cluster/pki/identity.h"
+#include "node/common/job.h"
 #include "node/core.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"

@@ -26,8 +26,8 @@
 
 #include "../disk.h"
 
-#include "cluster/consensus_internal.h"
-#include "node/base/daemon.h"
+#include "cluster/raft/consensus_internal.h"
+#include "node/common/daemon.h"
 #include "store/store.h"
 
 #include <inttypes.h>

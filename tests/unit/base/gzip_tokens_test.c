@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "base/base.h"
-#include "base/chunks.h"
-#include "base/gzip_tokens.h"
+#include "base/delta/chunks.h"
+#include "base/delta/gzip_tokens.h"
 
 #define NUMBERS "seq 1 7 9000000"
 

@@ -2,7 +2,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "cli/call/args.h"
+#include "cli/common/args.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cli/call/context.h"
+#include "cli/common/context.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "base/dockerfile/dockerfile.h"
 
 #include "base/base.h"
-#include "cli/builds/context_use.h"
+#include "cli/builds/context_filter.h"
 #include "cli/builds/dockerignore.h"
 
 #include <setjmp.h>
@@ -99,7 +99,7 @@ static void only_what_a_step_can_see_is_taken(void **state)
         struct dockerignore rules = {0};
         struct err err;
         assert_int_equal(load(text, &file, &err), 0);
-        context_use(&file, "/proc", &rules);
+        context_filter(&file, "/proc", &rules);
         assert_choice(&rules, &cases[i]);
     }
 }

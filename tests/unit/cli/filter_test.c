@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/call/filter.h"
+#include "cli/common/filter.h"
 
 #include "base/base.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

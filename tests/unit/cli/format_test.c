@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/call/format.h"
+#include "cli/common/format.h"
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

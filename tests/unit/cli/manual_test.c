@@ -3,7 +3,7 @@
 
 #include "base/buf.h"
 #include "base/cleanup.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/call/moment.h"
+#include "cli/common/moment.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"

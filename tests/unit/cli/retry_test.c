@@ -7,9 +7,9 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cli/call/cli.h"
-#include "cli/call/retry.h"
-#include "cluster/client.h"
+#include "cli/common/cli.h"
+#include "cli/common/retry.h"
+#include "cluster/rpc/client.h"
 
 #include <pthread.h>
 #include <setjmp.h>

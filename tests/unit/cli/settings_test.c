@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/call/settings.h"
+#include "cli/common/settings.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cli/call/cli.h"
+#include "cli/common/cli.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Limits of the YAML reader. What it reads is in the tests of Compose files. */
-#include "cli/compose/yaml.h"
+#include "cli/compose/yaml/yaml.h"
 
 #include "base/base.h"
 

@@ -2,9 +2,9 @@
 /* A CA hands on to another: chains, whom they convince, and what is no chain. */
 #include "fixture.h"
 
-#include "cluster/authority.h"
-#include "cluster/cert.h"
-#include "cluster/tls.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/cert.h"
+#include "cluster/pki/tls.h"
 
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>

@@ -8,7 +8,7 @@
 #include "fixture.h"
 
 #include "base/buf.h"
-#include "cluster/bus.h"
+#include "cluster/bus/bus.h"
 
 enum {
     NODES_MAX = 4,

@@ -3,7 +3,7 @@
 #include "bus_fixture.h"
 
 #include "base/digest.h"
-#include "cluster/bus_internal.h"
+#include "cluster/bus/bus_internal.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* Members among themselves. What strangers do is in bus_stranger_test.c. */
 #include "bus_fixture.h"
 
-#include "cluster/bus_internal.h"
+#include "cluster/bus/bus_internal.h"
 
 static struct test_node *const one = &nodes[0];
 static struct test_node *const two = &nodes[1];

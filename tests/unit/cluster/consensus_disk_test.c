@@ -2,7 +2,7 @@
 /*
  * The hazards of libraft's disk, each with and without its precaution where it can be shown safely.
  */
-#include "cluster/entry.h"
+#include "cluster/log/entry.h"
 #include "consensus_world.h"
 
 #include <dirent.h>

@@ -19,8 +19,8 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/consensus_internal.h"
-#include "cluster/progress.h"
+#include "cluster/log/progress.h"
+#include "cluster/raft/consensus_internal.h"
 #include "store/store.h"
 #include "writes.h"
 

@@ -9,8 +9,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cluster/authority.h"
-#include "cluster/identity.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/identity.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "base/digest.h"
-#include "cluster/cert.h"
+#include "cluster/pki/cert.h"
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which of two processes speaks for a member: the rules, without connections. */
-#include "cluster/incarnation.h"
+#include "cluster/bus/incarnation.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

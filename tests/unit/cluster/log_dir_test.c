@@ -4,8 +4,8 @@
  * lengths. A member that starts has all it acknowledged, one that does not says which file and why,
  * and what a power cut may leave always starts.
  */
-#include "cluster/log_dir.h"
-#include "cluster/segment.h"
+#include "cluster/log/log_dir.h"
+#include "cluster/log/segment.h"
 #include "consensus_world.h"
 
 #include <dirent.h>

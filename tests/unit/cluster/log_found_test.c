@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A cluster that begins with a state: its folder is one that libraft and our reader take. */
-#include "cluster/log_found.h"
+#include "cluster/log/log_found.h"
 #include "consensus_world.h"
 
 static int set_up(void **state)

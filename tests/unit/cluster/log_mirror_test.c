@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cluster/log_mirror.h"
+#include "cluster/log/log_mirror.h"
 
 #include <stdlib.h>
 

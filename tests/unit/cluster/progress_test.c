@@ -5,8 +5,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cluster/entry.h"
-#include "cluster/progress.h"
+#include "cluster/log/entry.h"
+#include "cluster/log/progress.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A lost quorum: one member goes on alone, and those that come back with their old logs can neither
  * disturb it nor go on by themselves once they hear of it. */
-#include "cluster/epoch.h"
+#include "cluster/log/epoch.h"
 #include "consensus_world.h"
 
 static int set_up(void **state)

@@ -3,8 +3,8 @@
 #include "fixture.h"
 
 #include "base/buf.h"
-#include "cluster/keyring.h"
-#include "cluster/seal.h"
+#include "cluster/pki/keyring.h"
+#include "cluster/pki/seal.h"
 
 #include <sys/stat.h>
 

@@ -13,8 +13,8 @@
 #include "fixture.h"
 
 #include "base/buf.h"
-#include "cluster/client.h"
-#include "cluster/server.h"
+#include "cluster/rpc/client.h"
+#include "cluster/rpc/server.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 /* The local socket and its client. */
 #include "server_fixture.h"
 
-#include "cluster/server_internal.h"
+#include "cluster/rpc/server_internal.h"
 
 #include <errno.h>
 #include <grp.h>

@@ -2,10 +2,10 @@
 /* Remote callers. */
 #include "server_fixture.h"
 
-#include "cluster/server_internal.h"
+#include "cluster/rpc/server_internal.h"
 
 #include "base/digest.h"
-#include "cluster/tls.h"
+#include "cluster/pki/tls.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

@@ -4,8 +4,8 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/entry.h"
-#include "cluster/transport.h"
+#include "cluster/log/entry.h"
+#include "cluster/log/transport.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

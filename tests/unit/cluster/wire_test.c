@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "base/buf.h"
-#include "cluster/wire.h"
+#include "cluster/rpc/wire.h"
 
 static struct call example(void)
 {

@@ -7,7 +7,7 @@
 #define WHERRY_TESTS_WRITES_H
 
 #include "base/digest.h"
-#include "cluster/consensus.h"
+#include "cluster/raft/consensus.h"
 #include "store/level.h"
 #include "store/store.h"
 

@@ -4,12 +4,12 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "node/acme/dns_zone.h"
 #include "node/acme/jws.h"
 #include "node/acme/renewal.h"
 #include "node/acme/settings.h"
 #include "node/acme/site_cert.h"
-#include "node/acme/wants.h"
-#include "node/acme/zone.h"
+#include "node/acme/wanted_certs.h"
 
 #include <ldns/ldns.h>
 #include <sys/mman.h>

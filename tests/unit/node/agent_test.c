@@ -3,11 +3,11 @@
  * The state machine of a task on its node, edge by edge. What surrounds it is replaced at link
  * time: the clock, the jobs, the networks, the health checks, the store and the reports.
  */
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/member/propose.h"
 #include "node/task/agent.h"
+#include "node/task/container_poll.h"
 #include "node/task/lease.h"
-#include "node/task/looks.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"

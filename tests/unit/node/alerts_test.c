@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which findings are news, and when. */
-#include "node/notify/notice.h"
+#include "node/notify/notification.h"
 
 #include "base/base.h"
 #include "base/zone.h"
@@ -104,7 +104,7 @@ static void test_many_problems_fit_one_chat_message(void **state)
     (void)state;
     for (int i = 0; i < NOTIFIER_ALERTS_MAX; i++)
         alerts_add(&notice.problems, &notice.problems_n, &alert);
-    notice_write(&notice, "c", "m", 0);
+    notification_write(&notice, "c", "m", 0);
     assert_string_equal(notice.title, "Wherry: a??Bcc: x is broken (and 499 more)");
     assert_true(strlen(notice.text) < 1800 && strstr(notice.text, "more: see 'wherry status'"));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The names users give: STACK, STACK.SERVICE, STACK.SERVICE.NUMBER. */
-#include "node/verbs/api.h"
+#include "node/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

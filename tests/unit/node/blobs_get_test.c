@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blobs.h"
-#include "node/reach/exchange.h"
-#include "runtime/base/peers.h"
+#include "node/peers/exchange.h"
+#include "runtime/common/peers.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

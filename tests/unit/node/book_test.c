@@ -3,8 +3,8 @@
 #include "../cluster/fixture.h"
 
 #include "base/buf.h"
-#include "cluster/signature.h"
-#include "node/reach/book.h"
+#include "cluster/pki/signature.h"
+#include "node/peers/book.h"
 
 static char *dir;
 static struct identity *one;

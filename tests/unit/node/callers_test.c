@@ -4,7 +4,7 @@
  * ticks when the test says so. */
 #include "../store/world.h"
 
-#include "node/verbs/callers.c" /* NOLINT(bugprone-suspicious-include) */
+#include "node/api/callers.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "base/digest.h"
 

@@ -3,12 +3,12 @@
  * What a spec means on a machine. Every field of its options is set by itself, through the record's
  * own table: one that changes nothing of what is on disk would be dropped silently, so it fails.
  */
-#include "node/task/container_of.h"
+#include "node/task/task_container.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/spec/container_json.h"
+#include "runtime/bundle/container_json.h"
 
 #include <jansson.h>
 #include <setjmp.h>
@@ -30,13 +30,13 @@ static char *text_of(const struct spec *spec)
     struct container_spec container;
     struct err err;
     cleanup_free char *hostname = container_hostname(spec, &task);
-    container_of(&(struct container_of){.spec = spec,
-                                        .id = "t42",
-                                        .hostname = hostname,
-                                        .address = "10.192.0.5",
-                                        .node_address = "192.0.2.7",
-                                        .netns = "/run/netns/t42"},
-                 &container);
+    task_container(&(struct container_of){.spec = spec,
+                                          .id = "t42",
+                                          .hostname = hostname,
+                                          .address = "10.192.0.5",
+                                          .node_address = "192.0.2.7",
+                                          .netns = "/run/netns/t42"},
+                   &container);
     json_t *json = container_to_json(&container, &err);
     char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
     json_decref(json);
@@ -305,7 +305,7 @@ static void volumes_are_where_this_machine_has_them(void **state)
     struct spec spec = {.image = S("img"), .mounts = mounts, .mounts_n = 2};
     char *sources[] = {S("/var/lib/v"), NULL};
     struct container_spec container;
-    container_of(
+    task_container(
         &(struct container_of){
             .spec = &spec, .id = "t1", .hostname = "h", .mount_sources = sources},
         &container);

@@ -2,7 +2,7 @@
 /* What a member checks before it proposes a config or a secret. */
 #include "../store/world.h"
 
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/trust/contents.h"
 
 #include "base/base.h"

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

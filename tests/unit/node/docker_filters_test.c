@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The filters of Docker's lists. */
-#include "node/docker/filters.h"
+#include "node/docker/common/filters.h"
 
 #include "base/base.h"
 

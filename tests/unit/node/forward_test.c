@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Calls to other members: each ends exactly once, whatever the other side does. The bus is replaced
  * at link time. */
-#include "cluster/bus.h"
-#include "node/base/daemon.h"
-#include "node/reach/forward.h"
-#include "node/reach/parts.h"
-#include "node/reach/silence.h"
+#include "cluster/bus/bus.h"
+#include "node/common/daemon.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
+#include "node/peers/unresponsive.h"
 
 #include "base/buf.h"
 #include "base/cleanup.h"
@@ -200,30 +200,30 @@ static void it_may_be_given_up(void **state)
 static void who_says_nothing_is_not_waited_for(void **state)
 {
     (void)state;
-    struct silence s = {0};
-    silence_heard(&s, 2, 10); /* nobody asked it */
-    silence_begin(&s, 2, 1000);
-    silence_begin(&s, 3, 1000);
-    assert_int_equal(silence_look(&s, 2, 1000 + SILENCE_ASK_MS - 1), SILENCE_FINE);
-    assert_int_equal(silence_look(&s, 2, 1000 + SILENCE_ASK_MS), SILENCE_ASK);
-    assert_int_equal(silence_look(&s, 2, 1000 + SILENCE_ASK_MS + 1), SILENCE_FINE);
+    struct unresponsive s = {0};
+    unresponsive_heard(&s, 2, 10); /* nobody asked it */
+    unresponsive_begin(&s, 2, 1000);
+    unresponsive_begin(&s, 3, 1000);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS - 1), SILENCE_FINE);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS + 1), SILENCE_FINE);
     /* One says that it is there, and may go on. */
     int64_t now = 1000 + SILENCE_ASK_MS + 10;
-    silence_heard(&s, 3, now);
-    silence_begin(&s, 2, now); /* does not lengthen it */
-    assert_int_equal(silence_look(&s, 2, 1000 + SILENCE_MS), SILENCE_LONG);
-    assert_int_equal(silence_look(&s, 3, 1000 + SILENCE_MS), SILENCE_ASK);
-    assert_int_equal(silence_look(&s, 3, now + SILENCE_MS), SILENCE_LONG);
-    silence_end(&s, 2);
-    silence_end(&s, 2);
+    unresponsive_heard(&s, 3, now);
+    unresponsive_begin(&s, 2, now); /* does not lengthen it */
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_MS), SILENCE_LONG);
+    assert_int_equal(unresponsive_poll(&s, 3, 1000 + SILENCE_MS), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 3, now + SILENCE_MS), SILENCE_LONG);
+    unresponsive_end(&s, 2);
+    unresponsive_end(&s, 2);
     /* The next call is told sooner, unless the member speaks. */
-    silence_begin(&s, 2, 20000);
-    assert_int_equal(silence_look(&s, 2, 20000), SILENCE_ASK);
-    assert_int_equal(silence_look(&s, 2, 20000 + SILENCE_AGAIN_MS), SILENCE_LONG);
-    silence_heard(&s, 2, 30000);
-    silence_skip(&s, 60000);
-    assert_int_equal(silence_look(&s, 2, 90001), SILENCE_FINE);
-    silence_release(&s);
+    unresponsive_begin(&s, 2, 20000);
+    assert_int_equal(unresponsive_poll(&s, 2, 20000), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 2, 20000 + SILENCE_AGAIN_MS), SILENCE_LONG);
+    unresponsive_heard(&s, 2, 30000);
+    unresponsive_skip(&s, 60000);
+    assert_int_equal(unresponsive_poll(&s, 2, 90001), SILENCE_FINE);
+    unresponsive_release(&s);
 }
 
 static void a_stop_ends_all(void **state)

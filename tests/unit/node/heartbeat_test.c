@@ -39,21 +39,21 @@ int64_t consensus_commit_index(const struct consensus *c)
     return commit_index;
 }
 /* Nobody rests here. */
-bool consensus_is_resting(const struct consensus *c)
+bool consensus_is_quiesced(const struct consensus *c)
 {
     (void)c;
     return false;
 }
-bool consensus_rest(struct consensus *c)
+bool consensus_quiesce(struct consensus *c)
 {
     (void)c;
     return false;
 }
-void consensus_rest_heard(struct consensus *c, int64_t from, struct consensus_position position)
+void consensus_quiesce_heard(struct consensus *c, int64_t from, struct consensus_position position)
 {
     (void)c, (void)from, (void)position;
 }
-bool consensus_rest_follow(struct consensus *c, int64_t from, struct consensus_position position)
+bool consensus_quiesce_follow(struct consensus *c, int64_t from, struct consensus_position position)
 {
     (void)c, (void)from, (void)position;
     return false;

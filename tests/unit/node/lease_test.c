@@ -4,9 +4,9 @@
 
 #include "base/clock.h"
 #include "base/err.h"
-#include "node/base/daemon.h"
-#include "node/reach/parts.h"
-#include "node/reach/read.h"
+#include "node/common/daemon.h"
+#include "node/peers/parts.h"
+#include "node/peers/read.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
 

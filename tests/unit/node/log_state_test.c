@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cluster/identity.h"
+#include "cluster/pki/identity.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
  * say of them is replaced at link time. */
 #include "../store/world.h"
 
-#include "node/base/daemon.h"
+#include "node/common/daemon.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
 #include "node/task/netstate.h"

@@ -3,8 +3,8 @@
 #include "node/update/outdated.h"
 
 #include "base/base.h"
-#include "runtime/image/image_name.h"
-#include "store/apply.h"
+#include "runtime/image/format/image_name.h"
+#include "store/apply/apply.h"
 
 #include <setjmp.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The file of the other members. */
-#include "node/reach/peers.h"
+#include "node/peers/peers.h"
 
 #include "base/buf.h"
 #include "base/err.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each member has its share of the calls that wait, and no more. */
-#include "node/verbs/quota.h"
+#include "node/api/quota.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

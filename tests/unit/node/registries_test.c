@@ -4,13 +4,13 @@
 
 #include "base/err.h"
 #include "base/file.h"
-#include "cluster/keyring.h"
-#include "node/base/daemon.h"
+#include "cluster/pki/keyring.h"
+#include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
 #include "node/trust/registries.h"
-#include "runtime/base/registry.h"
+#include "runtime/common/registry.h"
 
 #include <stdio.h>
 #include <string.h>

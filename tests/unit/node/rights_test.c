@@ -4,9 +4,9 @@
 #include "../store/world.h"
 
 #include "base/digest.h"
-#include "cluster/identity.h"
-#include "node/base/rights.h"
-#include "node/verbs/api.h"
+#include "cluster/pki/identity.h"
+#include "node/api/api.h"
+#include "node/auth/rights.h"
 
 #include <stdio.h>
 
@@ -46,7 +46,7 @@ static const struct {
     const char *name;
     const char *may; /* deployer, deployer of shop, viewer, viewer of shop */
 } verbs[] = {
-    /* of cluster/api_container.h */
+    /* of cluster/api/api_container.h */
     {"container.list", "yyyy"},
     {"container.inspect", "yyyy"},
     {"container.stats", "yyyy"},

@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/api.h"
+#include "cluster/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An interrupted sleep counts as a stall, so the end of a worker's child must not interrupt it. */
-#include "node/base/stalls.h"
+#include "node/common/stalls.h"
 
 #include "base/base.h"
 #include "base/thread.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/base/waiters.h"
+#include "node/common/waiters.h"
 
 #include "base/clock.h"
 

@@ -4,8 +4,8 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/fetch/auth.h"
-#include "runtime/fetch/http_words.h"
+#include "runtime/image_helper/registry/auth.h"
+#include "runtime/image_helper/registry/http_words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

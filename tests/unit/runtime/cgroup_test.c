@@ -8,8 +8,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/base/cgroup.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/cgroup.h"
+#include "runtime/common/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

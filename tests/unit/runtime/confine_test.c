@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/fetch/confine.h"
+#include "runtime/image_helper/common/confine.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* Connections to a backend that is gone, in the kernel's table of a network namespace of our own.
  */
 #include "base/base.h"
-#include "runtime/net/conntrack.h"
+#include "runtime/net/firewall/conntrack.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"

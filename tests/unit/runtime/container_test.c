@@ -2,12 +2,12 @@
 /*
  * Containers with the real shim and the real OCI runtimes: needs root and busybox, else it skips.
  */
-#include "runtime/base/internal.h"
-#include "runtime/run/update.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/update.h"
 #include "tests/unit/runtime/container_fixture.h"
 
-#include "runtime/base/internal.h"
-#include "runtime/run/state.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/state.h"
 
 static void test_run_and_exit_code(void **unused)
 {

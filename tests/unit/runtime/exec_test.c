@@ -5,8 +5,8 @@
  */
 #include "tests/unit/runtime/container_fixture.h"
 
-#include "runtime/run/attach.h"
-#include "runtime/run/exec.h"
+#include "runtime/container/attach.h"
+#include "runtime/container/exec.h"
 
 #include <poll.h>
 

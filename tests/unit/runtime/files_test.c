@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* File sets, from a scanned folder through the image store into a folder that programs write to. */
 #include "base/base.h"
-#include "cli/call/files_scan.h"
+#include "cli/common/files_scan.h"
 #include "runtime/volume/files_sync.h"
 #include "tests/unit/runtime/runtime_lab.h"
 

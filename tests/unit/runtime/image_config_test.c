@@ -3,9 +3,9 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "runtime/image/format/image_json.h"
+#include "runtime/image/format/platform.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_json.h"
-#include "runtime/image/platform.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

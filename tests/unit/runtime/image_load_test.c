@@ -5,10 +5,10 @@
  */
 #include "base/err.h"
 #include "base/file.h"
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/image/format/image_json.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_json.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 #include "tar_maker.h"
 
 #include <dirent.h>

@@ -2,8 +2,8 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
-#include "runtime/image/image_name.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

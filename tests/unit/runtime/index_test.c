@@ -8,7 +8,7 @@
 #include "runtime/image/image.h"
 #include "runtime/image/image_flight.h"
 #include "runtime/image/image_tree.h"
-#include "runtime/image/index.h"
+#include "runtime/image/index/index.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -5,7 +5,7 @@
  */
 #include "base/err.h"
 #include "base/file.h"
-#include "runtime/fetch/layer.h"
+#include "runtime/image_helper/unpack/layer.h"
 #include "tar_maker.h"
 
 #include <fcntl.h>

@@ -9,11 +9,11 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/base/internal.h"
-#include "runtime/run/freeze.h"
-#include "runtime/run/processes.h"
-#include "runtime/run/stats.h"
-#include "runtime/run/update.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/freeze.h"
+#include "runtime/container/processes.h"
+#include "runtime/container/stats.h"
+#include "runtime/container/update.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

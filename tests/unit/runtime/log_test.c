@@ -7,8 +7,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/base/internal.h"
-#include "runtime/run/log.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/log.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

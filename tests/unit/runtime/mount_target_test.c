@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Links of an image that lead what is mounted to /proc, /sys or /dev. */
-#include "runtime/spec/mount_target.h"
+#include "runtime/bundle/mount_target.h"
 
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/run/container.h"
+#include "runtime/container/container.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

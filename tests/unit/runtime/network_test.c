@@ -9,10 +9,10 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "runtime/net/firewall/nft_table.h"
+#include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netdiff.h"
 #include "runtime/net/netplan.h"
-#include "runtime/net/nft_table.h"
-#include "runtime/net/ruleset.h"
 
 #include <arpa/inet.h>
 #include <linux/rtnetlink.h>

@@ -4,9 +4,9 @@
  */
 #include "tests/unit/runtime/runtime_lab.h"
 
-#include "runtime/base/internal.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/oci.h"
 #include "runtime/net/network.h"
-#include "runtime/run/oci.h"
 #include "runtime/volume/volume.h"
 
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/image/platform.h"
+#include "runtime/image/format/platform.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,12 +8,12 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "runtime/base/internal.h"
-#include "runtime/spec/capability.h"
-#include "runtime/spec/container_json.h"
-#include "runtime/spec/container_record.h"
-#include "runtime/spec/cpuset.h"
-#include "runtime/spec/device.h"
+#include "runtime/bundle/capability.h"
+#include "runtime/bundle/container_json.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/bundle/cpuset.h"
+#include "runtime/bundle/device.h"
+#include "runtime/common/internal.h"
 #include "tests/unit/texts.h"
 
 #include <jansson.h>

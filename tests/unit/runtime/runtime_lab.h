@@ -14,8 +14,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "runtime/container/container.h"
 #include "runtime/image/image.h"
-#include "runtime/run/container.h"
 #include "runtime/runtime.h"
 #include "tests/unit/texts.h"
 

@@ -6,9 +6,9 @@
 #include "base/container/option_forms.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/spec/capability.h"
-#include "runtime/spec/seccomp.h"
-#include "runtime/spec/seccomp_bpf.h"
+#include "runtime/bundle/capability.h"
+#include "runtime/bundle/seccomp.h"
+#include "runtime/bundle/seccomp_bpf.h"
 
 #include <jansson.h>
 #include <linux/capability.h>

@@ -2,9 +2,9 @@
 /* What makes starts short: a trial that is remembered, a sealed crun, control groups kept warm. */
 #include "tests/unit/runtime/runtime_lab.h"
 
-#include "runtime/base/cgroup.h"
-#include "runtime/base/cgroup_warm.h"
-#include "runtime/run/oci.h"
+#include "runtime/common/cgroup.h"
+#include "runtime/common/cgroup_warm.h"
+#include "runtime/container/oci.h"
 
 #include <dirent.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The host's side of a virtual machine, with the test as a guest that keeps or breaks the rules. */
 #include "base/file.h"
-#include "runtime/run/guest.h"
-#include "runtime/run/processes.h"
+#include "runtime/container/processes.h"
+#include "runtime/container/vm_guest.h"
 #include "runtime/vm/mux.h"
 #include "runtime/vm/vm.h"
 
@@ -163,7 +163,7 @@ static void test_an_endless_list_of_broken_processes(void **state)
     struct container_process *list;
     size_t n;
     host_start(&h, list_nonsense);
-    check(guest_processes(h.dir, -1, &list, &n, NULL) == 0);
+    check(vm_guest_processes(h.dir, -1, &list, &n, NULL) == 0);
     assert_int_equal(n, 1);
     assert_string_equal(list[0].command, "[a?b]");
     assert_string_equal(list[0].user, "5");

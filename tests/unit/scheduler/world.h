@@ -2,8 +2,8 @@
 /*
  * world - a tiny cluster in memory that carries out what the scheduler plans.
  *
- * It refuses, by failing the test, what store/apply.c would refuse, and what must never happen: two
- * tasks of a slot running on live nodes, or more reserved on a node than it has.
+ * It refuses, by failing the test, what store/apply/apply.c would refuse, and what must never
+ * happen: two tasks of a slot running on live nodes, or more reserved on a node than it has.
  *
  *     world_new → world_node, world_service … → world_settle → look at world->tasks → world_free
  */

@@ -6,8 +6,8 @@
 
 #include "base/err.h"
 #include "base/file.h"
+#include "store/apply/refound.h"
 #include "store/level.h"
-#include "store/refound.h"
 
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 #include "base/container/option_forms.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "store/apply.h"
+#include "store/apply/apply.h"
 #include "tests/unit/texts.h"
 
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #include "world.h"
 
 #include "base/err.h"
-#include "store/refound.h"
+#include "store/apply/refound.h"
 
 static struct refound make_refound(void)
 {

@@ -3,8 +3,8 @@
 #include "world.h"
 
 #include "base/err.h"
+#include "store/apply/refound.h"
 #include "store/level.h"
-#include "store/refound.h"
 
 #include <stdio.h>
 

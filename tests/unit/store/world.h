@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
-#include "store/aside.h"
+#include "store/async_apply.h"
 #include "store/level.h"
 #include "store/store.h"
 
@@ -75,9 +75,9 @@ static struct change_result feed_aside(struct store *store, int64_t index, const
     cleanup_free struct change_result *results = NULL;
     size_t n;
     struct err err = {0};
-    struct aside *aside = aside_begin(store, index, batch->data, batch->len);
-    aside_work(aside);
-    if (aside_end(aside, &results, &n, &err) < 0)
+    struct async_apply *aside = async_apply_begin(store, index, batch->data, batch->len);
+    async_apply_work(aside);
+    if (async_apply_end(aside, &results, &n, &err) < 0)
         fail_msg("aside_end: %s", err.msg);
     return results[n - 1];
 }

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * files_send - bring a scanned file set to the called member. Only the blobs that it lacks are
+ * sent.
+ */
+#ifndef WHERRY_CLI_COMMON_FILES_SEND_H
+#define WHERRY_CLI_COMMON_FILES_SEND_H
+
+#include "cli/common/files_scan.h"
+
+struct cli;
+
+/* How many bytes files_send() would send. */
+int files_missing(struct cli *cli, const struct files_scan *scan, int64_t *ret_bytes,
+                  struct err *err);
+
+/* Send @scan, which is on the member's disk afterwards. A terminal shows the progress of @label. */
+int files_send(struct cli *cli, const struct files_scan *scan, const char *label,
+               int64_t *ret_bytes, struct err *err);
+
+/* Have member @node fetch the set that was sent, and wait until it has it. */
+int files_spread(struct cli *cli, const struct files_scan *scan, const char *node, struct err *err);
+
+/* How long a call may take that reads or moves all of @scan. */
+int64_t files_timeout_ms(const struct files_scan *scan);
+
+#endif

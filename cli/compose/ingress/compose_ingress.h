@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * compose_ingress - the web addresses of a service: x-wherry.ingress, x-ports, Traefik's labels.
+ *
+ * Each form becomes routes (store/route_spec.h), one for each host and path. They are read after
+ * all services, because a port may follow from other keys, and labels refer to those of others.
+ */
+#ifndef WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_INGRESS_H
+#define WHERRY_CLI_COMPOSE_INGRESS_COMPOSE_INGRESS_H
+
+#include "cli/compose/compose_reader.h"
+
+#define COMPOSE_STICKY_COOKIE "wherry_task"
+
+/* Read the addresses of all services. @root is the file's top level. */
+void compose_read_ingress(struct reader *r, const struct yaml *root);
+
+/* Check @route, which was written at @at, and give the service a copy in normal form. */
+void compose_add_route(struct reader *r, const struct compose_draft *draft, const struct yaml *at,
+                       const struct route_spec *route);
+
+/* The only TCP port that the service names under ports: and expose:; 0: none, or several. */
+int64_t compose_only_port(struct reader *r, const struct compose_draft *draft);
+
+#endif

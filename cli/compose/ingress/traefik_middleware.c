@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Traefik's middlewares as the rules of a route. Those that no router uses are not looked at. */
+#include "cli/compose/ingress/traefik.h"
+
+#include "base/base.h"
+
+#include <fnmatch.h>
+#include <strings.h>
+
+enum {
+    MIDDLEWARES_MAX = 32, /* of one router, with those in chains */
+};
+
+struct applying {
+    struct reader *reader;
+    struct route_spec *route;
+    const char *prefix; /* of the middleware's labels */
+    int count;
+    bool to_https;
+};
+
+static struct traefik_label sibling(const struct applying *a, struct traefik_label label,
+                                    const char *option)
+{
+    return traefik_find(label.draft, "%s%s", a->prefix, option);
+}
+
+static void apply_list(struct applying *a, struct traefik_label list);
+
+static void apply_scheme(struct applying *a, struct traefik_label label)
+{
+    a->to_https |= traefik_is_on(label);
+}
+
+static void apply_compress(struct applying *a, struct traefik_label label)
+{
+    a->route->rules.compress = traefik_is_on(label);
+}
+
+static void apply_strip(struct applying *a, struct traefik_label label)
+{
+    cleanup_free char *copy = str_copy(label.value);
+    const char *path = str_or_empty(a->route->path);
+    bool overlaps = false;
+    for (char *rest = copy, *prefix; (prefix = traefik_next(&rest));) {
+        if (str_ends(prefix, "/"))
+            prefix[strlen(prefix) - 1] = '\0';
+        a->route->rules.strip |= strcmp(prefix, path) == 0;
+        overlaps |= str_starts(prefix, path) || str_starts(path, prefix);
+    }
+    if (overlaps && !a->route->rules.strip)
+        traefik_refuse(a->reader, label,
+                       "only a router's own PathPrefix is stripped; add a router for this prefix");
+}
+
+static void fill_list(struct applying *a, struct traefik_label label, char ***list, size_t *n)
+{
+    cleanup_free char *copy = str_copy(label.value);
+    if (*n > 0)
+        traefik_refuse(a->reader, label, "a router can have only one such list; merge them");
+    for (char *rest = copy, *item; (item = traefik_next(&rest));)
+        compose_strings_add(list, n, str_copy(item));
+    if (*n == 0)
+        traefik_refuse(a->reader, label, "is empty");
+}
+
+static void apply_users(struct applying *a, struct traefik_label label)
+{
+    fill_list(a, label, &a->route->rules.users, &a->route->rules.users_n);
+}
+
+static void apply_ranges(struct applying *a, struct traefik_label label)
+{
+    fill_list(a, label, &a->route->rules.allow, &a->route->rules.allow_n);
+}
+
+static void apply_size(struct applying *a, struct traefik_label label)
+{
+    if (!compose_number(label.value, 0, INT64_MAX, &a->route->rules.max_body_bytes))
+        traefik_refuse(a->reader, label, "must be a number of bytes");
+}
+
+static void apply_hsts(struct applying *a, struct traefik_label label)
+{
+    free(a->route->rules.hsts);
+    a->route->rules.hsts = str_printf(
+        "max-age=%s%s%s", label.value,
+        traefik_is_on(sibling(a, label, "headers.stsincludesubdomains")) ? "; includeSubDomains"
+                                                                         : "",
+        traefik_is_on(sibling(a, label, "headers.stspreload")) ? "; preload" : "");
+}
+
+/* The usual patterns add or drop "www.", and keep the rest of the URL by their groups. */
+static void apply_regex(struct applying *a, struct traefik_label label)
+{
+    const char *regex = strstr(label.value, "//");
+    const char *to =
+        strstr(str_or_empty(sibling(a, label, "redirectregex.replacement").value), "//");
+    const char *host = a->route->host, *bare = host + (str_starts(host, "www.") ? 4 : 0);
+    const char *path = regex ? strrchr(regex + 2, '/') : NULL;
+    bool adds = to && str_starts(to, "//www.");
+    to = to ? to + strlen(adds ? "//www." : "//") : "";
+    to += str_starts(to, bare) ? strlen(bare) : 0;
+    if (!regex || (!adds && !strstr(regex, "www")) || !strchr(to, '$') ||
+        to[strspn(to, "${}0123456789/")] || (path && !strchr("(.?]", path[1])) ||
+        (path && path != strchr(regex + 2, '/') && !strstr(regex, "[^/]")))
+        traefik_refuse(a->reader, label,
+                       "only redirects to and from www. are understood; for other hosts use "
+                       "redirect-from: under x-wherry.ingress");
+    else if (adds == (bare == host) && !a->route->redirect)
+        a->route->redirect = str_printf("%s%s", adds ? "www." : "", bare);
+}
+
+/* The first that matches OPTION=VALUE counts. With neither function nor advice it is so anyway. */
+static const struct option {
+    const char *pattern;
+    void (*apply)(struct applying *a, struct traefik_label label);
+    const char *advice;
+} options[] = {
+    {"chain.middlewares=*", .apply = apply_list},
+    {"redirectscheme.scheme=https", .apply = apply_scheme},
+    {"headers.sslredirect=*", .apply = apply_scheme},
+    {"redirectregex.regex=*", .apply = apply_regex},
+    {"stripprefix.prefixes=*", .apply = apply_strip},
+    {"basicauth.users=*", .apply = apply_users},
+    {"ipallowlist.sourcerange=*", .apply = apply_ranges},
+    {"ipwhitelist.sourcerange=*", .apply = apply_ranges},
+    {"compress=*", .apply = apply_compress},
+    {"compress.excludedcontenttypes=text/event-stream", .apply = apply_compress},
+    {"buffering.maxrequestbodybytes=*", .apply = apply_size},
+    {"headers.stsseconds=*", .apply = apply_hsts},
+    {.pattern = "headers.sts*"},
+    {.pattern = "headers.forcestsheader=*"},
+    {.pattern = "headers.customrequestheaders.x-forwarded-proto=https"},
+    {.pattern = "redirectscheme.permanent=*"},
+    {.pattern = "redirectscheme.port=443"},
+    {.pattern = "redirectregex.*"},
+    {.pattern = "stripprefix.forceslash=*"},
+    {.pattern = "buffering.mem*"},
+    {"basicauth.usersfile=*", .advice = "make the file a secret, for auth: under x-wherry.ingress"},
+    {"ip*list.ipstrategy.*", .advice = "name the proxies with 'wherry ingress set --trust'"},
+    {"ratelimit.*", .advice = "use rate-limit: under x-wherry.ingress"},
+    {"errors.*", .advice = "use maintenance-page: under x-wherry.ingress"},
+    {"retry.*", .advice = "leave it out, since safe requests are retried anyway"},
+    {"headers.*", .advice = "let the application set this header"},
+    {"forwardauth.*", .advice = "give the address to an authenticating proxy, such as "
+                                "oauth2-proxy, in front of the service"},
+    {"*", .advice = "leave it out, or give the address to a proxy service that does this"},
+};
+
+/* False: @draft does not define the middleware whose labels begin with @prefix. */
+static bool apply_from(struct applying *a, const struct compose_draft *draft, const char *prefix)
+{
+    const struct spec *spec = &draft->service->spec;
+    bool found = false;
+    for (size_t i = 0; i < spec->labels_n; i++) {
+        struct traefik_label label = {draft, spec->labels[i].key,
+                                      str_or_empty(spec->labels[i].value)};
+        if (strncasecmp(label.key, prefix, strlen(prefix)) != 0)
+            continue;
+        cleanup_free char *text = str_printf("%s=%s", label.key + strlen(prefix), label.value);
+        const struct option *option = options;
+        while (option < options + ARRAY_SIZE(options) - 1 &&
+               fnmatch(option->pattern, text, FNM_CASEFOLD) != 0)
+            option++;
+        found = true;
+        a->prefix = prefix;
+        if (option->apply)
+            option->apply(a, label);
+        else if (option->advice)
+            traefik_refuse(a->reader, label, "is not supported; %s", option->advice);
+    }
+    return found;
+}
+
+static void apply_list(struct applying *a, struct traefik_label list)
+{
+    cleanup_free char *copy = str_copy(list.value);
+    for (char *rest = copy, *name; (name = traefik_next(&rest));) {
+        cleanup_free char *prefix = str_printf("traefik.http.middlewares.%s.", name);
+        if (++a->count > MIDDLEWARES_MAX) {
+            traefik_refuse(a->reader, list, "more than %d middlewares, or a chain in itself",
+                           MIDDLEWARES_MAX);
+            return;
+        }
+        bool found = apply_from(a, list.draft, prefix);
+        for (size_t i = 0; i < a->reader->drafts_n && !found; i++)
+            found = apply_from(a, &a->reader->drafts[i], prefix);
+        if (!found)
+            traefik_refuse(a->reader, list,
+                           "no label of this file defines the middleware '%.64s'; add its labels "
+                           "to a service",
+                           name);
+    }
+}
+
+bool traefik_middlewares(struct reader *r, struct traefik_label list, struct route_spec *route)
+{
+    struct applying a = {.reader = r, .route = route};
+    apply_list(&a, list);
+    return a.to_https;
+}

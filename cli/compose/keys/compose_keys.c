@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/compose/keys/compose_container.h"
+
+#include "base/base.h"
+
+enum {
+    KEY_BYTES_MAX = 40, /* longer ones are like no valid key */
+};
+
+static size_t least(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
+
+/* How many letters must be changed, added or removed (Levenshtein 1966), or swapped with their
+ * neighbour, to make @b of @a. */
+static size_t distance(const char *a, const char *b)
+{
+    size_t rows[3][KEY_BYTES_MAX + 1];
+    size_t a_len = strlen(a), b_len = strlen(b);
+    if (a_len > KEY_BYTES_MAX || b_len > KEY_BYTES_MAX)
+        return SIZE_MAX;
+    for (size_t k = 0; k <= b_len; k++)
+        rows[0][k] = k;
+    for (size_t i = 1; i <= a_len; i++) {
+        size_t *row = rows[i % 3], *above = rows[(i + 2) % 3], *above2 = rows[(i + 1) % 3];
+        row[0] = i;
+        for (size_t k = 1; k <= b_len; k++) {
+            row[k] = least(least(row[k - 1], above[k]) + 1, above[k - 1] + (a[i - 1] != b[k - 1]));
+            if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
+                row[k] = least(row[k], above2[k - 2] + 1);
+        }
+    }
+    return rows[a_len % 3][b_len];
+}
+
+void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
+                     const struct compose_key *keys, size_t n)
+{
+    size_t best = strlen(name) < 4 ? 2 : 3; /* as many changes are too many */
+    const char *meant = NULL;
+    for (size_t i = 0; i < n; i++) {
+        size_t d = strcasecmp(name, keys[i].name) == 0 ? 0 : distance(name, keys[i].name);
+        if (d < best) {
+            best = d;
+            meant = keys[i].name;
+        }
+    }
+    if (meant)
+        compose_error(r, at, "unknown key '%.64s' (did you mean '%s'?)", name, meant);
+    else
+        compose_error(r, at, "unknown key '%.64s'", name);
+}
+
+/* "x-" keys are the user's own, but for ours. */
+static void read_extension(struct reader *r, const struct yaml_pair *pair)
+{
+    if (strcmp(pair->key->text, "x-wherry") != 0 || pair->value->kind == YAML_NULL)
+        return;
+    size_t before = compose_enter(r, "x-wherry");
+    if (compose_is_map(r, pair->value, "a mapping"))
+        for (size_t i = 0; i < pair->value->n; i++)
+            compose_unknown(r, pair->value->pairs[i].key, pair->value->pairs[i].key->text, NULL, 0);
+    compose_leave(r, before);
+}
+
+static void refuse_later(struct reader *r, const struct yaml_pair *pair,
+                         const struct compose_key *key)
+{
+    compose_error(r, pair->key, "'%s' is not supported yet%s%s", key->name, key->advice ? "; " : "",
+                  str_or_empty(key->advice));
+}
+
+static bool is_known(const struct compose_key *keys, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(keys[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+static void settle_zero(const struct compose_key *key, int64_t *number)
+{
+    if (*number == 0)
+        *number = key->zero;
+}
+
+void compose_read_value(struct reader *r, const struct compose_key *key, const struct yaml *value,
+                        void *object)
+{
+    if (key->read) {
+        key->read(r, value, object);
+        return;
+    }
+    if (key->of_spec)
+        object = &((struct compose_draft *)object)->service->spec;
+    void *member = (char *)object + key->offset;
+    int choice;
+    switch (key->value) {
+    case VALUE_BOOL:
+        compose_read_bool(r, value, member);
+        break;
+    case VALUE_NUMBER:
+        if (compose_read_number(r, value, key->min, key->max, member))
+            settle_zero(key, member);
+        break;
+    case VALUE_SIZE:
+        compose_read_size(r, value, member);
+        break;
+    case VALUE_DURATION:
+        if (compose_read_duration(r, value, member))
+            settle_zero(key, member);
+        break;
+    case VALUE_MODE:
+        compose_read_mode(r, value, member);
+        break;
+    case VALUE_TEXT:
+        compose_read_text(r, value, member);
+        break;
+    case VALUE_FORM:
+        compose_read_form(r, value, key->form, member);
+        break;
+    case VALUE_FORMS:
+        compose_read_forms(r, value, key->single, key->form, (size_t)key->max, member,
+                           (void *)((char *)object + key->count_offset));
+        break;
+    case VALUE_CHOICE:
+        choice = compose_read_choice(r, value, key->names);
+        if (choice >= 0)
+            *(int *)member = choice;
+        break;
+    case VALUE_SECTION:
+        compose_section(r, value, key->keys, key->keys_n, member);
+        break;
+    }
+}
+
+/* Docker Compose takes these keys as absent when they are empty, as after a variable that is not
+ * set. */
+static bool is_left_empty(struct reader *r, const struct yaml_pair *pair)
+{
+    static const char *const names[] = {
+        "cgroup_parent", "container_name", "cpuset",       "domainname", "driver",
+        "endpoint_mode", "format",         "gateway",      "hostname",   "ip_range",
+        "ipc",           "ipv4_address",   "ipv6_address", "isolation",  "mac_address",
+        "name",          "network_mode",   "pid",          "platform",   "protocol",
+        "restart",       "runtime",        "stop_signal",  "subnet",     "userns_mode",
+        "uts",           "working_dir"};
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (strcmp(names[i], pair->key->text) != 0)
+            continue;
+        if (pair->value->kind != YAML_SCALAR)
+            return pair->value->kind == YAML_NULL;
+        size_t before = compose_enter(r, names[i]);
+        char *text = compose_text(r, pair->value);
+        bool empty = text && !*text;
+        free(text);
+        compose_leave(r, before);
+        return empty;
+    }
+    return false;
+}
+
+static void warn_ignored(struct reader *r, const struct yaml_pair *pair,
+                         const struct compose_key *key)
+{
+    const struct yaml *value = pair->value;
+    if (value->kind == YAML_SCALAR ? strcasecmp(value->text, "false") != 0 : value->n > 0)
+        compose_warn(r, pair->key, "'%s' has no effect here%s%s", key->name,
+                     key->advice ? ": " : "", str_or_empty(key->advice));
+}
+
+static void read_key(struct reader *r, const struct yaml_pair *pair, const struct compose_key *keys,
+                     size_t n, void *object)
+{
+    const char *name = pair->key->text;
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(keys[i].name, name) != 0)
+            continue;
+        if (keys[i].state != KEY_NOTED && is_left_empty(r, pair))
+            return;
+        switch (keys[i].state) {
+        case KEY_READ: {
+            size_t before = compose_enter(r, name);
+            compose_read_value(r, &keys[i], pair->value, object);
+            compose_leave(r, before);
+            return;
+        }
+        case KEY_NOTED:
+            return;
+        case KEY_IGNORED:
+            warn_ignored(r, pair, &keys[i]);
+            return;
+        case KEY_LATER:
+            refuse_later(r, pair, &keys[i]);
+            return;
+        case KEY_REFUSED: {
+            size_t before = compose_enter(r, name);
+            compose_error(r, pair->key, "%s", keys[i].advice);
+            compose_leave(r, before);
+            return;
+        }
+        }
+    }
+    compose_unknown(r, pair->key, name, keys, n);
+}
+
+void compose_section(struct reader *r, const struct yaml *node, const struct compose_key *keys,
+                     size_t n, void *object)
+{
+    if (node->kind == YAML_NULL || !compose_is_map(r, node, "a mapping"))
+        return;
+    for (size_t i = 0; i < node->n; i++) {
+        const char *name = node->pairs[i].key->text;
+        if (str_starts(name, "x-") && !is_known(keys, n, name))
+            read_extension(r, &node->pairs[i]);
+        else
+            read_key(r, &node->pairs[i], keys, n, object);
+    }
+}

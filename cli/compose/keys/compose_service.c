@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/compose/keys/compose_container.h"
+
+#include "base/base.h"
+#include "base/container/signals.h"
+#include "base/container/vm_options.h"
+#include "store/options.h"
+
+static struct spec *spec_of(void *object)
+{
+    return &((struct compose_draft *)object)->service->spec;
+}
+
+/* --- image --------------------------------------------------------------------------------- */
+
+/* Registries and tags may have it, names of images not. */
+static bool has_upper_case(const char *image)
+{
+    size_t host = strcspn(image, "/");
+    bool registry = image[host] && (memchr(image, '.', host) || memchr(image, ':', host));
+    const char *name = registry ? image + host + 1 : image;
+    size_t len = strcspn(name, ":@");
+    return strcspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") < len;
+}
+
+static void read_image(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                  "._-/:@";
+    struct compose_draft *draft = object;
+    draft->image = value;
+    cleanup_free char *text = compose_text(r, value);
+    if (!text || (!*text && draft->build))
+        return;
+    size_t len = strlen(text);
+    if (len == 0 || len > 512 || strspn(text, letters) != len || strchr("._-/:@", text[0]) ||
+        strchr("._-/:@", text[len - 1])) {
+        compose_error(r, value,
+                      "'%.100s' is no image name; write one such as nginx:1.25 or "
+                      "registry.example:5000/app@sha256:...",
+                      text);
+        return;
+    }
+    if (has_upper_case(text)) {
+        compose_error(r, value, "'%.100s': names of images are in lower case", text);
+        return;
+    }
+    free(spec_of(draft)->image);
+    spec_of(draft)->image = steal(&text);
+}
+
+/* --- command and entrypoint ---------------------------------------------------------------- */
+
+static void warn_shell_words(struct reader *r, const struct yaml *value, char *const *words,
+                             size_t n)
+{
+    static const char *const shell[] = {"&&", "||", "|", ";", ">", ">>", "<", "&", "2>&1"};
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < ARRAY_SIZE(shell); k++)
+            if (strcmp(words[i], shell[k]) == 0) {
+                compose_warn(r, value,
+                             "no shell reads this, so '%s' is an argument of the program; if a "
+                             "shell is meant, write [\"/bin/sh\", \"-c\", \"...\"]",
+                             shell[k]);
+                return;
+            }
+}
+
+bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n)
+{
+    if (value->kind == YAML_NULL)
+        return false;
+    if (value->kind == YAML_SCALAR) {
+        cleanup_free char *text = compose_text(r, value);
+        struct err err;
+        if (text && compose_split(text, ret, ret_n, &err) < 0)
+            compose_error(r, value, "%s; a list [\"program\", \"argument\"] needs no quoting",
+                          err.msg);
+        warn_shell_words(r, value, *ret, *ret_n);
+        return true;
+    }
+    if (!compose_is_list(r, value, "text or a list"))
+        return true;
+    if (value->n > COMPOSE_WORDS_MAX) {
+        compose_error(r, value, "more than %d words", COMPOSE_WORDS_MAX);
+        return true;
+    }
+    for (size_t i = 0; i < value->n; i++) {
+        char *text = compose_text(r, value->items[i]);
+        if (text)
+            compose_strings_add(ret, ret_n, text);
+    }
+    return true;
+}
+
+static void read_command(struct reader *r, const struct yaml *value, void *object)
+{
+    struct spec *spec = spec_of(object);
+    spec->command_set = compose_read_words(r, value, &spec->command, &spec->command_n);
+}
+
+static void read_entrypoint(struct reader *r, const struct yaml *value, void *object)
+{
+    struct spec *spec = spec_of(object);
+    spec->entrypoint_set = compose_read_words(r, value, &spec->entrypoint, &spec->entrypoint_n);
+}
+
+/* --- plain texts --------------------------------------------------------------------------- */
+
+static void read_working_dir(struct reader *r, const struct yaml *value, void *object)
+{
+    char **dir = &spec_of(object)->working_dir;
+    compose_read_text(r, value, dir);
+    if (*dir && (*dir)[0] != '/')
+        compose_error(r, value, "'%.100s' must be an absolute path", *dir);
+}
+
+static void read_hostname(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                  ".-_";
+    char **name = &spec_of(object)->hostname;
+    compose_read_text(r, value, name);
+    size_t len = strlen(str_or_empty(*name));
+    if (*name && strstr(*name, "{{")) {
+        compose_warn(r, value,
+                     "Swarm's templates are not filled in; each task is called SERVICE-SLOT");
+        free(steal(name));
+    }
+    if (*name && (len == 0 || len > 63 || strspn(*name, letters) != len || (*name)[0] == '-'))
+        compose_error(r, value,
+                      "'%.64s' is no host name; use letters, digits, '.', '_' and '-', 63 at most",
+                      *name);
+}
+
+static void read_stop_signal(struct reader *r, const struct yaml *value, void *object)
+{
+    char **name = &spec_of(object)->stop_signal;
+    compose_read_text(r, value, name);
+    if (!*name)
+        return;
+    if (container_signal_number(*name) == 0)
+        compose_error(r, value, "'%.64s' is no signal; write one such as SIGINT, QUIT or 3", *name);
+    char *text = container_signal_text(*name);
+    free(*name);
+    *name = text;
+}
+
+static void read_container_name(struct reader *r, const struct yaml *value, void *object)
+{
+    struct compose_draft *draft = object;
+    draft->container_name = value;
+    compose_read_text(r, value, &draft->container_alias);
+    if (draft->container_alias)
+        compose_check_name(r, value, draft->container_alias);
+}
+
+/* expose: says which ports the image listens on. All are open inside a network anyway. */
+static void read_expose(struct reader *r, const struct yaml *value, void *object)
+{
+    (void)object;
+    if (value->kind == YAML_NULL || !compose_is_list(r, value, "a list of ports"))
+        return;
+    for (size_t i = 0; i < value->n; i++) {
+        cleanup_free char *text = compose_text(r, value->items[i]);
+        if (text && strspn(text, "0123456789-:/stcpudSTCPUD") != strlen(text))
+            compose_error(r, value->items[i], "'%.64s' must be a port such as 80 or 53/udp", text);
+    }
+}
+
+/* --- the table ----------------------------------------------------------------------------- */
+
+static const char windows[] = "it is for Windows containers; use cpus: or deploy.resources";
+static const char realtime[] = "it takes a kernel that shares out real time between groups, which "
+                               "those with cgroups of version 2 do not; ulimits: {rtprio: N} and "
+                               "cap_add: [SYS_NICE] let a program ask for it itself";
+
+static const struct compose_key service_keys[] = {
+    {"x-wherry", .read = compose_read_wherry},
+    {"image", .read = read_image},
+    {"command", .read = read_command},
+    {"entrypoint", .read = read_entrypoint},
+    {"environment", .read = compose_read_environment},
+    {"env_file", .read = compose_read_env_file},
+    {"labels", .read = compose_read_labels},
+    {"label_file", .read = compose_read_label_file},
+    {"annotations", .read = compose_read_annotations},
+    {"user", IN_SPEC(user, VALUE_TEXT)},
+    {"group_add", IN_SPEC_LIST(options.group_add), .form = OPTION_GROUP, .max = OPTIONS_GROUPS_MAX},
+    {"working_dir", .read = read_working_dir},
+    {"hostname", .read = read_hostname},
+    {"domainname", .read = compose_read_domainname},
+    {"init", .read = compose_read_init},
+    {"stdin_open", IN_SPEC(options.stdin_open, VALUE_BOOL)},
+    {"tty", IN_SPEC(options.tty, VALUE_BOOL)},
+    {"stop_signal", .read = read_stop_signal},
+    {"stop_grace_period", IN_SPEC(stop_grace_ms, VALUE_DURATION), .zero = 1},
+    {"read_only", IN_SPEC(read_only, VALUE_BOOL)},
+    {"ports", .read = compose_read_ports},
+    {"expose", .read = read_expose},
+    {"networks", .read = compose_read_attachments},
+    {"network_mode", .read = compose_read_network_mode},
+    {"container_name", .read = read_container_name},
+    {"dns", IN_SPEC_LIST(options.dns), .form = OPTION_NAMESERVER, .max = OPTIONS_NAMESERVERS_MAX,
+     .single = true},
+    {"dns_search", IN_SPEC_LIST(options.dns_search), .form = OPTION_DOMAIN,
+     .max = OPTIONS_SEARCH_MAX, .single = true},
+    {"dns_opt", IN_SPEC_LIST(options.dns_opt), .form = OPTION_RESOLVER,
+     .max = OPTIONS_RESOLVER_MAX},
+    {"extra_hosts", .read = compose_read_extra_hosts},
+    {"volumes", .read = compose_read_mounts},
+    {"tmpfs", .read = compose_read_tmpfs},
+    {"shm_size", .read = compose_read_shm_size},
+    {"storage_opt", .read = compose_read_storage_opt},
+    {"devices", .read = compose_read_devices},
+    {"device_cgroup_rules", IN_SPEC_LIST(options.device_rules), .form = OPTION_DEVICE_RULE,
+     .max = OPTIONS_DEVICES_MAX},
+    {"restart", .read = compose_read_restart},
+    {"depends_on", .read = compose_read_depends},
+    {"healthcheck", .read = compose_read_health},
+    {"logging", .read = compose_read_logging},
+    {"deploy", .read = compose_read_deploy},
+    {"scale", .read = compose_read_scale},
+    {"platform", .read = compose_read_platform},
+    {"pull_policy", .read = compose_read_pull_policy},
+    {"runtime", IN_SPEC(options.runtime, VALUE_FORM), .form = OPTION_RUNTIME},
+    {"mem_limit", .read = compose_read_mem_limit},
+    {"mem_reservation", .read = compose_read_mem_reservation},
+    {"memswap_limit", .read = compose_read_memswap_limit},
+    {"mem_swappiness", .read = compose_read_mem_swappiness},
+    {"oom_kill_disable", IN_SPEC(options.oom_kill_disable, VALUE_BOOL)},
+    {"oom_score_adj", IN_SPEC(options.oom_score_adj, VALUE_NUMBER), .min = -OPTIONS_OOM_SCORE_MAX,
+     .max = OPTIONS_OOM_SCORE_MAX},
+    {"cpus", .read = compose_read_cpus},
+    {"cpu_period", .read = compose_read_cpu_period},
+    {"cpu_quota", .read = compose_read_cpu_quota},
+    {"cpu_shares", .read = compose_read_cpu_shares},
+    {"cpuset", IN_SPEC(options.cpuset, VALUE_FORM), .form = OPTION_CPUSET},
+    {"pids_limit", .read = compose_read_pids_limit},
+    {"ulimits", .read = compose_read_ulimits},
+    {"blkio_config", .read = compose_read_blkio_config},
+    {"cap_add", .read = compose_read_cap_add},
+    {"cap_drop", .read = compose_read_cap_drop},
+    {"privileged", IN_SPEC(options.privileged, VALUE_BOOL)},
+    {"security_opt", .read = compose_read_security_opt},
+    {"sysctls", .read = compose_read_sysctls},
+    {"pid", .read = compose_read_pid},
+    {"ipc", .read = compose_read_ipc},
+    {"uts", .read = compose_read_uts},
+    {"userns_mode", .read = compose_read_userns_mode},
+    {"cgroup", .read = compose_read_cgroup},
+    {"isolation", .read = compose_read_isolation},
+    {"build", .state = KEY_NOTED}, /* compose_settle_builds */
+    {"cgroup_parent", KEY_IGNORED,
+     .advice =
+         "each task has a group of its own below the daemon's, by which it is limited, counted and "
+         "ended; limit it with deploy.resources"},
+    {"cpu_count", KEY_IGNORED, .advice = windows},
+    {"cpu_percent", KEY_IGNORED, .advice = windows},
+    {"cpu_rt_period", KEY_IGNORED, .advice = realtime},
+    {"cpu_rt_runtime", KEY_IGNORED, .advice = realtime},
+    {"credential_spec", KEY_IGNORED, .advice = "it is for Windows containers"},
+    {"gpus", KEY_IGNORED,
+     .advice = "drivers of GPUs are not set up in containers yet; name the device files of the "
+               "nodes under "
+               "devices:, and bind-mount the driver's libraries"},
+    {"attach", KEY_IGNORED, .advice = "a deploy attaches to nothing; see `wherry logs`"},
+    {"configs", .read = compose_read_configs},
+    {"develop", KEY_IGNORED, .advice = "no files are watched; deploy again after a change"},
+    {"extends", .state = KEY_NOTED}, /* compose_extend */
+    {"external_links", .read = compose_read_external_links},
+    {"links", .state = KEY_NOTED}, /* after depends_on */
+    {"mac_address", KEY_IGNORED, .advice = "a task's MAC follows from its address"},
+    {"models", KEY_IGNORED,
+     .advice = "run the model as a service, and set its URL in environment:"},
+    {"post_start", .read = compose_read_post_start},
+    {"pre_start", KEY_LATER,
+     .advice = "make it a service, and depend on that with service_completed_successfully"},
+    {"pre_stop", .read = compose_read_pre_stop},
+    {"profiles", .state = KEY_NOTED}, /* see compose_profiles.c */
+    {"provider", KEY_REFUSED,
+     .advice = "needs a plug-in of Docker; run an image, or remove the service"},
+    {"pull_refresh_after", KEY_IGNORED, .advice = "'wherry deploy --pull' looks for newer images"},
+    {"secrets", .read = compose_read_secrets},
+    {"use_api_socket", KEY_IGNORED, .advice = "Wherry has no Docker API"},
+    {"volumes_from", .state = KEY_NOTED}, /* compose_settle_volumes_from */
+};
+
+void compose_read_service_key(struct reader *r, const char *name, const struct yaml *value,
+                              struct compose_draft *draft)
+{
+    size_t i = 0;
+    while (strcmp(service_keys[i].name, name) != 0)
+        check(++i < ARRAY_SIZE(service_keys));
+    compose_read_value(r, &service_keys[i], value, draft);
+}
+
+/* What takes more than one key, unless a mistake was found already. */
+static void check_together(struct reader *r, const struct compose_draft *draft, size_t errors)
+{
+    struct err err;
+    if (r->errs->n == errors && options_validate(&draft->service->spec, &err) < 0)
+        compose_error(r, draft->key, "%s", err.msg);
+    const char *key = options_refused_in_vm(&draft->service->spec);
+    if (key) {
+        const struct yaml *value = yaml_get(draft->node, key);
+        vm_refuse(key, &err);
+        compose_error(r, value ? value : draft->key, "%s", err.msg);
+    }
+}
+
+void compose_read_service(struct reader *r, const struct yaml *node, struct compose_draft *draft)
+{
+    struct spec *spec = &draft->service->spec;
+    size_t errors = r->errs->n;
+    if (!compose_is_map(r, node, "a mapping"))
+        return;
+    const struct yaml *build = yaml_get(node, "build");
+    draft->build = build && build->kind != YAML_NULL ? build : NULL;
+    compose_section(r, node, service_keys, ARRAY_SIZE(service_keys), draft);
+    if (!draft->image && !draft->build)
+        compose_error(r, draft->key, "has no image; name one with image:");
+    if (spec->entrypoint_set && !spec->command_set)
+        spec->command_set = true; /* the image's command is for the image's entrypoint */
+    draft->node = node;
+    if (yaml_get(node, "links"))
+        compose_read_links(r, yaml_get(node, "links"), draft);
+    compose_settle_environment(r, draft);
+    compose_settle_networks(r, draft);
+    compose_settle_limits(r, draft);
+    compose_settle_deploy(r, draft);
+    check_together(r, draft, errors);
+}

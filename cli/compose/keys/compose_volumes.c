@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/compose/keys/compose_container.h"
+
+#include "base/base.h"
+#include "cli/compose/compose_sources.h"
+#include "store/options.h"
+
+#include <strings.h>
+
+/* What one element of a service's list says. */
+struct mount_entry {
+    const struct yaml *at;
+    char *type;
+    char *source;
+    char *target;
+    bool read_only;
+    char *propagation;
+    bool create_source;
+    bool no_copy;
+    char *subpath;
+    const struct yaml *bind, *volume, *tmpfs; /* what the long form says of a kind */
+};
+
+static void entry_release(struct mount_entry *e)
+{
+    free(e->type);
+    free(e->source);
+    free(e->target);
+    free(e->propagation);
+    free(e->subpath);
+}
+
+/* --- into the spec ------------------------------------------------------------------------- */
+
+static bool add_mount(struct reader *r, struct compose_draft *draft, struct mount_entry *e,
+                      enum mount_kind kind)
+{
+    struct spec *spec = &draft->service->spec;
+    if (!e->target || e->target[0] != '/') {
+        compose_error(r, e->at, "the place in the container, '%.100s', must be an absolute path",
+                      str_or_empty(e->target));
+        return false;
+    }
+    for (size_t len = strlen(e->target); len > 1 && e->target[len - 1] == '/'; len--)
+        e->target[len - 1] = '\0';
+    if (e->target[1] == '\0') {
+        compose_error(r, e->at, "nothing can be mounted over a container's whole root, '/'");
+        return false;
+    }
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (strcmp(spec->mounts[i].target, e->target) == 0) {
+            (r->project.file ? compose_warn
+                             : compose_error)(r, e->at, "'%.100s' is mounted twice%s", e->target,
+                                              r->project.file ? "; this one counts" : "");
+            record_release(&mount_spec_type, &spec->mounts[i]);
+            memmove(&spec->mounts[i], &spec->mounts[i + 1],
+                    (--spec->mounts_n - i) * sizeof(*spec->mounts));
+        }
+    if (spec->mounts_n == COMPOSE_MOUNTS_MAX) {
+        compose_error(r, e->at, "more than %d mounts", COMPOSE_MOUNTS_MAX);
+        return false;
+    }
+    spec->mounts = mem_resize(spec->mounts, spec->mounts_n + 1, sizeof(*spec->mounts));
+    spec->mounts[spec->mounts_n++] = (struct mount_spec){
+        .kind = kind,
+        .source = e->source ? steal(&e->source) : str_copy(""),
+        .target = steal(&e->target),
+        .read_only = e->read_only,
+        .propagation = steal(&e->propagation),
+        .create_source = e->create_source,
+        .no_copy = e->no_copy,
+        .subpath = steal(&e->subpath),
+    };
+    return true;
+}
+
+static void add_volume(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
+{
+    if (e->propagation) {
+        compose_error(r, e->at, "propagation '%.64s' is for bind mounts", e->propagation);
+        return;
+    }
+    cleanup_free char *name = str_copy(str_or_empty(e->source));
+    if (add_mount(r, draft, e, MOUNT_VOLUME) && *name)
+        compose_use(&r->volume_uses, draft, name, e->at);
+}
+
+static void add_bind(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
+{
+    if (!*str_or_empty(e->source)) {
+        compose_error(r, e->at, "a bind mount needs a source:");
+    } else if (e->source[0] == '/') {
+        if (r->project.file && e->at->kind != YAML_MAP && !e->read_only)
+            compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
+                                str_copy(e->source));
+        if (r->project.file && str_ends(e->source, "/docker.sock"))
+            compose_warn(r, e->at,
+                         "this socket makes the service an admin of the cluster; a "
+                         "member that runs Docker mounts Docker's instead");
+        add_mount(r, draft, e, MOUNT_BIND);
+    } else if (!r->project.file) { /* an option of 'wherry run' */
+        compose_error(r, e->at, "'%.100s': a path on the machine must be absolute", e->source);
+    } else {
+        cleanup_free char *written = e->source;
+        e->source = compose_source_name(r, e->at, written);
+        e->create_source |= e->at->kind != YAML_MAP; /* the short syntax always does */
+        e->no_copy = true;
+        add_mount(r, draft, e, MOUNT_FILES);
+    }
+}
+
+/* --- short syntax: [SOURCE:]TARGET[:OPTIONS] ------------------------------------------------ */
+
+/* SELinux labels, which containers here do not have, and caching hints for Docker Desktop. */
+static bool changes_nothing(const char *option)
+{
+    static const char *const options[] = {"",          "rw",         "z",      "cached",
+                                          "delegated", "consistent", "default"};
+    for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+        if (strcasecmp(option, options[i]) == 0)
+            return true;
+    return false;
+}
+
+static void take_options(struct reader *r, struct mount_entry *e, char *options)
+{
+    for (char *option; (option = strsep(&options, ",: "));) {
+        if (strcasecmp(option, "ro") == 0 || strcasecmp(option, "readonly") == 0) {
+            e->read_only = true;
+        } else if (option_ok(OPTION_PROPAGATION, option)) {
+            free(e->propagation);
+            e->propagation = str_copy(option);
+        } else if (strcasecmp(option, "nocopy") == 0) {
+            e->no_copy = true;
+        } else if (!changes_nothing(option)) {
+            /* Docker Compose passes over it; 'docker run' does not. */
+            (r->project.file ? compose_warn
+                             : compose_error)(r, e->at,
+                                              "unknown mount option '%.64s'; there are ro, rw, "
+                                              "nocopy and propagations such as rslave",
+                                              option);
+        }
+    }
+}
+
+static void read_short(struct reader *r, const struct yaml *value, struct compose_draft *draft)
+{
+    struct mount_entry e = {.at = value};
+    cleanup_free char *text = compose_text(r, value);
+    if (!text)
+        return;
+    char *target = strchr(text, ':');
+    if (!target) {
+        e.target = str_copy(text);
+        if (text[0] == '/')
+            add_volume(r, draft, &e);
+        else
+            compose_error(r, value, "'%.100s' names no place in the container; write NAME:/path",
+                          text);
+        entry_release(&e);
+        return;
+    }
+    *target++ = '\0';
+    char *options = strchr(target, ':');
+    if (options)
+        *options++ = '\0';
+    e.source = str_copy(text);
+    e.target = str_copy(target);
+    bool drive = strlen(text) == 1 && (*target == '\\' || (options && *options == '/'));
+    take_options(r, &e, drive ? NULL : options);
+    if (drive)
+        compose_error(r, value,
+                      "'%s:%.100s' is a Windows path; write it relative to the Compose file", text,
+                      target);
+    else if (!*text)
+        compose_error(r, value, "the part before ':' is empty");
+    else if (strchr("./~", text[0]) || strchr(text, '/'))
+        add_bind(r, draft, &e);
+    else
+        add_volume(r, draft, &e);
+    entry_release(&e);
+}
+
+/* --- long syntax --------------------------------------------------------------------------- */
+
+static void read_type(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char *const later[] = {"npipe", "cluster", "image"};
+    char **type = &((struct mount_entry *)object)->type;
+    compose_read_text(r, value, type);
+    if (!*type || strcmp(*type, "volume") == 0 || strcmp(*type, "bind") == 0 ||
+        strcmp(*type, "tmpfs") == 0)
+        return;
+    for (size_t i = 0; i < ARRAY_SIZE(later); i++)
+        if (strcmp(*type, later[i]) == 0) {
+            compose_error(r, value, "'%s' is not supported yet; volume, bind and tmpfs are",
+                          later[i]);
+            return;
+        }
+    compose_error(r, value, "'%.64s' must be volume, bind or tmpfs", *type);
+}
+
+/* A folder below the volume's own. */
+static void read_subpath(struct reader *r, const struct yaml *value, void *object)
+{
+    char **subpath = &((struct mount_entry *)object)->subpath;
+    compose_read_text(r, value, subpath);
+    cleanup_free char *rooted = str_printf("/%s", str_or_empty(*subpath));
+    if (*str_or_empty(*subpath) && !option_ok(OPTION_PATH, rooted))
+        compose_error(r, value, "'%.100s' must be a path inside the volume, without '..'",
+                      *subpath);
+}
+
+static const struct compose_key volume_option_keys[] = {
+    {"nocopy", IN(struct mount_entry, no_copy, VALUE_BOOL)},
+    {"subpath", .read = read_subpath},
+    {"labels", .state = KEY_NOTED},
+};
+
+static void read_volume_options(struct reader *r, const struct yaml *value, void *object)
+{
+    ((struct mount_entry *)object)->volume = value;
+    compose_section(r, value, volume_option_keys, ARRAY_SIZE(volume_option_keys), object);
+}
+
+static void read_recursive(struct reader *r, const struct yaml *value, void *object)
+{
+    static const char *const ways[] = {"enabled", "readonly", "writable", "disabled", NULL};
+    (void)object;
+    if (compose_read_choice(r, value, ways) >= 2)
+        compose_warn(r, value,
+                     "ignored: mounts below the source always come along, read-only if it is");
+}
+
+static const struct compose_key bind_option_keys[] = {
+    {"create_host_path", IN(struct mount_entry, create_source, VALUE_BOOL)},
+    {"propagation", IN(struct mount_entry, propagation, VALUE_FORM), .form = OPTION_PROPAGATION},
+    {"recursive", .read = read_recursive},
+    {"selinux", .state = KEY_NOTED},
+};
+
+static void read_bind_options(struct reader *r, const struct yaml *value, void *object)
+{
+    ((struct mount_entry *)object)->bind = value;
+    compose_section(r, value, bind_option_keys, ARRAY_SIZE(bind_option_keys), object);
+}
+
+/* Read once the target is known. */
+static void read_tmpfs_options(struct reader *r, const struct yaml *value, void *object)
+{
+    (void)r;
+    ((struct mount_entry *)object)->tmpfs = value;
+}
+
+static const struct compose_key mount_keys[] = {
+    {"type", .read = read_type},
+    {"source", IN(struct mount_entry, source, VALUE_TEXT)},
+    {"target", IN(struct mount_entry, target, VALUE_TEXT)},
+    {"read_only", IN(struct mount_entry, read_only, VALUE_BOOL)},
+    {"volume", .read = read_volume_options},
+    {"bind", .read = read_bind_options},
+    {"consistency", .state = KEY_NOTED},
+    {"tmpfs", .read = read_tmpfs_options},
+    {"image", .state = KEY_LATER},
+};
+
+/* What is said of another kind of mount than this one would be dropped. */
+static bool is_of_its_type(struct reader *r, const struct mount_entry *e)
+{
+    const struct {
+        const char *type;
+        const struct yaml *at;
+    } said[] = {{"bind", e->bind}, {"volume", e->volume}, {"tmpfs", e->tmpfs}};
+    for (size_t i = 0; i < ARRAY_SIZE(said); i++)
+        if (said[i].at && !str_equal(e->type, said[i].type)) {
+            compose_error(r, said[i].at, "%s: is not for a mount of type %.64s", said[i].type,
+                          str_or_empty(e->type));
+            return false;
+        }
+    return true;
+}
+
+static void add_long(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
+{
+    if (str_equal(e->type, "bind"))
+        add_bind(r, draft, e);
+    else if (str_equal(e->type, "volume"))
+        add_volume(r, draft, e);
+    else if (str_equal(e->type, "tmpfs") && e->source && *e->source)
+        compose_error(r, e->at, "a tmpfs has no source");
+    else if (str_equal(e->type, "tmpfs"))
+        compose_add_tmpfs(r, draft, e->at, e->target, e->read_only, e->tmpfs);
+}
+
+static void read_long(struct reader *r, const struct yaml *value, struct compose_draft *draft)
+{
+    struct mount_entry e = {.at = value};
+    compose_section(r, value, mount_keys, ARRAY_SIZE(mount_keys), &e);
+    if (!yaml_get(value, "type"))
+        compose_error(r, value, "a mount needs a type: volume, bind or tmpfs");
+    else if (!yaml_get(value, "target"))
+        compose_error(r, value, "a mount needs a target:");
+    else if (e.target && is_of_its_type(r, &e))
+        add_long(r, draft, &e);
+    entry_release(&e);
+}
+
+void compose_read_mounts(struct reader *r, const struct yaml *value, void *object)
+{
+    if (value->kind == YAML_NULL || !compose_is_list(r, value, "a list of mounts"))
+        return;
+    for (size_t i = 0; i < value->n; i++) {
+        if (value->items[i]->kind == YAML_MAP)
+            read_long(r, value->items[i], object);
+        else
+            read_short(r, value->items[i], object);
+    }
+}
+
+/* --- the top level ------------------------------------------------------------------------- */
+
+static void read_driver(struct reader *r, const struct yaml *value, void *object)
+{
+    (void)object;
+    cleanup_free char *text = compose_text(r, value);
+    if (text && *text && strcmp(text, "local") != 0)
+        compose_error(r, value, "driver '%.64s' is not supported yet; local is", text);
+}
+
+static struct deploy_volume *volume_of(void *object)
+{
+    return &((struct compose_volume *)object)->volume;
+}
+
+static const struct compose_key external_keys[] = {
+    {"name", IN(struct compose_volume, volume.name, VALUE_TEXT)},
+};
+
+static void read_external(struct reader *r, const struct yaml *value, void *object)
+{
+    struct compose_volume *def = object;
+    def->external = true;
+    if (value->kind == YAML_MAP)
+        compose_section(r, value, external_keys, ARRAY_SIZE(external_keys), object);
+    else
+        compose_read_bool(r, value, &def->external);
+}
+
+static void read_volume_labels(struct reader *r, const struct yaml *value, void *object)
+{
+    compose_read_label_pairs(r, value, &volume_of(object)->labels, &volume_of(object)->labels_n);
+}
+
+/* With "o: bind" the type says nothing, and people write "none", "local", "" or none at all. */
+static void settle_bind(struct reader *r, const struct yaml *at, struct compose_volume *def)
+{
+    struct deploy_volume *v = &def->volume;
+    cleanup_free char *o =
+        str_printf(",%s,", str_or_empty(pair_get(v->options, v->options_n, "o")));
+    const char *device = str_or_empty(pair_get(v->options, v->options_n, "device"));
+    size_t type = 0;
+    if (!strstr(o, ",bind,") && !strstr(o, ",rbind,"))
+        return;
+    if (*device && *device != '/' && !def->source)
+        def->source = compose_source_name(r, at, device);
+    while (type < v->options_n && !str_equal(v->options[type].key, "type"))
+        type++;
+    if (type == v->options_n) {
+        v->options = mem_resize(v->options, ++v->options_n, sizeof(struct pair));
+        v->options[type] = (struct pair){.key = str_copy("type")};
+    }
+    if (!*str_or_empty(v->options[type].value)) {
+        free(v->options[type].value);
+        v->options[type].value = str_copy("none");
+    }
+}
+
+/* Those of Docker's driver "local". */
+static void read_driver_opts(struct reader *r, const struct yaml *value, void *object)
+{
+    struct deploy_volume *volume = volume_of(object);
+    struct err err;
+    if (!compose_is_map(r, value, "a mapping of options"))
+        return;
+    for (size_t i = 0; i < value->n; i++) {
+        const char *key = value->pairs[i].key->text;
+        int64_t bytes;
+        char *text = str_equal(key, "size") ? NULL : compose_text(r, value->pairs[i].value);
+        if (str_equal(key, "size") && compose_read_size(r, value->pairs[i].value, &bytes))
+            text = str_printf("%" PRId64, bytes);
+        if (!text)
+            continue;
+        volume->options = mem_resize(volume->options, volume->options_n + 1, sizeof(struct pair));
+        volume->options[volume->options_n++] = (struct pair){.key = str_copy(key), .value = text};
+    }
+    size_t empty = 0; /* as of variables that are not set */
+    while (empty < volume->options_n && !*volume->options[empty].value)
+        empty++;
+    if (empty == volume->options_n) {
+        record_free_list(&pair_type, steal(&volume->options), volume->options_n);
+        volume->options_n = 0;
+    }
+    settle_bind(r, value, object);
+    if (volume_options_check(volume->options, volume->options_n, &err) < 0)
+        compose_error(r, value, "%s", err.msg);
+}
+
+static const struct compose_key volume_keys[] = {
+    {"driver", .read = read_driver},
+    {"driver_opts", .read = read_driver_opts},
+    {"external", .read = read_external},
+    {"labels", .read = read_volume_labels},
+    {"name", IN(struct compose_volume, volume.name, VALUE_TEXT)},
+};
+
+static void read_volume(struct reader *r, const struct yaml_pair *pair)
+{
+    r->volume_defs = mem_resize(r->volume_defs, r->volume_defs_n + 1, sizeof(*r->volume_defs));
+    struct compose_volume *def = &r->volume_defs[r->volume_defs_n++];
+    *def = (struct compose_volume){.key = str_copy(pair->key->text)};
+    compose_section(r, pair->value, volume_keys, ARRAY_SIZE(volume_keys), def);
+    if (def->external && !*str_or_empty(def->volume.name)) {
+        free(def->volume.name);
+        def->volume.name = str_copy(def->key);
+    }
+}
+
+void compose_read_volumes(struct reader *r, const struct yaml *value)
+{
+    if (value->kind == YAML_NULL || !compose_is_map(r, value, "a mapping of volumes"))
+        return;
+    for (size_t i = 0; i < value->n; i++) {
+        const struct yaml_pair *pair = &value->pairs[i];
+        compose_check_name(r, pair->key, pair->key->text);
+        size_t before = compose_enter(r, pair->key->text);
+        read_volume(r, pair);
+        compose_leave(r, before);
+    }
+}

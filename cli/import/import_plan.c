@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What an import would do, and what it would leave behind. */
+#include "base/base.h"
+#include "cli/common/cli.h"
+#include "cli/import/commands.h"
+#include "cli/import/import.h"
+#include "cli/resource/volume_copy.h"
+
+#include <errno.h>
+#include <ftw.h>
+
+/* For the estimate: cautious figures for a small machine. */
+enum {
+    COPY_BYTES_PER_MS = 50000,
+    COPY_FILES_PER_MS = 5,
+    STOP_MS = 10000, /* Docker's grace, unless the file gives one */
+    START_MS = 3000,
+};
+
+void import_remark(struct import *import, bool loss, const char *fmt, ...)
+{
+    cleanup_buf struct buf line = BUF_INIT;
+    char ***list = loss ? &import->plan.losses : &import->plan.notes;
+    size_t *n = loss ? &import->plan.losses_n : &import->plan.notes_n;
+    va_list args;
+    va_start(args, fmt);
+    buf_vprintf(&line, fmt, args);
+    va_end(args);
+    for (size_t i = 0; i < *n; i++)
+        if (str_equal((*list)[i], line.data))
+            return;
+    *list = mem_resize(*list, *n + 1, sizeof(**list));
+    (*list)[(*n)++] = buf_take(&line);
+}
+
+/* The item of that kind and name, added if it is new. Valid until the next call. */
+static struct import_item *item_of(struct import_plan *plan, enum import_kind kind,
+                                   const char *name)
+{
+    for (size_t i = 0; i < plan->items_n; i++)
+        if (plan->items[i].kind == kind && str_equal(plan->items[i].name, name))
+            return &plan->items[i];
+    plan->items = mem_resize(plan->items, plan->items_n + 1, sizeof(*plan->items));
+    plan->items[plan->items_n] = (struct import_item){.kind = kind, .name = str_copy(name)};
+    return &plan->items[plan->items_n++];
+}
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+static struct {
+    int64_t bytes, files;
+} counted; /* nftw(3) passes no argument */
+
+static int on_file(const char *path, const struct stat *st, int type, struct FTW *place)
+{
+    (void)path;
+    counted.files += place->level > 0;
+    counted.bytes += type == FTW_F ? st->st_size : 0;
+    return type == FTW_DNR ? -1 : 0;
+}
+
+static int count(const json_t *volume, struct err *err)
+{
+    const char *folder = inspected_text(volume, "Mountpoint");
+    counted.bytes = counted.files = 0;
+    if (nftw(folder, on_file, 16, FTW_PHYS) == 0)
+        return 0;
+    return err_errno(err, errno, "an import runs as root, on Docker's own machine: read %s",
+                     folder);
+}
+
+/* Plan that Docker's @volume becomes the cluster's volume @name. */
+static int add_volume(struct import *im, const json_t *volume, char *name, struct err *err)
+{
+    cleanup_of(volume_info) struct volume_info home = {0};
+    cleanup_of(volume_list_reply) struct volume_list_reply here = {0};
+    const char *source = inspected_text(volume, "Name"),
+               *folder = inspected_text(volume, "Mountpoint");
+    json_t *other;
+    struct err none;
+    if (inspected_get(volume, "Options/type")) /* NFS and its like are mounted here too */
+        return 0;
+    if (!str_equal(inspected_text(volume, "Driver"), "local")) {
+        import_remark(im, true, "volume %s belongs to a plug-in and is not copied", source);
+        return 0;
+    }
+    struct import_item *item = item_of(&im->plan, IMPORT_VOLUME, name);
+    if (item->source) {
+        if (!str_equal(item->source, folder))
+            import_remark(im, true, "volume %s is not copied: another one becomes %s", source,
+                          name);
+        return 0;
+    }
+    if (count(volume, err) < 0)
+        return err->code;
+    item->source = str_copy(folder);
+    item->size_bytes = counted.bytes;
+    item->away_ms = counted.bytes / COPY_BYTES_PER_MS + counted.files / COPY_FILES_PER_MS;
+    int rv =
+        cli_call(im->cli, "volume.inspect", &(struct volume_request){.volume = name}, &here, err);
+    if (rv < 0 && rv != ERR_NOTFOUND)
+        return rv;
+    item->replaces = here.volumes_n > 0;
+    if (!(item->replaces && here.volumes[0].home) &&
+        volume_find_home(im->cli, name, &home, &none) == 0)
+        return err_set(err, ERR_EXISTS,
+                       "the cluster has a volume %s already, on %s: remove it, or give this one "
+                       "another name: in the file",
+                       name, home.node);
+    JSON_EACH (other, im->docker.containers)
+        if (docker_runs(other) && !str_equal(docker_project_of(other), im->name) &&
+            inspected_find(inspected_get(other, "Mounts"), "Name", source))
+            import_remark(
+                im, true,
+                "container %s goes on using volume %s in Docker: what it writes is not in the copy",
+                inspected_text(other, "Name"), source);
+    return 0;
+}
+
+static bool is_named(const struct mount_spec *mount)
+{
+    return mount->kind == MOUNT_VOLUME && *str_or_empty(mount->source);
+}
+
+/* Volumes are matched by where they are mounted, so an anonymous one can be given a name. */
+static int add_mounted(struct import *im, const struct compose_service *service,
+                       const json_t *mount, struct err *err)
+{
+    const char *target = inspected_text(mount, "Destination");
+    json_t *volume = inspected_find(im->docker.volumes, "Name", inspected_text(mount, "Name"));
+    if (!volume)
+        return 0;
+    for (size_t i = 0; i < service->spec.mounts_n; i++) {
+        const struct mount_spec *ours = &service->spec.mounts[i];
+        if (is_named(ours) && str_equal(ours->target, target))
+            return add_volume(im, volume, ours->source, err);
+    }
+    if (count(volume, err) < 0)
+        return err->code;
+    if (counted.files > 0)
+        import_remark(
+            im, true,
+            "%s: the data in %s is not copied; mount a named volume there in the file, and it is",
+            service->name, target);
+    return 0;
+}
+
+/* --- services --------------------------------------------------------------------------------- */
+
+/* The file may have changed since, or the shell that started it had other variables. */
+static void compare_environment(struct import *im, const struct compose_service *service,
+                                const json_t *container)
+{
+    for (size_t i = 0; i < service->spec.environment_n; i++) {
+        const char *ours = service->spec.environment[i];
+        json_t *theirs;
+        JSON_EACH (theirs, inspected_get(container, "Config/Env"))
+            if (str_equal(json_string_value(theirs), ours))
+                break;
+        if (!theirs)
+            import_remark(
+                im, true,
+                "%s: %.*s has another value in Docker; set the variables that it was started with",
+                service->name, (int)strcspn(ours, "="), ours);
+    }
+}
+
+static int add_container(struct import *im, const json_t *container, struct err *err)
+{
+    const char *name = docker_service_of(container);
+    const struct compose_service *service = NULL;
+    json_t *mount;
+    for (size_t i = 0; i < im->project.services_n; i++)
+        if (str_equal(im->project.services[i].written ?: im->project.services[i].name, name))
+            service = &im->project.services[i];
+    if (!service) {
+        if (docker_runs(container))
+            import_remark(im, true,
+                          "%s runs in Docker and is not in the file: does it need --profile?",
+                          name);
+        return 0;
+    }
+    compare_environment(im, service, container);
+    if (str_equal(inspected_text(container, "HostConfig/RestartPolicy/Name"), "always"))
+        import_remark(im, false,
+                      "Docker starts containers with 'restart: always' again at the next boot: run "
+                      "'docker compose down' before that");
+    /* `docker save` changes digests, so an image that is named by one is pulled. */
+    struct import_item *image = item_of(&im->plan, IMPORT_IMAGE, service->spec.image);
+    if (!image->source && !strchr(image->name, '@')) {
+        image->source = str_copy(inspected_text(container, "Image"));
+        image->size_bytes = json_integer_value(
+            inspected_get(inspected_find(im->docker.images, "Id", image->source), "Size"));
+    }
+    JSON_EACH (mount, inspected_get(container, "Mounts")) {
+        if (add_mounted(im, service, mount, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+static int add_contents(struct import *im, enum content_kind kind, const struct content_ref *refs,
+                        size_t n, struct err *err)
+{
+    bool secret = kind == CONTENT_SECRET;
+    const char *noun = secret ? "secret" : "config";
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(content_list_reply) struct content_list_reply there = {0};
+        cleanup_buf struct buf data = BUF_INIT;
+        struct content_request request = {.kind = kind, .name = refs[i].source};
+        struct err none;
+        bool in_file = false;
+        for (size_t k = 0; k < im->project.contents_n; k++)
+            in_file |= im->project.contents[k].kind == kind &&
+                       str_equal(im->project.contents[k].base, request.name);
+        if (in_file)
+            continue;
+        if (cli_call(im->cli, "content.list", &request, &there, &none) == 0 && there.contents_n > 0)
+            import_remark(im, false, "the cluster has %s %s already: that one is used", noun,
+                          request.name);
+        else if ((secret ? docker_secret : docker_config)(&im->docker, request.name, &data))
+            item_of(&im->plan, secret ? IMPORT_SECRET : IMPORT_CONFIG, request.name)->size_bytes =
+                (int64_t)data.len;
+        else
+            return err_set(err, ERR_NOTFOUND,
+                           "Docker does not give out %s %s, as no container on this machine has "
+                           "it: run 'wherry %s create %s FILE' first",
+                           noun, request.name, noun, request.name);
+    }
+    return 0;
+}
+
+static void add_external_networks(struct import *im, const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->networks_n; i++) {
+        cleanup_of(network_list_reply) struct network_list_reply there = {0};
+        struct name_request request = {.name = spec->networks[i].network};
+        struct err none;
+        json_t *network = inspected_find(im->docker.networks, "Name", request.name);
+        bool own = !spec->networks[i].full;
+        for (size_t k = 0; k < im->project.own_networks_n; k++)
+            own |= str_equal(im->project.own_networks[k].name, request.name);
+        if (own || !network)
+            continue;
+        import_remark(im, false,
+                      "containers that stay in Docker no longer reach these services by network %s",
+                      request.name);
+        if (cli_call(im->cli, "network.list", &request, &there, &none) == 0 && there.networks_n > 0)
+            continue;
+        item_of(&im->plan, IMPORT_NETWORK, request.name);
+        if (str_ends(inspected_text(network, "Driver"), "vlan"))
+            import_remark(im, true,
+                          "%s becomes an ordinary network, unless 'wherry network create "
+                          "--macvlan' makes it first",
+                          request.name);
+    }
+}
+
+/* In a Swarm each node has a volume of its own by the same name. Only this node's is at hand. */
+static int check_other_nodes(struct import *im, const char *service, char *volume, struct err *err)
+{
+    cleanup_free char *name = str_printf("%s_%s", im->name, service);
+    cleanup_of(volume_info) struct volume_info home = {0};
+    cleanup_buf struct buf tasks = BUF_INIT;
+    struct err none;
+    if (!inspected_find(im->docker.services, "Spec/Name", name) ||
+        volume_find_home(im->cli, volume, &home, &none) == 0)
+        return 0;
+    if (import_command_run(STEP("docker", "service", "ps", "-q", "--no-trunc", "-f",
+                                "desired-state=running", name),
+                           &tasks, err) < 0)
+        return err->code;
+    for (char *rest = tasks.data, *id; (id = strsep(&rest, "\n")) && *id;)
+        if (!inspected_find(im->docker.containers, "Config/Labels/com.docker.swarm.task.id", id))
+            import_remark(im, true,
+                          "%s has a task on another node, whose volume %s is not copied: bring it "
+                          "with 'wherry volume restore' first",
+                          service, volume);
+    return 0;
+}
+
+static int add_service(struct import *im, const struct compose_service *service, struct err *err)
+{
+    const struct spec *spec = &service->spec;
+    item_of(&im->plan, IMPORT_IMAGE, spec->image);
+    item_of(&im->plan, IMPORT_SERVICE, service->name)->away_ms =
+        START_MS * (spec->depends_on_n ? 2L : 1L);
+    add_external_networks(im, spec);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        char *source = spec->mounts[i].source;
+        if (spec->mounts[i].kind == MOUNT_BIND)
+            import_remark(im, false, "%s mounts %s of whichever member runs it", service->name,
+                          source);
+        if (!is_named(&spec->mounts[i]))
+            continue;
+        json_t *volume = inspected_find(im->docker.volumes, "Name", source);
+        if ((volume && add_volume(im, volume, source, err) < 0) ||
+            check_other_nodes(im, service->name, source, err) < 0)
+            return err->code;
+    }
+    if (add_contents(im, CONTENT_CONFIG, spec->configs, spec->configs_n, err) < 0)
+        return err->code;
+    return add_contents(im, CONTENT_SECRET, spec->secrets, spec->secrets_n, err);
+}
+
+/* All services stop together, and start when the last volume is there. */
+static void estimate(struct import *im)
+{
+    int64_t shared_ms = 0;
+    for (size_t i = 0; i < im->project.services_n; i++) {
+        int64_t grace_ms = im->project.services[i].spec.stop_grace_ms ?: STOP_MS;
+        shared_ms = grace_ms > shared_ms ? grace_ms : shared_ms;
+    }
+    for (size_t i = 0; i < im->plan.items_n; i++)
+        if (im->plan.items[i].kind == IMPORT_VOLUME)
+            shared_ms += im->plan.items[i].away_ms;
+    for (size_t i = 0; i < im->plan.items_n; i++)
+        if (im->plan.items[i].kind == IMPORT_SERVICE)
+            im->plan.items[i].away_ms += shared_ms;
+}
+
+int import_plan(struct import *im, struct err *err)
+{
+    cleanup_of(service_list_reply) struct service_list_reply there = {0};
+    json_t *container;
+    if (cli_brief(im->cli, "service.list", &(struct filter_request){0}, &there, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < there.services_n; i++)
+        if (str_equal(there.services[i].stack, im->project.name))
+            return err_set(err, ERR_EXISTS,
+                           "the cluster has a stack %s already: 'wherry rm %s' removes it",
+                           im->project.name, im->project.name);
+    /* A Swarm keeps the stopped containers of earlier versions. */
+    JSON_EACH (container, im->docker.containers)
+        if (str_equal(docker_project_of(container), im->name) &&
+            (!im->swarm || docker_runs(container)) && add_container(im, container, err) < 0)
+            return err->code;
+    for (size_t i = 0; i < im->project.services_n; i++)
+        if (add_service(im, &im->project.services[i], err) < 0)
+            return err->code;
+    estimate(im);
+    return 0;
+}

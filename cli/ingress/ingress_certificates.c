@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ingress ca, key, renew, address, and the options of set that are about certificates. */
+#include "cli/ingress/ingress_certificates.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/ingress/ingress.h"
+#include "cli/text/secret_input.h"
+
+#include <poll.h>
+
+enum {
+    EAB_KEY_MAX = 400,
+    HOLDER_TRIES = 15,
+    HOLDER_PAUSE_MS = 200,
+};
+
+static int read_value(const struct arg_option *option, const char *given, struct buf *out,
+                      struct err *err)
+{
+    char *key;
+    if (*given && str_equal(option->value, "FILE")) {
+        if (file_read(given, ISSUER_FILE_MAX, out, err) < 0)
+            return err->code;
+        if (out->len == 0 || strlen(out->data) != out->len)
+            return err_set(err, ERR_INVALID, "%s is empty or is not text", given);
+        return 0;
+    }
+    buf_puts(out, given);
+    if (!*given || !str_equal(option->name, "eab") || strchr(given, ':'))
+        return 0;
+    if (secret_read("Key of the account", EAB_KEY_MAX, &key, err) < 0)
+        return err->code;
+    buf_printf(out, ":%s", key);
+    secret_free(key);
+    return 0;
+}
+
+int issuer_options_send(struct cli *cli, const struct issuer_options *options, struct err *err)
+{
+    struct holder {
+        struct issuer_options issuer;
+    };
+    static const struct arg_option table[] = {ISSUER_OPTIONS(struct holder)};
+    cleanup_of(issuer_request) struct issuer_request request = {
+        .settings = mem_alloc(ARRAY_SIZE(table), sizeof(struct pair))};
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        cleanup_buf struct buf value = BUF_INIT;
+        const char *given;
+        memcpy(&given, (const char *)options + table[i].offset, sizeof(given));
+        if (!given)
+            continue;
+        if (read_value(&table[i], given, &value, err) < 0)
+            return err_wrap(err, "--%s", table[i].name);
+        request.settings[request.settings_n++] =
+            (struct pair){.key = str_copy(table[i].name), .value = buf_take(&value)};
+    }
+    return request.settings_n ? cli_call(cli, "issuer.set", &request, &(struct empty){0}, err) : 0;
+}
+
+int issuer_options_print(struct cli *cli, struct err *err)
+{
+    cleanup_of(issuer_reply) struct issuer_reply reply = {0};
+    const struct acme_settings *s = &reply.acme;
+    if (cli_call(cli, "issuer.inspect", &(struct empty){0}, &reply, err) < 0)
+        return err->code;
+    const char *const lines[][2] = {{"acme", s->url},
+                                    {"acme-ca", s->ca ? "set" : NULL},
+                                    {"acme-profile", s->profile},
+                                    {"email", s->email},
+                                    {"eab", s->eab_id},
+                                    {"dns-zone", s->zone},
+                                    {"dns-hook", s->has_hook ? "set" : NULL},
+                                    {"dns-resolver", s->resolver},
+                                    {"dns-check", s->no_check ? "off" : "on"}};
+    for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
+        printf("%-16s%s\n", lines[i][0], lines[i][1] ? lines[i][1] : "none");
+    return 0;
+}
+
+static int run_ca(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    cleanup_of(issuer_reply) struct issuer_reply reply = {0};
+    (void)options;
+    (void)words_n;
+    (void)words;
+    if (cli_call(cli, "issuer.inspect", &(struct empty){0}, &reply, err) < 0)
+        return err->code;
+    if (cli->json)
+        cli_print_json_one(cli, &issuer_reply_type, &reply);
+    else if (reply.site_ca)
+        fputs(reply.site_ca, stdout);
+    else
+        return err_set(err, ERR_NOTFOUND, "there is no site CA yet: it comes with the first site");
+    return 0;
+}
+
+const struct command ingress_ca = {
+    .name = "ca",
+    .usage = "[--json]",
+    .summary = "print the CA that signs sites without a public name",
+    .details = "Print the certificate of the cluster's site CA, for browsers to trust. It is not\n"
+               "the CA of the members. --json adds the settings of ACME.",
+    .examples = "  wherry ingress ca > sites.crt\n",
+    .json = true,
+    .run = run_ca,
+};
+
+struct key_options {
+    bool rotate;
+};
+
+static int run_key(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct key_options *o = options;
+    cleanup_of(site_key_reply) struct site_key_reply reply = {0};
+    struct empty none = {0};
+    (void)words_n;
+    (void)words;
+    if ((o->rotate && cli_call(cli, "issuer.rotate", &none, &(struct empty){0}, err) < 0) ||
+        cli_call(cli, "issuer.key", &none, &reply, err) < 0)
+        return err->code;
+    if (cli->json)
+        cli_print_json_one(cli, &site_key_reply_type, &reply);
+    else
+        puts(str_or_empty(reply.key));
+    return 0;
+}
+
+const struct command ingress_key = {
+    .name = "key",
+    .usage = "[--rotate] [--json]",
+    .summary = "print the key that opens the certificates in backups",
+    .details = "Print the site key, which seals the private keys of all sites. Keep it apart from\n"
+               "your backups: with it, 'wherry restore --site-key' keeps every certificate. It\n"
+               "stays the same until --rotate.",
+    .examples = "  wherry ingress key > site.key\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(
+                struct key_options, ARG_FLAG, rotate, 0, "rotate", NULL,
+                "after a theft: replace it, the ACME account, the site CA and what they issued"),
+            ARG_END,
+        },
+    .options_size = sizeof(struct key_options),
+    .json = true,
+    .run = run_key,
+};
+
+static int run_renew(struct cli *cli, const void *options, int words_n, char **words,
+                     struct err *err)
+{
+    (void)options;
+    for (int i = 0; i < words_n; i++) {
+        cleanup_free char *host = ingress_host_of(words[i]);
+        struct name_request request = {.name = host};
+        if (cli_call(cli, "site.renew", &request, &(struct empty){0}, err) == 0)
+            printf("Getting a new certificate for %s; 'wherry ingress ls' shows the result.\n",
+                   host);
+        else if (cli_next(cli, words_n, err) < 0)
+            return err->code;
+    }
+    return 0;
+}
+
+const struct command ingress_renew = {
+    .name = "renew",
+    .usage = "HOST...",
+    .summary = "get a new certificate now",
+    .details = "Get a new certificate without waiting for its date, or for the pause after a\n"
+               "failure. Let's Encrypt gives one host five certificates a week.",
+    .examples = "  wherry ingress renew shop.example.com\n",
+    .words_min = 1,
+    .words_max = -1,
+    .run = run_renew,
+};
+
+static void print_addresses(const struct issuer_reply *reply)
+{
+    if (reply->addresses_n == 0)
+        puts("No address moves: point DNS at the members.");
+    for (size_t i = 0; i < reply->addresses_n; i++)
+        printf("%s is held by %s\n", reply->addresses[i],
+               reply->holder ? reply->holder : "nobody yet: it takes a member that serves a site");
+}
+
+static int run_address(struct cli *cli, const void *options, int words_n, char **words,
+                       struct err *err)
+{
+    cleanup_of(issuer_reply) struct issuer_reply reply = {0};
+    bool off = words_n == 1 && str_equal(words[0], "off");
+    struct addresses_request request = {.addresses = words,
+                                        .addresses_n = off ? 0 : (size_t)words_n};
+    (void)options;
+    if (words_n > 0 && cli_call(cli, "ingress.address", &request, &(struct empty){0}, err) < 0)
+        return err->code;
+    for (int tries = request.addresses_n ? HOLDER_TRIES : 1; tries > 0 && !reply.holder; tries--) {
+        poll(NULL, 0, request.addresses_n ? HOLDER_PAUSE_MS : 0);
+        record_release(&issuer_reply_type, &reply);
+        if (cli_call(cli, "issuer.inspect", &(struct empty){0}, &reply, err) < 0)
+            return err->code;
+    }
+    if (cli->json)
+        cli_print_json_one(cli, &issuer_reply_type, &reply);
+    else
+        print_addresses(&reply);
+    return 0;
+}
+
+const struct command ingress_address = {
+    .name = "address",
+    .usage = "[--json] [IP...|off]",
+    .summary = "give the sites an address that moves to a healthy member",
+    .details = "One member that serves the sites holds these addresses, of IPv4 or IPv6. Another\n"
+               "takes them over when it fails or is drained. They must be free, and in a network\n"
+               "that the members share. Without arguments, show who holds them.",
+    .examples = "  wherry ingress address 192.0.2.10\n"
+                "  wherry ingress address off\n",
+    .words_max = -1,
+    .json = true,
+    .stale = true,
+    .run = run_address,
+};

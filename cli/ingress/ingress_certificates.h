@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ingress_certificates - the part of `wherry ingress` that is about certificates and DNS.
+ */
+#ifndef WHERRY_CLI_INGRESS_INGRESS_CERTIFICATES_H
+#define WHERRY_CLI_INGRESS_INGRESS_CERTIFICATES_H
+
+#include "cli/common/cli.h"
+
+extern const struct command ingress_address, ingress_ca, ingress_check, ingress_key, ingress_renew;
+
+/* Options of `wherry ingress set`; NULL: not given. */
+struct issuer_options {
+    const char *acme, *acme_ca, *acme_profile, *email, *eab;
+    const char *dns_zone, *dns_hook, *dns_resolver, *dns_check;
+};
+
+/* Their rows, for a struct @s that has them as its member "issuer". */
+/* clang-format off */
+#define ISSUER_OPTIONS(s)                                                                          \
+    ARG_OPTION(s, ARG_TEXT, issuer.acme, 0, "acme", "URL",                                         \
+               "the CA's directory, letsencrypt (default) or letsencrypt-staging"),                \
+    ARG_OPTION(s, ARG_TEXT, issuer.acme_ca, 0, "acme-ca", "FILE",                                  \
+               "the root certificate of a private CA at that URL"),                                \
+    ARG_OPTION(s, ARG_TEXT, issuer.acme_profile, 0, "acme-profile", "NAME",                        \
+               "the kind of certificate to order, such as shortlived"),                            \
+    ARG_OPTION(s, ARG_TEXT, issuer.email, 0, "email", "ADDRESS", "where the CA may write to"),     \
+    ARG_OPTION(s, ARG_TEXT, issuer.eab, 0, "eab", "ID[:KEY]",                                      \
+               "your account at that CA; without KEY, it is read from stdin"),                     \
+    ARG_OPTION(s, ARG_TEXT, issuer.dns_zone, 0, "dns-zone", "NAME",                                \
+               "members answer for this zone on UDP port 53, for DNS-01"),                         \
+    ARG_OPTION(s, ARG_TEXT, issuer.dns_hook, 0, "dns-hook", "FILE",                                \
+               "a script for DNS-01, run with: present|cleanup NAME VALUE"),                       \
+    ARG_OPTION(s, ARG_TEXT, issuer.dns_resolver, 0, "dns-resolver", "IP",                          \
+               "check names there, not at the leader's resolver"),                                 \
+    ARG_OPTION(s, ARG_TEXT, issuer.dns_check, 0, "dns-check", "on|off",                            \
+               "order only for names that lead to this cluster (default on)")
+/* clang-format on */
+
+/* Store those that are given. */
+int issuer_options_send(struct cli *cli, const struct issuer_options *options, struct err *err);
+
+/* Print what they are now, a line each. */
+int issuer_options_print(struct cli *cli, struct err *err);
+
+#endif

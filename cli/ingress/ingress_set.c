@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ingress set: what holds for all sites. */
+#include "cli/ingress/ingress.h"
+
+#include "base/base.h"
+#include "cli/ingress/ingress_certificates.h"
+
+struct set_options {
+    struct arg_texts trust;
+    struct arg_texts proxy_protocol;
+    const char *access_log;
+    struct issuer_options issuer;
+};
+
+/* Lists with commas; "none" adds nothing. */
+static void read_ranges(const struct arg_texts *texts, char ***ranges, size_t *n)
+{
+    for (size_t i = 0; i < texts->n; i++) {
+        cleanup_free char *copy = str_copy(texts->items[i]);
+        for (char *rest = copy; rest;) {
+            const char *range = strsep(&rest, ", \r\n");
+            if (!*range || strcmp(range, "none") == 0)
+                continue;
+            *ranges = mem_resize(*ranges, *n + 1, sizeof(**ranges));
+            (*ranges)[(*n)++] = str_copy(range);
+        }
+    }
+}
+
+static int set_proxy(struct cli *cli, const struct set_options *o, struct err *err)
+{
+    cleanup_of(ingress_set_request) struct ingress_set_request request = {
+        .set_trust = o->trust.n > 0,
+        .set_proxy_protocol = o->proxy_protocol.n > 0,
+        .set_syslog = o->access_log != NULL,
+        .settings.syslog = str_equal(o->access_log, "syslog")};
+    struct ingress_settings *settings = &request.settings;
+    struct empty reply;
+    if (o->access_log && !settings->syslog && strcmp(o->access_log, "memory") != 0)
+        return err_set(err, ERR_INVALID, "--access-log is memory or syslog, not '%.60s'",
+                       o->access_log);
+    if (!request.set_trust && !request.set_proxy_protocol && !request.set_syslog)
+        return 0;
+    read_ranges(&o->trust, &settings->trust, &settings->trust_n);
+    read_ranges(&o->proxy_protocol, &settings->proxy_protocol, &settings->proxy_protocol_n);
+    return cli_call(cli, "ingress.set", &request, &reply, err);
+}
+
+static void print_ranges(const char *name, char *const *ranges, size_t n)
+{
+    printf("%-16s", name);
+    for (size_t i = 0; i < n; i++)
+        printf("%s%s", i ? "," : "", ranges[i]);
+    puts(n ? "" : "none");
+}
+
+static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
+{
+    const struct set_options *o = options;
+    cleanup_of(ingress_settings) struct ingress_settings now = {0};
+    (void)words_n;
+    (void)words;
+    if (set_proxy(cli, o, err) < 0 || issuer_options_send(cli, &o->issuer, err) < 0 ||
+        cli_call(cli, "ingress.inspect", &(struct empty){0}, &now, err) < 0)
+        return err->code;
+    print_ranges("trust", now.trust, now.trust_n);
+    print_ranges("proxy-protocol", now.proxy_protocol, now.proxy_protocol_n);
+    printf("%-16s%s\n", "access-log", now.syslog ? "syslog" : "memory");
+    return issuer_options_print(cli, err);
+}
+
+const struct command ingress_set_command = {
+    .name = "set",
+    .usage = "[OPTION...]",
+    .summary = "change and show the settings for all sites",
+    .details =
+        "Change the given settings, and show all. RANGES are addresses and ranges with\n"
+        "commas, or none; they replace the earlier ones. An empty value resets a setting\n"
+        "of certificates. Another CA resets --acme-ca, --acme-profile and --eab, and issues\n"
+        "every certificate again.",
+    .examples = "  wherry ingress set --trust 10.0.0.0/8,192.0.2.7\n"
+                "  wherry ingress set --access-log syslog\n",
+    .options =
+        (const struct arg_option[]){
+            ARG_OPTION(struct set_options, ARG_TEXTS, trust, 0, "trust", "RANGES",
+                       "proxies whose X-Forwarded-For and -Proto are believed"),
+            ARG_OPTION(struct set_options, ARG_TEXTS, proxy_protocol, 0, "proxy-protocol", "RANGES",
+                       "load balancers that speak the PROXY protocol"),
+            ARG_OPTION(struct set_options, ARG_TEXT, access_log, 0, "access-log", "WHERE",
+                       "memory (default), or syslog: each machine's system log too"),
+            ISSUER_OPTIONS(struct set_options),
+            ARG_END,
+        },
+    .options_size = sizeof(struct set_options),
+    .run = run_set,
+};

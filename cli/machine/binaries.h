@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * binaries - the programs that machines are given: where they come from, and which fit a machine.
+ */
+#ifndef WHERRY_CLI_MACHINE_BINARIES_H
+#define WHERRY_CLI_MACHINE_BINARIES_H
+
+#include "cli/machine/fleet.h"
+
+enum {
+    OFFERS_MAX = 16,
+};
+
+struct programs_options {
+    const char *from; /* a file, a folder or a URL; NULL: the programs that run here */
+    const char *sha256;
+};
+
+/* Their rows, for options of @type with a member `programs`. */
+#define PROGRAMS_OPTIONS(type)                                                                     \
+    ARG_OPTION(type, ARG_TEXT, programs.from, 0, "from", "SOURCE",                                 \
+               "a package or archive, a folder of them, or a URL (default: this program)"),        \
+        ARG_OPTION(type, ARG_TEXT, programs.sha256, 0, "sha256", "HEX",                            \
+                   "the checksum of that file; a URL needs one")
+
+/* A line of the index that local.sh writes. */
+struct offer {
+    char kind[16], architecture[16], version[64], file[32];
+};
+
+/* Nothing in it needs a release. */
+struct binaries {
+    const char *root; /* has programs/, and from a bundle perhaps packages.tar; borrowed */
+    struct offer offers[OFFERS_MAX];
+    size_t n;
+};
+
+/* Put what @options name into @root/programs, and open that. */
+int binaries_gather(const struct programs_options *options, const char *root, struct binaries *ret,
+                    struct err *err);
+
+/* Open what was gathered earlier. */
+int binaries_open(const char *root, struct binaries *ret, struct err *err);
+
+/* Send @m the programs that fit it, with the packages they need, and see that they run; nothing is
+ * installed. Packages go before archives, but a machine keeps the kind it has (ERR_NOTFOUND if that
+ * is not offered). Sets m->staged and m->current. */
+int binaries_stage(const struct binaries *programs, struct machine *m, struct err *err);
+
+/* Remove what was sent, also from machines that failed. */
+void binaries_clean(struct fleet *fleet);
+
+#endif

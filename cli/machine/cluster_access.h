@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cluster_access - the cluster that a command about machines means, and the way to it.
+ *
+ * It is the cluster that any other command would call. There is none yet when nothing is logged in
+ * to and this machine is no member, or when --context names a new context. Where port 7401 cannot
+ * be reached, calls go through ssh. Main thread.
+ */
+#ifndef WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
+#define WHERRY_CLI_MACHINE_CLUSTER_ACCESS_H
+
+#include "cli/machine/fleet.h"
+
+/* What this user remembers of a cluster, in ~/.config/wherry/machines/UUID. */
+struct notebook {
+    struct pair *hosts; /* by member: where ssh reaches it */
+    size_t hosts_n;
+    struct pair *applied; /* slow hashes of the secrets last applied, which no member gives back */
+    size_t applied_n;
+} RECORD(notebook);
+
+struct cluster_access {
+    struct cli *cli;
+    struct fleet_options options;
+    char *context; /* NULL: the cluster is called without one */
+    char *cluster; /* its uuid; NULL: there is none yet */
+    struct node_list_reply members;
+    struct notebook notebook;
+    bool visiting; /* a new login is for this run alone */
+    struct fleet tunnel;
+    char *tunnel_end, *token;
+};
+
+/* Find the cluster and list its members. With @needed it is an error that there is none. Release
+ * @a also when this fails. */
+int cluster_access_open(struct cluster_access *a, struct cli *cli,
+                        const struct fleet_options *options, bool needed, struct err *err);
+
+/* Free it, and close the tunnel. */
+void cluster_access_release(struct cluster_access *a);
+#define cleanup_access __attribute__((cleanup(cluster_access_release)))
+
+/* Have the member @m make an admin's token, keep that as the current context, and use it. */
+int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct err *err);
+
+/* The cluster is gone: forget its context and its notebook. */
+int cluster_access_forget(struct cluster_access *a, struct err *err);
+
+/* List the members again. Pointers to them become invalid. */
+int cluster_access_refresh(struct cluster_access *a, struct err *err);
+
+/* The member of that name, or NULL. */
+const struct node_info *cluster_access_member(const struct cluster_access *a, const char *name);
+
+/* Where ssh reaches @member: as it was added, or else at its address. The caller frees it. */
+char *cluster_access_host(const struct cluster_access *a, const struct node_info *member);
+
+/* Add all members to @fleet. */
+void cluster_access_add_members(const struct cluster_access *a, struct fleet *fleet);
+
+/* Work for fleet_each(), with the access as @arg: fails unless ssh led to the member m->name. */
+int cluster_access_check_member(struct machine *m, void *arg, struct err *err);
+
+/* Write into the notebook that member @name is at @host; NULL: it is gone. */
+int cluster_access_note_host(struct cluster_access *a, const char *name, const char *host,
+                             struct err *err);
+
+/* Write into the notebook that the secret of @object has this @hash. */
+int cluster_access_note_applied(struct cluster_access *a, const char *object, const char *hash,
+                                struct err *err);
+
+/* Set @key in a list of pairs; a NULL @value removes it. Both are copied. */
+void pairs_set(struct pair **pairs, size_t *n, const char *key, const char *value);
+
+#endif

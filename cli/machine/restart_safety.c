@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/machine/restart_safety.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "cli/machine/script.h"
+#include "cli/machine/ssh.h"
+
+#include <unistd.h>
+
+enum {
+    POLL_US = 200000,
+};
+
+typedef int (*condition_cb)(struct machine *m, const void *arg, struct err *err);
+
+static int await(struct machine *m, condition_cb holds, const void *arg, int64_t steady_ms,
+                 struct err *err)
+{
+    int64_t failed_ms = clock_boot_ms(), end_ms = failed_ms + m->fleet->options.timeout_ms;
+    for (;; usleep(POLL_US)) {
+        if (holds(m, arg, err) < 0)
+            failed_ms = clock_boot_ms();
+        else if (clock_boot_ms() - failed_ms >= steady_ms)
+            return 0;
+        if (failed_ms > end_ms)
+            return err_wrap(err, "after %s s", m->fleet->seconds);
+    }
+}
+
+static int is_up(struct machine *m, const void *arg, struct err *err)
+{
+    cleanup_of(node_info) struct node_info node = {0};
+    (void)arg;
+    if (cli_call(m->fleet->cli, "node.inspect", &(struct name_request){m->name}, &node, err) < 0)
+        return err->code;
+    if (str_equal(node.status, "up") && !str_equal(node.role, "joining") &&
+        str_equal(node.version, m->facts.version))
+        return 0;
+    return err_set(err, ERR_TIMEOUT,
+                   "the cluster has it as %s, %s, version %s; 'wherry why %s' says more",
+                   node.status, node.role, node.version, m->name);
+}
+
+int restart_safety_await_member(struct machine *m, struct err *err)
+{
+    return ssh_probe(m, err) < 0 ? err->code : await(m, is_up, NULL, 0, err);
+}
+
+int restart_safety_ask_key(struct machine *m, struct err *err)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    if (!str_equal(m->facts.lock, "on") || strstr(m->facts.options, "--witness"))
+        return 0;
+    if (ssh_exchange(m, LIST("unlock_key"), NULL, &out, err) < 0)
+        return err_wrap(err, "a restart would leave it locked");
+    m->unlock_key = script_value(&out, "key");
+    return 0;
+}
+
+static int unlock(struct machine *m, struct err *err)
+{
+    if (!m->unlock_key || ssh_step(m, LIST("unlock", m->unlock_key), err) == 0)
+        return 0;
+    return err_wrap(err, "it is locked until you run 'wherry unlock' there");
+}
+
+int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err)
+{
+    return cli_brief(cli, "service.list", &(struct filter_request){0}, ret, err);
+}
+
+static bool is_well(const struct service_info *s)
+{
+    return str_equal(s->state, "running") && !str_ends(s->mode, "job");
+}
+
+static int all_is_well(struct machine *m, const void *arg, struct err *err)
+{
+    const struct service_list_reply *before = arg;
+    cleanup_of(service_list_reply) struct service_list_reply now = {0};
+    if (is_up(m, NULL, err) < 0 || restart_safety_note(m->fleet->cli, &now, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < now.services_n; i++) {
+        const struct service_info *s = &now.services[i];
+        for (size_t k = 0; k < before->services_n && !s->removed && !s->stopped; k++) {
+            const struct service_info *was = &before->services[k];
+            bool sick = s->healthy < was->healthy && s->healthy < s->replicas;
+            if (was->id == s->id && is_well(was) && (!is_well(s) || sick))
+                return err_set(err, ERR_FAILED, "%s was well and is now %s%s%s", s->name,
+                               is_well(s) ? "unhealthy" : s->state,
+                               *str_or_empty(s->message) ? ": " : "", str_or_empty(s->message));
+        }
+    }
+    return 0;
+}
+
+/* A read that is not stale: the member has found the leader, and has caught up. */
+static int has_caught_up(struct machine *m, const void *arg, struct err *err)
+{
+    (void)arg;
+    return strstr(m->facts.options, "--witness")
+               ? 0
+               : ssh_step(m, LIST("call", "node", "ls", "-q"), err);
+}
+
+int restart_safety_await(struct machine *m, const struct service_list_reply *before,
+                         int64_t steady_ms, struct err *err)
+{
+    machine_say(m, "waiting until all is well");
+    if (ssh_probe(m, err) < 0)
+        return err->code;
+    cleanup_free char *pid = str_copy(m->facts.pid);
+    if (await(m, has_caught_up, NULL, 0, err) < 0 || unlock(m, err) < 0 ||
+        await(m, all_is_well, before, steady_ms, err) < 0 || ssh_probe(m, err) < 0)
+        return err->code;
+    if (!*pid || !str_equal(pid, m->facts.pid))
+        return err_set(err, ERR_FAILED, "its daemon ended soon after the start; its log says why");
+    return 0;
+}
+
+/* --- single replicas -------------------------------------------------------------------------- */
+
+/* It has ended, or the scheduler has given up moving it. */
+static int has_settled(struct machine *m, const void *arg, struct err *err)
+{
+    const struct task_info *old = arg;
+    cleanup_of(task_list_reply) struct task_list_reply list = {0};
+    if (cli_call(m->fleet->cli, "task.list", &(struct filter_request){old->name}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.tasks_n; i++) {
+        const struct task_info *t = &list.tasks[i];
+        if (t->id == old->id && str_equal(t->state, "running") &&
+            (*str_or_empty(t->moves_to) || !str_equal(t->desired, "run")))
+            return err_set(err, ERR_TIMEOUT,
+                           "%s has not moved yet; --no-drain leaves such tasks where they are",
+                           t->name);
+    }
+    return 0;
+}
+
+/* Moving one of these would stop it first, leave its data behind, or go against its file. */
+static bool must_stay(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (!spec->mounts[i].read_only)
+            return true;
+    for (size_t i = 0; i < spec->ports_n; i++)
+        if (spec->ports[i].mode == PORT_HOST)
+            return true;
+    return spec->mode != MODE_REPLICATED || spec->single || spec->no_rebalance ||
+           *str_or_empty(spec->network_of);
+}
+
+static int move(struct machine *m, const struct task_info *t, struct err *err)
+{
+    struct cli *cli = m->fleet->cli;
+    cleanup_of(service_info) struct service_info service = {0};
+    if (cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service, err) < 0)
+        return err->code;
+    if (must_stay(&service.spec))
+        return 0;
+    machine_say(m, "moving %s away", t->name);
+    int rv = cli_call(cli, "task.move", &(struct task_move_request){.name = t->name},
+                      &(struct empty){0}, err);
+    if (rv < 0)
+        return cli_may_retry(rv) ? rv : 0;
+    return await(m, has_settled, t, 0, err);
+}
+
+int restart_safety_vacate(struct machine *m, const struct service_list_reply *before,
+                          struct err *err)
+{
+    cleanup_of(task_list_reply) struct task_list_reply list = {0};
+    if (cli_call(m->fleet->cli, "task.list", &(struct filter_request){0}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.tasks_n; i++) {
+        const struct task_info *t = &list.tasks[i];
+        if (!str_equal(t->node, m->name) || !str_equal(t->desired, "run") ||
+            !str_equal(t->state, "running"))
+            continue;
+        for (size_t k = 0; k < before->services_n; k++) {
+            const struct service_info *s = &before->services[k];
+            if (str_equal(s->name, t->service) && s->replicas == 1 && is_well(s) &&
+                move(m, t, err) < 0)
+                return err->code;
+        }
+    }
+    return await(m, all_is_well, before, 0, err);
+}

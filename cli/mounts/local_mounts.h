@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * local_mounts - the files and folders beside a Compose file that its services mount.
+ *
+ * The reader leaves them as MOUNT_FILES without a digest. Here each path is looked at and given its
+ * fate (beside_sources.c), compared with what the cluster has (local_mounts_compare.c) and sent,
+ * and the project's mounts are rewritten to match (beside_mounts.c).
+ */
+#ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H
+#define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H
+
+#include "cli/compose/compose.h"
+#include "cluster/api/api.h"
+
+struct cli;
+
+struct local_mounts_options {
+    bool yes;       /* replace and delete without asking */
+    bool keep_data; /* send nothing into volumes that exist */
+};
+
+/* Send what @project mounts, asking first if that costs data, and make it ready to deploy. Prints a
+ * line for each path with news. A project that mounts no paths makes no call. */
+int local_mounts_prepare(struct cli *cli, struct compose_project *project,
+                         const struct local_mounts_options *options, struct err *err);
+
+/* The same without sending or asking. Adds a line for each mount to @notes, and the questions as
+ * warnings. */
+int local_mounts_dry_run(struct cli *cli, struct compose_project *project,
+                         const struct local_mounts_options *options, struct plan_reply *notes,
+                         struct err *err);
+
+/* Append the items and warnings of @notes to @plan. */
+void local_mounts_add_notes(struct plan_reply *plan, const struct plan_reply *notes);
+
+#endif

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Absolute paths that no member has. As bind mounts their tasks would wait for ever, so:
+ *
+ *     in the project's folder ("${PWD}/conf")    is taken as the relative path
+ *     one that Docker Compose would create       becomes a volume on the called member
+ *
+ * A path that any member has, or that is deployed as a bind mount, stays a bind mount.
+ */
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/common/cli.h"
+#include "cli/mounts/local_mounts_internal.h"
+
+bool local_mounts_may_claim(const struct mount_spec *mount)
+{
+    static const char *const own[] = {"/dev",     "/proc",          "/sys",
+                                      "/run",     "/var/run",       "/lib",
+                                      "/usr/lib", "/etc/localtime", "/etc/timezone"};
+    if (mount->kind != MOUNT_BIND || mount->create_source)
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+        if (fileset_below(mount->source, own[i]))
+            return false;
+    return true;
+}
+
+/* In doubt it is not: an empty folder must not stand in for data on a member that is down. */
+static bool is_nowhere(const struct local_mounts *b, const char *path)
+{
+    bool nowhere = (int64_t)b->look.members_n == b->look.members_all;
+    for (size_t i = 0; i < b->look.members_n && nowhere; i++) {
+        const struct files_path_request request = {.node = b->look.members[i],
+                                                   .path = (char *)(uintptr_t)path};
+        struct files_path_reply reply;
+        struct err why;
+        nowhere = cli_call(b->cli, "files.path", &request, &reply, &why) == 0 && reply.missing;
+    }
+    return nowhere;
+}
+
+static bool may_create(const struct local_mounts *b, const struct spec *spec,
+                       const struct mount_spec *m)
+{
+    bool listed = false, runs_tasks = false;
+    for (size_t i = 0; i < b->project->host_folders_n; i++)
+        listed |= str_equal(b->project->host_folders[i], m->source);
+    for (size_t i = 0; i < b->look.members_n; i++)
+        runs_tasks |= str_equal(b->look.members[i], b->look.node);
+    return listed && runs_tasks && spec->constraints_n == 0 && !mode_is_global(spec->mode) &&
+           !local_mounts_is_like_file(m->source);
+}
+
+/* Is the @path of @m deployed as a bind mount? Its service, target or spelling may be new. */
+static bool stays_bound(const struct local_mounts *b, const char *service,
+                        const struct mount_spec *m, const char *path)
+{
+    const struct mount_spec *own = local_mounts_deployed(b, service, m->target);
+    if (own && (own->kind != MOUNT_BIND || mount_travels(own)))
+        return false;
+    for (size_t i = 0; i < b->look.services_n; i++)
+        for (size_t k = 0; k < b->look.services[i].mounts_n; k++) {
+            const struct mount_spec *old = &b->look.services[i].mounts[k];
+            if (old->kind != MOUNT_BIND || mount_travels(old))
+                continue;
+            cleanup_free char *bound = compose_source_path("/", str_or_empty(old->source));
+            if (str_equal(bound, path))
+                return true;
+        }
+    return false;
+}
+
+/* Make every new bind mount of @path, or of something in it, a mount of the source @name. */
+static void claim(struct local_mounts *b, const char *path, const char *name)
+{
+    for (size_t i = 0; i < b->project->services_n; i++) {
+        struct spec *spec = &b->project->services[i].spec;
+        for (size_t k = 0; k < spec->mounts_n; k++) {
+            struct mount_spec *m = &spec->mounts[k];
+            if (!local_mounts_may_claim(m))
+                continue;
+            cleanup_free char *clean = compose_source_path("/", m->source);
+            if (!fileset_below(clean, path) ||
+                stays_bound(b, b->project->services[i].name, m, clean))
+                continue;
+            free(m->source);
+            m->source = str_printf("%s%s", name, clean + strlen(path));
+            m->kind = MOUNT_FILES;
+            m->create_source = m->no_copy = true;
+        }
+    }
+}
+
+static void consider(struct local_mounts *b, const struct compose_service *service,
+                     const struct mount_spec *m)
+{
+    const struct mount_spec *old = local_mounts_deployed(b, service->name, m->target);
+    cleanup_free char *path = compose_source_path("/", m->source);
+    bool inside = fileset_below(path, b->folder) != NULL;
+    cleanup_free char *name = inside ? str_printf(".%s", path + strlen(b->folder)) : str_copy(path);
+    if (stays_bound(b, service->name, m, path))
+        return;
+    bool before = (old && str_equal(old->source, name)) || local_mounts_known(b, name, false) ||
+                  local_mounts_known(b, name, true);
+    bool wanted = (inside && file_exists(path)) || may_create(b, &service->spec, m);
+    if (before || (wanted && is_nowhere(b, path)))
+        claim(b, path, name);
+}
+
+void local_mounts_claim(struct local_mounts *b)
+{
+    for (size_t i = 0; i < b->project->services_n; i++) {
+        const struct compose_service *service = &b->project->services[i];
+        for (size_t k = 0; k < service->spec.mounts_n; k++)
+            if (local_mounts_may_claim(&service->spec.mounts[k]))
+                consider(b, service, &service->spec.mounts[k]);
+    }
+}

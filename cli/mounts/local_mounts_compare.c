@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a source would change in the cluster, and what of that the user has to agree to. */
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/common/cli.h"
+#include "cli/common/files_send.h"
+#include "cli/mounts/local_mounts_internal.h"
+
+enum {
+    LIST_INLINE_MAX = 512 << 10, /* bytes; for a longer list the set is sent first */
+};
+
+static void change_all(struct local_mounts *b, const struct source *root)
+{
+    for (size_t i = 0; i < b->n; i++)
+        b->sources[i].changed |= b->sources[i].root == root;
+}
+
+static void list_paths(struct local_mounts *b, const struct files_paths *paths)
+{
+    for (size_t i = 0; i < paths->first_n; i++)
+        buf_printf(&b->questions, "  %s\n", str_or_empty(paths->first[i]));
+    if (paths->count > (int64_t)paths->first_n)
+        buf_printf(&b->questions, "  and %lld more\n",
+                   (long long)paths->count - (long long)paths->first_n);
+}
+
+static int ask(struct local_mounts *b, const struct source *s,
+               struct files_compare_request *request, struct files_compare_reply *ret,
+               struct err *err)
+{
+    request->stack = b->project->name;
+    request->bytes = s->scan.bytes;
+    return cli_call_within(b->cli, "files.compare", request, ret, files_timeout_ms(&s->scan), err);
+}
+
+static void doubt(struct local_mounts *b, const struct source *s, const char *node,
+                  const struct err *why)
+{
+    buf_printf(&b->questions,
+               "%s has changed, and %s cannot say whether a program changed it too: %s\n", s->name,
+               node, why->msg);
+}
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+static void take_answer(struct local_mounts *b, struct source *s, const char *node,
+                        const struct files_compare_reply *reply)
+{
+    int64_t updated = reply->written.count + reply->deleted.count + reply->conflicts.count;
+    s->updated = updated > s->updated ? updated : s->updated;
+    for (size_t i = 0; i < b->n; i++)
+        for (size_t k = 0; k < reply->parts_n && b->sources[i].root == s; k++)
+            b->sources[i].changed |= str_equal(b->sources[i].part, str_or_empty(reply->parts[k]));
+    if (reply->conflicts.count > 0)
+        buf_printf(
+            &b->questions,
+            "%s: changed both here and on %s, whose version would be renamed to NAME.kept-N:\n",
+            s->name, node);
+    list_paths(b, &reply->conflicts);
+    if (reply->deleted.count > 0)
+        buf_printf(&b->questions, "%s: gone here, and would be deleted on %s:\n", s->name, node);
+    list_paths(b, &reply->deleted);
+    if (reply->conflicts.count + reply->deleted.count > 0 && !b->options.yes)
+        buf_puts(&b->questions, "With --keep-data, the volume stays as it is.\n");
+}
+
+static int compare_on(struct local_mounts *b, struct source *s, const char *node, struct err *err)
+{
+    const struct buf *list = &s->scan.documents[FILES_BLOB_LIST];
+    cleanup_of(files_compare_reply) struct files_compare_reply reply = {0};
+    cleanup_free char **parts = mem_alloc(b->n, sizeof(*parts));
+    struct files_compare_request request = {.node = (char *)(uintptr_t)node,
+                                            .volume = s->volume,
+                                            .digest = s->scan.digest,
+                                            .parts = parts};
+    struct err why = {0};
+    if (list->len <= LIST_INLINE_MAX)
+        request.list = (struct bytes){(unsigned char *)list->data, list->len};
+    for (size_t i = 0; i < b->n; i++)
+        if (b->sources[i].root == s)
+            parts[request.parts_n++] = (char *)(uintptr_t)b->sources[i].part;
+    int rv = ask(b, s, &request, &reply, &why);
+    if (rv == ERR_DENIED && !b->dry_run)
+        return err_set(err, rv, "%s", why.msg);
+    if (rv == 0) {
+        take_answer(b, s, node, &reply);
+    } else {
+        doubt(b, s, node, &why);
+        change_all(b, s);
+    }
+    return 0;
+}
+
+static int compare_volume(struct local_mounts *b, struct source *s, struct err *err)
+{
+    bool long_list = s->scan.documents[FILES_BLOB_LIST].len > LIST_INLINE_MAX;
+    if (!*s->scan.digest || str_equal(s->scan.digest, s->known->files))
+        return 0;
+    if (long_list && b->dry_run) {
+        buf_printf(&b->warnings, "%s has too many files for a plan to compare; the deploy will\n",
+                   s->name);
+        change_all(b, s);
+        return 0;
+    }
+    int rv = long_list ? files_send(b->cli, &s->scan, s->name, &s->sent_bytes, err) : 0;
+    if (rv == 0 && *str_or_empty(s->known->home))
+        return compare_on(b, s, s->known->home, err);
+    /* A global service has its volume on every member. */
+    for (size_t i = 0; i < b->look.members_n && rv == 0; i++)
+        rv = compare_on(b, s, b->look.members[i], err);
+    return rv;
+}
+
+/* The project was moved or copied on its member. */
+static void compare_place(struct local_mounts *b, struct source *s)
+{
+    cleanup_free char *place = local_mounts_place(s);
+    const char *before = str_or_empty(s->known->folder);
+    if (!*before || str_equal(before, place))
+        return;
+    change_all(b, s);
+    if (file_exists(before) || s->kind == SOURCE_MISSING)
+        buf_printf(&b->questions, "%s was %s until now and would be %s; no data is moved.\n",
+                   s->name, before, place);
+}
+
+/* --- files that travel ------------------------------------------------------------------------ */
+
+/* A mount of @s as it is deployed, preferably a writable one. */
+static const struct mount_spec *deployed_mount(const struct local_mounts *b, const struct source *s)
+{
+    const struct mount_spec *found = NULL;
+    for (size_t i = 0; i < b->look.services_n; i++)
+        for (size_t k = 0; k < b->look.services[i].mounts_n; k++) {
+            const struct mount_spec *m = &b->look.services[i].mounts[k];
+            if (mount_travels(m) && str_equal(m->source, s->name) && (!found || !m->read_only))
+                found = m;
+        }
+    return found;
+}
+
+static void compare_copies(struct local_mounts *b, const struct source *s,
+                           const struct mount_spec *old, bool changed)
+{
+    for (size_t i = 0; i < b->look.members_n; i++) {
+        cleanup_of(files_compare_reply) struct files_compare_reply reply = {0};
+        struct files_compare_request request = {
+            .node = b->look.members[i], .source = s->name, .digest = old->digest};
+        struct err why;
+        if (ask(b, s, &request, &reply, &why) < 0 && changed)
+            doubt(b, s, request.node, &why);
+        if (reply.conflicts.first_n == 0)
+            continue;
+        if (changed)
+            buf_printf(&b->questions,
+                       "%s: changed both here and by a program on %s, whose version would stay "
+                       "unused in %s\n",
+                       s->name, request.node, str_or_empty(reply.conflicts.first[0]));
+        else
+            buf_printf(&b->warnings,
+                       "%s: a program changed its copy in %s, which only %s has; mount a folder to "
+                       "keep such changes in a volume\n",
+                       s->name, str_or_empty(reply.conflicts.first[0]), request.node);
+    }
+}
+
+int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *err)
+{
+    const struct mount_spec *old = deployed_mount(b, s);
+    bool changed = old && !str_equal(old->digest, s->scan.digest);
+    if (changed && s->kind == SOURCE_MISSING)
+        buf_printf(&b->questions, "%s is gone here; its services would get an empty folder.\n",
+                   s->name);
+    else if (old && !old->read_only)
+        compare_copies(b, s, old, changed);
+    if (s->fate != FATE_VOLUME || !s->known)
+        return 0;
+    if (s->in_place)
+        compare_place(b, s);
+    return compare_volume(b, s, err);
+}

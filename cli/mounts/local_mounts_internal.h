@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * local_mounts_internal - what the files of beside.h share.
+ */
+#ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
+#define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
+
+#include "cli/common/files_scan.h"
+#include "cli/compose/compose_sources.h"
+#include "cli/mounts/local_mounts.h"
+
+enum source_kind {
+    SOURCE_MISSING,
+    SOURCE_FILE,
+    SOURCE_FOLDER,
+    SOURCE_SPECIAL, /* a socket, a device, a pipe */
+};
+
+enum source_fate {
+    FATE_TRAVELS, /* every member that runs a task gets a copy */
+    FATE_VOLUME,
+    FATE_PART,    /* of the volume of a folder around it */
+    FATE_MACHINE, /* the same path on the task's member */
+};
+
+/* A path that one or more services mount. */
+struct source {
+    char *name; /* as the reader has it: "./html", "../common", "~/music"; or see
+                   local_mounts_claim() */
+    char *path; /* absolute */
+    char *real; /* with links resolved, as far as it exists */
+    enum source_kind kind;
+    bool writable;   /* for some service */
+    bool replicated; /* some service of it has several tasks */
+    bool elsewhere;  /* some service of it cannot be tied to the called member */
+    bool is_data;    /* a file that is evidently a program's own */
+    enum source_fate fate;
+    struct source *root;              /* whose volume it is in, perhaps itself; or NULL */
+    const char *part;                 /* its path in that volume, or in its own set */
+    char *volume;                     /* the name that a volume of it has */
+    const struct files_volume *known; /* that volume, if the cluster has it */
+    bool in_place;                    /* it is the volume, on this very machine */
+    struct files_scan scan;           /* without a digest if there is nothing to send */
+    int64_t sent_bytes;
+    int64_t updated; /* files that change in its volume */
+    bool changed;    /* the services that mount it must be updated */
+};
+
+struct local_mounts {
+    struct cli *cli;
+    struct compose_project *project;
+    struct local_mounts_options options;
+    bool dry_run;
+    char *folder; /* of the Compose file */
+    struct files_look_reply look;
+    struct source *sources; /* sorted by path */
+    size_t n;
+    struct buf questions; /* lines: what the user has to agree to */
+    struct buf warnings;  /* lines */
+};
+
+/* beside_absolute.c: turn bind mounts of paths that no member has into MOUNT_FILES. A source whose
+ * name stays absolute is a folder of a member, and is never looked for on this machine. */
+void local_mounts_claim(struct local_mounts *b);
+
+/* True for a mount that local_mounts_claim() looks at. */
+bool local_mounts_may_claim(const struct mount_spec *mount);
+
+/* beside_sources.c: fill b->sources with their fates, from the project, the disk and b->look. */
+int local_mounts_find(struct local_mounts *b, struct err *err);
+
+/* The source of that name, or NULL. */
+struct source *local_mounts_source(const struct local_mounts *b, const char *name);
+
+/* The volume that the cluster has for the folder or @file of that name, or NULL. */
+const struct files_volume *local_mounts_known(const struct local_mounts *b, const char *name,
+                                              bool file);
+
+/* What @service mounts at @target as it is deployed now, or NULL. */
+const struct mount_spec *local_mounts_deployed(const struct local_mounts *b, const char *service,
+                                               const char *target);
+
+/* True when the absolute @path is named like a file rather than a folder. */
+bool local_mounts_is_like_file(const char *path);
+
+/* The path of @inner in the folder @outer; NULL if it is not in there, or a link leads out. */
+const char *local_mounts_inside(const struct source *inner, const struct source *outer);
+
+/* Free what @b holds. */
+void local_mounts_release(struct local_mounts *b);
+
+/* local_mounts_scan.c: read the sources that have something to send. One that is too large to
+ * travel may become a volume. */
+int local_mounts_scan(struct local_mounts *b, struct err *err);
+
+/* local_mounts_compare.c: ask members what @s would change and cost; fills b->questions. */
+int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *err);
+
+/* beside_mounts.c: turn the project's MOUNT_FILES into what their sources became, and add the
+ * volumes. */
+int local_mounts_rewrite(struct local_mounts *b, struct err *err);
+
+/* The folder of this machine that is the volume of @s, which is in place. The caller frees it. */
+char *local_mounts_place(const struct source *s);
+
+/* True when the volume of @root is a user's folder, on whichever member. */
+bool local_mounts_is_folder(const struct source *root);
+
+#endif

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * `wherry pasted`, which only the daemon starts (node/ui/compose_upload.h): plan or deploy a
+ * Compose file that came from the web page.
+ *
+ * Compose files name other files and variables in many ways. Instead of guarding each, this process
+ * gives up all there is to find before it reads a byte of YAML: its root is an empty tmpfs, its
+ * environment is empty, and it runs as nobody.
+ */
+#include "base/base.h"
+#include "base/file.h"
+#include "cli/common/cli.h"
+#include "cli/common/commands.h"
+#include "cli/compose/compose.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+/* Host and folder are a project's identity, which has to be the same through every member. */
+#define HOST   "web-page"
+#define FOLDER "pasted"
+
+enum {
+    NOBODY = 65534,
+    ORDER_MAX = 8 << 20,
+    FILE_MAX = 64 << 20,
+    CPU_S = 30,
+    PLAN_S = 300,
+    DEPLOY_S = 3600, /* it may wait for a build */
+};
+
+static int read_order(struct pasted_order *ret, struct err *err)
+{
+    off_t len = lseek(PASTED_ORDER_FD, 0, SEEK_END);
+    if (len <= 0 || len > ORDER_MAX)
+        return err_set(err, ERR_INVALID, "this command is for the daemon: use 'wherry deploy'");
+    cleanup_close int fd = PASTED_ORDER_FD;
+    cleanup_free char *data = mem_alloc((size_t)len, 1);
+    if (pread(fd, data, (size_t)len, 0) != len)
+        return err_errno(err, errno, "read the daemon's order");
+    return record_decode(&pasted_order_type, data, (size_t)len, true, ret, err);
+}
+
+static int lock_in(struct err *err)
+{
+    struct err ignored;
+    clearenv();
+    /* The daemon is spared when memory runs out; we should be the first to go. */
+    file_write_kernel("/proc/self/oom_score_adj", "1000", &ignored);
+    /* /proc only serves as a mount point that every machine has. */
+    if (unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC) < 0 ||
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+        mount("pasted", "/proc", "tmpfs", MS_NODEV | MS_NOSUID | MS_NOEXEC,
+              "size=32m,nr_inodes=4096") < 0 ||
+        chroot("/proc") < 0 || chdir("/") < 0 || sethostname(HOST, strlen(HOST)) < 0)
+        return err_errno(err, errno, "make an empty root for the Compose file");
+    if (setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_S, CPU_S}) < 0 ||
+        setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_MAX, FILE_MAX}) < 0 ||
+        setgroups(0, NULL) < 0 || setgid(NOBODY) < 0 || setuid(NOBODY) < 0 ||
+        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
+        return err_errno(err, errno, "give up root for the Compose file");
+    if (file_mkdirs("/tmp", 0700, err) < 0 || file_mkdirs("/" FOLDER, 0755, err) < 0)
+        return err->code;
+    return chdir("/" FOLDER) < 0 ? err_errno(err, errno, "enter /" FOLDER) : 0;
+}
+
+static int put_file(const char *name, const void *data, size_t len, struct err *err)
+{
+    cleanup_free char *path = str_printf("./%s", name);
+    if (strstr(path, "/../") || strstr(path, "//") || str_ends(path, "/"))
+        return err_set(err, ERR_INVALID, "'%.100s' must be a file beside or below the Compose file",
+                       name);
+    cleanup_free char *folder = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
+    if (file_mkdirs(folder, 0755, err) < 0)
+        return err->code;
+    /* A browser does not tell a file's mode. */
+    bool script = len > 2 && memcmp(data, "#!", 2) == 0;
+    return file_write_fast(path, data, len, script ? 0755 : 0644, err);
+}
+
+static int put_files(const struct pasted_request *r, struct err *err)
+{
+    const char *text = str_or_empty(r->text);
+    for (size_t i = 0; i < r->files_n; i++)
+        if (put_file(str_or_empty(r->files[i].name), r->files[i].data.data, r->files[i].data.len,
+                     err) < 0)
+            return err->code;
+    return put_file("compose.yaml", text, strlen(text), err);
+}
+
+/* Give the page the specs to compare. Mistakes in the file are left for the command to report. */
+static int tell_project(const char *stack, struct err *err)
+{
+    cleanup_buf struct buf json = BUF_INIT;
+    struct compose_errors errors = {0};
+    struct compose_project project;
+    int rv = compose_load(&(struct compose_options){.stack = stack}, &project, &errors);
+    compose_errors_release(&errors);
+    if (rv < 0)
+        return 0;
+    bool nameless = !stack && str_equal(project.name, FOLDER);
+    struct compose_project told = {
+        .name = project.name, .services = project.services, .services_n = project.services_n};
+    record_json(&compose_project_type, &told, -1, &json);
+    compose_project_release(&project);
+    if (nameless)
+        return err_set(err, ERR_INVALID,
+                       "the stack needs a name: enter one, or add name: to the file");
+    rv = fd_write_all(PASTED_PROJECT_FD, json.data, json.len);
+    return rv < 0 ? err_errno(err, -rv, "answer the daemon") : 0;
+}
+
+/* As much as the stack has room for. */
+static void encode_source(const struct pasted_request *r, struct buf *out)
+{
+    cleanup_free char **names = mem_alloc(r->files_n, sizeof(char *));
+    struct pasted_source whole = {.text = r->text, .files = r->files, .files_n = r->files_n};
+    struct pasted_source bare = {.text = r->text, .missing = names, .missing_n = r->files_n};
+    for (size_t i = 0; i < r->files_n; i++)
+        names[i] = r->files[i].name;
+    record_encode(&pasted_source_type, r->store_files ? &whole : &bare, out);
+    if (out->len <= STACK_SOURCE_MAX)
+        return;
+    buf_reset(out);
+    record_encode(&pasted_source_type, &bare, out);
+    if (out->len > STACK_SOURCE_MAX)
+        buf_reset(out);
+    cli_warn("the cluster stores %d KiB for the next update: keep your own copy of %s",
+             STACK_SOURCE_MAX >> 10, out->len ? "the added files" : "the Compose file");
+}
+
+static int run_command(const struct program *program, const struct pasted_order *order,
+                       const char *stack)
+{
+    const struct pasted_request *r = &order->request;
+    const char *words[] = {"wherry",
+                           "-H",
+                           order->host,
+                           "--token",
+                           order->token,
+                           r->deploy ? "deploy" : "plan",
+                           r->deploy ? "--detach" : "--json",
+                           r->prune ? "--prune" : NULL,
+                           r->adopt ? "--adopt" : NULL,
+                           r->pull ? "--pull" : NULL,
+                           r->yes && r->deploy ? "--yes" : NULL,
+                           r->keep_data ? "--keep-data" : NULL,
+                           "--",
+                           stack};
+    char *argv[ARRAY_SIZE(words) + 1] = {0};
+    int argc = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+        if (words[i])
+            argv[argc++] = (char *)(uintptr_t)words[i];
+    return cli_main(program, argc, argv);
+}
+
+static int run_pasted(struct cli *cli, const void *options, int words_n, char **words,
+                      struct err *err)
+{
+    cleanup_of(pasted_order) struct pasted_order order = {0};
+    const struct pasted_request *r = &order.request;
+    (void)options, (void)words_n, (void)words;
+    if (read_order(&order, err) < 0 || lock_in(err) < 0)
+        return err->code;
+    alarm(r->deploy ? DEPLOY_S : PLAN_S);
+    const char *stack = *str_or_empty(r->stack) ? r->stack : NULL;
+    if (put_files(r, err) < 0 || tell_project(stack, err) < 0)
+        return err->code;
+    if (!r->deploy && dup2(PASTED_PLAN_FD, STDOUT_FILENO) < 0)
+        return err_errno(err, errno, "answer the daemon");
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    cleanup_buf struct buf source = BUF_INIT;
+    struct program program = *cli->program;
+    encode_source(r, &source);
+    program.source = (struct bytes){(unsigned char *)source.data, source.len};
+    cli->exit_status = run_command(&program, &order, stack);
+    return 0;
+}
+
+const struct command command_pasted = {
+    .name = "pasted",
+    .usage = "",
+    .details = "The daemon runs this for a Compose file that was pasted into the web page.",
+    .local = true,
+    .run = run_pasted,
+};

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/service/upgrade_check.h"
+
+#include "base/base.h"
+#include "cli/common/cli.h"
+#include "cli/compose/compose.h"
+#include "cluster/api/api.h"
+
+static bool has_mount(const struct spec *spec, const struct mount_spec *mount)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *m = &spec->mounts[i];
+        if (str_equal(str_or_empty(m->source), str_or_empty(mount->source)) &&
+            str_equal(str_or_empty(m->subpath), str_or_empty(mount->subpath)))
+            return true;
+    }
+    return false;
+}
+
+static bool has_variable(const struct spec *spec, const char *pair)
+{
+    for (size_t i = 0; i < spec->environment_n; i++)
+        if (str_equal(spec->environment[i], pair))
+            return true;
+    return false;
+}
+
+static int check_service(struct cli *cli, const char *title, const struct spec *now,
+                         const struct spec *former, struct err *err)
+{
+    cleanup_of(service_info) struct service_info deployed = {0};
+    cleanup_of(name_request) struct name_request request = {.name = str_copy(title)};
+    struct err failed;
+    int rv = cli_call(cli, "service.inspect", &request, &deployed, &failed);
+    if (rv < 0 && rv != ERR_NOTFOUND) {
+        *err = failed;
+        return rv;
+    }
+    for (size_t i = 0; i < former->mounts_n; i++) {
+        const struct mount_spec *m = &former->mounts[i];
+        const char *subpath = str_or_empty(m->subpath);
+        if (has_mount(now, m))
+            continue;
+        cleanup_free char *place = str_printf("%s%s%s", m->source, *subpath ? "/" : "", subpath);
+        if (has_mount(&deployed.spec, m))
+            return err_set(err, ERR_INVALID,
+                           "%.50s would leave its data behind, as COMPOSE_PROJECT_NAME is now the "
+                           "stack's name; to keep it, write '%.80s' without that variable",
+                           title, place);
+        if (rv == ERR_NOTFOUND)
+            cli_warn("%s: if Wherry 0.8.0 ran it, its data is in '%s'; to use that, write it "
+                     "without COMPOSE_PROJECT_NAME",
+                     title, place);
+    }
+    for (size_t i = 0; i < former->environment_n; i++) {
+        const char *pair = former->environment[i];
+        if (!has_variable(now, pair) && has_variable(&deployed.spec, pair))
+            cli_warn("%s: %.*s changes, as COMPOSE_PROJECT_NAME is now the stack's name", title,
+                     (int)strcspn(pair, "="), pair);
+    }
+    return 0;
+}
+
+int upgrade_check(struct cli *cli, const struct compose_project *project, struct err *err)
+{
+    for (size_t i = 0; i < project->former_n; i++)
+        for (size_t k = 0; k < project->services_n; k++) {
+            const struct compose_service *former = &project->former[i],
+                                         *now = &project->services[k];
+            if (!str_equal(former->name, now->name) ||
+                record_equal(&spec_type, &former->spec, &now->spec))
+                continue;
+            cleanup_free char *title = str_printf("%s.%s", project->name, now->name);
+            if (check_service(cli, title, &now->spec, &former->spec, err) < 0)
+                return err->code;
+        }
+    return 0;
+}

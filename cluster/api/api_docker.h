@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_docker - how Docker's tools reach the called member. Included by api.h.
+ */
+#ifndef WHERRY_CLUSTER_API_API_DOCKER_H
+#define WHERRY_CLUSTER_API_API_DOCKER_H
+
+#include "base/record/record.h"
+
+/* name, request, reply */
+#define DOCKER_VERBS(X)                                                                            \
+    X("docker.link", docker_link_request, empty)                                                   \
+    X("docker.inspect", empty, docker_access)
+
+struct docker_link_request {
+    char *path; /* of a link to the socket, made again at each start; "": none */
+} RECORD(docker_link_request);
+
+struct docker_access {
+    char *address; /* of the TLS port, "10.0.0.1:2376"; "": there is none */
+    char *ca;      /* PEM */
+} RECORD(docker_access);
+
+#endif

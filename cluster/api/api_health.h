@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_health - how the cluster is, and what somebody should look after. Included by api.h.
+ */
+#ifndef WHERRY_CLUSTER_API_API_HEALTH_H
+#define WHERRY_CLUSTER_API_API_HEALTH_H
+
+#include "base/record/record.h"
+
+/* One thing that is not as it should be. */
+struct health_finding {
+    char *level;  /* "broken": something does not work; "warning": it will, or could be lost;
+                     "note": meant so, or under way */
+    char *kind;   /* "cluster", "member", "network", "volume", "token", "service" */
+    char *about;  /* "n3", "shop.web"; "": the cluster */
+    char *text;   /* what is, and why */
+    char *advice; /* what to do; "": nothing, or @text says it */
+    char *stack;  /* of a certificate: whose host it is for */
+} RECORD(health_finding);
+
+struct health_member {
+    char *name;
+    char *status;       /* "up", "down" */
+    char *availability; /* "active", "pause", "drain" */
+    char *role;         /* as in struct node_info */
+    bool leader;
+    int64_t since_ms; /* that it is up, or down */
+    char *version;
+    int64_t tasks;             /* running */
+    int64_t clock_offset_ms;   /* from the right time; 0: near */
+    char *silence;             /* why it did not say how it is; "": it did */
+    int64_t disk_free_bytes;   /* where its data folder is */
+    int64_t disk_needed_bytes; /* with less it takes no changes */
+    char *firewall;            /* the command that lets other members connect to it, when its
+                                  firewall seems to know no such rule; "": none */
+} RECORD(health_member);
+
+struct health_reply {
+    char *health; /* "well", or the worst level of a finding that is more than a note */
+    struct health_finding *findings; /* the worst first */
+    size_t findings_n;
+    struct health_member *members;
+    size_t members_n;
+    int64_t services_wanted; /* that are to run: not stopped, not being removed */
+    int64_t services_well;   /* … and do, as wanted */
+} RECORD(health_reply);
+
+#endif

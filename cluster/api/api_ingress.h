@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_ingress - verbs about the web addresses of services. Included by api.h.
+ */
+#ifndef WHERRY_CLUSTER_API_API_INGRESS_H
+#define WHERRY_CLUSTER_API_API_INGRESS_H
+
+#include "store/model.h"
+
+#define INGRESS_VERBS(X)                                                                           \
+    X("ingress.list", name_request, ingress_list_reply)                                            \
+    X("ingress.inspect", empty, ingress_settings)                                                  \
+    X("ingress.set", ingress_set_request, empty)                                                   \
+    X("ingress.pause", ingress_pause_request, empty)                                               \
+    X("ingress.weight", ingress_weight_request, empty)                                             \
+    X("ingress.log", ingress_log_request, ingress_log_reply)
+
+/* One service at one address. */
+struct route_info {
+    char *url;
+    char *host;
+    char *path;
+    char *service; /* "shop.web" */
+    int64_t port;
+    char *redirect; /* the host that clients are sent to; "": tasks answer */
+    int64_t weight; /* percent of the address's requests */
+    int64_t tasks;  /* that are healthy */
+    bool paused;
+    enum route_tls certificate;
+    int64_t certificate_until_ms;
+    char *certificate_state; /* "until 2027-03-01", or what is missing */
+    char *problem;           /* why the called member does not serve it as asked; "": it does */
+} RECORD(route_info);
+
+/* Of the stack that the request names, or of all. */
+struct ingress_list_reply {
+    struct route_info *routes;
+    size_t routes_n;
+} RECORD(ingress_list_reply);
+
+/* Only the given parts change. */
+struct ingress_set_request {
+    bool set_trust;
+    bool set_proxy_protocol;
+    bool set_syslog;
+    struct ingress_settings settings;
+} RECORD(ingress_set_request);
+
+struct ingress_pause_request {
+    char *host;
+    char *message;
+    bool resume;
+} RECORD(ingress_pause_request);
+
+struct ingress_weight {
+    char *service; /* "shop.web" */
+    int64_t percent;
+} RECORD(ingress_weight);
+
+struct ingress_weight_request {
+    struct ingress_weight *weights;
+    size_t weights_n;
+} RECORD(ingress_weight_request);
+
+struct ingress_log_request {
+    char *node;  /* "": the called member */
+    char *host;  /* "": all that the caller may see */
+    char *after; /* the cursor of an earlier reply; "": from the oldest */
+} RECORD(ingress_log_request);
+
+/* A request that was answered. */
+struct access_info {
+    int64_t at_ms;
+    char *node;
+    char *client;
+    char *method;
+    char *host;
+    char *path; /* without the query */
+    int64_t status;
+    int64_t bytes; /* of the answer */
+    int64_t duration_ms;
+    char *task; /* "shop.web.2"; "": the proxy answered itself */
+    char *site; /* the declared host that matched; "": none */
+} RECORD(access_info);
+
+struct ingress_log_reply {
+    struct access_info *requests; /* in the order in which they ended */
+    size_t requests_n;
+    char *cursor;
+    bool gap; /* requests since the cursor may be missing */
+} RECORD(ingress_log_reply);
+
+#endif

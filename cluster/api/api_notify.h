@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_notify - where the cluster sends word of problems. Included by api.h.
+ */
+#ifndef WHERRY_CLUSTER_API_API_NOTIFY_H
+#define WHERRY_CLUSTER_API_API_NOTIFY_H
+
+#include "store/notifier.h"
+
+/* How a notifier is reached. The state has it sealed, and no call gives it back. */
+struct notify_address {
+    char *url FIELD(.secret = true);
+    char *username;
+    char *secret FIELD(.secret = true); /* that user's password, or else a token */
+    char **to;                          /* mail addresses, a Matrix room or a Telegram chat */
+    size_t to_n;
+    char *from; /* of mail; "": the user if that is an address, else the first recipient */
+    char *ca;   /* PEM to trust besides the system's */
+} RECORD(notify_address);
+
+struct notify_add_request {
+    char *name;
+    enum notifier_kind kind;
+    struct notify_address address;
+    struct notifier_rules rules; /* after_ms 0: a minute */
+    bool replace;
+} RECORD(notify_add_request);
+
+struct notifier_info {
+    char *name;
+    enum notifier_kind kind;
+    char *host;
+    struct notifier_rules rules;
+    enum delivery_state state; /* of the last message */
+    char *problem;
+    int64_t at_ms;        /* 0: there was none */
+    struct alert *alerts; /* sent, and not over */
+    size_t alerts_n;
+} RECORD(notifier_info);
+
+struct notify_list_reply {
+    struct notifier_info *notifiers;
+    size_t notifiers_n;
+} RECORD(notify_list_reply);
+
+#endif

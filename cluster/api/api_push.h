@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_push - the verbs of the cluster's own registry; part of api.h.
+ *
+ *     push.login      may the caller pull, or push?
+ *     push.offer      which of these layers does a member have, however it is compressed?
+ *     push.similar    the chunks (base/delta/chunks.h) of a layer here that a new one may resemble
+ *     push.blob       verify an upload (image.upload) and keep it for a manifest
+ *     push.manifest   store an image on two members, then list it
+ *     push.list       the tags
+ *     push.remove     a tag, or a manifest with its tags
+ *     push.keep       between members: be the second to have an image
+ *     push.rename     between members: a name has moved or is gone
+ */
+#ifndef WHERRY_CLUSTER_API_API_PUSH_H
+#define WHERRY_CLUSTER_API_API_PUSH_H
+
+#include "base/record/record.h"
+
+/* name, request, reply */
+#define PUSH_VERBS(X)                                                                              \
+    X("push.login", push_login_request, empty)                                                     \
+    X("push.offer", push_offer, push_offer)                                                        \
+    X("push.similar", push_similar_request, push_similar_reply)                                    \
+    X("push.blob", push_blob_request, empty)                                                       \
+    X("push.manifest", push_manifest_request, push_manifest_reply)                                 \
+    X("push.list", empty, push_list_reply)                                                         \
+    X("push.remove", name_request, empty)                                                          \
+    X("push.keep", name_request, empty)                                                            \
+    X("push.rename", name_request, empty)
+
+enum {
+    PUSH_STORE_MS = 3600 * 1000, /* for one member to fetch and unpack an image */
+    PUSH_RUNS_MAX = 30000,
+};
+
+struct push_login_request {
+    bool writes;
+} RECORD(push_login_request);
+
+struct push_layer {
+    char *diff_id;     /* the digest of its tar; the rest is the answer */
+    char *digest;      /* of a blob with that tar in it; "": there is none */
+    char *compression; /* "gzip", "zstd" or "" */
+    int64_t size;
+} RECORD(push_layer);
+
+struct push_offer {
+    struct push_layer *layers;
+    size_t layers_n;
+    char *name; /* of the image: a bad one is refused before anything is sent */
+} RECORD(push_offer);
+
+struct push_similar_request {
+    char *name;   /* of the image */
+    int64_t size; /* of its new layer */
+    char *digest; /* from the first reply */
+    int64_t offset;
+} RECORD(push_similar_request);
+
+struct push_similar_reply {
+    char *digest;
+    struct bytes chunks; /* of one window; empty at the end, and when there is no such layer */
+} RECORD(push_similar_reply);
+
+struct push_run {
+    int64_t from; /* in the similar blob; -1: the next bytes of the upload */
+    int64_t size;
+} RECORD(push_run);
+
+struct push_blob_request {
+    char *upload;
+    char *digest;
+    char *similar;         /* a digest */
+    struct push_run *runs; /* that make the blob; none: the upload is all of it */
+    size_t runs_n;
+} RECORD(push_blob_request);
+
+struct push_manifest_request {
+    char *name; /* "shop:2", "shop@sha256:…" */
+    struct bytes manifest;
+    char *host; /* as in struct pushed */
+} RECORD(push_manifest_request);
+
+struct push_manifest_reply {
+    char *digest;
+    char *subject;
+    char **members; /* that have it */
+    size_t members_n;
+    char *warning;
+} RECORD(push_manifest_reply);
+
+/* What `wherry push --json` prints. */
+struct push_result {
+    char *name;
+    char *digest;
+    char **members;
+    size_t members_n;
+    int64_t layers;
+    int64_t sent_layers;
+    int64_t sent_bytes;
+} RECORD(push_result);
+
+struct pushed_image {
+    char *name;
+    char *digest;
+    char *architectures;
+    int64_t size_bytes;
+    int64_t pushed_ms;
+} RECORD(pushed_image);
+
+struct push_list_reply {
+    struct pushed_image *images;
+    size_t images_n;
+} RECORD(push_list_reply);
+
+#endif

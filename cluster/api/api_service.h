@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_service - records of the verbs by which people handle services that are there (api.h has
+ * those of deploying and listing).
+ */
+#ifndef WHERRY_CLUSTER_API_API_SERVICE_H
+#define WHERRY_CLUSTER_API_API_SERVICE_H
+
+#include "store/model.h"
+
+/* What is done to a service by hand. "stop", "start", "restart"; "remove" it from its stack; "back"
+ * to an earlier revision (0: the last stable one); "pause" its rollout, or "resume" it; "run" a job
+ * now, "cancel" a run of it. */
+struct service_act_request {
+    char *name; /* "app.web" */
+    char *action;
+    int64_t revision; /* "cancel": number of the run; 0: the only one that is under way */
+} RECORD(service_act_request);
+
+/* What a change would do to tasks, told as by stack.plan: "scale" service @name to @replicas, or
+ * "drain" member @name. */
+struct dry_run_request {
+    char *action;
+    char *name;
+    int64_t replicas;
+} RECORD(dry_run_request);
+
+/* End the tasks of @services on member @node if its disk is full, since it then takes no changes.
+ * Call until it is done, then stop or remove the services: otherwise their tasks are replaced. */
+struct halt_request {
+    char *node;
+    char **services; /* "app.web" */
+    size_t services_n;
+} RECORD(halt_request);
+
+struct halt_reply {
+    int64_t tasks; /* that were ended this way, or are ending */
+    bool done;
+    bool disk_full; /* still */
+} RECORD(halt_reply);
+
+/* A task goes to another member, "" for any. */
+struct task_move_request {
+    char *name; /* "app.web.2" */
+    char *node;
+} RECORD(task_move_request);
+
+struct revision_info {
+    int64_t revision;
+    bool current;
+    int64_t made_ms; /* 0: by an earlier release, which did not note it */
+    char *cause;
+    char *image;
+    char *state;   /* of the current one: its rollout's; "" for the others */
+    char *changes; /* names of fields that differ from the revision before, of those kept */
+    struct spec spec;
+} RECORD(revision_info);
+
+/* The newest last. */
+struct history_reply {
+    char *name;
+    struct revision_info *revisions;
+    size_t revisions_n;
+} RECORD(history_reply);
+
+/* Something that is not as it should be, and its cause. */
+struct why_item {
+    char *object; /* "app.web", "app.web.2" */
+    char *node;   /* a member's name; "" when it is about none */
+    char
+        *state; /* "stopped", "paused", "waits"; "no": this node does not take it; a task's state */
+    char *cause;
+    char *advice; /* what to do or look at; "" */
+} RECORD(why_item);
+
+struct why_reply {
+    struct why_item *items;
+    size_t items_n;
+    bool cut; /* there is more */
+} RECORD(why_reply);
+
+/* One run of a job. */
+struct run_info {
+    int64_t number;
+    int64_t revision;
+    char *state;
+    char *cause;
+    char *message;
+    int64_t scheduled_ms; /* 0: it follows no schedule */
+    int64_t started_ms;
+    int64_t ended_ms; /* 0: it runs */
+    int64_t tasks;    /* of it that are there */
+    int64_t complete;
+} RECORD(run_info);
+
+struct job_info {
+    char *name; /* "app.backup" */
+    char *mode;
+    char *image;
+    char *schedule; /* "": it runs once for each revision */
+    char *time_zone;
+    bool stopped;
+    int64_t next_ms;       /* when it is due next; 0: not known */
+    struct run_info *runs; /* the newest last */
+    size_t runs_n;
+} RECORD(job_info);
+
+struct job_list_reply {
+    struct job_info *jobs;
+    size_t jobs_n;
+} RECORD(job_list_reply);
+
+#endif

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_ui - the verbs that exist for the web page. Included by api.h.
+ */
+#ifndef WHERRY_CLUSTER_API_API_UI_H
+#define WHERRY_CLUSTER_API_API_UI_H
+
+#include "base/record/record.h"
+
+/* name, request, reply */
+#define PAGE_VERBS(X)                                                                              \
+    X("page.link", link_request, link_reply)                                                       \
+    X("page.rights", empty, rights_reply)                                                          \
+    X("usage.list", usage_request, usage_reply)                                                    \
+    X("compose.inspect", name_request, pasted_source)                                              \
+    X("compose.start", pasted_request, job_reply)                                                  \
+    X("compose.progress", pasted_progress_request, pasted_progress)
+
+struct link_request {
+    char *token FIELD(.secret = true); /* that the link logs in with; "": the caller's own */
+} RECORD(link_request);
+
+struct link_reply {
+    char *url;  /* of the page on the called member */
+    char *link; /* logs in once; "": there was no token to log in with */
+    int64_t expires_ms;
+    char *node;
+    bool loopback; /* only that machine reaches it */
+    bool local;    /* the caller is on that machine */
+} RECORD(link_reply);
+
+struct rights_reply {
+    char **verbs; /* that the caller may call */
+    size_t verbs_n;
+} RECORD(rights_reply);
+
+/* --- graphs ----------------------------------------------------------------------------------- */
+
+struct usage_request {
+    char *node;       /* "": the called member */
+    char *name;       /* a stack or a service, its tasks there added up; "": the whole machine */
+    bool day;         /* the last day instead of the last hour */
+    int64_t since_ms; /* no points before this; -1: none at all */
+} RECORD(usage_request);
+
+/* Averages over one step. */
+struct usage_point {
+    int64_t at_ms;
+    int64_t cpu_micro; /* millionths of a core */
+    int64_t memory_bytes;
+    int64_t rx_bytes; /* a second, of tasks */
+    int64_t tx_bytes;
+    int64_t disk_bytes; /* of a machine: used where its data folder is */
+} RECORD(usage_point);
+
+struct usage_service {
+    char *name;
+    struct usage_point now;
+} RECORD(usage_service);
+
+struct usage_reply {
+    int64_t step_ms;
+    struct usage_point *points; /* the oldest first; a step without a sample is left out */
+    size_t points_n;
+    struct usage_point now; /* of the machine; at_ms is 0 before the first sample */
+    int64_t disk_total_bytes;
+    struct usage_service *services; /* that match the name; only in a reply with points */
+    size_t services_n;
+} RECORD(usage_reply);
+
+/* --- Compose files that are sent as text ------------------------------------------------------ */
+
+struct pasted_file {
+    char *name; /* relative to the Compose file: ".env", "conf/nginx.conf" */
+    struct bytes data;
+} RECORD(pasted_file);
+
+/* What a stack was last deployed from. Only @project is set unless compose.start did that. */
+struct pasted_source {
+    char *project; /* "host:/folder" */
+    char *text;
+    struct pasted_file *files;
+    size_t files_n;
+    char **missing; /* files that were sent along but not kept */
+    size_t missing_n;
+} RECORD(pasted_source);
+
+/* Run `wherry plan` or `wherry deploy --detach` with the caller's token. */
+struct pasted_request {
+    char *text; /* of compose.yaml */
+    struct pasted_file *files;
+    size_t files_n;
+    char *stack; /* "": as the file says */
+    bool deploy; /* else only plan */
+    bool prune;
+    bool adopt;
+    bool pull;
+    bool yes;
+    bool keep_data;
+    bool store_files; /* keep @files with the stack too, unencrypted; else only their names */
+} RECORD(pasted_request);
+
+struct pasted_progress_request {
+    char *job;
+    int64_t wait_ms; /* for its end, at most 30000 */
+} RECORD(pasted_progress_request);
+
+/* A job is forgotten once it was reported as done. */
+struct pasted_progress {
+    bool done;
+    int64_t status; /* the command's exit status */
+    char *text;     /* the end of what it has printed for people */
+    char *project;  /* JSON: the stack's name and services as they were read; "": unreadable */
+    char *plan;     /* JSON: as `wherry plan --json` */
+} RECORD(pasted_progress);
+
+/* No verb: what the daemon hands to the process that does the job, and where that answers. */
+struct pasted_order {
+    char *host;
+    char *token FIELD(.secret = true);
+    struct pasted_request request;
+} RECORD(pasted_order);
+
+enum {
+    PASTED_ORDER_FD = 3,
+    PASTED_PROJECT_FD,
+    PASTED_PLAN_FD,
+};
+
+#endif

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The spec of a new single container. */
+#include "node/api/api_docker_run.h"
+
+#include "base/base.h"
+#include "base/digest.h"
+#include "node/common/daemon.h"
+#include "node/task/parts.h"
+#include "node/task/standalone.h"
+
+enum {
+    HELD_MS = 60000, /* the command line removes it sooner */
+};
+
+/* Paths and devices mean those of the machine that was asked. New volumes are made there too: else
+ * two of them could get different homes, and no later container could mount both. */
+static bool needs_this_member(struct daemon *d, const struct spec *spec)
+{
+    bool fresh = false, placed = *str_or_empty(spec->network_of);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const char *source = str_or_empty(spec->mounts[i].source);
+        cleanup_of(volume) struct volume volume = {0};
+        if (spec->mounts[i].kind == MOUNT_BIND && !str_ends(source, "/docker.sock"))
+            return true;
+        if (spec->mounts[i].kind != MOUNT_VOLUME || !*source)
+            continue;
+        store_find(d->store, TABLE_VOLUME, source, &volume);
+        placed |= volume.home_node_id != 0;
+        fresh |= !docker_run_volume_is_anonymous(source);
+    }
+    const struct container_options *o = &spec->options;
+    return (fresh && !placed) || o->network_host || o->devices_n > 0 || str_equal(o->pid, "host");
+}
+
+static void pin(struct spec *spec, const char *node)
+{
+    spec->constraints =
+        mem_resize(spec->constraints, spec->constraints_n + 1, sizeof(*spec->constraints));
+    spec->constraints[spec->constraints_n++] =
+        (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(node)};
+}
+
+static void set_default(char **text, const char *value)
+{
+    if (*str_or_empty(*text))
+        return;
+    free(*text);
+    *text = str_copy(value);
+}
+
+int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err)
+{
+    const char *member = str_or_empty(pair_get(spec->labels, spec->labels_n, SOLO_NODE_LABEL));
+    cleanup_of(node) struct node node = {0};
+    unsigned char raw[DIGEST_BYTES];
+    char text[DIGEST_HEX + 1];
+    if (*member && store_find(d->store, TABLE_NODE, member, &node) < 0)
+        return err_set(err, ERR_INVALID,
+                       SOLO_NODE_LABEL ": there is no member '%.63s' ('wherry node ls' lists them)",
+                       member);
+    if (standalone_has(d->task->standalone, str_or_empty(spec->solo.name)))
+        return err_set(
+            err, ERR_EXISTS,
+            "Conflict. The container name \"/%s\" is already in use by a container of %s",
+            spec->solo.name, d->name);
+    if (*member || (spec->constraints_n == 0 && needs_this_member(d, spec)))
+        pin(spec, *member ? member : d->name);
+    standalone_make_name(str_or_empty(spec->image), text, sizeof(text));
+    set_default(&spec->solo.name, text);
+    random_bytes(raw, sizeof(raw));
+    hex_encode(raw, sizeof(raw), text);
+    set_default(&spec->solo.id, text);
+    text[12] = '\0';
+    if (!str_equal(spec->options.uts, "host"))
+        set_default(&spec->hostname, text);
+    return 0;
+}
+
+void docker_run_create(struct api_call *c, const struct container_create_request *r)
+{
+    cleanup_of(change_solo_act) struct change_solo_act change = {.action = SOLO_CREATE};
+    struct spec view = r->spec;
+    struct err err;
+    view.solo = (struct solo_spec){.name = r->container,
+                                   .ports = view.ports,
+                                   .ports_n = view.ports_n,
+                                   .remove_ms = r->auto_remove ? (r->held ? HELD_MS : 1) : 0};
+    view.ports_n = 0;
+    if (docker_run_restart_policy(r->restart, r->retries_max, &view.restart, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
+    record_copy(&spec_type, &view, &change.spec);
+    if (*str_or_empty(r->node))
+        pin(&change.spec, r->node);
+    docker_run_act(c, &change);
+}
+
+int docker_run_restart_policy(const char *name, int64_t retries, struct restart_policy *ret,
+                              struct err *err)
+{
+    if (!*str_or_empty(name) || str_equal(name, "no"))
+        *ret = (struct restart_policy){.condition = RESTART_NONE};
+    else if (str_equal(name, "on-failure"))
+        *ret = (struct restart_policy){.condition = RESTART_ON_FAILURE, .max_attempts = retries};
+    else if (str_equal(name, "always") || str_equal(name, "unless-stopped"))
+        *ret = (struct restart_policy){.condition = RESTART_ANY};
+    else
+        return err_set(
+            err, ERR_INVALID,
+            "invalid restart policy '%.40s': use no, on-failure, always or unless-stopped", name);
+    return 0;
+}

@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* files.*: the files beside a Compose file (cluster/api/api_files.h). Jobs do all work on the disk.
+ */
+#include "base/base.h"
+#include "base/file.h"
+#include "node/api/api.h"
+#include "node/call/elsewhere.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/common/volume_files.h"
+#include "node/images/fileset_gc.h"
+#include "runtime/common/peers.h"
+#include "runtime/volume/files_copy.h"
+#include "runtime/volume/files_sync.h"
+#include "store/level.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    FILES_LEVEL = 9,
+    UPLOAD_ID_BYTES = 8,
+};
+
+struct work {
+    struct api_call *call;
+    struct daemon *daemon;
+    void *request; /* both owned, of the verb's types */
+    void *reply;
+    struct volume volume;
+    bool touched[FILES_PARTS_MAX];
+    struct err err;
+};
+
+static struct work *work_new(struct api_call *c, const void *request)
+{
+    struct work *w = mem_alloc(1, sizeof(*w));
+    w->call = c;
+    w->daemon = c->daemon;
+    w->request = mem_alloc(1, c->verb->request->size);
+    w->reply = mem_alloc(1, c->verb->reply->size);
+    record_copy(c->verb->request, request, w->request);
+    return w;
+}
+
+static void on_done(void *arg)
+{
+    struct work *w = arg;
+    const struct verb *verb = w->call->verb;
+    if (w->err.code != 0)
+        api_fail(w->call, &w->err);
+    else
+        api_reply(w->call, w->reply);
+    record_free_list(verb->request, w->request, 1);
+    record_free_list(verb->reply, w->reply, 1);
+    record_release(&volume_type, &w->volume);
+    free(w);
+}
+
+static bool on_progress(void *arg, const char *text)
+{
+    struct work *w = arg;
+    (void)text;
+    return !atomic_load(&w->daemon->giving_up);
+}
+
+/* False after @c was refused. @stack is NULL for calls that are about none. */
+static bool may_serve(struct api_call *c, const char *stack, bool needs_disk)
+{
+    struct daemon *d = c->daemon;
+    if (stack && !caller_sees(&c->caller, stack))
+        api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%.63s'", stack);
+    else if (d->witness && needs_disk) /* "unavailable" makes a context turn to its next member */
+        api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and keeps no files: call another member",
+                      d->name);
+    else if (store_level(d->store) < FILES_LEVEL)
+        api_fail_with(c, ERR_UNSUPPORTED,
+                      "files can be sent once all members are upgraded; 'wherry node ls' shows "
+                      "their versions");
+    else
+        return true;
+    return false;
+}
+
+static int64_t wait_ms(int64_t bytes)
+{
+    return FILES_CALL_MS +
+           (bytes > 0 && bytes <= FILESET_BYTES_MAX ? bytes / FILES_BYTES_PER_MS : 0);
+}
+
+/* A volume outlives its stack, and a new stack of that name takes it over. */
+static bool is_of_stack(struct store *store, const struct volume *volume, const char *stack)
+{
+    cleanup_of(stack) struct stack owner = {0};
+    if (store_get(store, TABLE_STACK, volume->stack_id, &owner) == 0)
+        return str_equal(owner.name, stack);
+    return str_starts(volume->name, stack) && volume->name[strlen(stack)] == '_';
+}
+
+/* --- look ------------------------------------------------------------------------------------- */
+
+static void list_volumes(struct store *store, const char *stack, struct files_look_reply *reply)
+{
+    struct volume *volumes;
+    size_t n;
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    reply->volumes = mem_alloc(n, sizeof(*reply->volumes));
+    for (size_t i = 0; i < n; i++) {
+        struct volume *v = &volumes[i];
+        cleanup_of(node) struct node home = {0};
+        if (!str_starts(v->name, stack) || !is_of_stack(store, v, stack))
+            continue;
+        bool member = store_get(store, TABLE_NODE, v->home_node_id, &home) == 0;
+        reply->volumes[reply->volumes_n++] =
+            (struct files_volume){.name = steal(&v->name),
+                                  .home = str_copy(member ? home.name : v->home_name),
+                                  .folder = steal(&v->folder),
+                                  .files = steal(&v->files)};
+    }
+    record_free_list(&volume_type, volumes, n);
+}
+
+static void list_services(struct store *store, const char *name, struct files_look_reply *reply)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    if (store_find(store, TABLE_STACK, name, &stack) < 0)
+        return;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    reply->services = mem_alloc(n, sizeof(*reply->services));
+    for (size_t i = 0; i < n; i++) {
+        const struct files_service view = {.name = services[i].name,
+                                           .mounts = services[i].spec.mounts,
+                                           .mounts_n = services[i].spec.mounts_n};
+        if (!services[i].removed)
+            record_copy(&files_service_type, &view, &reply->services[reply->services_n++]);
+    }
+    record_free_list(&service_type, services, n);
+}
+
+/* The socket may have been forwarded by ssh, or mounted into a container. */
+static void work_here(void *arg)
+{
+    struct work *w = arg;
+    const struct files_look_request *r = w->request;
+    struct files_look_reply *reply = w->reply;
+    struct stat st;
+    reply->here = stat(str_or_empty(r->folder), &st) == 0 && (int64_t)st.st_dev == r->device &&
+                  (int64_t)st.st_ino == r->inode && file_born_ms(AT_FDCWD, r->folder) == r->born_ms;
+}
+
+void api_files_look(struct api_call *c, const void *request)
+{
+    const struct files_look_request *r = request;
+    const char *stack = str_or_empty(r->stack);
+    struct daemon *d = c->daemon;
+    if (!may_serve(c, stack, r->sends))
+        return;
+    struct work *w = work_new(c, request);
+    struct files_look_reply *reply = w->reply;
+    reply->node = str_copy(d->name);
+    reply->members_all = (int64_t)fileset_gc_members(d->store, &reply->members, &reply->members_n);
+    list_volumes(d->store, stack, reply);
+    list_services(d->store, stack, reply);
+    if (c->local && c->caller.trusted)
+        jobs_run(d->call_jobs, work_here, on_done, w);
+    else
+        on_done(w);
+}
+
+static void work_path(void *arg)
+{
+    struct work *w = arg;
+    const struct files_path_request *r = w->request;
+    struct files_path_reply *reply = w->reply;
+    struct stat st;
+    reply->missing = lstat(str_or_empty(r->path), &st) < 0 && errno == ENOENT;
+}
+
+void api_files_path(struct api_call *c, const void *request)
+{
+    const struct files_path_request *r = request;
+    if (!call_elsewhere(c, r->node, r, 0))
+        jobs_run(c->daemon->call_jobs, work_path, on_done, work_new(c, r));
+}
+
+/* --- offer, put, fetch ------------------------------------------------------------------------ */
+
+static void begin_set(struct api_call *c, const struct files_request *r, struct jobs *jobs,
+                      job_work_cb work)
+{
+    bool valid = fileset_is_digest(r->digest) && r->blobs_n <= FILESET_BLOBS_MAX;
+    for (size_t i = 0; i < r->blobs_n && valid; i++)
+        valid = fileset_is_digest(r->blobs[i].digest) && r->blobs[i].size > 0 &&
+                r->blobs[i].size <= FILESET_BYTES_MAX;
+    if (!valid)
+        api_fail_with(c, ERR_INVALID, "not a set of files");
+    else if (may_serve(c, NULL, true))
+        jobs_run(jobs, work, on_done, work_new(c, r));
+}
+
+static void work_offer(void *arg)
+{
+    struct work *w = arg;
+    const struct files_request *r = w->request;
+    struct files_offer_reply *reply = w->reply;
+    reply->listed = image_files_have(w->daemon->runtime, r->digest);
+    reply->missing = mem_alloc(r->blobs_n, sizeof(*reply->missing));
+    for (size_t i = 0; i < r->blobs_n; i++)
+        if (image_blob_size(w->daemon->runtime, r->blobs[i].digest) != r->blobs[i].size)
+            record_copy(&files_blob_type, &r->blobs[i], &reply->missing[reply->missing_n++]);
+}
+
+void api_files_offer(struct api_call *c, const void *request)
+{
+    begin_set(c, request, c->daemon->call_jobs, work_offer);
+}
+
+static void work_put(void *arg)
+{
+    struct work *w = arg;
+    const struct files_request *r = w->request;
+    cleanup_free struct image_blob *blobs = mem_alloc(r->blobs_n, sizeof(*blobs));
+    cleanup_close int fd = -1;
+    unsigned char id[UPLOAD_ID_BYTES];
+    if (hex_decode(str_or_empty(r->upload), id, sizeof(id))) {
+        cleanup_free char *path = str_printf("%s/upload/%s", w->daemon->data_dir, r->upload);
+        fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        unlink(path);
+    }
+    for (size_t i = 0; i < r->blobs_n; i++) {
+        str_fill(blobs[i].digest, sizeof(blobs[i].digest), r->blobs[i].digest);
+        blobs[i].size = r->blobs[i].size;
+    }
+    if (fd >= 0)
+        image_files_put(w->daemon->runtime, r->digest, fd, blobs, r->blobs_n, &w->err);
+    else
+        err_set(&w->err, ERR_NOTFOUND, "the upload is not here any more; try again");
+}
+
+void api_files_put(struct api_call *c, const void *request)
+{
+    begin_set(c, request, c->daemon->copy_jobs, work_put);
+}
+
+static void work_fetch(void *arg)
+{
+    struct work *w = arg;
+    const struct files_request *r = w->request;
+    image_files_fetch(w->daemon->runtime, r->digest, on_progress, w, &w->err);
+}
+
+void api_files_fetch(struct api_call *c, const void *request)
+{
+    const struct files_request *r = request;
+    if (!call_elsewhere(c, r->node, r, wait_ms(r->bytes)))
+        begin_set(c, r, c->daemon->copy_jobs, work_fetch);
+}
+
+/* --- compare ---------------------------------------------------------------------------------- */
+
+static void on_change(void *arg, const char *path, enum files_change change)
+{
+    struct work *w = arg;
+    const struct files_compare_request *r = w->request;
+    struct files_compare_reply *reply = w->reply;
+    struct files_paths *paths = change == FILES_WRITTEN   ? &reply->written
+                                : change == FILES_DELETED ? &reply->deleted
+                                                          : &reply->conflicts;
+    if (paths->count++ < FILES_NAMED_MAX) {
+        paths->first = mem_resize(paths->first, paths->first_n + 1, sizeof(char *));
+        paths->first[paths->first_n++] = str_copy(path);
+    }
+    for (size_t i = 0; i < r->parts_n; i++) {
+        if (w->touched[i] || !fileset_below(path, str_or_empty(r->parts[i])))
+            continue;
+        w->touched[i] = true;
+        reply->parts = mem_resize(reply->parts, reply->parts_n + 1, sizeof(char *));
+        reply->parts[reply->parts_n++] = str_copy(str_or_empty(r->parts[i]));
+    }
+}
+
+static void work_compare_volume(void *arg)
+{
+    struct work *w = arg;
+    const struct files_compare_request *r = w->request;
+    struct runtime *rt = w->daemon->runtime;
+    cleanup_free struct image_files *files = mem_alloc(1, sizeof(*files));
+    cleanup_free char *folder = volume_files_folder(rt, &w->volume);
+    cleanup_free char *stamp = files_volume_stamp(rt, w->volume.name);
+    cleanup_close int fd = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fileset struct fileset old = {0};
+    struct err ignored;
+    if (fd < 0)
+        return; /* no task has made it yet */
+    /* The deploy before may be only a moment old. If its files are lost, this one repairs that. */
+    volume_files_update(rt, &w->volume, on_progress, w, &ignored);
+    if (r->list.len > 0)
+        fileset_parse((const char *)r->list.data, r->list.len, &files->set, &w->err);
+    else if (image_files_fetch(rt, r->digest, on_progress, w, &w->err) == 0)
+        image_files_open(rt, r->digest, files, &w->err);
+    files_stamp_read(stamp, &old);
+    if (w->err.code == 0)
+        files_foresee(fd, &old, &files->set, on_change, w);
+    fileset_release(&files->set);
+}
+
+static void work_compare_copies(void *arg)
+{
+    struct work *w = arg;
+    const struct files_compare_request *r = w->request;
+    cleanup_free char *folder = files_copy_written(w->daemon->runtime, str_or_empty(r->stack),
+                                                   str_or_empty(r->source), r->digest);
+    if (folder)
+        on_change(w, folder, FILES_CONFLICT);
+}
+
+void api_files_compare(struct api_call *c, const void *request)
+{
+    const struct files_compare_request *r = request;
+    const char *stack = str_or_empty(r->stack), *volume = str_or_empty(r->volume);
+    struct daemon *d = c->daemon;
+    if (!may_serve(c, stack, true) || call_elsewhere(c, r->node, r, wait_ms(r->bytes)))
+        return;
+    struct work *w = work_new(c, r);
+    if (!fileset_is_digest(r->digest) || r->parts_n > FILES_PARTS_MAX)
+        err_set(&w->err, ERR_INVALID, "not a set of files, or more than %d mounts of it",
+                FILES_PARTS_MAX);
+    else if (*volume && (store_find(d->store, TABLE_VOLUME, volume, &w->volume) < 0 ||
+                         !is_of_stack(d->store, &w->volume, stack) ||
+                         (w->volume.home_node_id && w->volume.home_node_id != d->id)))
+        err_set(&w->err, ERR_NOTFOUND, "stack %.63s has no volume %.100s on %.63s", stack, volume,
+                d->name);
+    else
+        rights_check_folder(&c->caller, volume, w->volume.folder, &w->err);
+    if (w->err.code != 0)
+        on_done(w);
+    else
+        jobs_run(d->copy_jobs, *volume ? work_compare_volume : work_compare_copies, on_done, w);
+}

@@ -1,0 +1,404 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cluster.health: how the cluster is, by the member that is asked and by what the others say of
+ * themselves within ANSWER_MS. It needs no leader. What is good and what is not is judged in
+ * diagnose.h.
+ */
+#include "base/base.h"
+#include "cluster/bus/bus.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/identity.h"
+#include "cluster/raft/consensus.h"
+#include "node/acme/sites.h"
+#include "node/api/api.h"
+#include "node/backup/backup_schedule.h"
+#include "node/common/daemon.h"
+#include "node/disk/copy.h"
+#include "node/images/imagecare.h"
+#include "node/images/parts.h"
+#include "node/ingress/floating_ip.h"
+#include "node/ingress/route_report.h"
+#include "node/join/repair.h"
+#include "node/leader/leader.h"
+#include "node/member/clock_judge.h"
+#include "node/member/clocks.h"
+#include "node/member/members.h"
+#include "node/member/space.h"
+#include "node/notify/notify.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
+#include "node/peers/portcheck.h"
+#include "node/status/diagnose.h"
+#include "node/task/netsync.h"
+#include "node/task/parts.h"
+#include "node/trust/keys.h"
+#include "node/trust/parts.h"
+
+enum {
+    ANSWER_MS = PORTCHECK_MS + 500,
+};
+
+/* Whoever may see some stacks only is told nothing that could name others. */
+static bool is_scoped(const struct caller *caller)
+{
+    return !caller->trusted && caller->token.stacks_n > 0;
+}
+
+/* --- this member ------------------------------------------------------------------------------ */
+
+/* True when the member called @name has been up for a while, and can be asked how it is. */
+static bool is_settled(struct daemon *d, const char *name)
+{
+    struct node node;
+    if (store_find(d->store, TABLE_NODE, str_or_empty(name), &node) < 0)
+        return false;
+    int64_t since = node.status_ms ? node.status_ms : node.joined_ms;
+    bool settled = node.status == NODE_UP &&
+                   (node.id == d->id || bus_is_connected(d->bus, node.id)) &&
+                   daemon_now_ms(d) - since > DIAGNOSE_SETTLED_MS;
+    record_release(&node_type, &node);
+    return settled;
+}
+
+/* Leaves out the ways to members that are down, or came a moment ago. */
+static void describe_network(struct daemon *d, struct network_status_reply *net)
+{
+    size_t n = 0;
+    if (!d->task->netsync)
+        return;
+    netsync_describe(d->task->netsync, net);
+    bool settled = is_settled(d, d->name);
+    for (size_t i = 0; i < net->ways_n; i++)
+        if (settled && is_settled(d, net->ways[i].to))
+            net->ways[n++] = net->ways[i];
+        else
+            record_release(&network_way_type, &net->ways[i]);
+    net->ways_n = n;
+}
+
+/* Why this machine takes no part, if it does not. */
+static void explain_outside(const struct daemon *d, struct buf *out)
+{
+    if (d->is_copy)
+        copy_explain(d, out);
+    else if (d->removed)
+        buf_printf(out,
+                   "this machine was removed from the cluster: stop its daemon, delete %s and join "
+                   "anew",
+                   d->data_dir);
+    else if (repair_text(d))
+        buf_puts(out, repair_text(d));
+    else if (d->consensus && consensus_is_cut_off(d->consensus))
+        buf_puts(out, "the cluster was recovered without this member: it must join anew");
+}
+
+static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
+{
+    struct network_status_reply net = {0};
+    struct authority_chain chain = {0};
+    cleanup_buf struct buf outside = BUF_INIT;
+    explain_outside(d, &outside);
+    struct diagnose_self self = {.name = d->name,
+                                 .data_dir = d->data_dir,
+                                 .outside = outside.data,
+                                 .now_ms = daemon_now_ms(d)};
+    if (identity_chain(d->identity, &chain)) {
+        self.cert_from_ms = chain.from_s * 1000;
+        self.cert_until_ms = chain.until_s * 1000;
+    }
+    if (d->waiters) {
+        if (!is_scoped(caller))
+            describe_network(d, &net);
+        self.key = keys_state(d->trust->keys);
+        self.disk_full = space_is_short(d);
+        self.images_short = imagecare_is_short(d->images->imagecare);
+        self.disk_free_bytes = space_free_bytes(d);
+        self.disk_needed_bytes = space_needed_bytes(d);
+        self.backup = backup_schedule_error(d);
+        self.network = net.problem;
+        self.ways = net.ways;
+        self.ways_n = net.ways_n;
+        route_report_health(d, caller, reply);
+    }
+    floating_ip_diagnose(d->floating, reply);
+    if (sites_zone_problem(d->trust->sites))
+        diagnose_add(reply, FINDING_WARNING, "member", d->name, "free that port", "%s",
+                     sites_zone_problem(d->trust->sites));
+    diagnose_member(&self, reply);
+    record_release(&network_status_reply_type, &net);
+    reply->members = mem_alloc(1, sizeof(*reply->members));
+    reply->members_n = 1;
+    reply->members[0] = (struct health_member){.name = str_copy(d->name),
+                                               .disk_free_bytes = self.disk_free_bytes,
+                                               .disk_needed_bytes = self.disk_needed_bytes};
+    if (d->task->netsync && !is_scoped(caller))
+        reply->members[0].firewall = str_copy(netsync_port_advice(d->task->netsync));
+}
+
+/* --- asking the others ------------------------------------------------------------------------ */
+
+struct answer {
+    struct asking *asking;
+    int64_t id;
+    char *silence; /* why none came */
+    struct health_reply reply;
+};
+
+struct asking {
+    struct api_call *call;
+    struct answer *answers; /* of all members, by id; the first is this one's own */
+    size_t n;
+    size_t waiting;
+};
+
+static const struct answer *answer_of(const struct asking *a, int64_t id)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (a->answers[i].id == id)
+            return &a->answers[i];
+    return NULL;
+}
+
+static void asking_free(struct asking *a)
+{
+    for (size_t i = 0; i < a->n; i++) {
+        free(a->answers[i].silence);
+        record_release(&health_reply_type, &a->answers[i].reply);
+    }
+    free(a->answers);
+    free(a);
+}
+
+/* --- putting together ------------------------------------------------------------------------- */
+
+/* The row, and what the member itself says. */
+static void describe_member(struct daemon *d, const struct node *node, const struct answer *answer,
+                            struct health_member *ret)
+{
+    struct node copy;
+    struct node_info info;
+    record_copy(&node_type, node, &copy);
+    api_node_describe(d, &copy, &info);
+    *ret = (struct health_member){.name = steal(&info.name),
+                                  .status = steal(&info.status),
+                                  .availability = steal(&info.availability),
+                                  .role = steal(&info.role),
+                                  .leader = info.leader,
+                                  .since_ms = info.status_ms ? info.status_ms : info.joined_ms,
+                                  .version = steal(&info.version),
+                                  .tasks = info.tasks,
+                                  .clock_offset_ms = info.clock_offset_ms,
+                                  .disk_free_bytes = info.disk_free_bytes};
+    record_release(&node_info_type, &info);
+    record_release(&node_type, &copy);
+    ret->silence = answer ? str_copy(answer->silence) : NULL;
+    if (!answer || answer->reply.members_n != 1)
+        return;
+    ret->disk_free_bytes = answer->reply.members[0].disk_free_bytes;
+    ret->disk_needed_bytes = answer->reply.members[0].disk_needed_bytes;
+    ret->firewall = str_copy(str_or_empty(answer->reply.members[0].firewall));
+}
+
+/* How the voters stand, and how many of them we reach. */
+static void count_voters(struct daemon *d, const struct asking *a, struct diagnose_cluster *c)
+{
+    struct standings s;
+    size_t full = 0, voters_full = 0;
+    standings_read(d, &s);
+    c->strength = shape_strength(s.all, s.n, d->id);
+    for (size_t i = 0; i < s.n; i++) {
+        const struct standing *m = &s.all[i];
+        const struct answer *answer = answer_of(a, m->id);
+        bool votes = m->in_raft && m->role == ROLE_VOTER;
+        full += m->in_store && !m->witness;
+        voters_full += votes && !m->witness;
+        c->voters_reached += votes && answer && !answer->silence;
+    }
+    c->pair = full == 2 && voters_full == 1;
+    standings_release(&s);
+}
+
+/* The state's time never goes back: it stands still until the day that it once was. */
+static void describe_time(struct daemon *d, struct health_reply *reply)
+{
+    int64_t ahead_ms = store_time_ms(d->store) - daemon_now_ms(d);
+    cleanup_buf struct buf text = BUF_INIT;
+    if (ahead_ms <= CLOCK_FAR_MS)
+        return;
+    clocks_put_offset(ahead_ms, &text);
+    diagnose_add(reply, FINDING_NOTE, "cluster", "", "nothing has to be done",
+                 "the cluster's state is from the future, %s: a clock was wrong once; events are "
+                 "dated by it until that time has come",
+                 text.data);
+}
+
+static void describe_authority(struct daemon *d, struct diagnose_cluster *c)
+{
+    struct cluster cluster;
+    struct err ignored;
+    int64_t until_s;
+    if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
+        return;
+    if (authority_until(str_or_empty(cluster.ca), &until_s, &ignored) == 0)
+        c->ca_until_ms = until_s * 1000;
+    c->ca_changing = *str_or_empty(cluster.ca_old);
+    record_release(&cluster_type, &cluster);
+}
+
+static void judge_cluster(struct asking *a, const struct view *view, struct health_reply *reply)
+{
+    struct api_call *call = a->call;
+    struct daemon *d = call->daemon;
+    struct token *tokens = NULL;
+    struct diagnose_cluster c = {.now_ms = view->now_ms,
+                                 .asked = d->name,
+                                 .led = consensus_leader(d->consensus) != 0,
+                                 .nodes = view->nodes,
+                                 .members = mem_alloc(view->nodes_n, sizeof(*c.members)),
+                                 .members_n = view->nodes_n,
+                                 .volumes = view->volumes,
+                                 .volumes_n = is_scoped(&call->caller) ? 0 : view->volumes_n};
+    for (size_t i = 0; i < view->nodes_n; i++) {
+        const struct answer *answer = answer_of(a, view->nodes[i].id);
+        describe_member(d, &view->nodes[i], answer, &c.members[i]);
+    }
+    count_voters(d, a, &c);
+    describe_authority(d, &c);
+    if (call->caller.trusted || call->caller.token.role == TOKEN_ADMIN)
+        store_list(d->store, TABLE_TOKEN, BY_NONE, 0, &tokens, &c.tokens_n);
+    c.tokens = tokens;
+    diagnose_cluster(&c, reply);
+    describe_time(d, reply);
+    if (!is_scoped(&call->caller))
+        notify_diagnose(d, reply);
+    record_free_list(&token_type, tokens, c.tokens_n);
+    reply->members = c.members;
+    reply->members_n = c.members_n;
+}
+
+/* The findings of @from become those of @to. */
+static void take_findings(struct health_reply *from, struct health_reply *to)
+{
+    size_t n = to->findings_n + from->findings_n;
+    to->findings = mem_resize(to->findings, n + 1, sizeof(*to->findings));
+    for (size_t i = 0; i < from->findings_n; i++)
+        to->findings[to->findings_n++] = from->findings[i];
+    free(from->findings);
+    from->findings = NULL;
+    from->findings_n = 0;
+}
+
+static bool sees(const void *arg, const char *stack)
+{
+    return caller_sees(arg, stack);
+}
+
+/* All have answered, or had time to. */
+static void conclude(struct asking *a)
+{
+    struct daemon *d = a->call->daemon;
+    struct health_reply reply = {0};
+    struct view view;
+    struct plan plan = {0};
+    if (d->stopping) {
+        api_fail_with(a->call, ERR_UNAVAILABLE, "this member is stopping");
+        asking_free(a);
+        return;
+    }
+    view_read(d->store, daemon_now_ms(d), &view);
+    scheduler_plan(&view, &plan);
+    judge_cluster(a, &view, &reply);
+    sites_diagnose(d, &a->call->caller, &reply);
+    diagnose_services(&view, &plan, sees, &a->call->caller, &reply);
+    for (size_t i = 0; i < a->n; i++)
+        take_findings(&a->answers[i].reply, &reply);
+    diagnose_ports(&reply);
+    diagnose_end(&reply);
+    plan_release(&plan);
+    view_release(&view);
+    api_reply(a->call, &reply);
+    record_release(&health_reply_type, &reply);
+    asking_free(a);
+}
+
+static void on_answer(void *arg, const struct err *failed, const struct reply *reply)
+{
+    struct answer *answer = arg;
+    struct err err = *failed;
+    if (err.code == 0 && reply_get_err(reply, &err) == 0)
+        record_decode(&health_reply_type, reply->body.data, reply->body.len, false, &answer->reply,
+                      &err);
+    if (err.code != 0)
+        answer->silence = str_copy(err.code == ERR_UNAVAILABLE ? "it cannot be reached"
+                                   : err.code == ERR_TIMEOUT   ? "it does not answer in time"
+                                                               : err.msg);
+    if (--answer->asking->waiting == 0)
+        conclude(answer->asking);
+}
+
+static void ask_others(struct asking *a, const struct node *nodes, size_t n)
+{
+    struct api_call *c = a->call;
+    for (size_t i = 0; i < n; i++)
+        if (nodes[i].id != c->daemon->id)
+            a->answers[a->n++] = (struct answer){.asking = a, .id = nodes[i].id};
+    a->waiting += a->n - 1;
+    for (size_t i = 1; i < a->n; i++) {
+        struct call call = {.verb = (char *)(uintptr_t)c->verb->name, .token = c->caller.secret};
+        forward_call(c->daemon->reach->forward, a->answers[i].id, &call, ANSWER_MS, on_answer,
+                     &a->answers[i]);
+    }
+}
+
+/* We have tried to connect to the others. */
+static void on_ports(void *arg, const char *const *closed, size_t n)
+{
+    struct asking *a = arg;
+    struct health_reply *own = &a->answers[0].reply;
+    for (size_t i = 0; i < n && !a->call->daemon->stopping; i++)
+        diagnose_closed(closed[i], own);
+    if (--a->waiting > 0)
+        return;
+    if (a->call->from == 0 && a->call->daemon->waiters) {
+        conclude(a);
+        return;
+    }
+    diagnose_end(own);
+    api_reply(a->call, own);
+    asking_free(a);
+}
+
+/* Those among @nodes that we have a connection with, whoever made it, come first. Returns how many
+ * they are. */
+static size_t sort_settled(struct daemon *d, struct node *nodes, size_t n)
+{
+    size_t settled = 0;
+    for (size_t i = 0; i < n; i++)
+        if (nodes[i].id != d->id && is_settled(d, nodes[i].name)) {
+            struct node node = nodes[i];
+            nodes[i] = nodes[settled];
+            nodes[settled++] = node;
+        }
+    return settled;
+}
+
+void api_health(struct api_call *c, const void *request)
+{
+    struct daemon *d = c->daemon;
+    struct asking *a = mem_alloc(1, sizeof(*a));
+    struct node *nodes = NULL;
+    size_t n = 0;
+    (void)request;
+    if (d->waiters)
+        store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    *a = (struct asking){
+        .call = c, .answers = mem_alloc(n + 1, sizeof(*a->answers)), .n = 1, .waiting = 1};
+    a->answers[0] = (struct answer){.asking = a, .id = d->id};
+    judge_self(d, &c->caller, &a->answers[0].reply);
+    if (c->from == 0 && d->waiters)
+        ask_others(a, nodes, n);
+    bool looks = d->task->netsync && !is_scoped(&c->caller);
+    size_t settled = looks ? sort_settled(d, nodes, n) : 0;
+    portcheck_run(d, nodes, settled, on_ports, a);
+    record_free_list(&node_type, nodes, n);
+}

@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/api/portcheck.h"
+
+#include "base/base.h"
+#include "base/netip.h"
+#include "node/api/api.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/leader/port_allocation.h"
+#include "node/peers/forward.h"
+#include "node/peers/parts.h"
+#include "runtime/net/listeners.h"
+
+#include <netinet/in.h>
+
+enum {
+    WAIT_MS = 2000,
+    ROUNDS_MAX = 8, /* of picking other numbers */
+    TOLD_MAX = 3,   /* of the ports that are held */
+};
+
+/* --- here ------------------------------------------------------------------------------------- */
+
+/* A member's own ports are looked at by a job: all processes are. */
+struct look {
+    struct api_call *call;
+    struct network_ports_request request;
+    struct network_ports_reply reply;
+    struct err err;
+};
+
+static void look(void *arg)
+{
+    struct look *w = arg;
+    struct listener *list = NULL;
+    size_t n = 0;
+    if (listeners_read(&list, &n, &w->err) < 0)
+        return;
+    w->reply.held = mem_alloc(w->request.ports_n, sizeof(*w->reply.held));
+    w->reply.addresses = mem_alloc(w->request.ports_n, sizeof(char *));
+    for (size_t i = 0; i < w->request.ports_n; i++) {
+        const struct network_port *p = &w->request.ports[i];
+        struct in6_addr address = {0};
+        if (*str_or_empty(p->address) && netip_parse(p->address, &address) &&
+            listeners_may_use(&address))
+            w->reply.addresses[w->reply.addresses_n++] = str_copy(p->address);
+        const struct listener *found = listeners_find_at(
+            list, n, p->udp ? IPPROTO_UDP : IPPROTO_TCP, (uint16_t)p->port, &address);
+        char holder[LISTENERS_HOLDER];
+        if (!found)
+            continue;
+        listener_holder(found, holder);
+        w->reply.held[w->reply.held_n++] =
+            (struct network_port){.port = p->port, .udp = p->udp, .holder = str_copy(holder)};
+    }
+    free(list);
+}
+
+static void on_look(void *arg)
+{
+    struct look *w = arg;
+    if (w->err.code != 0)
+        api_fail(w->call, &w->err);
+    else
+        api_reply(w->call, &w->reply);
+    record_release(&network_ports_request_type, &w->request);
+    record_release(&network_ports_reply_type, &w->reply);
+    free(w);
+}
+
+void api_network_ports(struct api_call *c, const void *request)
+{
+    if (!c->daemon->runtime) {
+        api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and publishes no ports",
+                      c->daemon->name);
+        return;
+    }
+    struct look *w = mem_alloc(1, sizeof(*w));
+    w->call = c;
+    record_copy(&network_ports_request_type, request, &w->request);
+    jobs_run(c->daemon->jobs, look, on_look, w);
+}
+
+/* --- everywhere ------------------------------------------------------------------------------- */
+
+struct check {
+    struct daemon *daemon;
+    struct network_ports_request request;
+    bool *present; /* for each of its ports: a member has the address */
+    struct deploy_request *deploy;
+    struct network_port *avoided; /* picked, and found to be held */
+    size_t avoided_n;
+    int round;
+    bool again;
+    size_t waiting;
+    size_t held;
+    struct buf told;
+    void (*cb)(void *arg, const struct err *err, const char *warning);
+    void *arg;
+    struct look here; /* without a call */
+};
+
+/* One member's question. */
+struct question {
+    struct check *check;
+    char *node;
+};
+
+static bool is_published(const struct service *services, size_t n, const char *stack,
+                         const struct port_spec *port)
+{
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < services[i].spec.ports_n; k++) {
+            const struct port_spec *p = &services[i].spec.ports[k];
+            if (p->published == port->published && p->protocol == port->protocol &&
+                p->mode == port->mode && str_equal(services[i].stack, stack) &&
+                str_equal(str_or_empty(p->host_ip), str_or_empty(port->host_ip)))
+                return true;
+        }
+    return false;
+}
+
+static void find_ports(struct check *check, const struct deploy_request *r)
+{
+    struct service *services;
+    size_t n, most = 0;
+    store_list(check->daemon->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
+    for (size_t i = 0; i < r->services_n; i++)
+        most += r->services[i].spec.ports_n;
+    check->request.ports = mem_alloc(most, sizeof(*check->request.ports));
+    free(check->present);
+    check->present = mem_alloc(most, sizeof(bool));
+    for (size_t i = 0; i < r->services_n; i++)
+        for (size_t k = 0; k < r->services[i].spec.ports_n; k++) {
+            const struct port_spec *p = &r->services[i].spec.ports[k];
+            if (p->published && p->mode != PORT_HOST && !is_published(services, n, r->name, p))
+                check->request.ports[check->request.ports_n++] =
+                    (struct network_port){.port = p->published,
+                                          .udp = p->protocol == PROTOCOL_UDP,
+                                          .address = str_copy(p->host_ip)};
+        }
+    record_free_list(&service_type, services, n);
+}
+
+static bool was_picked(const struct deploy_request *r, const struct network_port *port)
+{
+    for (size_t i = 0; i < r->services_n; i++)
+        for (size_t k = 0; k < r->services[i].spec.ports_n; k++)
+            if (r->services[i].spec.ports[k].pick_from &&
+                r->services[i].spec.ports[k].published == port->port)
+                return true;
+    return false;
+}
+
+static void add_held(struct check *check, const char *node, const struct network_ports_reply *reply)
+{
+    for (size_t i = 0; i < check->request.ports_n; i++)
+        for (size_t k = 0; k < reply->addresses_n && !check->present[i]; k++)
+            check->present[i] = str_equal(check->request.ports[i].address, reply->addresses[k]);
+    for (size_t i = 0; i < reply->held_n; i++) {
+        const struct network_port *p = &reply->held[i];
+        if (check->round < ROUNDS_MAX && was_picked(check->deploy, p)) {
+            check->avoided = mem_resize(check->avoided, check->avoided_n + 1, sizeof(*p));
+            check->avoided[check->avoided_n++] =
+                (struct network_port){.port = p->port, .udp = p->udp};
+            check->again = true;
+            continue;
+        }
+        if (check->held++ < TOLD_MAX)
+            buf_printf(&check->told, "%sport %lld/%s is held by %s on %s",
+                       check->told.len ? "; " : "", (long long)p->port, p->udp ? "udp" : "tcp",
+                       str_or_empty(p->holder), node);
+    }
+}
+
+static void finish(struct check *check, const struct err *err)
+{
+    cleanup_free char *warning = NULL;
+    for (size_t i = 0; i < check->request.ports_n && !warning; i++) {
+        const struct network_port *p = &check->request.ports[i];
+        if (*str_or_empty(p->address) && !check->present[i])
+            warning =
+                str_printf("no member has the address %.64s: port %lld stays closed until one does",
+                           p->address, (long long)p->port);
+    }
+    check->cb(check->arg, err, warning);
+    buf_release(&check->told);
+    record_release(&network_ports_request_type, &check->request);
+    free(check->present);
+    free(check->avoided);
+    free(check);
+}
+
+static void ask_all(struct check *check);
+
+static void answered(struct check *check)
+{
+    struct err err = {0};
+    if (--check->waiting > 0)
+        return;
+    if (check->held)
+        err_set(&err, ERR_CONFLICT, "%s%s: publish others, or stop those",
+                check->told.len ? check->told.data : "",
+                check->held > TOLD_MAX ? "; and more" : "");
+    if (check->again && !check->held)
+        ask_all(check);
+    else
+        finish(check, &err);
+}
+
+static void on_here(void *arg)
+{
+    struct check *check = arg;
+    if (check->here.err.code == 0)
+        add_held(check, check->daemon->name, &check->here.reply);
+    record_release(&network_ports_reply_type, &check->here.reply);
+    answered(check);
+}
+
+static void look_here(void *arg)
+{
+    struct check *check = arg;
+    check->here.request = check->request;
+    look(&check->here);
+}
+
+static void on_reply(void *arg, const struct err *err, const struct reply *reply)
+{
+    struct question *q = arg;
+    struct network_ports_reply ports = {0};
+    struct err remote = {0};
+    /* A member that does not answer, or is older, does not hold up a deploy. */
+    if (err->code == 0 && reply_get_err(reply, &remote) == 0 &&
+        record_decode(&network_ports_reply_type, reply->body.data, reply->body.len, false, &ports,
+                      &remote) == 0)
+        add_held(q->check, q->node, &ports);
+    record_release(&network_ports_reply_type, &ports);
+    answered(q->check);
+    free(q->node);
+    free(q);
+}
+
+static void ask(struct check *check, const struct node *node)
+{
+    cleanup_buf struct buf body = BUF_INIT;
+    cleanup_free char *verb = str_copy("network.ports");
+    struct question *q = mem_alloc(1, sizeof(*q));
+    *q = (struct question){check, str_copy(node->name)};
+    record_encode(&network_ports_request_type, &check->request, &body);
+    struct call call = {.verb = verb, .body = {(unsigned char *)body.data, body.len}};
+    check->waiting++;
+    forward_call(check->daemon->reach->forward, node->id, &call, WAIT_MS, on_reply, q);
+}
+
+static void ask_all(struct check *check)
+{
+    struct daemon *d = check->daemon;
+    struct err err;
+    if (port_allocation(d->store, check->deploy, check->avoided, check->avoided_n, &err) < 0) {
+        finish(check, &err);
+        return;
+    }
+    check->round++;
+    check->again = false;
+    check->waiting = 1;
+    check->here = (struct look){0};
+    record_release(&network_ports_request_type, &check->request);
+    find_ports(check, check->deploy);
+    struct node *nodes;
+    size_t n;
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n && check->request.ports_n > 0; i++)
+        if (nodes[i].id != d->id && !nodes[i].witness && nodes[i].status == NODE_UP)
+            ask(check, &nodes[i]);
+    record_free_list(&node_type, nodes, n);
+    if (check->request.ports_n > 0 && d->runtime)
+        jobs_run(d->jobs, look_here, on_here, check);
+    else
+        answered(check);
+}
+
+void portcheck(struct daemon *d, struct deploy_request *request,
+               void (*cb)(void *arg, const struct err *err, const char *warning), void *arg)
+{
+    struct check *check = mem_alloc(1, sizeof(*check));
+    *check = (struct check){.daemon = d, .deploy = request, .cb = cb, .arg = arg};
+    ask_all(check);
+}

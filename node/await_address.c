@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/await_address.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "node/common/daemon.h"
+#include "node/join/parts.h"
+#include "node/peers/book.h"
+#include "node/peers/peers.h"
+#include "runtime/net/network.h"
+
+enum {
+    LOOK_MS = 500,
+    SETTLE_MS = 30000, /* for the address that the others know, when there is another one */
+};
+
+struct await {
+    struct daemon *daemon;
+    int (*start)(struct daemon *d, struct err *err);
+    uv_timer_t timer;
+    int64_t begin_ms;
+    char *last; /* the address that the others know; NULL: none */
+    char text[400];
+};
+
+/* What this member told the others last. */
+static char *last_address(const struct daemon *d)
+{
+    cleanup_free char *dir = str_printf("%s/identity", d->data_dir);
+    struct peers peers = {0};
+    struct whereabouts w = {0};
+    struct err none;
+    char *last = NULL;
+    if (peers_load(dir, &peers, &none) == 0 && peers.self.record.len > 0 &&
+        book_read(&peers.self.record, &w, &none) == 0 && w.addresses_n > 0)
+        last = str_copy(w.addresses[0]);
+    record_release(&whereabouts_type, &w);
+    record_release(&peers_type, &peers);
+    return last;
+}
+
+/* Without a default route the first link with an address may be any; the right one may come. */
+static bool is_ready(struct await *a, struct err *err)
+{
+    struct daemon *d = a->daemon;
+    struct in_addr routed;
+    if (daemon_find_address(d, err) < 0)
+        return false;
+    if (d->options.address || !a->last || str_equal(a->last, d->address) ||
+        network_routed_address(&routed) || clock_boot_ms() - a->begin_ms > SETTLE_MS)
+        return true;
+    err_set(err, ERR_UNAVAILABLE, "there is no default route yet, and %s was at %s", d->name,
+            a->last);
+    return false;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct await *a = handle->data;
+    free(a->last);
+    free(a);
+}
+
+void await_stop(struct daemon *d)
+{
+    struct await *a = steal(&d->join->await);
+    d->join->awaited = NULL;
+    if (a)
+        uv_close((uv_handle_t *)&a->timer, on_closed);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct await *a = timer->data;
+    struct daemon *d = a->daemon;
+    struct err err = {0};
+    if (!is_ready(a, &err))
+        return;
+    int (*start)(struct daemon *, struct err *) = a->start;
+    log_info("node", "this machine has its address: %s", d->address);
+    await_stop(d);
+    if (start(d, &err) < 0)
+        daemon_stop(d, err.code, &err);
+}
+
+int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *err),
+                  struct err *err)
+{
+    struct await *a = mem_alloc(1, sizeof(*a));
+    *a = (struct await){
+        .daemon = d, .start = start, .begin_ms = clock_boot_ms(), .last = last_address(d)};
+    if (is_ready(a, err)) {
+        free(a->last);
+        free(a);
+        return start(d, err);
+    }
+    snprintf(a->text, sizeof(a->text), "this member waits for its address: %s", err->msg);
+    log_warn("node", "%s", a->text);
+    uv_timer_init(&d->loop, &a->timer);
+    a->timer.data = a;
+    uv_timer_start(&a->timer, on_timer, LOOK_MS, LOOK_MS);
+    d->join->await = a;
+    d->join->awaited = a->text;
+    return 0;
+}

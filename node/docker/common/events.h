@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * events - Docker's events, and the journal that `docker events` reads.
+ *
+ * Most are found by comparing the state with what it was, so every member tells of the whole
+ * cluster. What leaves no trace there (kill, pause, images) is told by the member that was called.
+ * The journal begins with a member's first request and ends an hour after its last. Loop thread.
+ */
+#ifndef WHERRY_NODE_DOCKER_COMMON_EVENTS_H
+#define WHERRY_NODE_DOCKER_COMMON_EVENTS_H
+
+#include "node/docker/common/request.h"
+
+/* Begin the journal, or keep it going. The daemon must be a member. */
+void docker_events_keep(const struct docker_request *q);
+
+/* Record an event. @actor has Docker's ID and Attributes; only who sees @stack is told. */
+void docker_event(const struct docker_request *q, const char *type, const char *action,
+                  const char *stack, const json_t *actor);
+
+/* --- event_sources.c --- */
+
+#define DOCKER_EVENT_TABLES                                                                        \
+    (1U << TABLE_TASK | 1U << TABLE_SERVICE | 1U << TABLE_NODE | 1U << TABLE_NETWORK |             \
+     1U << TABLE_VOLUME)
+
+/* Record what has changed since @before, which is taken, and return the same for the next time.
+ * With NULL nothing is recorded. */
+json_t *docker_events_compare(const struct docker_request *q, json_t *before);
+
+/* @q has succeeded on q->container: record that, if it is an event. */
+void docker_container_event(const struct docker_request *q);
+
+/* Record an event of the image @id with the full @name. */
+void docker_image_event(const struct docker_request *q, const char *action, const char *id,
+                        const char *name);
+
+#endif

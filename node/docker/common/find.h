@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * find - the cluster's containers under the ids and names that Docker's clients know.
+ *
+ *     what it is                            name           kept
+ *     a task of a service                   shop_web.2.ID  in the state
+ *     made by `docker run`                  as given       in the state: a service with one task
+ *     a machine's own (standalone.h)        as given       by its member, which is asked
+ *
+ * Loop thread.
+ */
+#ifndef WHERRY_NODE_DOCKER_COMMON_FIND_H
+#define WHERRY_NODE_DOCKER_COMMON_FIND_H
+
+#include "node/docker/common/request.h"
+
+struct docker_container {
+    char id[DOCKER_ID_TEXT];
+    char name[256];             /* without the slash */
+    char node[64];              /* with @local, what the verbs about containers take */
+    char local[40];             /* "t42", "c-cache" */
+    struct task task;           /* zeroed for a machine's own */
+    struct spec spec;           /* of a machine's own: only the image */
+    struct container_info info; /* what its member said to docker_list(); else state is NULL */
+};
+
+/* The id of row @number of a @kind ("task", "service", "node", "network"), the same on all members.
+ */
+void docker_id(struct daemon *d, const char *kind, int64_t number, char out[DOCKER_ID_TEXT]);
+
+/* Fill @ret with the container of @task. */
+void docker_container_of(struct daemon *d, const struct task *task, struct docker_container *ret);
+
+/* Free what it owns. */
+void docker_container_release(struct docker_container *c);
+
+/* Its labels as an object, with those that Swarm gives a task. */
+json_t *docker_container_labels(struct daemon *d, const struct docker_container *c);
+
+/* Fill @ret with the container of the state that has @text as its name or id. ERR_NOTFOUND. */
+int docker_find_now(struct docker_request *q, const char *text, struct docker_container *ret,
+                    struct err *err);
+
+/* Set q->container to the one that has @text as its id, its name or the beginning of its id, and
+ * call @cb, perhaps at once. If the caller sees none, or several, @q is answered instead. */
+void docker_find(struct docker_request *q, const char *text, docker_step_cb cb);
+
+/* @all is borrowed until @q is over or searches again. */
+typedef void (*docker_list_cb)(struct docker_request *q, const struct docker_container *all,
+                               size_t n);
+
+/* All containers that the caller sees, after asking every member that is up. */
+void docker_list(struct docker_request *q, docker_list_cb cb);
+
+#endif

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/docker/common/swarm_json.h"
+
+#include "base/base.h"
+
+#include <ctype.h>
+#include <openssl/evp.h>
+
+void swarm_refuse(struct err *err, const char *fmt, ...)
+{
+    if (!err || err->code)
+        return;
+    cleanup_buf struct buf text = BUF_INIT;
+    va_list args;
+    va_start(args, fmt);
+    buf_vprintf(&text, fmt, args);
+    va_end(args);
+    err_set(err, ERR_INVALID, "%s", text.data);
+}
+
+static json_t *member(json_t *object, const char *name, size_t len)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach (object, key, value) {
+        if (strncasecmp(key, name, len) == 0 && !key[len] && !json_is_null(value))
+            return value;
+    }
+    return NULL;
+}
+
+json_t *swarm_at(json_t *json, const char *path, struct err *err)
+{
+    while (json && *path) {
+        size_t len = strcspn(path, ".");
+        if (!json_is_object(json))
+            swarm_refuse(err, "expected an object that has %s", path);
+        json = member(json, path, len);
+        path += len + (path[len] == '.');
+    }
+    return json_is_null(json) ? NULL : json;
+}
+
+static json_t *typed(json_t *json, const char *path, json_type type, const char *what,
+                     struct err *err)
+{
+    json_t *value = swarm_at(json, path, err);
+    if (!value || (json_is_false(value) ? JSON_TRUE : json_typeof(value)) == type) {
+        if (json_array_size(value) + json_object_size(value) <= SWARM_LIST_MAX)
+            return value;
+        swarm_refuse(err, "%s has more than %d items", *path ? path : "it", SWARM_LIST_MAX);
+    }
+    swarm_refuse(err, "%s must be %s", *path ? path : "a value", what);
+    return NULL;
+}
+
+const char *swarm_text(json_t *json, const char *path, struct err *err)
+{
+    return str_or_empty(json_string_value(typed(json, path, JSON_STRING, "a string", err)));
+}
+
+int64_t swarm_number(json_t *json, const char *path, struct err *err)
+{
+    return json_integer_value(typed(json, path, JSON_INTEGER, "a whole number", err));
+}
+
+bool swarm_flag(json_t *json, const char *path, struct err *err)
+{
+    json_t *value = typed(json, path, JSON_TRUE, "true or false", err);
+    return json_is_true(value);
+}
+
+json_t *swarm_list(json_t *json, const char *path, struct err *err)
+{
+    return typed(json, path, JSON_ARRAY, "a list", err);
+}
+
+int swarm_choice(json_t *json, const char *path, const char *const *words, struct err *err)
+{
+    const char *text = swarm_text(json, path, err);
+    cleanup_buf struct buf all = BUF_INIT;
+    for (int i = 0; words[i]; i++) {
+        if (!*text || strcasecmp(text, words[i]) == 0)
+            return i;
+        buf_printf(&all, "%s%s", i == 0 ? "" : words[i + 1] ? ", " : " or ", words[i]);
+    }
+    swarm_refuse(err, "'%.40s' is not supported; use %s", text, str_or_empty(all.data));
+    return 0;
+}
+
+int64_t swarm_ms(json_t *json, const char *path, struct err *err)
+{
+    int64_t ns = swarm_number(json, path, err);
+    if (ns < 0)
+        swarm_refuse(err, "%s must not be negative", *path ? path : "it");
+    return ns / 1000000 + (ns % 1000000 > 0);
+}
+
+void swarm_strings(json_t *json, const char *path, char ***list, size_t *n, struct err *err)
+{
+    json_t *array = swarm_list(json, path, err);
+    for (size_t i = 0; i < *n; i++)
+        free((*list)[i]);
+    *n = json_array_size(array);
+    *list = mem_resize(*list, *n, sizeof(**list));
+    for (size_t i = 0; i < *n; i++)
+        (*list)[i] = str_copy(swarm_text(json_array_get(array, i), "", err));
+}
+
+static int by_key(const void *a, const void *b)
+{
+    return strcmp(((const struct pair *)a)->key, ((const struct pair *)b)->key);
+}
+
+void swarm_pairs(json_t *json, const char *path, struct pair **list, size_t *n, struct err *err)
+{
+    json_t *map = typed(json, path, JSON_OBJECT, "an object of strings", err), *value;
+    const char *key;
+    record_free_list(&pair_type, *list, *n);
+    *list = mem_alloc(json_object_size(map), sizeof(**list));
+    *n = 0;
+    json_object_foreach (map, key, value) {
+        if (!*key)
+            swarm_refuse(err, "a key must not be empty");
+        (*list)[(*n)++] = (struct pair){str_copy(key), str_copy(swarm_text(value, "", err))};
+    }
+    qsort(*list, *n, sizeof(**list), by_key);
+}
+
+char *swarm_size(const char *text)
+{
+    static const char units[] = "bkmgt";
+    char *end;
+    double bytes = strtod(text, &end);
+    const char *unit = *end ? strchr(units, tolower((unsigned char)*end++)) : units;
+    if (unit)
+        bytes *= (double)((int64_t)1 << (10 * (unit - units)));
+    if (!unit || !(bytes > 0 && bytes < 1e18) || end[strspn(end, "ibB")])
+        return str_copy(text);
+    return str_printf("%.0f", bytes);
+}
+
+bool swarm_is_empty(json_t *json)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach (json, key, value) {
+        if (!swarm_is_empty(value))
+            return false;
+    }
+    return !json_is_true(json) && json_number_value(json) == 0 && json_string_length(json) == 0 &&
+           json_array_size(json) == 0;
+}
+
+void swarm_put(json_t *json, const char *path, json_t *owned)
+{
+    if (!owned)
+        return;
+    for (const char *dot; (dot = strchr(path, '.')); path = dot + 1) {
+        size_t len = (size_t)(dot - path);
+        if (!json_object_getn(json, path, len))
+            json_object_setn_new(json, path, len, json_object());
+        json = json_object_getn(json, path, len);
+    }
+    json_object_set_new(json, path, owned);
+}
+
+json_t *swarm_of_ms(int64_t ms)
+{
+    return json_integer(ms > INT64_MAX / 1000000 ? INT64_MAX : ms * 1000000);
+}
+
+json_t *swarm_of_bytes(const void *data, size_t len)
+{
+    cleanup_free char *text = mem_alloc(len / 3 + 2, 4);
+    EVP_EncodeBlock((unsigned char *)text, data, (int)len);
+    return json_string(text);
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * container - a container between Docker's JSON and our spec. Loop thread.
+ *
+ * Readers take the body of a create, and add to a spec that the caller releases, also on failure.
+ */
+#ifndef WHERRY_NODE_DOCKER_CONTAINER_CONTAINER_H
+#define WHERRY_NODE_DOCKER_CONTAINER_CONTAINER_H
+
+#include "node/docker/common/find.h"
+
+/* Add an element to a list of a record. Evaluates to it, which the caller must set. */
+#define LIST_ADD(list)                                                                             \
+    (*((list) = mem_resize(list, list##_n + 1, sizeof(*(list))), &(list)[list##_n++]))
+
+/* Go through a JSON list, which may be NULL. */
+#define JSON_EACH(item, list)                                                                      \
+    for (size_t item##_at = 0; ((item) = json_array_get(list, item##_at)); item##_at++)
+
+/* --- container_config.c: the process, its limits and its rights ------------------------------- */
+
+/* Read them. What cannot be honoured is added to the list @warnings. */
+int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, struct err *err);
+
+/* The limits alone, from a HostConfig. Those that it lacks stay. */
+void docker_limits_read(const json_t *host, struct resources *limits);
+
+/* Config of @spec, with HostConfig in it. */
+json_t *docker_config_show(const struct spec *spec);
+
+/* --- container_options.c ---------------------------------------------------------------------- */
+
+/* Read the options of a HostConfig that Docker spells differently. */
+int docker_options_read(const json_t *host, struct container_options *o, json_t *warnings,
+                        struct err *err);
+
+/* The bytes of "64m"; -1: it is not a size. */
+int64_t docker_size(const char *text);
+
+/* --- container_mounts.c ----------------------------------------------------------------------- */
+
+/* Read the mounts, with the volumes that @image declares. */
+int docker_mounts_read(struct docker_request *q, const struct image_record *image,
+                       struct spec *spec, struct err *err);
+
+/* Mounts. */
+json_t *docker_mounts_show(const struct spec *spec);
+
+/* --- container_network.c ---------------------------------------------------------------------- */
+
+/* Read the networks, links and ports. */
+int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err);
+
+/* Add the network with the name or id @text, as @endpoint says. */
+int docker_endpoint_read(struct docker_request *q, const char *text, const json_t *endpoint,
+                         struct spec *spec, struct err *err);
+
+/* NetworkSettings. @exposed is Config.ExposedPorts. */
+json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed);
+
+/* --- container_inspect.c ---------------------------------------------------------------------- */
+
+/* "created", "running", "paused", "restarting", "exited"; "dead" while its member is down. */
+const char *docker_container_status(struct daemon *d, const struct docker_container *c);
+
+/* All that `docker inspect` shows. @image may be NULL. */
+json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
+                              const struct image_record *image);
+
+#endif

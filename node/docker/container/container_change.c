@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rename, update, and connect to or disconnect from a network. */
+#include "node/api/api_docker_run.h"
+#include "node/docker/common/routes.h"
+#include "node/docker/container/container.h"
+#include "runtime/container/update.h"
+
+static void act(struct docker_request *q, enum solo_action action, const struct spec *spec,
+                docker_reply_cb cb)
+{
+    const struct docker_container *c = q->container;
+    if (spec_is_solo(&c->spec))
+        docker_call(q, "container.act",
+                    &(struct change_solo_act){action, c->task.service_id, *spec}, cb, NULL);
+    else if (c->task.id != 0)
+        docker_refuse(q, 409, "%s is a task: change the service %s.%s in its Compose file", c->name,
+                      c->task.stack, c->task.service);
+    else
+        docker_refuse(q, 409, "%s belongs to the machine %s alone: make it again with 'docker run'",
+                      c->name, c->node);
+}
+
+static void rename_it(struct docker_request *q)
+{
+    cleanup_free char *name = str_copy(docker_query(q, "name"));
+    act(q, SOLO_RENAME, &(struct spec){.solo.name = name + (*name == '/')}, docker_on_done);
+}
+
+static void on_changed(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    (void)reply;
+    (void)arg;
+    if (err)
+        docker_fail(q, err);
+    else
+        docker_answer(q, 200, json_pack("{s[]}", "Warnings"));
+}
+
+/* The member has the new limits; now the state gets them, with the restart policy. */
+static void on_limited(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    const struct spec *had = &q->container->spec;
+    bool policy = *docker_string(q->body, "RestartPolicy.Name");
+    if (err || (!policy && !spec_is_solo(had))) {
+        on_changed(q, err, reply, arg);
+        return;
+    }
+    json_auto_t *given =
+        json_loads(*str_or_empty(had->solo.given) ? had->solo.given : "{}", 0, NULL);
+    json_t *host = json_object();
+    json_auto_t *news = json_pack("{so}", "HostConfig", host);
+    for (void *at = json_object_iter(q->body); at; at = json_object_iter_next(q->body, at)) {
+        json_t *value = json_object_iter_value(at);
+        if (json_integer_value(value) || json_string_length(value) ||
+            (policy && json_is_object(value)))
+            json_object_set(host, json_object_iter_key(at), value);
+    }
+    json_object_update_recursive(given, news);
+    cleanup_free char *text = json_dumps(given, JSON_COMPACT);
+    act(q, SOLO_UPDATE,
+        &(struct spec){.restart = had->restart,
+                       .limits = had->limits,
+                       .options = had->options,
+                       .solo.given = text},
+        on_changed);
+}
+
+static void update(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    const char *policy = docker_string(q->body, "RestartPolicy.Name");
+    cleanup_free char *cpuset = str_copy(docker_string(q->body, "CpusetCpus"));
+    struct resources limits = {0};
+    struct err err;
+    docker_limits_read(q->body, &limits);
+    docker_limits_read(q->body, &c->spec.limits);
+    struct container_update_request r = {.node = c->node,
+                                         .container = c->local,
+                                         .cpu_milli = limits.cpu_milli,
+                                         .cpu_shares = docker_int(q->body, "CpuShares"),
+                                         .cpuset = cpuset,
+                                         .memory_bytes = limits.memory_bytes,
+                                         .memswap_bytes = docker_int(q->body, "MemorySwap"),
+                                         .reserved_bytes = docker_int(q->body, "MemoryReservation"),
+                                         .pids_max = limits.pids,
+                                         .io_weight = docker_int(q->body, "BlkioWeight")};
+    r.set =
+        (r.cpu_milli ? CONTAINER_UPDATE_CPU : 0) |
+        (r.cpu_shares ? CONTAINER_UPDATE_CPU_SHARES : 0) | (*cpuset ? CONTAINER_UPDATE_CPUSET : 0) |
+        (r.memory_bytes ? CONTAINER_UPDATE_MEMORY : 0) |
+        (r.memswap_bytes ? CONTAINER_UPDATE_MEMSWAP : 0) |
+        (r.reserved_bytes ? CONTAINER_UPDATE_RESERVED : 0) |
+        (r.pids_max ? CONTAINER_UPDATE_PIDS : 0) | (r.io_weight ? CONTAINER_UPDATE_IO_WEIGHT : 0);
+    if (r.memswap_bytes)
+        c->spec.options.memswap_bytes = r.memswap_bytes;
+    if (r.reserved_bytes)
+        c->spec.options.reserved_bytes = r.reserved_bytes;
+    if (*policy &&
+        docker_run_restart_policy(policy, docker_int(q->body, "RestartPolicy.MaximumRetryCount"),
+                                  &c->spec.restart, &err) < 0)
+        docker_fail(q, &err);
+    else if (r.set)
+        docker_call(q, "container.update", &r, on_limited, NULL);
+    else
+        on_limited(q, NULL, NULL, NULL);
+}
+
+static void rewire_found(struct docker_request *q)
+{
+    cleanup_of(spec) struct spec spec = {0};
+    struct err err;
+    if (docker_endpoint_read(q, q->name, docker_get(q->body, "EndpointConfig"), &spec, &err) < 0)
+        docker_fail(q, &err);
+    else
+        act(q, str_ends(q->route->path, "/connect") ? SOLO_CONNECT : SOLO_DISCONNECT, &spec,
+            on_changed);
+}
+
+static void rewire(struct docker_request *q)
+{
+    docker_find(q, docker_string(q->body, "Container"), rewire_found);
+}
+
+const struct docker_route docker_container_change_routes[] = {
+    {"POST", "/containers/{}/rename", rename_it, "container.act", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/update", update, "container.update", DOCKER_CONTAINER},
+    {"POST", "/networks/{}/connect", rewire, "container.act", 0},
+    {"POST", "/networks/{}/disconnect", rewire, "container.act", 0},
+    {0},
+};

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GET /containers/{id}/json: the state's view, completed by the container's member. */
+#include "node/docker/common/routes.h"
+#include "node/docker/container/container.h"
+#include "node/task/task_container.h"
+
+static bool member_is_down(struct daemon *d, const struct docker_container *c)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_get(d->store, TABLE_NODE, c->task.node_id, &node) == 0 && node.status != NODE_UP;
+}
+
+const char *docker_container_status(struct daemon *d, const struct docker_container *c)
+{
+    const struct task *t = &c->task;
+    const char *seen = str_equal(c->info.state, "lost") ? "exited" : c->info.state;
+    /* Its member says "running" a moment before a command can be run in it. */
+    if (t->id != 0 && (t->run == 0 || (t->run == 1 && t->state == TASK_STARTING)))
+        return "created";
+    if (t->id == 0 || str_equal(seen, "paused") || str_equal(seen, "running"))
+        return seen ? seen : "dead";
+    if (t->ready || task_is_terminal(t->state))
+        return "exited";
+    if (member_is_down(d, c))
+        return "dead";
+    if (t->state == TASK_RUNNING)
+        return seen ? seen : "running";
+    return "restarting";
+}
+
+static json_t *show_state(struct daemon *d, const struct docker_container *c)
+{
+    const struct task *t = &c->task;
+    const char *status = docker_container_status(d, c), *message = str_or_empty(t->message);
+    bool paused = str_equal(status, "paused"), restarting = str_equal(status, "restarting");
+    bool runs = paused || str_equal(status, "running"), dead = str_equal(status, "dead");
+    bool failed = str_starts(message, SOLO_NOT_STARTED) || (t->run == 0 && t->attempts > 0);
+    int64_t code = t->id == 0 || t->state == TASK_RUNNING ? c->info.exit_code : t->exit_code;
+    json_t *state = json_pack(
+        "{ss sb sb sb sb sb sI sI so so so}", "Status", status, "Running", runs || restarting,
+        "Paused", paused, "Restarting", restarting, "OOMKilled", c->info.oom_killed, "Dead", dead,
+        "Pid", (json_int_t)c->info.pid, "ExitCode", (json_int_t)(runs ? 0 : code), "Error",
+        dead ? json_sprintf("its member %s is down", c->node) : docker_text(failed ? message : ""),
+        "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
+        docker_time(c->info.finished_ms));
+    if (t->health != HEALTH_NONE || health_is_checked(&c->spec.health))
+        json_object_set_new(state, "Health",
+                            json_pack("{ss s[]}", "Status",
+                                      t->health != HEALTH_NONE ? task_health_names[t->health]
+                                      : runs                   ? "starting"
+                                                               : "unhealthy",
+                                      "Log"));
+    return state;
+}
+
+static void set_default(json_t *object, const char *key, const char *text)
+{
+    if (!*docker_string(object, key))
+        json_object_set_new(object, key, docker_text(text));
+}
+
+static void add_image(json_t *config, const struct spec *spec, const struct image_record *image)
+{
+    for (size_t i = 0; i < image->env_n; i++) {
+        const char *text = str_or_empty(image->env[i]);
+        bool own = false;
+        for (size_t k = 0; k < spec->environment_n; k++)
+            own |= strncmp(spec->environment[k], text, strcspn(text, "=") + 1) == 0;
+        if (!own)
+            json_array_append_new(docker_get(config, "Env"), docker_text(text));
+    }
+    for (size_t i = 0; i < image->exposed_n; i++)
+        json_object_set_new(docker_get(config, "ExposedPorts"), image->exposed[i], json_object());
+    if (!spec->entrypoint_set)
+        json_object_set_new(config, "Entrypoint",
+                            docker_strings(image->entrypoint, image->entrypoint_n));
+    if (!spec->entrypoint_set && !spec->command_set)
+        json_object_set_new(config, "Cmd", docker_strings(image->cmd, image->cmd_n));
+    set_default(config, "User", image->user);
+    set_default(config, "WorkingDir", image->working_dir);
+}
+
+json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
+                              const struct image_record *image)
+{
+    const struct task *t = &c->task;
+    json_t *config = docker_config_show(&c->spec), *args = json_array();
+    json_t *host = json_incref(json_object_get(config, "HostConfig"));
+    cleanup_free char *hostname = t->id ? container_hostname(&c->spec, t) : str_copy(c->name);
+    json_object_del(config, "HostConfig");
+    json_object_set_new(config, "Labels", docker_container_labels(d, c));
+    set_default(config, "Hostname", hostname);
+    if (image)
+        add_image(config, &c->spec, image);
+    json_array_extend(args, docker_get(config, "Entrypoint"));
+    json_array_extend(args, docker_get(config, "Cmd"));
+    json_t *path = docker_text(docker_string(json_array_get(args, 0), ""));
+    json_array_remove(args, 0);
+    json_t *net = docker_networks_show(d, c, t->ready ? NULL : docker_get(config, "ExposedPorts"));
+    const char *first = json_object_iter_key(json_object_iter(docker_get(net, "Networks")));
+    set_default(host, "NetworkMode", first ? first : "none");
+    int64_t since = spec_is_solo(&c->spec) ? c->spec.solo.run : 1,
+            run = t->id ? t->run : c->info.run;
+    const char *digest =
+        image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
+    return json_pack("{ss so so so so so so sI ss ss ss s[] s{ss s{}} so so so so}", "Id", c->id,
+                     "Name", json_sprintf("/%s", c->name), "Created",
+                     docker_time(t->id ? t->created_ms : c->info.started_ms), "Path", path, "Args",
+                     args, "State", show_state(d, c), "Image", docker_text(digest), "RestartCount",
+                     (json_int_t)(since > 0 && run > since ? run - since : 0), "Driver", "overlay2",
+                     "Platform", "linux", "LogPath", "", "ExecIDs", "GraphDriver", "Name",
+                     "overlay2", "Data", "HostConfig", host, "Config", config, "Mounts",
+                     docker_mounts_show(&c->spec), "NetworkSettings", net);
+}
+
+static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    (void)err;
+    (void)arg;
+    docker_answer(q, 200, docker_container_show(q->daemon, q->container, reply));
+}
+
+static void on_info(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    const struct container_list_reply *list = reply;
+    struct docker_container *c = q->container;
+    if (err || list->containers_n != 1) {
+        on_image(q, err, NULL, arg);
+        return;
+    }
+    record_release(&container_info_type, &c->info);
+    record_copy(&container_info_type, list->containers, &c->info);
+    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image,
+                NULL);
+}
+
+static void inspect(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    if (member_is_down(q->daemon, c))
+        on_image(q, NULL, NULL, NULL);
+    else
+        docker_call(q, "container.list", &(struct container_request){c->node, c->local}, on_info,
+                    NULL);
+}
+
+const struct docker_route docker_container_inspect_routes[] = {
+    {"GET", "/containers/{}/json", inspect, "container.inspect", DOCKER_CONTAINER},
+    {0},
+};

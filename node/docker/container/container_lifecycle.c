@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Start, stop, restart, kill, pause, remove and prune. */
+#include "base/container/signals.h"
+#include "node/docker/common/filters.h"
+#include "node/docker/common/routes.h"
+#include "node/docker/container/container.h"
+
+#include <signal.h>
+
+enum {
+    STOP_MAX_S = 23 * 3600,
+    GRACE_MS = 10000,
+    PATIENCE_MS = 120000, /* for the report of an end, besides the time to stop in */
+};
+
+static bool is_task(const struct docker_container *c)
+{
+    return c->task.id != 0 && !spec_is_solo(&c->spec);
+}
+
+static void refuse_task(struct docker_request *q, const char *command)
+{
+    const struct docker_container *c = q->container;
+    docker_refuse(q, 409, "%s is a task of a service: use 'wherry %s %s.%s'", c->name, command,
+                  c->task.stack, c->task.service);
+}
+
+static bool rests(struct docker_request *q)
+{
+    const struct docker_container *c = q->container;
+    const char *status = docker_container_status(q->daemon, c);
+    return c->spec.solo.run == 0 && (str_equal(status, "created") || str_equal(status, "exited"));
+}
+
+/* The client picks its exit status, 127 or 126, by these words. */
+static void on_started(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    if (err && err->code == ERR_FAILED && strstr(err->msg, "not found"))
+        docker_refuse(q, 400, "%s (executable file not found)", err->msg);
+    else if (err && err->code == ERR_FAILED &&
+             (strstr(err->msg, "ermission denied") || strstr(err->msg, "open executable")))
+        docker_refuse(q, 400, "%s (permission denied)", err->msg);
+    else
+        docker_on_done(q, err, reply, arg);
+}
+
+/* `docker run --rm` waits for the removal, even when the start fails. */
+static void on_first_start(struct docker_request *q, const struct err *err, const void *reply,
+                           void *arg)
+{
+    struct docker_container *c = q->container;
+    if (err && c->spec.solo.remove_ms > 0)
+        docker_call(q, "container.remove",
+                    &(struct container_remove_request){c->node, c->local, true}, NULL, NULL);
+    on_started(q, err, reply, arg);
+}
+
+static void start(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    if (spec_is_solo(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
+        docker_answer(q, 304, NULL);
+    else if (is_task(c))
+        refuse_task(q, "restart");
+    else
+        docker_call(q, "container.start", &(struct container_request){c->node, c->local},
+                    on_first_start, NULL);
+}
+
+static void send_signal(struct docker_request *q, docker_reply_cb cb)
+{
+    struct docker_container *c = q->container;
+    cleanup_free char *name = str_copy(docker_query(q, "signal"));
+    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, name},
+                cb, NULL);
+}
+
+static void end_run(struct docker_request *q, bool again)
+{
+    struct docker_container *c = q->container;
+    const char *text = docker_query(q, "t");
+    char *end;
+    int64_t seconds = strtol(text, &end, 10);
+    if (*end) {
+        docker_refuse(q, 400, "invalid value for t: %s", text);
+        return;
+    }
+    if (*docker_query(q, "signal"))
+        send_signal(q, NULL);
+    docker_call(q, "container.stop",
+                &(struct container_stop_request){
+                    .node = c->node,
+                    .container = c->local,
+                    .has_grace = *text,
+                    .grace_ms = (seconds < 0 || seconds > STOP_MAX_S ? STOP_MAX_S : seconds) * 1000,
+                    .restart = again},
+                on_started, NULL);
+}
+
+/* It may have ended just now, so the outcome does not matter. */
+static void kill_task(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, NULL},
+                NULL, NULL);
+}
+
+static void give_up(struct docker_request *q)
+{
+    docker_refuse(q, 504, "%s has not reported the end of %s: see 'wherry ps'", q->container->node,
+                  q->container->name);
+}
+
+static bool is_removal(const struct docker_request *q)
+{
+    return str_equal(q->route->method, "DELETE");
+}
+
+/* A restart keeps the container, and so its id, if the restart policy is sure to bring it back. */
+static bool keeps_container(const struct docker_request *q)
+{
+    const struct docker_container *c = q->container;
+    return str_ends(q->route->path, "/restart") && c->task.state == TASK_RUNNING &&
+           c->spec.restart.condition == RESTART_ANY && c->spec.restart.max_attempts == 0;
+}
+
+static void await_end(struct docker_request *q)
+{
+    const struct task *was = &q->container->task;
+    cleanup_of(task) struct task now = {0};
+    if (store_get(q->daemon->store, TABLE_TASK, was->id, &now) < 0 || now.state == TASK_ENDED ||
+        (keeps_container(q) && (now.run > was->run || now.state != TASK_RUNNING)))
+        docker_answer(q, 204, NULL);
+    else
+        docker_after(q, 1U << TABLE_TASK, -1, await_end);
+}
+
+static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)
+{
+    const char *text = is_removal(q) ? "0" : docker_query(q, "t");
+    int64_t given_s = strtol(text, NULL, 10), own_ms = q->container->spec.stop_grace_ms;
+    bool given = *text && given_s >= 0 && given_s < STOP_MAX_S;
+    int64_t grace_ms = given ? given_s * 1000 : own_ms ? own_ms : GRACE_MS;
+    if (err) {
+        docker_on_done(q, err, reply, arg);
+        return;
+    }
+    if (given || keeps_container(q))
+        docker_after(q, 0, grace_ms, kill_task);
+    docker_after(q, 0, grace_ms + PATIENCE_MS, give_up);
+    await_end(q);
+}
+
+/* As in Swarm, its service makes up for it. */
+static void end_task(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
+    if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
+        refuse_task(q, is_removal(q) ? "rm" : basename(q->route->path));
+    else if (keeps_container(q))
+        docker_call(q, "container.signal",
+                    &(struct container_signal_request){c->node, c->local, name}, on_ending, NULL);
+    else
+        docker_call(q, "container.stop",
+                    &(struct container_stop_request){
+                        .node = c->node, .container = c->local, .restart = true},
+                    on_ending, NULL);
+}
+
+static void stop(struct docker_request *q)
+{
+    if (rests(q))
+        docker_answer(q, 304, NULL);
+    else if (is_task(q->container))
+        end_task(q);
+    else
+        end_run(q, false);
+}
+
+static void restart(struct docker_request *q)
+{
+    if (is_task(q->container))
+        end_task(q);
+    else
+        end_run(q, true);
+}
+
+static void on_needs_run(struct docker_request *q, const struct err *err, const void *reply,
+                         void *arg)
+{
+    if (err && err->code == ERR_NOTFOUND)
+        docker_refuse(q, 409, "container %s is not running", q->container->id);
+    else
+        docker_on_done(q, err, reply, arg);
+}
+
+/* After SIGKILL the restart policy does not bring a container back. */
+static void kill_it(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    const char *name = docker_query(q, "signal");
+    if (is_task(c) || rests(q) || (*name && container_signal_number(name) != SIGKILL))
+        send_signal(q, on_needs_run);
+    else
+        docker_call(q, "container.stop",
+                    &(struct container_stop_request){
+                        .node = c->node, .container = c->local, .has_grace = true},
+                    docker_on_done, NULL);
+}
+
+static void pause_or_resume(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    docker_call(q, q->route->verb, &(struct container_request){c->node, c->local}, on_needs_run,
+                NULL);
+}
+
+/* A volume that another container uses is refused, and stays. */
+static void remove_volumes(struct docker_request *q, const struct err *err, const void *reply,
+                           void *arg)
+{
+    struct docker_container *c = q->container;
+    size_t *next = q->state;
+    if (err && *next == 0) {
+        docker_fail(q, err);
+        return;
+    }
+    while (docker_flag(q, "v") && *next < c->spec.mounts_n) {
+        char *name = c->spec.mounts[(*next)++].source;
+        if (docker_run_volume_is_anonymous(name)) {
+            docker_call(q, "volume.remove",
+                        &(struct volume_remove_request){.node = c->node, .volume = name},
+                        remove_volumes, NULL);
+            return;
+        }
+    }
+    docker_on_done(q, NULL, reply, arg);
+}
+
+static void remove_it(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    docker_state(q, sizeof(size_t), NULL);
+    if (docker_flag(q, "link"))
+        docker_refuse(q, 501, "a link cannot be removed: make the container again without it");
+    else if (is_task(c) && docker_flag(q, "force"))
+        end_task(q);
+    else if (is_task(c))
+        refuse_task(q, "rm");
+    else
+        docker_call(q, "container.remove",
+                    &(struct container_remove_request){c->node, c->local, docker_flag(q, "force")},
+                    remove_volumes, NULL);
+}
+
+struct pruning {
+    const struct docker_container *all;
+    size_t n, next;
+    int64_t until_ms;
+    json_t *deleted;
+};
+
+static void release_pruning(struct docker_request *q)
+{
+    json_decref(((struct pruning *)q->state)->deleted);
+}
+
+/* One that was started meanwhile is refused, and stays. */
+static void prune_next(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    struct pruning *p = q->state;
+    (void)err;
+    (void)arg;
+    if (reply)
+        json_array_append_new(p->deleted, json_string(p->all[p->next - 1].id));
+    while (p->next < p->n) {
+        struct docker_container c = p->all[p->next++]; /* shallow */
+        json_auto_t *labels = docker_container_labels(q->daemon, &c);
+        /* The labels and age of a machine's own container are not known here. */
+        bool chosen = c.task.id ? !is_task(&c) && c.task.ready && c.task.created_ms < p->until_ms &&
+                                      docker_filter_labels(q->filters, labels)
+                                : json_object_size(q->filters) == 0 && c.info.pid == 0;
+        if (chosen) {
+            docker_call(q, "container.remove",
+                        &(struct container_remove_request){c.node, c.local, false}, prune_next,
+                        NULL);
+            return;
+        }
+    }
+    /* Sizes are not measured, but clients need the key. */
+    docker_answer(q, 200,
+                  json_pack("{sO si}", "ContainersDeleted", p->deleted, "SpaceReclaimed", 0));
+}
+
+static void on_listed(struct docker_request *q, const struct docker_container *all, size_t n)
+{
+    struct pruning *p = q->state;
+    p->all = all;
+    p->n = n;
+    prune_next(q, NULL, NULL, NULL);
+}
+
+static void prune(struct docker_request *q)
+{
+    struct pruning *p = docker_state(q, sizeof(*p), release_pruning);
+    struct err err;
+    p->deleted = json_array();
+    if (docker_filters_check(q->filters, "label label! until", &err) < 0 ||
+        docker_filter_until(q->filters, daemon_now_ms(q->daemon), &p->until_ms, &err) < 0)
+        docker_fail(q, &err);
+    else
+        docker_list(q, on_listed);
+}
+
+const struct docker_route docker_container_life_routes[] = {
+    {"POST", "/containers/{}/start", start, "container.start", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/stop", stop, "container.stop", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/restart", restart, "container.signal", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/kill", kill_it, "container.signal", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/pause", pause_or_resume, "container.pause", DOCKER_CONTAINER},
+    {"POST", "/containers/{}/unpause", pause_or_resume, "container.resume", DOCKER_CONTAINER},
+    {"DELETE", "/containers/{}", remove_it, "container.remove", DOCKER_CONTAINER},
+    {"POST", "/containers/prune", prune, "container.remove", 0},
+    {0},
+};

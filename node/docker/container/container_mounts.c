@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds, Mounts, Tmpfs, VolumesFrom and Volumes. Of two with one target, the earlier kind wins. */
+#include "base/digest.h"
+#include "node/docker/container/container.h"
+
+enum {
+    MOUNTS_MAX = 256,
+};
+
+static char *clean_target(const char *text)
+{
+    char *path = str_copy(text);
+    for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
+        path[n - 1] = '\0';
+    return path;
+}
+
+static bool is_taken(const struct spec *spec, const char *text)
+{
+    cleanup_free char *target = clean_target(text);
+    bool taken = spec->mounts_n + spec->options.tmpfs_n > MOUNTS_MAX;
+    for (size_t i = 0; i < spec->mounts_n && !taken; i++)
+        taken = str_equal(spec->mounts[i].target, target);
+    for (size_t i = 0; i < spec->options.tmpfs_n && !taken; i++)
+        taken = str_equal(spec->options.tmpfs[i].target, target);
+    return taken;
+}
+
+/* An anonymous volume gets a name, so that Compose can hand it to the container's successor. With
+ * --rm it needs none, and goes with the container. */
+static struct mount_spec *add(struct spec *spec, enum mount_kind kind, const char *source,
+                              const char *target)
+{
+    unsigned char raw[DIGEST_BYTES];
+    char name[DIGEST_HEX + 1];
+    if (kind == MOUNT_VOLUME && !*source && !spec->solo.remove_ms) {
+        random_bytes(raw, sizeof(raw));
+        hex_encode(raw, sizeof(raw), name);
+        source = name;
+    }
+    LIST_ADD(spec->mounts) = (struct mount_spec){
+        .kind = kind, .source = str_copy(source), .target = clean_target(target)};
+    return &spec->mounts[spec->mounts_n - 1];
+}
+
+/* "[SOURCE:]TARGET[:OPTIONS]" */
+static int read_bind(const char *text, struct spec *spec, struct err *err)
+{
+    cleanup_free char *copy = str_copy(text);
+    char *rest = copy;
+    const char *source = strchr(rest, ':') ? strsep(&rest, ":") : "", *target = strsep(&rest, ":");
+    struct mount_spec *m = add(spec, *source == '/' ? MOUNT_BIND : MOUNT_VOLUME, source, target);
+    m->create_source = m->kind == MOUNT_BIND;
+    while (rest) {
+        const char *option = strsep(&rest, ",");
+        cleanup_free char *word = str_printf(",%s,", option);
+        if (str_equal(option, "ro"))
+            m->read_only = true;
+        else if (str_equal(option, "nocopy"))
+            m->no_copy = true;
+        else if (strstr(",shared,rshared,slave,rslave,private,rprivate,", word) && !m->propagation)
+            m->propagation = str_copy(option);
+        else if (!strstr(",,rw,z,Z,cached,delegated,consistent,", word))
+            return err_set(err, ERR_INVALID, "invalid mode '%.40s' in %.150s", option, text);
+    }
+    return 0;
+}
+
+static int read_mount(const json_t *given, struct spec *spec, struct err *err)
+{
+    const char *type = docker_string(given, "Type"), *target = docker_string(given, "Target");
+    bool bind = str_equal(type, "bind");
+    if (str_equal(type, "tmpfs")) {
+        LIST_ADD(spec->options.tmpfs) =
+            (struct tmpfs_spec){.target = clean_target(target),
+                                .size_bytes = docker_int(given, "TmpfsOptions.SizeBytes"),
+                                .mode = docker_int(given, "TmpfsOptions.Mode") & 07777};
+        return 0;
+    }
+    if (!bind && !str_equal(type, "volume"))
+        return err_set(err, ERR_INVALID, "mount type '%.40s': Wherry has bind, volume and tmpfs",
+                       type);
+    if (json_object_size(docker_get(given, "VolumeOptions.DriverConfig.Options")) > 0)
+        return err_set(err, ERR_INVALID, "give the options of a volume to 'docker volume create'");
+    struct mount_spec *m =
+        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, docker_string(given, "Source"), target);
+    m->read_only = docker_bool(given, "ReadOnly");
+    m->propagation = str_copy(docker_string(given, "BindOptions.Propagation"));
+    m->create_source = docker_bool(given, "BindOptions.CreateMountpoint");
+    m->no_copy = docker_bool(given, "VolumeOptions.NoCopy");
+    m->subpath = str_copy(docker_string(given, "VolumeOptions.Subpath"));
+    return 0;
+}
+
+static void read_tmpfs(const char *target, const char *options, struct spec *spec)
+{
+    cleanup_free char *copy = str_copy(options);
+    struct tmpfs_spec tmpfs = {.target = clean_target(target)};
+    for (char *rest = copy; rest;) {
+        const char *option = strsep(&rest, ",");
+        if (str_starts(option, "size="))
+            tmpfs.size_bytes = docker_size(option + strlen("size="));
+        else if (str_starts(option, "mode="))
+            tmpfs.mode = strtol(option + strlen("mode="), NULL, 8);
+        else if (*option)
+            LIST_ADD(tmpfs.options) = str_copy(option);
+    }
+    LIST_ADD(spec->options.tmpfs) = tmpfs;
+}
+
+/* "CONTAINER[:ro]" */
+static int read_from(struct docker_request *q, const char *text, struct spec *spec, struct err *err)
+{
+    cleanup_free char *name = str_printf("%.*s", (int)strcspn(text, ":"), text);
+    struct docker_container other;
+    if (docker_find_now(q, name, &other, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < other.spec.mounts_n; i++) {
+        struct mount_spec m = other.spec.mounts[i];
+        cleanup_free char *own = str_printf("%s-%zu", other.local, i);
+        m.source = *str_or_empty(m.source) ? m.source : own;
+        m.read_only |= str_ends(text, ":ro");
+        if (!is_taken(spec, m.target))
+            record_copy(&mount_spec_type, &m, &LIST_ADD(spec->mounts));
+    }
+    LIST_ADD(spec->constraints) =
+        (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(other.node)};
+    docker_container_release(&other);
+    return 0;
+}
+
+int docker_mounts_read(struct docker_request *q, const struct image_record *image,
+                       struct spec *spec, struct err *err)
+{
+    const json_t *host = docker_get(q->body, "HostConfig"), *item;
+    json_t *tmpfs = docker_get(host, "Tmpfs"), *volumes = docker_get(q->body, "Volumes");
+    JSON_EACH (item, docker_get(host, "Binds"))
+        if (read_bind(docker_string(item, ""), spec, err) < 0)
+            return err->code;
+    JSON_EACH (item, docker_get(host, "Mounts"))
+        if (read_mount(item, spec, err) < 0)
+            return err->code;
+    for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
+        read_tmpfs(json_object_iter_key(at), docker_string(json_object_iter_value(at), ""), spec);
+    JSON_EACH (item, docker_get(host, "VolumesFrom"))
+        if (read_from(q, docker_string(item, ""), spec, err) < 0)
+            return err->code;
+    for (void *at = json_object_iter(volumes); at; at = json_object_iter_next(volumes, at))
+        if (!is_taken(spec, json_object_iter_key(at)))
+            add(spec, MOUNT_VOLUME, "", json_object_iter_key(at));
+    for (size_t i = 0; i < image->volumes_n; i++)
+        if (*str_or_empty(image->volumes[i]) == '/' && !is_taken(spec, image->volumes[i]))
+            add(spec, MOUNT_VOLUME, "", image->volumes[i]);
+    if (spec->mounts_n + spec->options.tmpfs_n > MOUNTS_MAX)
+        return err_set(err, ERR_INVALID, "a container has at most %d mounts", MOUNTS_MAX);
+    return 0;
+}
+
+json_t *docker_mounts_show(const struct spec *spec)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *m = &spec->mounts[i];
+        bool volume = m->kind == MOUNT_VOLUME;
+        json_array_append_new(
+            list,
+            json_pack("{ss so* ss* so so ss sb so}", "Type", volume ? "volume" : "bind", "Name",
+                      volume ? docker_text(m->source) : NULL, "Driver", volume ? "local" : NULL,
+                      "Source", docker_text(m->source), "Destination", docker_text(m->target),
+                      "Mode", m->read_only ? "ro" : "rw", "RW", !m->read_only, "Propagation",
+                      docker_text(volume || *str_or_empty(m->propagation) ? m->propagation
+                                                                          : "rprivate")));
+    }
+    return list;
+}

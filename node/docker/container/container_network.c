@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The networks, links and published ports of a container. */
+#include "base/netip.h"
+#include "node/docker/common/swarm_id.h"
+#include "node/docker/container/container.h"
+#include "runtime/net/network.h"
+
+enum {
+    PICK_FROM = 30000,
+    PICK_TO = 32767,
+    PORTS_MAX = 2048,
+};
+
+/* "CONTAINER[:ALIAS]" */
+static void read_links(const json_t *list, struct spec *spec)
+{
+    const json_t *item;
+    JSON_EACH (item, list) {
+        const char *text = docker_string(item, ""), *alias = strrchr(text, ':');
+        text += *text == '/';
+        if (alias && strchr(alias, '/'))
+            alias = strrchr(alias, '/');
+        if (alias)
+            LIST_ADD(spec->links) = (struct pair){
+                str_copy(alias + 1), str_printf("%.*s", (int)strcspn(text, ":"), text)};
+    }
+}
+
+/* The name of the network that @text names, or whose id it begins. NULL: there is none. */
+static char *network_name(struct daemon *d, const char *text)
+{
+    cleanup_of(network) struct network network = {0};
+    struct err err;
+    if (!*text || str_equal(text, "default") || str_equal(text, SOLO_NETWORK) ||
+        str_equal(text, swarm_named_id(d, "network", SOLO_NETWORK).text))
+        return str_copy(SOLO_NETWORK);
+    return swarm_find(d, TABLE_NETWORK, text, &network, &err) == 0 ? steal(&network.name) : NULL;
+}
+
+int docker_endpoint_read(struct docker_request *q, const char *text, const json_t *endpoint,
+                         struct spec *spec, struct err *err)
+{
+    cleanup_free char *name = network_name(q->daemon, text);
+    struct attachment a = {.full = true};
+    if (!name)
+        return err_set(err, ERR_NOTFOUND, "network %.130s not found", text);
+    for (size_t i = 0; i < spec->networks_n; i++)
+        if (str_equal(spec->networks[i].network, name))
+            return 0;
+    a.network = steal(&name);
+    a.address = str_copy(docker_string(endpoint, "IPAMConfig.IPv4Address"));
+    a.address6 = str_copy(docker_string(endpoint, "IPAMConfig.IPv6Address"));
+    docker_read_strings(docker_get(endpoint, "Aliases"), &a.aliases, &a.aliases_n);
+    LIST_ADD(spec->networks) = a;
+    read_links(docker_get(endpoint, "Links"), spec);
+    return 0;
+}
+
+/* @key is "80/tcp"; the HostPort of @binding is "8080", "8000-8010" or empty. */
+static int read_port(const char *key, const json_t *binding, struct spec *spec, struct err *err)
+{
+    const char *ip = docker_string(binding, "HostIp"), *host = docker_string(binding, "HostPort");
+    char *protocol, *end, text[INET6_ADDRSTRLEN];
+    struct in6_addr address;
+    struct port_spec port = {.target = strtol(key, &protocol, 10)};
+    long first = strtol(host, &end, 10), last = *end == '-' ? strtol(end + 1, &end, 10) : first;
+    bool all = !*ip || str_equal(ip, "0.0.0.0") || str_equal(ip, "::");
+    port.protocol = str_equal(protocol, "/udp") ? PROTOCOL_UDP : PROTOCOL_TCP;
+    if (*protocol && port.protocol == PROTOCOL_TCP && !str_equal(protocol, "/tcp"))
+        return err_set(err, ERR_INVALID, "invalid port %.40s: Wherry publishes tcp and udp", key);
+    if (*end || first < 0 || last < first || last > 65535 || port.target < 1 ||
+        port.target > 65535 || (!all && !netip_parse(ip, &address)))
+        return err_set(err, ERR_INVALID, "invalid port specification: %.50s:%.20s:%.20s", ip, host,
+                       key);
+    if (spec->solo.ports_n == PORTS_MAX)
+        return err_set(err, ERR_INVALID, "a container publishes at most %d ports", PORTS_MAX);
+    if (first > 0 && first == last) {
+        port.published = first;
+    } else {
+        port.pick_from = first ? first : PICK_FROM;
+        port.pick_to = first ? last : PICK_TO;
+    }
+    port.host_ip = all ? NULL : str_copy(netip_text(&address, text));
+    /* Once for 0.0.0.0 and once for "::" is the same here. */
+    if (all && spec->solo.ports_n > 0 &&
+        record_equal(&port_spec_type, &port, &spec->solo.ports[spec->solo.ports_n - 1]))
+        return 0;
+    LIST_ADD(spec->solo.ports) = port;
+    return 0;
+}
+
+static int read_ports(const json_t *body, struct spec *spec, struct err *err)
+{
+    json_t *bound = docker_get(body, "HostConfig.PortBindings");
+    json_t *rest =
+        docker_bool(body, "HostConfig.PublishAllPorts") ? docker_get(body, "ExposedPorts") : NULL;
+    const json_t *item;
+    for (void *at = json_object_iter(bound); at; at = json_object_iter_next(bound, at)) {
+        JSON_EACH (item, json_object_iter_value(at))
+            if (read_port(json_object_iter_key(at), item, spec, err) < 0)
+                return err->code;
+    }
+    for (void *at = json_object_iter(rest); at; at = json_object_iter_next(rest, at))
+        if (json_array_size(json_object_get(bound, json_object_iter_key(at))) == 0 &&
+            read_port(json_object_iter_key(at), NULL, spec, err) < 0)
+            return err->code;
+    return 0;
+}
+
+static int share_network(struct docker_request *q, const char *name, struct spec *spec,
+                         struct err *err)
+{
+    struct docker_container other;
+    if (docker_find_now(q, name, &other, err) < 0)
+        return err->code;
+    bool fits =
+        spec_is_solo(&other.spec) && !other.spec.options.network_host && !other.task.network_task;
+    spec->network_of = str_copy(other.task.service);
+    docker_container_release(&other);
+    return fits ? 0
+                : err_set(err, ERR_INVALID,
+                          "cannot share the network of %.100s: it must be made by 'docker run', "
+                          "with a network of its own",
+                          name);
+}
+
+int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err)
+{
+    const char *mode = docker_string(q->body, "HostConfig.NetworkMode");
+    json_t *all = docker_get(q->body, "NetworkingConfig.EndpointsConfig");
+    spec->options.network_host = str_equal(mode, "host");
+    if (spec->options.network_host || str_equal(mode, "none") ||
+        docker_bool(q->body, "NetworkDisabled"))
+        return 0;
+    if (str_starts(mode, "container:"))
+        return share_network(q, mode + strlen("container:"), spec, err);
+    for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at))
+        if (docker_endpoint_read(q, json_object_iter_key(at), json_object_iter_value(at), spec,
+                                 err) < 0)
+            return err->code;
+    bool named = *mode && !str_equal(mode, "default");
+    if ((named || spec->networks_n == 0) && docker_endpoint_read(q, mode, NULL, spec, err) < 0)
+        return err->code;
+    read_links(docker_get(q->body, "HostConfig.Links"), spec);
+    return read_ports(q->body, spec, err);
+}
+
+static int prefix_length(const char *prefix)
+{
+    const char *slash = strchr(str_or_empty(prefix), '/');
+    return slash ? (int)strtol(slash + 1, NULL, 10) : 0;
+}
+
+/* Compose 1 connects a container again unless its short id is among the aliases. */
+static void show_endpoint(struct daemon *d, const struct docker_container *c, size_t i,
+                          json_t *networks)
+{
+    const struct task_address *at = &c->task.addresses[i];
+    const struct attachment *a = &c->spec.networks[i];
+    cleanup_of(network) struct network network = {0};
+    char id[DOCKER_ID_TEXT], endpoint[DOCKER_ID_TEXT];
+    if (store_get(d->store, TABLE_NETWORK, at->network_id, &network) < 0)
+        return;
+    json_t *aliases = docker_strings(a->aliases, a->aliases_n);
+    json_array_append_new(aliases, spec_is_solo(&c->spec) ? json_sprintf("%.12s", c->id)
+                                                          : docker_text(c->task.service));
+    json_t *fixed =
+        *str_or_empty(a->address) || *str_or_empty(a->address6)
+            ? json_pack("{ss* ss*}", "IPv4Address", a->address, "IPv6Address", a->address6)
+            : NULL;
+    docker_id(d, "network", network.id, id);
+    docker_id(d, c->id, network.id, endpoint);
+    json_object_set_new(networks, network.name,
+                        json_pack("{ss ss so so? sn so si so si ss ss ss}", "NetworkID", id,
+                                  "EndpointID", endpoint, "Aliases", aliases, "IPAMConfig", fixed,
+                                  "Links", "IPAddress", docker_text(at->address), "IPPrefixLen",
+                                  prefix_length(network.prefix), "GlobalIPv6Address",
+                                  docker_text(at->address6), "GlobalIPv6PrefixLen",
+                                  prefix_length(network.prefix6), "Gateway", NETWORK_GATEWAY,
+                                  "IPv6Gateway", "", "MacAddress", ""));
+}
+
+json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed)
+{
+    json_t *networks = json_object(), *ports = json_object();
+    for (size_t i = 0; i < c->task.addresses_n && i < c->spec.networks_n; i++)
+        show_endpoint(d, c, i, networks);
+    if (c->spec.options.network_host)
+        json_object_set_new(networks, "host", json_pack("{ss}", "IPAddress", ""));
+    for (void *at = json_object_iter(exposed); at; at = json_object_iter_next(exposed, at))
+        json_object_set_new(ports, json_object_iter_key(at), json_null());
+    for (size_t i = 0; i < c->spec.ports_n; i++) {
+        const struct port_spec *p = &c->spec.ports[i];
+        cleanup_free char *key =
+            str_printf("%" PRId64 "/%s", p->target, protocol_names[p->protocol]);
+        if (json_array_size(json_object_get(ports, key)) == 0)
+            json_object_set_new(ports, key, json_array());
+        json_array_append_new(json_object_get(ports, key),
+                              json_pack("{ss so}", "HostIp",
+                                        *str_or_empty(p->host_ip) ? p->host_ip : "0.0.0.0",
+                                        "HostPort", json_sprintf("%" PRId64, p->published)));
+    }
+    return json_pack("{so so ss ss ss}", "Networks", networks, "Ports", ports, "IPAddress",
+                     docker_string(networks, SOLO_NETWORK ".IPAddress"), "Gateway",
+                     docker_string(networks, SOLO_NETWORK ".Gateway"), "MacAddress", "");
+}

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Networks, created, removed and pruned. */
+#include "node/docker/common/filters.h"
+#include "node/docker/common/routes.h"
+#include "node/docker/common/swarm_id.h"
+#include "node/docker/common/swarm_json.h"
+#include "node/docker/swarm/networks.h"
+#include "node/docker/swarm/swarm_use.h"
+
+/* --- create ----------------------------------------------------------------------------------- */
+
+static void read_range(json_t *range, struct network_create_request *r, json_t *notes,
+                       struct err *err)
+{
+    const char *subnet = swarm_text(range, "Subnet", err),
+               *gateway = swarm_text(range, "Gateway", err);
+    const bool six = strchr(subnet, ':');
+    char **to = six ? &r->subnet6 : &r->subnet;
+    if (*to)
+        swarm_refuse(err, "a network has one subnet of IPv4 and one of IPv6 at most");
+    if (!swarm_is_empty(swarm_at(range, "AuxiliaryAddresses", err)))
+        swarm_refuse(err, "auxiliary addresses are not supported: keep them out of an --ip-range");
+    if (*to || !*subnet || (six && !r->ipv6))
+        return;
+    *to = str_copy(subnet);
+    if (!six)
+        r->ip_range = str_copy(swarm_text(range, "IPRange", err));
+    if (r->lan.on && !six)
+        r->lan.gateway = str_copy(gateway);
+    else if (*gateway)
+        json_object_set_new(notes, six ? NOTE_PREFIX "gateway6" : NOTE_PREFIX "gateway",
+                            json_string(gateway));
+}
+
+/* Options are only remembered, so those that promise protection are refused. */
+static void read_options(json_t *body, struct network_create_request *r, json_t *notes,
+                         struct err *err)
+{
+    struct pair *options = NULL;
+    size_t n = 0;
+    swarm_pairs(body, "Options", &options, &n, err);
+    for (size_t i = 0; i < n; i++) {
+        const char *key = options[i].key, *value = options[i].value;
+        cleanup_free char *note = str_printf(NOTE_PREFIX "option.%s", key);
+        if (str_equal(key, "encrypted") && !str_equal(value, "false"))
+            swarm_refuse(err, "Wherry does not encrypt networks: join the members over WireGuard, "
+                              "and leave 'encrypted' out");
+        if (str_ends(key, ".enable_icc") && str_equal(value, "false"))
+            swarm_refuse(err,
+                         "containers in one network always reach each other: give each its own");
+        if (str_ends(key, ".host_binding_ipv4") && !str_equal(value, "0.0.0.0"))
+            swarm_refuse(
+                err, "host_binding_ipv4 is not supported: publish each port as ADDRESS:PORT:PORT");
+        if (r->lan.on && str_equal(key, "parent"))
+            r->lan.parent = str_copy(value);
+        else
+            json_object_set_new(notes, note, json_string(value));
+    }
+    record_free_list(&pair_type, options, n);
+}
+
+static void on_created(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    cleanup_of(network) struct network row = {0};
+    const char *name = swarm_text(q->body, "Name", NULL);
+    const bool exists = store_find(q->daemon->store, TABLE_NETWORK, name, &row) == 0;
+    const bool idle = !row.lan.on && json_object_size(docker_get(q->body, "Options")) > 0;
+    (void)reply, (void)arg;
+    if (err && err->code == ERR_EXISTS && exists)
+        docker_refuse(q, 409, "network with name %s already exists", name);
+    else if (err)
+        docker_fail(q, err);
+    else
+        docker_answer(q, 201,
+                      json_pack("{ss ss}", "Id", swarm_id(q->daemon, TABLE_NETWORK, row.id).text,
+                                "Warning", idle ? "driver options have no effect in Wherry" : ""));
+}
+
+static void create(struct docker_request *q)
+{
+    static const char *const drivers[] = {"bridge", "overlay", "macvlan", NULL};
+    static const char *const ipams[] = {"default", NULL};
+    struct err err = {0};
+    const char *driver = drivers[swarm_choice(q->body, "Driver", drivers, &err)];
+    json_auto_t *notes = json_pack("{ss}", NOTE_PREFIX "driver", driver);
+    json_t *ranges = swarm_list(q->body, "IPAM.Config", &err),
+           *four = swarm_at(q->body, "EnableIPv4", &err);
+    cleanup_of(network_create_request) struct network_create_request r = {
+        .name = str_copy(swarm_text(q->body, "Name", &err)),
+        .ipv6 = swarm_flag(q->body, "EnableIPv6", &err),
+        .internal = swarm_flag(q->body, "Internal", &err),
+        .lan.on = str_equal(driver, "macvlan")};
+    swarm_choice(q->body, "IPAM.Driver", ipams, &err);
+    for (size_t i = 0; i < json_array_size(ranges); i++)
+        read_range(json_array_get(ranges, i), &r, notes, &err);
+    read_options(q->body, &r, notes, &err);
+    docker_row_read_labels(q, notes, &r.labels, &r.labels_n, &err);
+    if (json_is_false(four))
+        swarm_refuse(&err, "every network has IPv4; --ipv6 adds IPv6");
+    if (swarm_flag(q->body, "Ingress", &err))
+        swarm_refuse(&err, "published ports need no ingress network in Wherry");
+    if (swarm_flag(q->body, "ConfigOnly", &err) || *swarm_text(q->body, "ConfigFrom.Network", &err))
+        swarm_refuse(
+            &err, "a network is the same on all members: give it its subnet and parent directly");
+    if (err.code)
+        docker_fail(q, &err);
+    else if (docker_network_is_builtin(r.name))
+        docker_refuse(q, 403, "%s is a pre-defined network and cannot be created", r.name);
+    else
+        docker_call(q, "network.create", &r, on_created, NULL);
+}
+
+/* --- remove ----------------------------------------------------------------------------------- */
+
+static void remove_one(struct docker_request *q)
+{
+    cleanup_of(network) struct network row = {0};
+    if (swarm_was_owned(q->name) && swarm_find(q->daemon, TABLE_NETWORK, q->name, &row, NULL) < 0) {
+        docker_answer(q, 204, NULL);
+        return;
+    }
+    record_release(&network_type, &row);
+    if (docker_network_is_builtin(q->name))
+        row.name = str_copy(q->name);
+    else if (!swarm_get(q, TABLE_NETWORK, &row))
+        return;
+    cleanup_free char *stack = swarm_stack_name(q->daemon, row.stack_id);
+    if (docker_network_is_builtin(row.name))
+        docker_refuse(q, 403, "%s is a pre-defined network and cannot be removed", row.name);
+    else if (stack)
+        swarm_remove_owned(q, "network", row.name, stack);
+    else if (!swarm_await_unused(q, "network", row.name))
+        docker_call(q, "network.remove", &(struct name_request){row.name}, docker_on_done, NULL);
+}
+
+/* --- prune ------------------------------------------------------------------------------------ */
+
+struct pruning {
+    json_t *names; /* removed ones, then those to try */
+    size_t next;
+};
+
+static void pruning_release(struct docker_request *q)
+{
+    json_decref(((struct pruning *)q->state)->names);
+}
+
+static void prune_next(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    struct pruning *p = q->state;
+    (void)reply, (void)arg;
+    if (err && err->code != ERR_CONFLICT && err->code != ERR_NOTFOUND) {
+        docker_fail(q, err);
+        return;
+    }
+    if (err)
+        json_array_remove(p->names, --p->next);
+    cleanup_free char *name = str_copy(json_string_value(json_array_get(p->names, p->next++)));
+    if (name)
+        docker_call(q, "network.remove", &(struct name_request){name}, prune_next, NULL);
+    else
+        docker_answer(q, 200, json_pack("{sO}", "NetworksDeleted", p->names));
+}
+
+static void prune(struct docker_request *q)
+{
+    int64_t until_ms = INT64_MAX;
+    struct err err;
+    if (!swarm_filters_known(q, "label label! until"))
+        return;
+    if (docker_filter_until(q->filters, daemon_now_ms(q->daemon), &until_ms, &err) < 0) {
+        docker_fail(q, &err);
+        return;
+    }
+    struct pruning *p = docker_state(q, sizeof(*p), pruning_release);
+    json_auto_t *uses = swarm_uses(q->daemon);
+    struct network *rows;
+    size_t n;
+    p->names = json_array();
+    store_list(q->daemon->store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct network *row = &rows[i];
+        json_auto_t *labels = docker_row_labels(row->labels, row->labels_n, NULL);
+        if (row->stack_id == 0 && !docker_network_is_builtin(row->name) &&
+            swarm_use(uses, "network", row->name) == USE_NONE &&
+            docker_filter_labels(q->filters, labels) &&
+            docker_row_created_ms(q->daemon, row->labels, row->labels_n, 0) < until_ms)
+            json_array_append_new(p->names, json_string(row->name));
+    }
+    record_free_list(&network_type, rows, n);
+    prune_next(q, NULL, NULL, NULL);
+}
+
+const struct docker_route docker_network_change_routes[] = {
+    {"POST", "/networks/create", create, "network.create", 0},
+    {"POST", "/networks/prune", prune, "network.remove", 0},
+    {"DELETE", "/networks/{}", remove_one, "network.remove", 0},
+    {0},
+};

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * notification - a message in words, and in the form that each service takes.
+ *
+ * Findings may quote what a container wrote. That stays text: it cannot add a header, mention
+ * people or hide a link. Any thread.
+ */
+#ifndef WHERRY_NODE_NOTIFY_NOTIFICATION_H
+#define WHERRY_NODE_NOTIFY_NOTIFICATION_H
+
+#include "cluster/api/api_notify.h"
+#include "node/notify/alerts.h"
+
+enum {
+    NOTICE_TIMEOUT_MS = 10000
+};
+
+/* Fill in the rest of @notice from its problems and resolved ones. With neither it is a test. */
+void notification_write(struct notice *notice, const char *cluster, const char *member,
+                        int64_t now_ms);
+
+/* ERR_INVALID says what @address lacks for @kind. The caller frees *@ret_host. */
+int notification_check_address(enum notifier_kind kind, const struct notify_address *address,
+                               char **ret_host, struct err *err);
+
+/* Send it; blocks. ERR_UNKNOWN: it may have arrived. After any other error it has not. */
+int notification_send(const struct notice *notice, enum notifier_kind kind,
+                      const struct notify_address *address, struct err *err);
+
+#endif

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peers/forward.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/digest.h"
+#include "base/log.h"
+#include "cluster/bus/bus.h"
+#include "node/common/daemon.h"
+#include "node/peers/node_label.h"
+#include "node/peers/unresponsive.h"
+
+struct pending {
+    struct pending *next;
+    int64_t id;
+    int64_t to;
+    int64_t deadline_ms;
+    bool patient;      /* it may take so long that silence is told from work */
+    struct err failed; /* code not 0: ends at the next tick, never inside forward_call */
+    forward_cb cb;
+    void *arg;
+};
+
+struct forward {
+    struct daemon *daemon;
+    uv_timer_t timer;
+    struct pending *pending;
+    size_t pending_n;
+    int64_t last_id;
+    struct unresponsive silence;
+    int64_t ticked_ms;
+};
+
+enum {
+    FORWARD_TICK_MS = 20,
+    PAUSE_MS = 500, /* between two ticks: this loop stood still */
+};
+
+static void complete(struct forward *f, struct pending *p, const struct err *err,
+                     const struct reply *reply)
+{
+    if (p->patient)
+        unresponsive_end(&f->silence, p->to);
+    p->cb(p->arg, err, reply);
+    free(p);
+}
+
+/* Unlink the first that @match picks. */
+static struct pending *take(struct forward *f, bool (*match)(const struct pending *, int64_t),
+                            int64_t key)
+{
+    for (struct pending **link = &f->pending; *link; link = &(*link)->next) {
+        struct pending *p = *link;
+        if (match(p, key)) {
+            *link = p->next;
+            f->pending_n--;
+            return p;
+        }
+    }
+    return NULL;
+}
+
+static bool has_id(const struct pending *p, int64_t id)
+{
+    return p->id == id;
+}
+
+static bool goes_to(const struct pending *p, int64_t to)
+{
+    return p->to == to && p->failed.code == 0;
+}
+
+static bool is_over(const struct pending *p, int64_t now)
+{
+    return p->failed.code != 0 || now >= p->deadline_ms;
+}
+
+static char *name_of(const struct forward *f, int64_t id)
+{
+    struct node node;
+    if (!f->daemon->store || store_get(f->daemon->store, TABLE_NODE, id, &node) < 0)
+        return str_printf("n%" PRId64, id);
+    char *name = str_copy(node.name);
+    record_release(&node_type, &node);
+    return name;
+}
+
+/* A verb that members of release 0.8.0 do not know: that they say so is as good. */
+static void ask_whether_there(struct forward *f, int64_t id)
+{
+    struct call call = {.version = WIRE_VERSION,
+                        .id = ++f->last_id,
+                        .verb = (char[]){"member.alive"},
+                        .forwarded = true};
+    cleanup_buf struct buf message = BUF_INIT;
+    record_encode(&call_type, &call, &message);
+    bus_send(f->daemon->bus, id, BUS_CALL, false, message.data, message.len);
+}
+
+static void look_for_silence(struct forward *f, int64_t now)
+{
+    if (now - f->ticked_ms > PAUSE_MS)
+        unresponsive_skip(&f->silence, now - f->ticked_ms);
+    f->ticked_ms = now;
+    for (struct pending *p = f->pending; p; p = p->next) {
+        if (!p->patient || p->failed.code != 0)
+            continue;
+        enum silence_verdict verdict = unresponsive_poll(&f->silence, p->to, now);
+        if (verdict == SILENCE_ASK)
+            ask_whether_there(f, p->to);
+        if (verdict != SILENCE_LONG)
+            continue;
+        cleanup_free char *name = name_of(f, p->to);
+        err_set(&p->failed, ERR_TIMEOUT,
+                "member %s does not answer: its daemon hangs, or nothing reaches it", name);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct forward *f = timer->data;
+    int64_t now = clock_boot_ms();
+    look_for_silence(f, now);
+    for (struct pending *p; (p = take(f, is_over, now));) {
+        struct err err = p->failed;
+        if (err.code == 0)
+            err_set(&err, ERR_TIMEOUT, "member %s did not answer in time",
+                    node_label(f->daemon, p->to).text);
+        complete(f, p, &err, NULL);
+    }
+    if (!f->pending)
+        uv_timer_stop(&f->timer);
+}
+
+struct forward *forward_new(struct daemon *d)
+{
+    struct forward *f = mem_alloc(1, sizeof(*f));
+    f->daemon = d;
+    /* Another process of this member may have asked, and its answer may still be on its way: that
+     * must not pass for one to a call of ours. */
+    random_bytes(&f->last_id, sizeof(f->last_id));
+    f->last_id &= INT64_MAX >> 1;
+    uv_timer_init(&d->loop, &f->timer);
+    f->timer.data = f;
+    return f;
+}
+
+static bool any(const struct pending *p, int64_t key)
+{
+    (void)p;
+    (void)key;
+    return true;
+}
+
+void forward_free(struct forward *f)
+{
+    struct err err;
+    /* Who was asked may have done it. */
+    err_set(&err, ERR_UNKNOWN, "this member is stopping");
+    for (struct pending *p; (p = take(f, any, 0));)
+        complete(f, p, &err, NULL);
+    unresponsive_release(&f->silence);
+    uv_close((uv_handle_t *)&f->timer, free_closed);
+}
+
+static void cannot_send(const struct forward *f, struct pending *p, int code)
+{
+    cleanup_free char *name = name_of(f, p->to);
+    if (code == ERR_UNAVAILABLE)
+        err_set(&p->failed, code, "member %s cannot be reached", name);
+    else
+        err_set(&p->failed, code, "member %s cannot be asked: %s", name, err_text(code));
+}
+
+int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int64_t timeout_ms,
+                     forward_cb cb, void *arg)
+{
+    struct pending *p = mem_alloc(1, sizeof(*p));
+    p->id = ++f->last_id;
+    p->to = to;
+    p->deadline_ms = clock_boot_ms() + timeout_ms;
+    p->patient = timeout_ms > SILENCE_MS;
+    p->cb = cb;
+    p->arg = arg;
+    struct call copy = *call; /* shallow: only encoded */
+    copy.version = WIRE_VERSION;
+    copy.id = p->id;
+    copy.forwarded = true;
+    cleanup_buf struct buf message = BUF_INIT;
+    record_encode(&call_type, &copy, &message);
+    int rv = message.len > WIRE_MESSAGE_MAX ? ERR_TOOBIG
+             : f->pending_n >= FORWARD_CALLS_MAX
+                 ? ERR_BUSY
+                 : bus_send(f->daemon->bus, to, BUS_CALL, false, message.data, message.len);
+    if (rv < 0)
+        cannot_send(f, p, rv);
+    p->next = f->pending;
+    f->pending = p;
+    f->pending_n++;
+    if (p->patient)
+        unresponsive_begin(&f->silence, to, clock_boot_ms());
+    if (!uv_is_active((uv_handle_t *)&f->timer)) {
+        f->ticked_ms = clock_boot_ms();
+        uv_timer_start(&f->timer, on_timer, FORWARD_TICK_MS, FORWARD_TICK_MS);
+    }
+    return p->id;
+}
+
+void forward_cancel(struct forward *f, int64_t id)
+{
+    for (struct pending *p = f->pending; p; p = p->next)
+        if (p->id == id && p->failed.code == 0)
+            err_set(&p->failed, ERR_UNKNOWN, "the answer of member %s is not waited for",
+                    node_label(f->daemon, p->to).text);
+}
+
+void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t len)
+{
+    struct reply reply;
+    struct err err = {0};
+    if (record_decode(&reply_type, data, len, false, &reply, &err) < 0) {
+        log_warn("bus", "%s sent a damaged reply: %s", node_label(f->daemon, from).text, err.msg);
+        return;
+    }
+    unresponsive_heard(&f->silence, from, clock_boot_ms());
+    struct pending *p = take(f, has_id, reply.id);
+    if (p && p->to != from) {
+        log_warn("bus", "%s answered a call that went to %s", node_label(f->daemon, from).text,
+                 node_label(f->daemon, p->to).text);
+        p->next = f->pending;
+        f->pending = p;
+        f->pending_n++;
+    } else if (p) {
+        complete(f, p, &err, &reply);
+    }
+    record_release(&reply_type, &reply);
+}
+
+void forward_on_down(struct forward *f, int64_t id)
+{
+    struct err err;
+    err_set(&err, ERR_UNKNOWN, "the connection to member %s broke", node_label(f->daemon, id).text);
+    for (struct pending *p; (p = take(f, goes_to, id));)
+        complete(f, p, &err, NULL);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/container_poll.h"
+
+#include "base/base.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/task/agent.h"
+#include "node/task/parts.h"
+
+struct look {
+    struct agent *agent;
+    char id[sizeof(((struct agent *)0)->id)];
+    struct container_state state;
+    struct err err;
+};
+
+/* One job. */
+struct round {
+    struct round *next;
+    struct container_poll *looks;
+    struct runtime *runtime;
+    struct look *list;
+    size_t n;
+};
+
+struct container_poll {
+    struct daemon *daemon;
+    struct jobs *jobs;
+    struct round *waiting;   /* for container_poll_run(); NULL: none does */
+    struct round *under_way; /* a list */
+    bool gathering;
+    bool ended; /* the agents may be gone */
+};
+
+struct container_poll *container_poll_new(struct daemon *d)
+{
+    struct container_poll *looks = mem_alloc(1, sizeof(*looks));
+    looks->daemon = d;
+    return looks;
+}
+
+static void work(void *arg)
+{
+    struct round *round = arg;
+    for (size_t i = 0; i < round->n; i++) {
+        struct look *look = &round->list[i];
+        int rv = container_state(round->runtime, look->id, &look->state, &look->err);
+        /* What a killed shim left behind must not run on unseen. */
+        if (rv == 0 && look->state.status == CONTAINER_SHIM_LOST)
+            container_kill(round->runtime, look->id, &look->err);
+    }
+}
+
+static void answer(struct look *look)
+{
+    struct agent *a = steal(&look->agent);
+    a->busy = false;
+    if (a->daemon->stopping)
+        return;
+    agent_on_looked(a, &look->err, &look->state);
+    agent_step(a);
+}
+
+static void done(void *arg)
+{
+    struct round *round = arg;
+    struct container_poll *looks = round->looks;
+    for (size_t i = 0; i < round->n && !looks->ended; i++)
+        answer(&round->list[i]);
+    struct round **link = &looks->under_way;
+    while (*link != round)
+        link = &(*link)->next;
+    *link = round->next;
+    free(round->list);
+    free(round);
+}
+
+void container_poll_gather(struct container_poll *looks)
+{
+    looks->gathering = true;
+}
+
+void container_poll_run(struct container_poll *looks)
+{
+    struct round *round = steal(&looks->waiting);
+    looks->gathering = false;
+    if (!round)
+        return;
+    if (!looks->jobs)
+        looks->jobs = jobs_new(&looks->daemon->loop, 1);
+    round->next = looks->under_way;
+    looks->under_way = round;
+    jobs_run(looks->jobs, work, done, round);
+}
+
+void agent_run_look(struct agent *a)
+{
+    struct container_poll *looks = a->daemon->task->looks;
+    check(!a->busy && looks);
+    a->busy = true;
+    if (!looks->waiting) {
+        looks->waiting = mem_alloc(1, sizeof(struct round));
+        *looks->waiting = (struct round){.looks = looks, .runtime = a->daemon->runtime};
+    }
+    struct round *round = looks->waiting;
+    round->list = mem_resize(round->list, round->n + 1, sizeof(*round->list));
+    struct look *look = &round->list[round->n++];
+    *look = (struct look){.agent = a};
+    memcpy(look->id, a->id, sizeof(look->id));
+    if (!looks->gathering)
+        container_poll_run(looks);
+}
+
+void container_poll_end(struct container_poll *looks)
+{
+    check(!looks->waiting);
+    looks->ended = true;
+    for (struct round *round = looks->under_way; round; round = round->next)
+        for (size_t i = 0; i < round->n; i++)
+            if (round->list[i].agent)
+                round->list[i].agent->busy = false;
+    if (looks->jobs)
+        jobs_stop(looks->jobs, free, looks);
+    else
+        free(looks);
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Calls to the member that served the page, and the token they carry.
+//
+// The token stays in sessionStorage. A cookie would also go to the applications on the host's other ports.
+
+const tabs = new BroadcastChannel("wherry");
+
+export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+export const toHex = (bytes) => Array.from(bytes, (b) => b.toString(16).padStart(2, "0")).join("");
+export const randomId = () => toHex(crypto.getRandomValues(new Uint8Array(16)));
+
+export function fromHex(hex) {
+  const bytes = new Uint8Array(hex.length / 2);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = parseInt(hex.slice(2 * i, 2 * i + 2), 16);
+  return bytes;
+}
+
+/** Resolves once the tab is visible. Hidden tabs ask nothing: a browser has only six connections to a host. */
+export async function visible() {
+  while (document.hidden) await new Promise((r) => document.addEventListener("visibilitychange", r, { once: true }));
+}
+
+// The "file" of a log cursor has 63 bits, more than a JavaScript number. It is a string while it is here.
+const parse = (text) => JSON.parse(text.replace(/"file": (-?\d+)/, '"file": "$1"'));
+const stringify = (request) => JSON.stringify(request).replace(/"file":"(-?\d+)"/, '"file":$1');
+
+/** Rejects with an Error whose `code` is the member's ("ERR_DENIED"), or "LOST" when no answer came. */
+export async function post(path, request, { token = sessionStorage.token, key, timeout = 40000, keepalive } = {}) {
+  let response, reply;
+  try {
+    response = await fetch(path, {
+      method: "POST",
+      headers: {
+        Authorization: `Bearer ${token}`,
+        "Content-Type": "application/json",
+        ...(key && { "Idempotency-Key": key }),
+      },
+      body: stringify(request),
+      signal: AbortSignal.timeout(timeout),
+      keepalive,
+    });
+    reply = parse(await response.text());
+  } catch {
+    throw Object.assign(new Error("no answer came"), { code: "LOST" });
+  }
+  if (!response.ok)
+    throw Object.assign(new Error(reply.error?.message ?? response.statusText), { code: reply.error?.code });
+  return reply;
+}
+
+/** Call a verb of cluster/api/api.h. Reads use the member's own copy, which the page follows. `whole` keeps specs whole. */
+export const call = (verb, request = {}, options = {}) =>
+  post(`v1/${verb}?stale=1${options.whole ? "" : "&short=1"}`, request, options);
+
+/** The tab's token. A new tab gets it from one that is logged in. */
+export async function findToken() {
+  if (!sessionStorage.token) tabs.postMessage({ wanted: true });
+  for (let i = 0; i < 10 && !sessionStorage.token; i++) await sleep(20);
+  return sessionStorage.token;
+}
+
+function forget() {
+  sessionStorage.clear();
+  location.reload();
+}
+
+/** Log out every tab. */
+export function logOut() {
+  tabs.postMessage({ out: true });
+  forget();
+}
+
+tabs.onmessage = ({ data }) => {
+  if (data.out) forget();
+  else if (data.token) sessionStorage.token ??= data.token;
+  else if (sessionStorage.token) tabs.postMessage({ token: sessionStorage.token });
+};

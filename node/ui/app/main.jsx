@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page: login, navigation, and the screen that the address names ("#/SCREEN/NAME/TAB").
+import { render } from "preact";
+import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { findToken, logOut, post } from "./api.js";
+import { cluster, logIn, may, update, useCall } from "./cluster.js";
+import { Deploy } from "./screens/deploy.jsx";
+import { Events } from "./screens/events.jsx";
+import { Graphs } from "./screens/graphs.jsx";
+import { Logs } from "./screens/logs.jsx";
+import { Members } from "./screens/nodes.jsx";
+import { Overview } from "./screens/overview.jsx";
+import { Images, Ingress, Volumes } from "./screens/resources.jsx";
+import { Stacks } from "./screens/stacks.jsx";
+import { Tasks } from "./screens/tasks.jsx";
+import { Ago, Empty, Head, Icon, Outside, Problem, State } from "./widgets.jsx";
+import "uplot/dist/uPlot.min.css";
+import "./base.css";
+import "./layout.css";
+import "./screens.css";
+
+const headed =
+  (View) =>
+  ({ title }) => (
+    <>
+      <Head title={title} />
+      <View />
+    </>
+  );
+
+// Title, view, and the verb that a token needs for it.
+const SCREENS = [
+  ["Overview", Overview, "cluster.health"],
+  ["Stacks", Stacks, "service.list"],
+  ["Members", Members, "node.list"],
+  ["Logs", headed(Logs), "logs.read"],
+  ["Tasks", headed(Tasks), "task.list"],
+  ["Events", headed(Events), "event.list"],
+  ["Graphs", headed(Graphs), "usage.list"],
+  ["Ingress", headed(Ingress), "ingress.list"],
+  ["Volumes", headed(Volumes), "volume.list"],
+  ["Images", headed(Images), "image.list"],
+  ["Deploy", Deploy, "compose.start"],
+].map(([title, View, verb]) => ({ id: title.toLowerCase(), title, View, verb }));
+
+const Brand = () => (
+  <span class="brand">
+    <img src="page/icon.svg" alt="" width="28" height="28" />
+    Wherry
+  </span>
+);
+const refused = (error) => update({ refusal: error.message });
+
+function Login() {
+  const [busy, setBusy] = useState(false);
+  async function submit(event) {
+    event.preventDefault();
+    setBusy(true);
+    await logIn(event.target.token.value.trim()).catch(refused);
+    setBusy(false);
+  }
+  return (
+    <main class="login">
+      <form class="card" onSubmit={submit}>
+        <h1>
+          <Brand />
+        </h1>
+        <label>
+          Token
+          <input
+            name="token"
+            type="password"
+            autocomplete="current-password"
+            defaultValue={sessionStorage.token}
+            required
+            autofocus
+          />
+        </label>
+        <Problem error={cluster.refusal && { message: cluster.refusal }} />
+        <button class="primary" disabled={busy}>
+          Log in
+        </button>
+        <small>
+          Run <code>wherry ui</code> for a link that logs you in, or <code>wherry token create</code> for a token.
+        </small>
+      </form>
+    </main>
+  );
+}
+
+function Sidebar({ current, health }) {
+  const [open, setOpen] = useState(false);
+  const { session, status } = cluster;
+  return (
+    <header class={open ? "side open" : "side"}>
+      <a class="top" href="#/">
+        <Brand />
+        {health && <State is={cluster.lost ? "unreachable" : health} />}
+      </a>
+      <nav aria-label="Screens">
+        {SCREENS.filter((s) => may(s.verb)).map(({ id, title }) => (
+          <a key={id} href={`#/${id}`} aria-current={id === current && "page"} onClick={() => setOpen(false)}>
+            <Icon name={id} />
+            {title}
+          </a>
+        ))}
+        <button aria-expanded={open} onClick={() => setOpen(!open)}>
+          <Icon name="menu" />
+          {open ? "Less" : "More"}
+        </button>
+      </nav>
+      <div class="who">
+        <small>
+          {session.name || "Token"}, {session.role}
+          {session.stacks.length > 0 && ` of ${session.stacks.join(", ")}`}
+        </small>
+        <small>
+          {session.node} · {status.version} · <a href="page/licenses.txt">Licences</a>
+        </small>
+        <button onClick={logOut}>Log out</button>
+      </div>
+    </header>
+  );
+}
+
+function Connection() {
+  const { lost, session, status, nodes, heardAt } = cluster;
+  if (!lost)
+    return (
+      !status.leader && (
+        <p class="notice warn" role="alert">
+          There is no leader. This is what {session.node} last knew; changes have to wait.
+        </p>
+      )
+    );
+  // Plain HTTP is for the loopback only, where no other member can be reached.
+  const others = location.protocol === "https:" ? nodes.filter((n) => n.name !== session.node).slice(0, 5) : [];
+  return (
+    <p class="notice warn connection">
+      <b role="alert">{lost.code === "LOST" ? `This browser cannot reach ${session.node}` : lost.message}.</b> You see
+      the state of <Ago ms={heardAt} />. Trying again…
+      {others.map((n) => (
+        <>
+          {" "}
+          <Outside url={`https://${n.address.replace(/\d+$/, location.port)}/${location.hash}`}>Try {n.name}</Outside>
+        </>
+      ))}
+    </p>
+  );
+}
+
+function Screen({ screen, ...props }) {
+  const [error] = useErrorBoundary((thrown) => console.error(thrown));
+  if (error) return <Problem error={{ message: `This screen failed (${error.message}). Reload the page.` }} />;
+  if (screen && may(screen.verb)) return <screen.View title={screen.title} {...props} />;
+  return (
+    <>
+      <Head title="Not available" />
+      <Empty>{screen ? "Your token does not allow this screen." : "There is no such screen."}</Empty>
+    </>
+  );
+}
+
+function Frame() {
+  const [, id, name, tab] = location.hash.split("/");
+  const screen = SCREENS.find((s) => s.id === (id || "overview"));
+  const health = useCall("cluster.health");
+  const level = health.data?.health;
+  const main = useRef(null);
+  useEffect(() => {
+    document.title = `${level && level !== "well" ? `(${level}) ` : ""}${name ?? screen?.title ?? "Not available"} · Wherry`;
+  });
+  useLayoutEffect(() => {
+    main.current.focus();
+    scrollTo(0, 0);
+  }, [id, name]);
+  return (
+    <div class="frame">
+      <Sidebar current={screen?.id} health={level} />
+      <main ref={main} tabindex="-1">
+        <Connection />
+        <div class={cluster.lost ? "screen stale" : "screen"}>
+          <Screen key={`${id}/${name}`} {...{ screen, name, tab, health }} />
+        </div>
+        <div class="toast" role="status">
+          {cluster.toast && <p>{cluster.toast}</p>}
+        </div>
+        {cluster.dialog}
+      </main>
+    </div>
+  );
+}
+
+function App() {
+  const [, redraw] = useState();
+  cluster.onChange = () => redraw({});
+  return cluster.session ? <Frame /> : <Login />;
+}
+
+const ticketInAddress = () => location.hash.match(/^#\/login\/(\w+)/)?.[1];
+
+async function start() {
+  const ticket = ticketInAddress();
+  if (ticket) history.replaceState(null, "", "#/");
+  const token = ticket ? (await post("page/login", {}, { token: ticket })).token : await findToken();
+  if (token) await logIn(token);
+}
+
+addEventListener("hashchange", () => (ticketInAddress() ? location.reload() : update({ dialog: null })));
+addEventListener("keydown", (event) => {
+  const filter = document.querySelector("[type=search]");
+  if (event.key !== "/" || !filter || event.target.matches("input, textarea")) return;
+  event.preventDefault();
+  filter.focus();
+});
+start()
+  .catch(refused)
+  .then(() => render(<App />, document.getElementById("app")));

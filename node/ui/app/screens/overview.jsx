@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Is all well? If not, what is there to do?
+import { cluster } from "../cluster.js";
+import { count, tone } from "../format.js";
+import { Card, Head, Icon, Loaded, Member, Name, State, Table, Words } from "../widgets.jsx";
+import { MemberTable } from "./nodes.jsx";
+import { DeployLink, FirstStack, Newer, Ready, stacksOf } from "./stacks.jsx";
+
+function Finding({ kind, about, text, advice }) {
+  const isService = cluster.services.some((s) => s.name === about);
+  const isMember = kind !== "service" && cluster.nodes.some((n) => n.name === about);
+  return (
+    <>
+      {isService ? <Name of={about} /> : isMember ? <Member name={about} /> : <b>{about}</b>} <Words text={text} />
+      <small>
+        <Words text={advice} />
+      </small>
+    </>
+  );
+}
+
+function Verdict({ health, findings, services_well, services_wanted }) {
+  const { nodes, nodes_up, tasks_running, losable, leader } = cluster.status;
+  const n = findings.filter((f) => f.level !== "note").length;
+  return (
+    <Card>
+      <div class="verdict">
+        <span class={tone(health)}>
+          <Icon name={tone(health)} />
+        </span>
+        <div>
+          <h2 aria-live="polite">
+            {health === "well" ? "All is well" : `${count(n, "thing")} ${n === 1 ? "needs" : "need"} attention`}
+          </h2>
+          {leader && (
+            <small>
+              {losable > 0
+                ? `The cluster can lose ${count(losable, "voter")} and still take changes.`
+                : "The cluster has no voter to spare."}
+            </small>
+          )}
+        </div>
+        <div class="numbers">
+          <a href="#/members">
+            <b>
+              {nodes_up}/{nodes}
+            </b>{" "}
+            members up
+          </a>
+          <a href="#/stacks">
+            <b>
+              {services_well}/{services_wanted}
+            </b>{" "}
+            services well
+          </a>
+          <a href="#/tasks">
+            <b>{tasks_running}</b> tasks running
+          </a>
+        </div>
+      </div>
+      {findings.length > 0 && (
+        <Table
+          kind="findings"
+          rows={findings}
+          id={(_, i) => i}
+          columns={[
+            ["Level", (f) => <State is={f.level} />, "tight"],
+            ["Finding", (f) => <Finding {...f} />],
+          ]}
+        />
+      )}
+    </Card>
+  );
+}
+
+export function Overview({ health }) {
+  const stacks = stacksOf(cluster.services);
+  return (
+    <>
+      <Head title="Overview">
+        <DeployLink />
+      </Head>
+      <Loaded from={health}>{(data) => <Verdict {...data} />}</Loaded>
+      {!stacks.length && <FirstStack />}
+      <div class="tiles">
+        {stacks.slice(0, 12).map(({ name, state, services }) => (
+          <a class="card tile" key={name} href={`#/stacks/${name}`}>
+            <div>
+              <h2>{name}</h2>
+              <State is={state} />
+            </div>
+            <small>{services.map((s) => s.name.slice(name.length + 1)).join(", ")}</small>
+            <Ready services={services} />
+            <Newer services={services} />
+          </a>
+        ))}
+      </div>
+      {stacks.length > 12 && <a href="#/stacks">All {stacks.length} stacks</a>}
+      <Card title="Members">
+        <MemberTable />
+      </Card>
+    </>
+  );
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/ui/compose_upload.h"
+
+#include "base/base.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/common/waiters.h"
+#include "node/ui/parts.h"
+#include "runtime/common/process.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+    JOBS_MAX = 8,
+    LOOK_MS = 50,
+    KEPT_MS = 60000, /* a result that nobody fetches */
+    TEXT_MAX = 64 << 10,
+    JSON_MAX = 8 << 20,
+    NAME_BYTES = 16,
+};
+
+/* Files in memory, so that the process never waits for us. The first three are its 3, 4 and 5. */
+enum {
+    ORDER,
+    PROJECT,
+    PLAN,
+    TEXT,
+    FILES
+};
+
+struct compose_upload {
+    struct compose_upload *next;
+    struct daemon *daemon;
+    uv_timer_t timer;
+    char name[2 * NAME_BYTES + 1];
+    int64_t token_id;
+    int fds[FILES];
+    struct api_call *call; /* until the process runs */
+    struct err err;
+    pid_t pid;
+    bool done;
+    int status;
+};
+
+static void pasted_free(struct compose_upload *p)
+{
+    struct compose_upload **at = &p->daemon->page->pasted;
+    while (*at != p)
+        at = &(*at)->next;
+    *at = p->next;
+    if (p->pid > 0 && !p->done) {
+        kill(p->pid, SIGKILL);
+        waitpid(p->pid, NULL, 0);
+    }
+    for (size_t i = 0; i < FILES; i++)
+        if (p->fds[i] >= 0)
+            close(p->fds[i]);
+    uv_close((uv_handle_t *)&p->timer, free_closed);
+}
+
+void compose_upload_stop(struct daemon *d)
+{
+    while (d->page->pasted)
+        pasted_free(d->page->pasted);
+}
+
+/* --- start ------------------------------------------------------------------------------------ */
+
+static void on_look(uv_timer_t *timer)
+{
+    struct compose_upload *p = timer->data;
+    int status = SIGKILL;
+    if (p->done) {
+        pasted_free(p);
+    } else if (waitpid(p->pid, &status, WNOHANG) != 0) {
+        p->done = true;
+        p->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+        if (!WIFEXITED(status))
+            dprintf(p->fds[TEXT],
+                    "wherry: ended by signal %d: the page gives a file only limited time and "
+                    "memory; use 'wherry deploy'\n",
+                    WTERMSIG(status));
+        uv_timer_start(timer, on_look, KEPT_MS, 0);
+    }
+}
+
+static void work_start(void *arg)
+{
+    struct compose_upload *p = arg;
+    /* Not by its path: after an upgrade that is another release. */
+    const char *const argv[] = {"/proc/self/exe", "pasted", NULL};
+    struct process process = {
+        .argv = argv, .out_fd = p->fds[TEXT], .keep_fds = p->fds, .keep_n = TEXT};
+    if (p->err.code == 0)
+        p->pid = process_start(&process, 0, &p->err);
+}
+
+static void done_start(void *arg)
+{
+    struct compose_upload *p = arg;
+    if (p->err.code != 0) {
+        api_fail(p->call, &p->err);
+        pasted_free(p);
+        return;
+    }
+    uv_timer_start(&p->timer, on_look, LOOK_MS, LOOK_MS);
+    api_reply(steal(&p->call), &(struct job_reply){.job = p->name});
+}
+
+static void make_files(struct compose_upload *p, const struct pasted_request *request)
+{
+    char ip[INET_ADDRSTRLEN] = "";
+    cleanup_buf struct buf order = BUF_INIT;
+    inet_ntop(AF_INET, &p->daemon->ip, ip, sizeof(ip));
+    cleanup_free char *host = str_printf("%s:%d", ip, p->daemon->port + 1);
+    record_encode(&pasted_order_type,
+                  &(struct pasted_order){host, p->call->caller.secret, *request}, &order);
+    for (size_t i = 0; i < FILES; i++) {
+        p->fds[i] = memfd_create("pasted", MFD_CLOEXEC);
+        if (p->fds[i] < 0)
+            err_errno(&p->err, errno, "make a file in memory");
+    }
+    int rv = p->err.code == 0 ? fd_write_all(p->fds[ORDER], order.data, order.len) : 0;
+    if (rv < 0)
+        err_errno(&p->err, -rv, "hand the Compose file on");
+}
+
+void compose_upload_start(struct api_call *c, const struct pasted_request *request)
+{
+    struct daemon *d = c->daemon;
+    unsigned char name[NAME_BYTES];
+    size_t n = 0;
+    for (const struct compose_upload *p = d->page->pasted; p; p = p->next)
+        n++;
+    if (c->caller.trusted) {
+        api_fail_with(c, ERR_INVALID,
+                      "compose.start needs a token; without one, use 'wherry deploy'");
+        return;
+    }
+    if (n >= JOBS_MAX) {
+        api_fail_with(c, ERR_BUSY, "%s is working on %zu Compose files: try again in a minute",
+                      d->name, n);
+        return;
+    }
+    struct compose_upload *p = mem_alloc(1, sizeof(*p));
+    *p = (struct compose_upload){
+        .next = d->page->pasted, .daemon = d, .token_id = c->caller.token.id, .call = c};
+    d->page->pasted = p;
+    uv_timer_init(&d->loop, &p->timer);
+    p->timer.data = p;
+    random_bytes(name, sizeof(name));
+    hex_encode(name, sizeof(name), p->name);
+    make_files(p, request);
+    jobs_run(d->call_jobs, work_start, done_start, p);
+}
+
+/* --- progress --------------------------------------------------------------------------------- */
+
+/* The last @max bytes, as a new string. */
+static char *read_end(int fd, off_t max)
+{
+    struct stat st;
+    if (fstat(fd, &st) < 0)
+        return NULL;
+    off_t len = st.st_size < max ? st.st_size : max;
+    char *text = mem_alloc((size_t)len + 1, 1);
+    if (pread(fd, text, (size_t)len, st.st_size - len) < 0)
+        *text = '\0';
+    return text;
+}
+
+static bool poll_progress(void *arg, bool last)
+{
+    struct api_call *c = arg;
+    struct compose_upload *p = c->daemon->page->pasted;
+    while (p && !(str_equal(p->name, c->work) && p->token_id == c->caller.token.id))
+        p = p->next;
+    if (p && !p->done && !last)
+        return false;
+    free(c->work);
+    if (!p) {
+        api_fail_with(c, ERR_NOTFOUND,
+                      "this member no longer knows that job: plan again to see what is left to do");
+        return true;
+    }
+    cleanup_of(pasted_progress) struct pasted_progress reply = {
+        .done = p->done, .status = p->status, .text = read_end(p->fds[TEXT], TEXT_MAX)};
+    if (p->done) {
+        reply.project = read_end(p->fds[PROJECT], JSON_MAX);
+        reply.plan = read_end(p->fds[PLAN], JSON_MAX);
+        pasted_free(p);
+    }
+    api_reply(c, &reply);
+    return true;
+}
+
+void compose_upload_report(struct api_call *c, const struct pasted_progress_request *request)
+{
+    c->work = str_copy(request->job);
+    waiters_add(c->daemon->waiters, request->wait_ms, poll_progress, c);
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/watchdog.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "cluster/raft/consensus.h"
+#include "node/common/daemon.h"
+#include "node/common/sd_notify.h"
+#include "node/join/repair.h"
+
+enum {
+    LOOK_MS = 5000,
+    BEATS = 4, /* in the time that the watchdog waits */
+};
+
+struct watchdog {
+    struct daemon *daemon;
+    uv_timer_t timer;
+    bool ready;          /* it was told */
+    int64_t told_ms;     /* when it last heard of us */
+    int64_t watchdog_ms; /* 0: it does not wait */
+    char status[400];    /* as it knows it */
+};
+
+static size_t count_running(const struct daemon *d)
+{
+    struct task *tasks;
+    size_t n, running = 0;
+    store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        running += tasks[i].state == TASK_RUNNING;
+    record_free_list(&task_type, tasks, n);
+    return running;
+}
+
+static void describe(const struct daemon *d, char *out, size_t size)
+{
+    char leader[80] = "";
+    if (repair_text(d)) {
+        str_fill(out, size, repair_text(d));
+        return;
+    }
+    if (!d->waiters || !d->consensus) {
+        str_fill(out, size, "In no cluster yet: 'wherry init' founds one, 'wherry join' joins one");
+        return;
+    }
+    int64_t id = consensus_leader(d->consensus);
+    if (id)
+        daemon_node_name(d, id, leader, sizeof(leader));
+    snprintf(out, size, "%s at %s, one of %" PRId64 " members; %s%s; %zu tasks run here", d->name,
+             d->address, store_count(d->store, TABLE_NODE), id ? "leader: " : "no leader", leader,
+             count_running(d));
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct watchdog *p = timer->data;
+    char status[sizeof(p->status)];
+    int64_t now = clock_boot_ms();
+    describe(p->daemon, status, sizeof(status));
+    bool due = p->watchdog_ms && now - p->told_ms >= p->watchdog_ms / BEATS;
+    if (p->ready && !due && strcmp(status, p->status) == 0)
+        return;
+    cleanup_free char *lines =
+        str_printf("%sWATCHDOG=1\nSTATUS=%s\n", p->ready ? "" : "READY=1\n", status);
+    if (!sd_notify_send(lines))
+        return; /* the next turn tries again */
+    p->ready = true;
+    p->told_ms = now;
+    str_fill(p->status, sizeof(p->status), status);
+}
+
+struct watchdog *watchdog_new(struct daemon *d)
+{
+    if (!sd_notify_listens())
+        return NULL;
+    struct watchdog *p = mem_alloc(1, sizeof(*p));
+    p->daemon = d;
+    p->watchdog_ms = sd_notify_watchdog_ms();
+    int64_t every = p->watchdog_ms / BEATS / 2;
+    if (every == 0 || every > LOOK_MS)
+        every = LOOK_MS;
+    uv_timer_init(&d->loop, &p->timer);
+    p->timer.data = p;
+    uv_timer_start(&p->timer, on_timer, 0, (uint64_t)every);
+    uv_unref((uv_handle_t *)&p->timer);
+    return p;
+}
+
+void watchdog_free(struct watchdog *p)
+{
+    if (p)
+        uv_close((uv_handle_t *)&p->timer, free_closed);
+}

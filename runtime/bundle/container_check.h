@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * container_check - what a container's spec may say on any machine. Pure.
+ *
+ * What depends on the machine is machine.h's.
+ */
+#ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_CHECK_H
+#define WHERRY_RUNTIME_BUNDLE_CONTAINER_CHECK_H
+
+struct container_spec;
+struct err;
+
+/* ERR_INVALID with the field's name for what cannot be honoured anywhere, or not together: the
+ * options as container_options_check() has it. */
+int container_check(const struct container_spec *spec, struct err *err);
+
+#endif

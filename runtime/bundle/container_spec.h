@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * container_spec - what a container is made from.
+ */
+#ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_SPEC_H
+#define WHERRY_RUNTIME_BUNDLE_CONTAINER_SPEC_H
+
+#include "base/container/container_options.h"
+
+struct container_mount {
+    char *source; /* absolute path on this machine */
+    char *target; /* absolute path in the container */
+    bool read_only;
+    char *propagation; /* "rprivate", "rshared", "rslave"...; "": rprivate */
+    bool fill; /* it is a volume: while that is empty it gets what the image has at @target */
+} RECORD(container_mount);
+
+/* What to run: a record, that container_create() borrows. An empty string means the default. */
+struct container_spec {
+    char *id;          /* [a-z0-9-], at most 32 bytes; unique on this machine */
+    char *image;       /* name or manifest digest; must be on this machine */
+    char **entrypoint; /* with entrypoint_set: instead of the image's, whose cmd it clears */
+    size_t entrypoint_n;
+    bool entrypoint_set;
+    char **command; /* with command_set: instead of the image's cmd */
+    size_t command_n;
+    bool command_set;
+    char **env; /* "K=V", over the image's */
+    size_t env_n;
+    char *hostname;
+    char *user;        /* "": the image's; "1000:1000", or names of its passwd */
+    char *working_dir; /* "": the image's */
+    char *stop_signal; /* "": the image's, else SIGTERM; as in signals.h */
+    struct container_mount *mounts;
+    size_t mounts_n;
+    char *netns;          /* path of its network namespace; "": the host's */
+    char *resolv_conf;    /* content of /etc/resolv.conf; "": the host's */
+    char *hosts;          /* content of /etc/hosts; "": just localhost and hostname */
+    int64_t cpu_milli;    /* limit in thousandths of a CPU, 0: none */
+    int64_t memory_bytes; /* limit, 0: none */
+    int64_t pids_max;     /* 0: 4096 */
+    bool read_only;       /* read-only root */
+    bool reaper;          /* has SHIM_INIT_PATH, for the commands of container_exec() */
+    struct pair *labels;  /* kept and shown, without effect */
+    size_t labels_n;
+    struct container_options options; /* but for names and networks, which are above already */
+} RECORD(container_spec);
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/common/oci_json.h"
+
+#include "base/base.h"
+
+#define IN_TEXT   "18446744073709551615"
+#define IN_MEMORY "-9223372036854775807"
+
+/* Both numbers have the same length. A quote inside a string has a backslash before it, so only
+ * keys are found. */
+static void replace_limits(char *text, const char *from, const char *to)
+{
+    static const char *const keys[] = {"\"hard\":", "\"soft\":"};
+    for (size_t i = 0; text && i < ARRAY_SIZE(keys); i++) {
+        for (char *p = text; (p = strstr(p, keys[i]));) {
+            p += strlen(keys[i]);
+            p += strspn(p, " ");
+            if (str_starts(p, from))
+                memcpy(p, to, sizeof(IN_TEXT) - 1);
+        }
+    }
+}
+
+json_t *oci_json_parse(const char *text)
+{
+    cleanup_free char *copy = str_copy(text);
+    replace_limits(copy, IN_TEXT, IN_MEMORY);
+    return json_loads(copy, 0, NULL);
+}
+
+char *oci_json_text(const json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    replace_limits(text, IN_MEMORY, IN_TEXT);
+    return text;
+}
+
+json_t *oci_json_at(json_t *json, const char *path)
+{
+    cleanup_free char *copy = str_copy(path);
+    for (char *rest = copy, *key; (key = strsep(&rest, "."));)
+        json = json_object_get(json, key);
+    return json;
+}
+
+const char *oci_json_string(json_t *json, const char *path)
+{
+    return str_or_empty(json_string_value(oci_json_at(json, path)));
+}

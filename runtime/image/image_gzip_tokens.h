@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * image_gzip_tokens - layers as windows of tokens, and back (base/delta/gzip_tokens.h). Layers are
+ * hostile, so wherry-image does the work. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_IMAGE_IMAGE_GZIP_TOKENS_H
+#define WHERRY_RUNTIME_IMAGE_IMAGE_GZIP_TOKENS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct buf;
+struct err;
+struct runtime;
+
+/* Make @out the window at @place of the file @fd, which is open for reading only. */
+int image_gzip_tokens_unfold(const struct runtime *rt, int fd, int64_t place, struct buf *out,
+                             struct err *err);
+
+/* The same for the blob @digest, which must be valid. ERR_NOTFOUND. */
+int image_gzip_tokens_of_blob(const struct runtime *rt, const char *digest, int64_t place,
+                              struct buf *out, struct err *err);
+
+/* Make @out the bytes that @window stands for. ERR_INVALID: it is malformed. */
+int image_gzip_tokens_fold(const struct runtime *rt, const void *window, size_t len,
+                           struct buf *out, struct err *err);
+
+/* Append @window to the nameless file *@fd on the disk of images, which is made if it is -1.
+ * ERR_NOSPACE unless @spare_bytes stay free. */
+int image_gzip_tokens_keep(const struct runtime *rt, int *fd, const struct buf *window,
+                           int64_t spare_bytes, struct err *err);
+
+#endif

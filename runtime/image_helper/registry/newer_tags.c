@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/image_helper/registry/newer_tags.h"
+
+#include "base/base.h"
+#include "runtime/image/format/image_json.h"
+#include "runtime/image_helper/common/report.h"
+#include "runtime/image_helper/registry/document.h"
+#include "runtime/image_helper/registry/registry.h"
+#include "runtime/image_helper/registry/registry_call.h"
+
+enum {
+    PAGES_MAX = 500,
+    PAGE_MAX_BYTES = 8 << 20,
+};
+
+static bool index_has(const struct buf *document, const char *digest)
+{
+    json_t *root = json_loadb(document->data, document->len, 0, NULL);
+    json_t *list = json_object_get(root, "manifests");
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        has |= str_equal(json_string_value(json_object_get(json_array_get(list, i), "digest")),
+                         digest);
+    json_decref(root);
+    return has;
+}
+
+/* Registries count GETs of manifests against a limit, so an unchanged tag takes only a HEAD. */
+static int compare(struct registry *registry, const struct image_ref *ref, const char *running,
+                   struct err *err)
+{
+    cleanup_buf struct buf document = BUF_INIT;
+    char digest[IMAGE_DIGEST_SIZE], read[IMAGE_DIGEST_SIZE];
+    int rv = document_resolve(registry, ref->tag, digest, err);
+    if (rv == 0 && *running && !str_equal(digest, running))
+        rv = document_get(registry, digest, digest, &document, read, err);
+    if (rv == 0)
+        report_digest(document.len > 0 && index_has(&document, running) ? running : digest);
+    return rv;
+}
+
+static int on_page(void *arg, const void *data, size_t len, struct err *err)
+{
+    struct buf *page = arg;
+    if (page->len + len > PAGE_MAX_BYTES)
+        return err_set(err, ERR_TOOBIG, "the registry's list of tags is too long");
+    buf_append(page, data, len);
+    return 0;
+}
+
+static int report_page(const struct buf *page, struct err *err)
+{
+    json_t *root = json_loadb(str_or_empty(page->data), page->len, 0, NULL);
+    json_t *tags = json_object_get(root, "tags");
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const char *tag = str_or_empty(json_string_value(json_array_get(tags, i)));
+        if (*tag && strlen(tag) <= IMAGE_TAG_MAX)
+            report_path("tag", tag);
+    }
+    int rv = tags ? 0 : err_set(err, ERR_CORRUPT, "the registry's answer is not a list of tags");
+    json_decref(root);
+    return rv;
+}
+
+/* Only the query of a link to the next page is used, so that it cannot lead elsewhere. */
+static int list_at(struct registry *registry, size_t at, struct err *err)
+{
+    const char *query = "?n=1000";
+    for (int pages = 0; query; pages++) {
+        cleanup_buf struct buf page = BUF_INIT;
+        cleanup_free char *end = str_printf("list%.*s", (int)strcspn(query, ">"), query);
+        cleanup_free char *url = registry_url(registry, at, "tags", end);
+        struct http_request q = {
+            .method = "GET", .url = url, .document = true, .sink = on_page, .arg = &page};
+        if (pages == PAGES_MAX)
+            return err_set(err, ERR_TOOBIG, "the registry has more than %d pages of tags", pages);
+        if (registry_call(registry, at, &q, err) < 0)
+            return err->code;
+        if (registry_answer(registry)->status != 200)
+            return registry_status_err(registry, at, "list of tags for", err);
+        if (report_page(&page, err) < 0)
+            return err->code;
+        query = strchr(registry_answer(registry)->next, '?');
+    }
+    return 0;
+}
+
+/* The registry itself comes first: a mirror may list only what it has been asked for. */
+static int list(struct registry *registry, struct err *err)
+{
+    struct err ignored;
+    size_t own = registry_count(registry) - 1;
+    int rv = list_at(registry, own, err);
+    for (size_t at = 0; rv < 0 && at < own; at++)
+        if (list_at(registry, at, &ignored) == 0)
+            return 0;
+    return rv;
+}
+
+static int ask(const struct settings *settings, const char *name, bool tags, struct err *err)
+{
+    struct image_ref ref;
+    struct registry *registry = NULL;
+    if (image_ref_parse(name, &ref, err) < 0)
+        return err->code;
+    cleanup_free char *running = str_copy(ref.digest);
+    ref.digest[0] = '\0'; /* errors are about the tag */
+    struct registries *set = registries_new(settings, &ref, "pull");
+    int rv = registry_new(set, &registry, err);
+    if (rv == 0)
+        rv = tags ? list(registry, err) : compare(registry, &ref, running, err);
+    registry_free(registry);
+    registries_free(set);
+    return rv;
+}
+
+int newer_digest(const struct settings *settings, const char *name, int folder_fd,
+                 int64_t max_bytes, struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return ask(settings, name, false, err);
+}
+
+int newer_tags(const struct settings *settings, const char *name, int folder_fd, int64_t max_bytes,
+               struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return ask(settings, name, true, err);
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/net/firewall/iptables_legacy.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "runtime/net/firewall/iptables.h"
+#include "runtime/net/netname.h"
+
+#include <linux/netfilter.h>
+#include <linux/netfilter_ipv4/ip_tables.h>
+#include <linux/netfilter_ipv6/ip6_tables.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+enum {
+    NAMES_MAX = 4096,
+    RULES_MAX = 16 << 20, /* bytes of a table */
+};
+
+/* Both families have the same structures, but for the head of a rule. */
+_Static_assert(sizeof(struct ipt_getinfo) == sizeof(struct ip6t_getinfo), "");
+_Static_assert(offsetof(struct ipt_get_entries, entrytable) ==
+                   offsetof(struct ip6t_get_entries, entrytable),
+               "");
+
+/* The table "filter" is in use. */
+static bool has_filter(bool six)
+{
+    cleanup_buf struct buf names = BUF_INIT;
+    struct err ignored;
+    if (file_read(six ? "/proc/thread-self/net/ip6_tables_names"
+                      : "/proc/thread-self/net/ip_tables_names",
+                  NAMES_MAX, &names, &ignored) < 0)
+        return false;
+    buf_putc(&names, '\0');
+    for (const char *line = names.data; *line;) {
+        size_t len = strcspn(line, "\n");
+        if (len == strlen("filter") && strncmp(line, "filter", len) == 0)
+            return true;
+        line += len + (line[len] == '\n');
+    }
+    return false;
+}
+
+/* The rule at @offset, which is the policy of a chain, drops. */
+static bool policy_drops(const char *rules, size_t size, size_t offset, bool six)
+{
+    struct ipt_entry four;
+    struct ip6t_entry entry;
+    struct xt_standard_target target;
+    if (offset > size || size - offset < sizeof(entry))
+        return false;
+    memcpy(&four, rules + offset, sizeof(four));
+    memcpy(&entry, rules + offset, sizeof(entry));
+    size_t at = six ? entry.target_offset : four.target_offset;
+    if (at > size - offset || size - offset - at < sizeof(target))
+        return false;
+    memcpy(&target, rules + offset + at, sizeof(target));
+    return target.target.u.user.name[0] == '\0' && target.verdict == -NF_DROP - 1;
+}
+
+/* One call serves both tables: the level says which. */
+_Static_assert((int)IPT_SO_GET_INFO == IP6T_SO_GET_INFO &&
+                   (int)IPT_SO_GET_ENTRIES == IP6T_SO_GET_ENTRIES,
+               "options of both are the same");
+
+/* Read the table as it is; all zero when there is none. *@input: INPUT drops. */
+static struct legacy_table read_table(bool six, bool *input)
+{
+    const uint16_t ports[2] = {7400, 7400}; /* from, to: as the matches tcp and udp have them */
+    const int level = six ? IPPROTO_IPV6 : IPPROTO_IP;
+    struct ipt_getinfo info = {.name = "filter"};
+    struct legacy_table found = {0};
+    socklen_t len = sizeof(info);
+    *input = false;
+    if (!has_filter(six))
+        return found;
+    cleanup_close int fd = socket(six ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+    if (fd < 0 || getsockopt(fd, level, IPT_SO_GET_INFO, &info, &len) < 0 || info.size > RULES_MAX)
+        return found;
+    len = (socklen_t)(sizeof(struct ipt_get_entries) + info.size);
+    struct ipt_get_entries *table = mem_alloc(1, len);
+    const char *rules = (const char *)table->entrytable;
+    str_fill(table->name, sizeof(table->name), "filter");
+    table->size = info.size;
+    if (getsockopt(fd, level, IPT_SO_GET_ENTRIES, table, &len) == 0) {
+        *input = policy_drops(rules, info.size, info.underflow[NF_INET_LOCAL_IN], six);
+        found = (struct legacy_table){
+            .size = info.size,
+            .rules = info.num_entries,
+            .drops = *input || policy_drops(rules, info.size, info.underflow[NF_INET_FORWARD], six),
+            .port = memmem(rules, info.size, ports, sizeof(ports)) != NULL,
+            .known = memmem(rules, info.size, NETNAME_TUNNEL, strlen(NETNAME_TUNNEL)) != NULL};
+    }
+    free(table);
+    return found;
+}
+
+static int open_table(struct legacy_table *last, bool six, struct err *err)
+{
+    bool input;
+    struct legacy_table now = read_table(six, &input);
+    if (now.size == last->size && now.rules == last->rules && now.drops == last->drops)
+        return 0;
+    int rc = now.size ? iptables_open((struct iptables_kind){.legacy = true, .six = six}, err) : 0;
+    now = read_table(six, &input);
+    if (now.drops && !now.known) /* the program may be missing, or of the other kind */
+        return err_set(err, ERR_UNSUPPORTED,
+                       "rules of the old %s drop what goes to and from containers, and "
+                       "%s-legacy is not there to open them: install iptables, or remove the rules",
+                       six ? "ip6tables" : "iptables", six ? "ip6tables" : "iptables");
+    if (rc == 0)
+        *last = now;
+    return rc;
+}
+
+int iptables_legacy_open(struct legacy_table tables[2], bool six, struct err *err)
+{
+    int rc = open_table(&tables[0], false, err);
+    return rc == 0 && six ? open_table(&tables[1], true, err) : rc;
+}
+
+int iptables_legacy_close(struct err *err)
+{
+    int rc = 0;
+    for (int six = 0; rc == 0 && six < 2; six++)
+        if (has_filter(six))
+            rc = iptables_close((struct iptables_kind){.legacy = true, .six = six}, err);
+    return rc;
+}
+
+bool iptables_legacy_guards_port(void)
+{
+    bool input;
+    const struct legacy_table table = read_table(false, &input);
+    return input && !table.port;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What an operator sets for the cluster as a whole. */
+#include "store/apply/apply.h"
+
+#include "base/base.h"
+#include "base/cron.h"
+
+enum {
+    FOLDER_MAX = 1024, /* bytes of its path */
+};
+
+/* --- backups -------------------------------------------------------------------------------- */
+
+static bool is_plain(const char *text)
+{
+    for (; *text; text++)
+        if ((unsigned char)*text < ' ' || *text == 0x7f)
+            return false;
+    return true;
+}
+
+static int check_backup(const struct backup_policy *given, struct err *err)
+{
+    const char *schedule = str_or_empty(given->schedule);
+    const char *zone = str_or_empty(given->zone);
+    const char *folder = str_or_empty(given->folder);
+    struct cron cron;
+    if (strlen(schedule) > SCHEDULE_MAX)
+        return err_set(err, ERR_INVALID, "the schedule of backups is too long");
+    if (*schedule && !str_equal(schedule, "off") && cron_parse(schedule, &cron, err) < 0)
+        return err_wrap(err, "the schedule of backups");
+    if (*zone && (strlen(zone) > TIME_ZONE_MAX || !zone_name_is_valid(zone)))
+        return err_set(err, ERR_INVALID, "'%.64s' is not the name of a time zone", zone);
+    if (given->keep < 0 || given->keep > BACKUP_KEEP_MAX)
+        return err_set(err, ERR_INVALID, "1 to %d backups can be kept, not %" PRId64,
+                       BACKUP_KEEP_MAX, given->keep);
+    if (*folder && !str_equal(folder, "default") &&
+        (*folder != '/' || strlen(folder) > FOLDER_MAX || !is_plain(folder)))
+        return err_set(err, ERR_INVALID,
+                       "'%.80s' is no folder for backups: its whole path is needed, as in "
+                       "/srv/backups",
+                       folder);
+    return 0;
+}
+
+static void take_string(char **to, const char *given)
+{
+    if (*str_or_empty(given) == '\0')
+        return;
+    free(*to);
+    *to = str_copy(given);
+}
+
+static void set_backup(struct apply *apply, struct cluster *cluster,
+                       const struct backup_policy *given)
+{
+    cleanup_of(backup_policy) struct backup_policy before = {0};
+    struct backup_policy *now = &cluster->backup;
+    record_copy(&backup_policy_type, now, &before);
+    take_string(&now->schedule, given->schedule);
+    take_string(&now->zone, given->zone);
+    take_string(&now->folder, given->folder);
+    if (str_equal(str_or_empty(now->folder), "default")) {
+        free(now->folder);
+        now->folder = NULL;
+    }
+    if (given->keep > 0)
+        now->keep = given->keep;
+    if (!record_equal(&backup_policy_type, now, &before)) {
+        const char *schedule = *str_or_empty(now->schedule) ? now->schedule : BACKUP_SCHEDULE;
+        apply_put(apply, TABLE_CLUSTER, cluster);
+        if (str_equal(schedule, "off"))
+            apply_event(apply, "cluster", cluster->uuid, "members write no backups by themselves");
+        else
+            apply_event(apply, "cluster", cluster->uuid,
+                        "members write backups at \"%s\" and keep %" PRId64, schedule,
+                        now->keep ? now->keep : BACKUP_KEEP);
+    }
+}
+
+/* --- isolation -------------------------------------------------------------------------------- */
+
+static int check_isolate(const struct change_cluster_set *change, struct err *err)
+{
+    enum {
+        RULES_MAX = 1000,
+    };
+    if (change->isolate_n > RULES_MAX)
+        return err_set(err, ERR_INVALID, "isolate: more than %d rules", RULES_MAX);
+    for (size_t i = 0; i < change->isolate_n; i++) {
+        const char *rule = str_or_empty(change->isolate[i]);
+        if (!str_equal(rule, "token:deployer") && !str_equal(rule, "token:admin") &&
+            !(str_starts(rule, "stack:") && name_is_valid(rule + strlen("stack:"))))
+            return err_set(err, ERR_INVALID,
+                           "isolate: '%.80s' is not token:deployer, token:admin or stack:NAME",
+                           rule);
+    }
+    return 0;
+}
+
+static void set_isolate(struct apply *apply, const struct cluster *cluster,
+                        const struct change_cluster_set *change)
+{
+    struct cluster changed = *cluster;
+    changed.isolate = change->isolate;
+    changed.isolate_n = change->isolate_n;
+    if (!change->set_isolate || record_equal(&cluster_type, cluster, &changed))
+        return;
+    apply_put(apply, TABLE_CLUSTER, &changed);
+    apply_event(apply, "cluster", cluster->uuid, "the isolation rules changed");
+}
+
+/* --- all of it -------------------------------------------------------------------------------- */
+
+int apply_cluster_set(struct apply *apply, const struct change_cluster_set *change, struct err *err)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    const char *spread = str_or_empty(change->spread);
+    if (change->set_spread && *spread && !label_key_is_valid(spread))
+        return err_set(err, ERR_INVALID,
+                       "'%.80s' is no key of a label: 1 to 63 printable characters without '='",
+                       spread);
+    if (check_backup(&change->backup, err) < 0 || check_isolate(change, err) < 0)
+        return err->code;
+    if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
+        return err_set(err, ERR_NOTFOUND, "there is no cluster");
+    if (change->set_spread && !str_equal(str_or_empty(cluster.spread), spread)) {
+        free(cluster.spread);
+        cluster.spread = str_copy(spread);
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        if (*spread)
+            apply_event(apply, "cluster", cluster.uuid, "voters are spread over label %s", spread);
+        else
+            apply_event(apply, "cluster", cluster.uuid, "voters are not spread any more");
+    }
+    if (change->set_rebalance && cluster.no_rebalance != change->no_rebalance) {
+        cluster.no_rebalance = change->no_rebalance;
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        apply_event(apply, "cluster", cluster.uuid, "rebalancing is %s",
+                    change->no_rebalance ? "off" : "on");
+    }
+    set_backup(apply, &cluster, &change->backup);
+    set_isolate(apply, &cluster, change);
+    return 0;
+}

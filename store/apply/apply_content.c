@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * Configs and secrets. A row is one version and never changes; what a service has names the version
+ * ("app_site@3"), so that another content is another spec: it rolls out, and back.
+ */
+#include "store/apply/apply.h"
+
+#include "base/base.h"
+#include "store/route.h"
+
+/* --- what a spec has ----------------------------------------------------------------------- */
+
+static int check_refs(struct apply *apply, const struct content_ref *refs, size_t n,
+                      enum content_kind kind, const char *stack, const char *object,
+                      struct err *err)
+{
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *name = content_row_name(kind, refs[i].source);
+        struct content *found;
+        size_t found_n;
+        contents_between(apply, name, name, &found, &found_n);
+        if (found_n == 0)
+            return err_set(err, ERR_CONFLICT, "%s: %s does not exist (any more)", object, name);
+        bool foreign = *str_or_empty(found->stack) && !str_equal(found->stack, stack);
+        record_free_list(&content_type, found, found_n);
+        if (foreign)
+            return err_set(err, ERR_DENIED, "%s: %s belongs to another stack", object, name);
+    }
+    return 0;
+}
+
+int contents_check(struct apply *apply, const struct spec *spec, const char *stack,
+                   const char *object, struct err *err)
+{
+    int rv = check_refs(apply, spec->configs, spec->configs_n, CONTENT_CONFIG, stack, object, err);
+    for (enum content_kind kind = CONTENT_CONFIG; kind <= CONTENT_SECRET; kind++) {
+        cleanup_free char ***sources = route_contents(spec, kind);
+        for (size_t i = 0; sources[i] && rv == 0; i++)
+            rv = check_refs(apply, &(struct content_ref){.source = *sources[i]}, 1, kind, stack,
+                            object, err);
+    }
+    return rv < 0 ? rv
+                  : check_refs(apply, spec->secrets, spec->secrets_n, CONTENT_SECRET, stack, object,
+                               err);
+}
+
+/* --- another version ----------------------------------------------------------------------- */
+
+static int check_content(struct apply *apply, const struct content *content, struct err *err)
+{
+    const char *base = str_or_empty(content->base);
+    bool secret = content->kind == CONTENT_SECRET;
+    size_t most = secret ? CONTENT_SEALED_MAX : CONTENT_BYTES_MAX;
+    if (!content_name_is_valid(base))
+        return err_set(
+            err, ERR_INVALID,
+            "'%.120s' is no name for a %s: letters, digits, '_', '.' and '-', at most %d", base,
+            content_kind_names[content->kind], CONTENT_NAME_MAX);
+    if (content->data.len > most || content->size < 0 || content->size > CONTENT_BYTES_MAX)
+        return err_set(err, ERR_TOOBIG, "%s %s is larger than %d bytes",
+                       content_kind_names[content->kind], base, CONTENT_BYTES_MAX);
+    if (store_count(apply->store, TABLE_CONTENT) >= CONTENTS_MAX)
+        return err_set(err, ERR_TOOBIG, "there are %d versions of configs and secrets already",
+                       CONTENTS_MAX);
+    cleanup_of(cluster) struct cluster cluster = {0};
+    check(store_get(apply->store, TABLE_CLUSTER, 1, &cluster) == 0);
+    int64_t generation = cluster.keys.generation;
+    if (secret && (content->key.generation != generation || content->key.data.len == 0))
+        return err_set(err, ERR_CONFLICT, "the cluster key was changed meanwhile; try again");
+    return 0;
+}
+
+/* Services that have the version before of what was made by hand get the new one. */
+static void roll(struct apply *apply, const char *from, const char *to, enum content_kind kind)
+{
+    struct service *services;
+    size_t n;
+    cleanup_free char *name = content_row_name(kind, from);
+    rows_mentioning(apply->store, TABLE_SERVICE, MENTION_CONTENT, name, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(spec) struct spec spec = {0};
+        if (services[i].removed || !spec_has_content(&services[i].spec, kind, from))
+            continue;
+        record_copy(&spec_type, &services[i].spec, &spec);
+        struct content_ref *refs = kind == CONTENT_CONFIG ? spec.configs : spec.secrets;
+        size_t refs_n = kind == CONTENT_CONFIG ? spec.configs_n : spec.secrets_n;
+        for (size_t k = 0; k < refs_n; k++)
+            if (str_equal(refs[k].source, from)) {
+                free(refs[k].source);
+                refs[k].source = str_copy(to);
+            }
+        cleanup_free char ***sources = route_contents(&spec, kind);
+        for (size_t k = 0; sources[k]; k++)
+            if (str_equal(*sources[k], from)) {
+                free(*sources[k]);
+                *sources[k] = str_copy(to);
+            }
+        cleanup_free char *cause = str_printf("%s changed", content_kind_names[kind]);
+        service_revise(apply, &services[i], &spec, cause);
+    }
+    record_free_list(&service_type, services, n);
+}
+
+/* @version has only the head of its row. */
+static void adopt(struct apply *apply, struct content *version, const char *stack)
+{
+    cleanup_of(content) struct content whole = {0};
+    cleanup_free char *source = content_source(version);
+    cleanup_free char *name = content_row_name(version->kind, source);
+    check(store_get(apply->store, TABLE_CONTENT, version->id, &whole) == 0);
+    if (!stack_may_adopt(apply, stack, MENTION_CONTENT, name, whole.labels, whole.labels_n))
+        return;
+    free(whole.stack);
+    whole.stack = str_copy(stack);
+    apply_delete(apply, TABLE_CONTENT, whole.id); /* only a new row is indexed by its stack */
+    whole.created_index = 0;
+    apply_put(apply, TABLE_CONTENT, &whole);
+    free(version->stack);
+    version->stack = steal(&whole.stack);
+}
+
+static int add_version(struct apply *apply, const struct content *given, struct content *versions,
+                       size_t n, struct err *err)
+{
+    const char *word = content_kind_names[given->kind];
+    int64_t newest = n > 0 ? versions[n - 1].version : 0;
+    for (size_t i = 0; i < n && *str_or_empty(given->stack); i++)
+        if (!*str_or_empty(versions[i].stack))
+            adopt(apply, &versions[i], given->stack);
+    if (n > 0 && !str_equal(versions[n - 1].stack, given->stack))
+        return err_set(err, ERR_EXISTS, "%s %s %s; call one of them otherwise", word, given->base,
+                       *str_or_empty(versions[n - 1].stack) ? "belongs to another stack"
+                                                            : "was made by hand");
+    if (given->version <= newest || (newest > 0 && given->version != newest + 1))
+        return err_set(err, ERR_CONFLICT, "%s %s was changed meanwhile; try again", word,
+                       given->base);
+    struct content content = *given; /* borrowed */
+    content.id = apply->made = apply_next_id(apply);
+    content.created_ms = apply->now_ms;
+    content.created_index = 0;
+    apply_put(apply, TABLE_CONTENT, &content);
+    if (*str_or_empty(given->stack))
+        return 0;
+    apply_event(apply, word, given->base, "%s, version %" PRId64, n > 0 ? "changed" : "created",
+                given->version);
+    if (n > 0) {
+        cleanup_free char *from = content_source(&versions[n - 1]);
+        cleanup_free char *to = content_source(&content);
+        roll(apply, from, to, given->kind);
+    }
+    if (n > 1) /* versions that nobody has, but for the newest two */
+        contents_drop_unused(apply, versions, n - 1, 0);
+    return 0;
+}
+
+int apply_content_add(struct apply *apply, const struct change_content_add *change, struct err *err)
+{
+    const struct content *content = &change->content;
+    struct content *versions;
+    size_t n;
+    int rv = check_content(apply, content, err);
+    if (rv < 0)
+        return rv;
+    contents_versions(apply, content->kind, str_or_empty(content->base), &versions, &n);
+    rv = add_version(apply, content, versions, n, err);
+    record_free_list(&content_type, versions, n);
+    return rv;
+}
+
+/* --- removed ------------------------------------------------------------------------------- */
+
+/* Refuse to remove a version that a service has. */
+static int check_unused(struct apply *apply, const struct content *content, struct err *err)
+{
+    cleanup_free char *source = content_source(content);
+    cleanup_free char *name = content_row_name(content->kind, source);
+    struct service *services;
+    size_t n;
+    int rv = 0;
+    rows_mentioning(apply->store, TABLE_SERVICE, MENTION_CONTENT, name, &services, &n);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        if (spec_has_content(&services[i].spec, content->kind, source))
+            rv = err_set(err, ERR_CONFLICT, "%s %s is in use by %s.%s",
+                         content_kind_names[content->kind], content->base, services[i].stack,
+                         services[i].name);
+    record_free_list(&service_type, services, n);
+    return rv;
+}
+
+static int remove_versions(struct apply *apply, const char *word, const char *base,
+                           struct content *versions, size_t n, struct err *err)
+{
+    int rv = 0;
+    if (n == 0)
+        return err_set(err, ERR_NOTFOUND, "there is no %s %.120s", word, base);
+    if (*str_or_empty(versions[0].stack))
+        return err_set(err, ERR_DENIED, "%s %s belongs to stack %s and goes with it", word, base,
+                       versions[0].stack);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        rv = check_unused(apply, &versions[i], err);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        apply_delete(apply, TABLE_CONTENT, versions[i].id);
+    if (rv == 0)
+        apply_event(apply, word, base, "removed");
+    return rv;
+}
+
+int apply_content_remove(struct apply *apply, const struct change_content_remove *change,
+                         struct err *err)
+{
+    struct content *versions;
+    size_t n;
+    const char *base = str_or_empty(change->base);
+    contents_versions(apply, change->kind, base, &versions, &n);
+    int rv = remove_versions(apply, content_kind_names[change->kind], base, versions, n, err);
+    record_free_list(&content_type, versions, n);
+    return rv;
+}

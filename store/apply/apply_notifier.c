@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Notifiers: added, removed, and marked with what they were told. */
+#include "store/apply/apply.h"
+
+#include "base/base.h"
+
+static int check_notifier(struct apply *apply, const struct notifier *n, struct err *err)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    if (!name_is_valid(str_or_empty(n->name)))
+        return err_set(err, ERR_INVALID,
+                       "'%.64s' is not a name: use lower-case letters, digits and '-'",
+                       str_or_empty(n->name));
+    for (size_t i = 0; i < n->rules.stacks_n; i++)
+        if (!name_is_valid(str_or_empty(n->rules.stacks[i])))
+            return err_set(err, ERR_INVALID, "'%.64s' is not the name of a stack",
+                           str_or_empty(n->rules.stacks[i]));
+    if (n->address.data.len > NOTIFIER_ADDRESS_MAX)
+        return err_set(err, ERR_TOOBIG, "URL, secret and CA may have %d bytes together",
+                       NOTIFIER_ADDRESS_MAX);
+    if (apply_get(apply, TABLE_CLUSTER, 1, &cluster, err) < 0)
+        return err->code;
+    if (n->address.generation != cluster.keys.generation)
+        return err_set(err, ERR_CONFLICT, "the cluster key was changed meanwhile; try again");
+    return 0;
+}
+
+int apply_notifier_add(struct apply *apply, const struct change_notifier_add *change,
+                       struct err *err)
+{
+    cleanup_of(notifier) struct notifier old = {0};
+    struct notifier row = change->notifier; /* borrows */
+    if (check_notifier(apply, &row, err) < 0)
+        return err->code;
+    bool exists = store_find(apply->store, TABLE_NOTIFIER, row.name, &old) == 0;
+    if (exists && !change->replace && old.address.data.len > 0)
+        return err_set(err, ERR_EXISTS,
+                       "there is a notifier %s already: give another --name, or --replace it",
+                       row.name);
+    if (!exists && store_count(apply->store, TABLE_NOTIFIER) >= NOTIFIERS_MAX)
+        return err_set(err, ERR_TOOBIG, "there are %d notifiers already", NOTIFIERS_MAX);
+    row.id = apply->made = exists ? old.id : apply_next_id(apply);
+    row.created_index = old.created_index;
+    row.delivery = old.delivery;
+    apply_put(apply, TABLE_NOTIFIER, &row);
+    apply_event(apply, "cluster", row.name, "notifier %s", exists ? "replaced" : "added");
+    return 0;
+}
+
+int apply_notifier_remove(struct apply *apply, const struct change_notifier_remove *change,
+                          struct err *err)
+{
+    cleanup_of(notifier) struct notifier row = {0};
+    if (store_find(apply->store, TABLE_NOTIFIER, str_or_empty(change->name), &row) < 0)
+        return err_set(err, ERR_NOTFOUND,
+                       "there is no notifier '%.64s' ('wherry notify ls' lists them)",
+                       str_or_empty(change->name));
+    apply_delete(apply, TABLE_NOTIFIER, row.id);
+    apply_event(apply, "cluster", row.name, "notifier removed");
+    return 0;
+}
+
+int apply_notifier_mark(struct apply *apply, const struct change_notifier_mark *change,
+                        struct err *err)
+{
+    cleanup_of(notifier) struct notifier old = {0};
+    if (apply_get(apply, TABLE_NOTIFIER, change->notifier_id, &old, err) < 0)
+        return err->code;
+    if (old.delivery.stamp != change->expected_stamp)
+        return err_set(err, ERR_CONFLICT, "notifier %s: another member was first", old.name);
+    if (change->delivery.alerts_n > NOTIFIER_ALERTS_MAX)
+        return err_set(err, ERR_TOOBIG, "notifier %s: too many alerts", old.name);
+    struct notifier row = old; /* borrows */
+    row.delivery = change->delivery;
+    apply_put(apply, TABLE_NOTIFIER, &row);
+    return 0;
+}
+
+static const struct sealed *find_resealed(const struct change_key_set *change,
+                                          const struct notifier *row)
+{
+    for (size_t i = 0; i < change->notifiers_n; i++) {
+        const struct notifier_resealed *r = &change->notifiers[i];
+        if (r->notifier_id == row->id && r->expected_index == row->modified_index &&
+            r->address.generation == change->keys.generation)
+            return &r->address;
+    }
+    return NULL;
+}
+
+int notifiers_reseal(struct apply *apply, const struct change_key_set *change, struct err *err)
+{
+    static const struct sealed none;
+    struct notifier *rows;
+    size_t n;
+    int rv = 0;
+    store_list(apply->store, TABLE_NOTIFIER, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct notifier row = rows[i]; /* borrows */
+        const struct sealed *address =
+            change && row.address.data.len > 0 ? find_resealed(change, &row) : &none;
+        if (!address) {
+            rv = err_set(err, ERR_CONFLICT, "notifier %s was changed meanwhile; try again",
+                         row.name);
+            break;
+        }
+        row.address = *address;
+        apply_put(apply, TABLE_NOTIFIER, &row);
+    }
+    record_free_list(&notifier_type, rows, n);
+    return rv;
+}

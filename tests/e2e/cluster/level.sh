@@ -1,0 +1,48 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Members of the previous release and of this one: what is new waits for all of them, and an old one
+# never diverges.
+. "$(dirname "$0")/../lib.sh"
+name=level
+. "$top/tests/release/previous.sh"
+next=$WHERRY WHERRY=$previous/wherry
+begin level 3
+old=8 new=9
+
+level() { w "$1" status --json | jq '.[0].level'; }
+level_is() { [ "$(level "$1")" = "$2" ]; }
+everywhere() { level_is 1 "$1" && level_is 2 "$1" && level_is 3 "$1"; }
+upgrade() { stop_for_upgrade "$1" && WHERRY=$next daemon_start "$1" && caught_up "$1"; }
+dead() { ! daemon_alive "$1"; }
+file=$(compose new <<<'services: {web: {image: demo/web:1, scale: 0, x-wherry: {ingress: "http://new.test:80"}}}')
+load web 1
+use() { WHERRY=$next w 1 deploy -d -f "$file"; }
+
+test_case "the previous release founds a cluster of its level" wait_for 20 "level $old" everywhere $old
+upgrade 2
+test_case "a member of this one runs among others" wait_for 30 "three members" members_up 1 3
+upgrade 1
+wait_for 30 "three members" members_up 1 3 >/dev/null
+# One that leads proposes what it knows: a member that does not know what is new has nothing to refuse.
+[ "$(leader 1)" != 3 ] || { stop_for_upgrade 3 && daemon_start 3; }
+wait_for 30 "three members" members_up 1 3 >/dev/null
+test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "waits until all members know it: n3 has version" use
+level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }
+test_case "the level stays while one does not know it" level_stays
+
+upgrade 3
+test_case "when all know it, it is raised" wait_for 30 "level $new" everywhere $new
+test_case "what is new is used" use
+
+# One that goes back must stop: the log has what it does not know.
+daemon_stop 3
+daemon_start 3
+test_case "a member that goes back stops" wait_for 30 "its end" dead 3
+test_case "and says why" grep -qE 'of level 9, and this .* knows 8|version 9 is not known' "$LAB_RUN/3.log"
+WHERRY=$next daemon_start 3
+test_case "upgraded again, it runs on" wait_for 30 "three members" members_up 1 3
+
+host_up 4
+token=$(w 1 token -q)
+test_case "a machine that is too old may not join" says "too old for this cluster" w 4 join "$PREFIX.1:7400" --token "$token"
+finish

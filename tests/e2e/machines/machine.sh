@@ -1,0 +1,159 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# machine add, apply, export and rm, upgrade and bundles, from a laptop through real ssh. Bare machines, packages and
+# load are in machine_long.sh.
+. "$(dirname "$0")/../lib.sh"
+. "$top/tests/e2e/lib/machines/lib.sh"
+machines_begin machines # not "machine": the lab would be in the command's own /var/lib/wherry-machine
+machine_up 1 a
+machine_up 2 b
+machine_up 3 c
+a=root@$PREFIX.1 b=ops@$PREFIX.2 c=root@$PREFIX.3
+untouched() { ! on "$1" find /layers /run -iname '*wherry*' ! -type c ! -path /layers/var/lib/wherry ! -name "$LAB" | grep .; }
+daemons() { for n; do on "$n" cat /run/wherry.pid; done; }
+
+# --- bad input ------------------------------------------------------------------------------------
+test_case "a host that looks like an option" says 'is not \[USER@\]HOST' laptop machine add -- -v
+test_case "a host that does not answer" says 'does not answer: .*refused' laptop machine add "$a:23"
+ssh-keygen -q -t ed25519 -N '' -f "$home/other"
+test_case "a wrong key" says 'accepts none of your keys' laptop machine add -i other "$a"
+echo 'UserKnownHostsFile /dev/null' >"$home/stranger"
+test_case "an unknown host key" says 'host key is not known' laptop machine add -F stranger "$a"
+mkdir -pm 755 "$home/foreign/DEBIAN"
+printf 'Package: wherry\nVersion: 1\nArchitecture: riscv64\nMaintainer: -\nDescription: -\n' >"$home/foreign/DEBIAN/control"
+dpkg-deb -b "$home/foreign" "$home/other.deb" >/dev/null
+test_case "another architecture" says 'the programs are for riscv64' laptop machine add --from other.deb "$a"
+test_case "a wrong checksum" says 'its checksum is' laptop machine add --from other.deb --sha256 00 "$a"
+test_case "a key that is not there" says 'read the key missing' laptop machine add -i missing "$a"
+test_case "a user without a shell" says 'cannot run commands' laptop machine add "nobody@$PREFIX.1"
+test_case "a host twice" says 'named twice' laptop machine add "$a" "$a"
+test_case "a bundle as a host" says 'given as .--bundle' laptop machine add shop.bundle
+test_case "a pool that is too small" says 'is no range' laptop machine add --pool 10.9.0.0/24 "$a"
+test_case "none of it changed the machine" untouched 1
+
+# --- add ------------------------------------------------------------------------------------------
+on 3 mount -t tmpfs -o size=20m small /usr/local
+on 2 sh -c "echo 'WHERRY_NODE_OPTIONS=--http off' >/etc/default/wherry"
+test_case "no space on one of three" says "$c: only 20 MiB are free on /usr/local" laptop machine add "$a" "$b" "$c"
+test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
+on 3 umount /usr/local
+before=$(daemons 1 2)
+test_case "the same command goes on" prints 'has 3 members' laptop machine add "$a" "$b" "$c"
+test_case "and leaves members alone" [ "$(daemons 1 2)" = "$before" ]
+
+# --- apply ----------------------------------------------------------------------------------------
+cat >"$home/cluster.yaml" <<YAML
+pools:
+  edge: {labels: {zone: x}}
+machines:
+  a: $a
+  b: {host: $b, pool: edge}
+  c: {host: $c, availability: pause}
+settings: {rebalance: off, backup: {keep: 3}}
+registries:
+  $PREFIX.9:5000: {plain_http: true, username: ci, password_env: PASSWORD}
+notifiers:
+  hook: {url: "http://$PREFIX.9:81/", after: 1h}
+YAML
+password=first-secret
+apply() { on 9 env PASSWORD="$password" wherry machine apply "$@"; }
+changes() { # changes LINES OPTION...: it does just that
+    local out
+    out=$(apply --format '{action} {object}: {detail}' "${@:2}") && diff <(echo "$out") <(echo "$1")
+}
+edit() { sed -i "$1" "$home/cluster.yaml"; }
+plan="update machine b: label zone=x, label pool=edge
+update machine c: availability pause
+update setting rebalance: off
+update setting backup.keep: 3
+add registry $PREFIX.9:5000: login, plain_http
+add notifier hook: webhook"
+before=$(daemons 1 3)
+test_case "a missing password stops it" says 'set PASSWORD' laptop machine apply
+test_case "a dry run shows the changes" changes "$plan" --dry-run
+test_case "apply makes them" changes "$plan"
+test_case "the cluster has the label" wait_for 10 label prints '^b$' laptop node ls -q --filter label=pool=edge
+test_case "other options stay" on 2 grep -q -- '--http off' /etc/default/wherry
+test_case "other daemons were not restarted" [ "$(daemons 1 3)" = "$before" ]
+test_case "applied twice it changes nothing" prints '^Nothing to do' apply
+laptop machine export >"$home/exported.yaml"
+test_case "nor does the exported file" prints '^Nothing to do' apply --prune exported.yaml
+password=second-secret
+edit 's/:81/:82/; s/, availability: pause//'
+test_case "a new password, address and availability" changes "update machine c: availability active
+update registry $PREFIX.9:5000: login
+update notifier hook: address"
+test_case "no file has the password" not grep -r -e -secret "$home/.config" "$home/exported.yaml"
+
+# --- upgrade --------------------------------------------------------------------------------------
+# It does not start on the second machine that tries.
+mkdir "$home/broken"
+cp "${WHERRY%/*}"/wherry-{shim,image} "$home/broken"
+cat >"$home/broken/wherry" <<SH
+#!/bin/sh
+[ "\$1" != node ] || mkdir $LAB_DATA/started 2>/dev/null || { echo "out of luck" >&2; exit 1; }
+exec "$WHERRY" "\$@"
+SH
+chmod +x "$home/broken/wherry"
+wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {nodes_up}'
+test_case "a release that does not start stops the upgrade" says 'went back.*out of luck' laptop upgrade --from broken --monitor 1ms
+all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
+test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
+on 1 touch /usr/local/lib/wherry/wherry-vm
+test_case "an old wherry-vm counts" wait_for 15 "a dry run" prints 'another build' laptop upgrade --dry-run a
+
+# --- rm, and a bundle -----------------------------------------------------------------------------
+mkdir "$LAB_DATA"/3/volumes/{mail,photos}
+test_case "rm asks, and names the volumes" says "^Volumes on $c: mail, photos" laptop machine rm c
+edit '/^  c:/d; /hook/d'
+test_case "what left the file is pruned" changes "remove notifier hook: "$'\n'"remove machine c: " --prune --yes
+test_case "it is no member" wait_for 10 members members_are a b
+test_case "nothing is left on it" untouched 3
+test_case "nor of its data" mkdir "$LAB_DATA/3"
+
+mkdir -p "$home/shop/www"
+echo "from the bundle" >"$home/shop/www/index.html"
+echo PORT=8080 >"$home/shop/.env"
+cat >"$home/shop/compose.yaml" <<'YAML'
+services:
+  web:
+    image: demo/busybox:1
+    pull_policy: never
+    command: [httpd, -f, -h, /www]
+    stop_grace_period: 0s
+    volumes: ["./www:/www:ro"]
+    ports: ["${PORT}:80"]
+YAML
+echo "{name: site, machines: {far: $c}}" >"$home/site.yaml"
+laptop image load "$images/busybox.tar" >/dev/null 2>&1
+test_case "a bundle is written" laptop bundle --no-packages --cluster site.yaml shop/compose.yaml
+echo "from the update" >"$home/shop/www/index.html"
+since() { laptop bundle --no-packages --cluster site.yaml --since "$@" shop/compose.yaml; }
+test_case "changes do not replace their base" says 'another name with -o' since shop.bundle --force
+test_case "nor is any file a base" says 'is not a bundle' since site.yaml -o update.bundle
+test_case "a bundle of changes is written" since shop.bundle -o update.bundle
+test_case "in a tenth of the bytes" [ "$(stat -c %s "$home/update.bundle")" -lt $(($(stat -c %s "$home/shop.bundle") / 10)) ]
+test_case "it is no base itself" says 'the last whole bundle' since update.bundle -o third.bundle
+rm -r "$home/shop"
+LC_ALL=C sed 's/from the bundle/from the bungle/' "$home/shop.bundle" >"$home/damaged.bundle"
+test_case "a damaged one is refused" says 'is damaged' laptop machine add --bundle damaged.bundle
+on 3 ip route del default
+test_case "it is installed without a default route" laptop machine add --bundle shop.bundle
+test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
+mkdir "$home/stick" && mv "$home/update.bundle" "$home/stick"
+update() { laptop machine add --bundle "stick/$1.bundle" "${@:2}"; }
+test_case "changes without their base are refused" says 'since shop.bundle, which is missing' update update
+test_case "and with another base" says 'not the bundle that it was made from' update update --since damaged.bundle
+mv "$home/shop.bundle" "$home/stick"
+LC_ALL=C sed 's/from the update/from the upgate/' "$home/stick/update.bundle" >"$home/stick/damaged.bundle"
+test_case "and when they are damaged" says 'is damaged' update damaged
+test_case "beside their base they are deployed" update update
+test_case "and served" wait_for 10 "the site" prints 'from the update' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
+test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
+test_case "nor is its file applied" says 'seems to be for another cluster' apply
+test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
+test_case "a mistyped member" says 'no member is called fra' laptop machine rm --yes fra
+test_case "the last member goes, with its container" prints '^This deletes all' laptop machine rm --yes far
+test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
+test_case "no connection stays open" wait_for 10 "the end of ssh" not on 9 pgrep -x ssh
+finish

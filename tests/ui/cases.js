@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: Apache-2.0
+// What people do with the page. tests/e2e/web/ui.sh runs it.
+import assert from "node:assert/strict";
+import { coloured, LogReader } from "../../node/ui/app/logtext.js";
+import {
+  audit,
+  browser,
+  button,
+  confirm,
+  context,
+  firstView,
+  go,
+  lab,
+  logIn,
+  page,
+  see,
+  test,
+  url,
+} from "./browser.js";
+
+const editor = page.getByLabel("Compose file");
+const inspect = async (name) => JSON.parse(await lab(`w 1 inspect ${name}`))[0];
+const deploy = (stack, keys) =>
+  lab(
+    `w 1 deploy -d -f "$(compose ${stack} <<<'services: {app: {image: "demo/busybox:1", pull_policy: never, ${keys}}}')"`,
+  );
+const BLOG = `services:
+  app:
+    image: demo/busybox:1
+    command: sleep 100000
+    stop_grace_period: 1s
+    pull_policy: never
+    environment:
+      COLOUR: \${COLOUR}
+`;
+
+await logIn();
+
+await test("log lines are joined from their pieces, and keep only colours", () => {
+  const reader = new LogReader();
+  const take = (text) => reader.take(Buffer.from(text)).map((line) => line.text);
+  assert.deepEqual(take("1Z stdout P a\n2Z stderr F b\r\n"), ["b"]);
+  assert.deepEqual(take("3Z stdout F c\n4Z stdout F \n5Z stdout P open\n"), ["ac", ""]);
+  assert.equal(reader.flush()[0].text, "open");
+  assert.deepEqual(coloured("\x1b[1;91ma\x1b[2K\x1b[38;5;32mb"), [
+    { text: "a", colour: 1 },
+    { text: "b", colour: 0 },
+  ]);
+});
+
+await test("a link logs in, leaving nothing in the address, cookies or lasting storage; the first view is under 60 kB", async () => {
+  assert.equal(page.url(), `${url}#/`);
+  assert.deepEqual(await context.cookies(), []);
+  assert.equal(await page.evaluate(() => localStorage.length), 0);
+  const { bytes } = await firstView();
+  assert.ok(bytes > 20000 && bytes < 60000, `${bytes} bytes`);
+});
+
+await test("each screen shows the cluster, and passes axe-core", async () => {
+  for (const [path, text] of [
+    ["overview", /^\d+% of/],
+    ["stacks", "8080 → 80"],
+    ["members", "leader"],
+    ["members/n2", "shop.db.1"],
+    ["stacks/shop", "report"],
+    ["stacks/shop.web", "3 tasks"],
+    ["stacks/shop.db.1", "Addresses"],
+    ["stacks/shop.report/runs", "succeeded"],
+    ["tasks", "shop.report.1"],
+    ["events", "shop.web"],
+    ["ingress", "https://shop.test"],
+    ["volumes", "used by shop.db"],
+    ["images", "demo/busybox:1"],
+    ["graphs", "Most memory"],
+  ]) {
+    await go(path);
+    await see(text);
+    await audit(path.replaceAll("/", "-"));
+  }
+  await go("stacks/shop.db/graphs");
+  await page
+    .getByRole("img", { name: /^Memory, newest values: n2 [\d.]+ [KM]iB$/ })
+    .locator("canvas")
+    .waitFor();
+});
+
+await test("logs of all replicas come in time order and go on; markup in logs and labels stays text", async () => {
+  await go("stacks/shop.web/logs");
+  await page.getByLabel("Lines", { exact: true }).selectOption("5000");
+  await page.locator(".log").getByText("<img src=x onerror=alert(1)> green größe").nth(2).waitFor();
+  await page
+    .locator(".log time")
+    .nth((await page.locator(".log time").count()) + 2)
+    .waitFor();
+  const times = await page.locator(".log time").evaluateAll((all) => all.map((time) => time.title));
+  assert.deepEqual(times, [...times].sort());
+  await page.getByLabel("Search these lines").fill("GRÖßE");
+  assert.deepEqual(await page.locator(".log > div > span > .c2").allTextContents(), ["green", "green", "green"]);
+  assert.equal(await page.locator(".log > div").count(), 3);
+  await audit("logs");
+  await go("stacks/shop.web/settings");
+  await see("note=<img src=x onerror=alert(2)>");
+  await see("PASSWORD=••••");
+  await audit("settings");
+});
+
+await test("deploy: a mistake is shown at its line, in the command line's words", async () => {
+  const wrong = BLOG.replace("command", "comand");
+  await go("deploy");
+  await page.getByLabel("Stack name").fill("blog");
+  await editor.fill(wrong);
+  await editor.press("Control+Enter");
+  await see(await lab(`cd "$(dirname "$(compose blog <<<'${wrong}')")"; w 1 plan 2>&1 | grep -o 'compose.yaml:4:.*'`));
+  await button("Go to line 4").click();
+  assert.match(
+    await editor.evaluate((e) => e.value.slice(e.selectionStart, e.selectionEnd)),
+    /^ +comand: sleep 100000$/,
+  );
+  await audit("deploy-mistake");
+});
+
+await test("deploy: dropped files, plan, button; an update shows its diff", async () => {
+  await editor.evaluate(
+    (area, files) => {
+      const dataTransfer = new DataTransfer();
+      for (const [name, text] of Object.entries(files)) dataTransfer.items.add(new File([text], name));
+      area.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+    },
+    { "docker-compose.yml": `\ufeff${BLOG.replaceAll("\n", "\r\n")}`, ".env": "COLOUR=red\r\n" },
+  );
+  await page.waitForFunction((text) => document.querySelector("textarea").value === text, BLOG);
+  await button("Show plan").click();
+  await see("+ environment: COLOUR=red");
+  await assert.rejects(inspect("blog.app"));
+  await button("Deploy blog").click();
+  await see("1/1 ready");
+  await audit("deploy-done");
+  await page.getByRole("link", { name: "Open blog" }).click();
+  await page.evaluate(() => sessionStorage.removeItem("draft blog")); // as in another browser
+  await page.getByRole("link", { name: "Update" }).click();
+  await see("The last deploy also had .env");
+  assert.equal(await editor.inputValue(), BLOG);
+  assert.ok(await button("Show plan").isDisabled());
+  await page.getByLabel("Variables").fill("COLOUR=blue");
+  await page.getByLabel("Keep variables").check();
+  await button("Show plan").click();
+  await button("Deploy blog").waitFor();
+  assert.deepEqual(await page.locator(".diff > div").allTextContents(), [
+    "- environment: COLOUR=red",
+    "+ environment: COLOUR=blue",
+  ]);
+  await audit("deploy-plan");
+  await button("Deploy blog").click();
+  await see("has accepted blog");
+  assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=blue"]);
+  await page.reload();
+  assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=blue");
+});
+
+await test("deployed: roll back, restart once though the answer is lost, scale by keyboard, remove", async () => {
+  await go("stacks/blog.app/history");
+  await see("+ environment: COLOUR=blue");
+  await audit("history");
+  await button("Roll back blog.app to revision 1").click();
+  await confirm("Roll back");
+  assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=red"]);
+
+  await page.evaluate(() => {
+    const real = fetch;
+    window.fetch = async (path, options) => {
+      const response = await real(path, options);
+      if (!path.includes("service.act")) return response;
+      window.fetch = real;
+      throw new TypeError("lost on the way back");
+    };
+  });
+  await button("Restart blog.app").click();
+  await button("Restart").click();
+  await see("It may have been done");
+  await confirm("Restart");
+  assert.equal((await inspect("blog.app")).revision, 4);
+
+  await button("Scale blog.app").press("Enter");
+  await page.keyboard.press("ArrowUp");
+  await see("blog.app.2", "dialog");
+  await audit("scale");
+  await page.keyboard.press("Enter");
+  await see("2/2 ready");
+
+  await go("stacks/blog");
+  await button("Remove blog").click();
+  assert.ok(await button("Remove").isDisabled());
+  await page.getByLabel("Type blog to confirm").fill("blog");
+  await confirm("Remove");
+  await lab("wait_for 30 'its end' not w 1 ps blog");
+});
+
+await test("a dropped folder names the stack, and its files are mounted; the tab keeps a text too large for the cluster", async () => {
+  const file = await lab(
+    `compose wiki <<<'${BLOG.replace("${COLOUR}", "red")}    volumes: [./conf/a.txt:/a:ro, ./data:/data]'`,
+  );
+  const folder = file.replace(/\/[^/]+$/, "");
+  await lab(`cd ${folder} && mkdir conf && echo hello >conf/a.txt && echo old >docker-compose.yml`);
+  await lab(`printf '#%070000d\\n' 0 >>${file}`);
+  await go("deploy");
+  const { x, y } = await editor.boundingBox();
+  const devtools = await context.newCDPSession(page);
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await devtools.send("Input.dispatchDragEvent", {
+      type,
+      x: x + 50,
+      y: y + 50,
+      data: { items: [], files: [folder], dragOperationsMask: 1 },
+    });
+  await see("conf/a.txt ×");
+  await see("docker-compose.yml ×");
+  await button("Show plan").click();
+  await see("./data", ".pad");
+  await audit("deploy-folder");
+  await button("Deploy wiki").click();
+  await see("1/1 ready");
+  assert.equal(await lab("w 1 exec wiki.app sh -c 'cp /a /data/b && cat /data/b' </dev/null"), "hello");
+  await see("keep your own copy of the Compose file");
+  await go("deploy/wiki");
+  await see("Update wiki");
+  assert.match(await editor.inputValue(), /^services:/m);
+});
+
+await test("upkeep on a phone: remove a volume, pause a member, run a job, save a log", async () => {
+  await lab("w 3 volume create spare");
+  await page.setViewportSize({ width: 390, height: 844 });
+  await button("More").click();
+  await page.getByRole("link", { name: "Volumes" }).click();
+  await button("Remove spare").click();
+  await page.getByLabel("to confirm").fill("spare");
+  await confirm("Remove");
+  await button("Remove spare").waitFor({ state: "detached" });
+  await go("members/n3");
+  for (const label of ["Pause", "Activate"]) {
+    await button(`${label} n3`).click();
+    await confirm(label);
+  }
+  await go("stacks/shop.report/runs");
+  await button("Run shop.report").click();
+  await confirm("Run");
+  await see("2, by hand");
+  await go("logs");
+  await see("GET /basket");
+  const [saved] = await Promise.all([page.waitForEvent("download"), button("Download").click()]);
+  assert.match(await lab(`cat ${await saved.path()}`), /Z shop\.web\.\d GET \/basket/);
+  await audit("all-logs");
+});
+
+await test("a shell runs in a task of another member", async () => {
+  await go("stacks/shop.db");
+  await page.getByRole("link", { name: "Shell in shop.db.1" }).click();
+  await see("Connected.");
+  await see("on n2");
+  await page.keyboard.insertText("seq 5000; ls /; echo sum=$((6 * 7))");
+  await page.keyboard.press("Enter");
+  await see("sum=42");
+  await audit("shell");
+  await page.keyboard.type("exit 3\n");
+  await see("ended with status 3");
+  await button("New session").click();
+  await see("Connected.");
+});
+
+await test("a service that fails says why, with its last lines, which stay when it is stopped", async () => {
+  await deploy("mail", 'command: [sh, -c, "echo no database at db:5432; exit 7"], restart: "no"');
+  await go("stacks/mail.app");
+  await see("no database at db:5432", ".pad");
+  await audit("why");
+  await go("");
+  await see("mail.app", ".findings");
+  await audit("trouble");
+  await go("stacks/mail.app");
+  await button("Stop mail.app").click();
+  await confirm("Stop");
+  await see("There are no tasks here");
+  await go("stacks/mail.app/logs");
+  await see("no database at db:5432", ".log");
+});
+
+await test("a service is marked when its registry has a newer image", async () => {
+  await go("stacks");
+  await lab(`w 1 deploy -d -f "$(compose news <<<"services: {app: {image: '$PREFIX.254:5000/news:1'}}")"`);
+  await see("newer image: 2");
+  await audit("newer");
+});
+
+await test("1,000 tasks scroll, with only the visible rows drawn", async () => {
+  await deploy("crowd", "deploy: {replicas: 1000, placement: {constraints: [node.labels.none == x]}}");
+  await go("stacks/crowd/tasks");
+  await see("1,000 tasks");
+  await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+  await see("crowd.app.1000");
+  assert.ok((await page.locator("tbody tr").count()) < 60);
+  await page.keyboard.type("/app.777");
+  await see("crowd.app.777");
+  await lab("w 1 scale -d crowd.app=0");
+});
+
+await test("roles: a viewer is offered no change, a deployer only its own stacks; a removed token is logged out", async () => {
+  const screens = () => page.locator(".side nav").textContent();
+  await logIn("--role viewer");
+  assert.doesNotMatch(await screens(), /Deploy|Volumes/);
+  for (const path of ["stacks/shop.db", "members/n2"]) {
+    await go(path);
+    await see("shop.db.1");
+    assert.equal(await page.locator("main :is(button, .button)").count(), 0);
+  }
+  await page.goto(`${url}shell#shop.db.1`);
+  await see("takes a token of role deployer");
+
+  await go("stacks");
+  await button("Log out").click();
+  await page.getByLabel("Token").fill("wrong");
+  await button("Log in").click();
+  await page.getByRole("alert").waitFor();
+  await audit("login");
+  await page.getByLabel("Token").fill(await lab("w 1 token create -q --role deployer --stack shop ours"));
+  await button("Log in").click();
+  await see("report");
+  assert.deepEqual(await page.locator("h2").allTextContents(), ["shop"]);
+  assert.doesNotMatch(await screens(), /Images|Volumes/);
+  await go("stacks/shop.db");
+  await button("Scale shop.db").waitFor();
+  await lab("w 1 token rm ours");
+  await button("Log in").waitFor();
+});
+
+await test("a member is lost and comes back while the page is open", async () => {
+  await logIn();
+  await lab("host_cut 3");
+  try {
+    await see("2/3 members up");
+    await see("n3", ".findings");
+    await audit("member-down");
+  } finally {
+    await lab("host_heal 3");
+  }
+  await see("3/3 members up");
+});
+
+await test("without its own member the last state stays, grey and with its age, until that is back", async () => {
+  await go("stacks/shop.db");
+  await see("shop.db.1");
+  await lab("daemon_stop 1");
+  try {
+    await see(/cannot reach n1\. You see the state of \d+ \w+ ago/);
+    await see("shop.db.1", ".stale");
+    await see("Try n2");
+    assert.ok(await button("Restart shop.db").isDisabled());
+    await audit("lost");
+  } finally {
+    await lab("daemon_start 1");
+  }
+  await page.locator(".stale").waitFor({ state: "detached" });
+});
+
+await browser.close();
