@@ -55,6 +55,6 @@ void single_note(struct planner *planner, const struct service *service, const s
     if (outage && spec)
         snprintf(left, sizeof(left), " (%" PRId64 " s)",
                  (single_over_ms(outage->since_ms, spec_lease_ms(spec)) - view->now_ms) / 1000 + 1);
-    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "its lease on %.50s to run out%s",
+    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "its lease on %.50s to run out%.20s",
              name, left);
 }

@@ -24,7 +24,7 @@ struct err;
 struct netlink;
 
 enum {
-    FOREIGN_TEXT = 600,
+    FOREIGN_TEXT = 700,
 };
 
 struct foreign {
@@ -36,7 +36,7 @@ struct foreign {
     bool zoneless;     /* … and has our devices in no zone */
     bool guards;       /* something drops what comes to this machine … */
     bool port;         /* … and nobody has let the port for members in */
-    char chain[100];   /* "forward of table inet filter": one of another table that drops … */
+    char chain[160];   /* "forward of table inet filter": one of another table that drops … */
     char command[400]; /* … and the rules that open all of them */
 };
 
