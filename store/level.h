@@ -9,8 +9,8 @@
  * would have to stop.
  *
  *     a new kind of change    change_kind_level() has its number
- *     a new field             int64_t cost FIELD(.since = 9);
- *     a new value of an enum  enum service_mode mode FIELD(.newer = MODE_ONCE, .newer_since = 9);
+ *     a new field             int64_t cost FIELD(.since = 10);
+ *     a new value of an enum  enum service_mode mode FIELD(.newer = MODE_ONCE, .newer_since = 10);
  *     a new table             schema_additions; left out of snapshots while it is empty
  *
  * Pure functions; any thread.

@@ -2,7 +2,11 @@
 /* What came with which level. The next release that adds to the state begins here. */
 #include "store/level.h"
 
-const unsigned short LEVEL_KNOWN = 9;
+const unsigned short LEVEL_KNOWN = 10;
+
+enum {
+    LAST_KIND_OF_LEVEL_9 = 93, /* number new kinds above it: the gaps below stay unused */
+};
 
 const struct schema_addition schema_additions[] = {
     {9, "CREATE TABLE issuer(id INTEGER PRIMARY KEY, record BLOB NOT NULL)"},
@@ -19,5 +23,7 @@ const struct schema_addition schema_additions[] = {
 
 int change_kind_level(int kind)
 {
-    return kind <= CHANGE_DNS_REMOVE ? LEVEL_FIRST : 9;
+    if (kind <= CHANGE_DNS_REMOVE)
+        return LEVEL_FIRST;
+    return kind <= LAST_KIND_OF_LEVEL_9 ? 9 : 10;
 }

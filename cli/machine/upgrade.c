@@ -205,7 +205,7 @@ const struct command command_upgrade = {
         "it has a volume. If a daemon does not start, or a service that was well does not stay\n"
         "so, all members go back. Each keeps the state from before in\n" BACKUP ".",
     .examples = "  wherry upgrade\n"
-                "  wherry upgrade --from wherry_0.9.0_amd64.deb\n"
+                "  wherry upgrade --from wherry_0.10.0_amd64.deb\n"
                 "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =
         (const struct arg_option[]){

@@ -24,7 +24,7 @@ static void raise_to(struct world *w, int64_t level)
 static void a_level_rises_and_never_falls(void **state)
 {
     struct world *w = *state;
-    assert_int_equal(store_level(w->store), LEVEL_NEXT); /* no cluster yet */
+    assert_int_equal(store_level(w->store), LEVEL_KNOWN); /* no cluster yet */
     init_cluster(w);
     assert_int_equal(store_level(w->store), LEVEL_FIRST);
     raise_to(w, LEVEL_NEXT);
@@ -114,6 +114,8 @@ static void kinds_have_a_level(void **state)
     struct change_dns_remove removal = {.name = "a.lan"};
     change = (struct change){.kind = CHANGE_DNS_REMOVE, .body = &removal};
     assert_int_equal(change_level(&change), LEVEL_FIRST);
+    assert_int_equal(change_kind_level(93), 9); /* the highest number of release 0.9.0 */
+    assert_int_equal(change_kind_level(94), 10);
 }
 
 /* --- what stops a member ---------------------------------------------------------------------- */
@@ -139,9 +141,9 @@ static void a_batch_above_its_level_stops_a_member(void **state)
     batch_encode(w->now_ms, NULL, 0, &batch);
     batch_set_level(&batch, LEVEL_NEXT);
     assert_int_equal(batch_level(batch.data, batch.len), LEVEL_NEXT);
-    batch.data[4] = LEVEL_NEXT + 1;
+    batch.data[4] = (char)(LEVEL_KNOWN + 1);
     assert_int_equal(apply(w, &batch, &err), ERR_UNSUPPORTED);
-    assert_non_null(strstr(err.msg, "version 10 is not known"));
+    assert_non_null(strstr(err.msg, "version 11 is not known"));
     assert_non_null(strstr(err.msg, "upgrade this member"));
 }
 
@@ -194,8 +196,8 @@ static void a_snapshot_of_an_unknown_level_stops_a_member(void **state)
     refound_result_release(&result);
     refuses(old, "of level 7, which only versions before the first release had");
     store_free(old);
-    raise_to(w, LEVEL_NEXT + 1);
-    refuses(w->store, "of level 10, and this version of wherry knows 9; upgrade this member");
+    raise_to(w, LEVEL_KNOWN + 1);
+    refuses(w->store, "of level 11, and this version of wherry knows 10; upgrade this member");
 }
 
 /* A table that the others do not have must not be in what they read. */
@@ -205,14 +207,14 @@ static void older_members_read_the_snapshot(void **state)
     struct world *w = *state;
     struct err err;
     init_cluster(w);
-    for (int level = LEVEL_FIRST; level <= LEVEL_NEXT; level++) {
+    for (int level = LEVEL_FIRST; level <= LEVEL_KNOWN; level++) {
         cleanup_buf struct buf image = BUF_INIT;
         struct store *copy = store_new();
         if (level > LEVEL_FIRST)
             raise_to(w, level);
         store_snapshot(w->store, &image);
         bool there = memmem(image.data, image.len, table, sizeof(table) - 1) != NULL;
-        assert_int_equal(there, level == LEVEL_NEXT);
+        assert_int_equal(there, level >= LEVEL_NEXT);
         /* We read both. */
         assert_int_equal(store_restore(copy, image.data, image.len, &err), 0);
         assert_int_equal(store_level(copy), level);
