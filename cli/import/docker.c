@@ -2,13 +2,13 @@
 #include "cli/import/docker.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/file.h"
 #include "cli/import/commands.h"
 #include "store/model.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>
-#include <openssl/evp.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -117,12 +117,7 @@ bool docker_config(const struct docker *docker, const char *name, struct buf *ou
 {
     const char *text =
         inspected_text(inspected_find(docker->configs, "Spec/Name", name), "Spec/Data");
-    cleanup_free unsigned char *data = mem_alloc(strlen(text) + 1, 1);
-    int len = EVP_DecodeBlock(data, (const unsigned char *)text, (int)strlen(text));
-    if (len <= 0)
-        return false;
-    buf_append(out, data, (size_t)len - str_ends(text, "=") - str_ends(text, "=="));
-    return true;
+    return *text && base64_decode(text, out);
 }
 
 /* The container's files are a stranger's: links stay inside, and only a plain file is opened. */

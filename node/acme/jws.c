@@ -2,6 +2,7 @@
 #include "node/acme/jws.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/digest.h"
 #include "cluster/pki/seal.h"
 
@@ -14,42 +15,11 @@ enum {
     NUMBER_BYTES = 32, /* of a coordinate, or of half a signature */
 };
 
-/* Replace the two characters in which the alphabets differ. */
-static void translate(char *text, const char *from, const char *to)
-{
-    for (char *at = text; (at = strpbrk(at, from)); at++)
-        *at = to[*at == from[1]];
-}
-
-char *base64url(const void *data, size_t len)
-{
-    char *text = mem_alloc(len / 3 + 2, 4);
-    EVP_EncodeBlock((unsigned char *)text, data, (int)len);
-    text[strcspn(text, "=")] = '\0';
-    translate(text, "+/", "-_");
-    return text;
-}
-
-bool base64url_decode(const char *text, struct buf *out)
-{
-    cleanup_secret struct buf padded = BUF_INIT;
-    size_t len = strcspn(text, "= \t\r\n");
-    if (len % 4 == 1 || text[len + strspn(text + len, "= \t\r\n")] != '\0')
-        return false;
-    buf_printf(&padded, "%.*s%.*s", (int)len, text, (int)(-len % 4), "==");
-    translate(padded.data, "-_", "+/");
-    bool valid = EVP_DecodeBlock((unsigned char *)buf_reserve(out, padded.len + 1),
-                                 (unsigned char *)padded.data, (int)padded.len) >= 0;
-    out->len += valid ? len * 3 / 4 : 0;
-    out->data[out->len] = '\0';
-    return valid;
-}
-
 char *jws_hash(const char *text)
 {
     unsigned char hash[DIGEST_BYTES];
     digest_of(text, strlen(text), hash);
-    return base64url(hash, sizeof(hash));
+    return base64url_encode(hash, sizeof(hash));
 }
 
 static char *coordinate(const EVP_PKEY *key, const char *name)
@@ -59,7 +29,7 @@ static char *coordinate(const EVP_PKEY *key, const char *name)
     check(EVP_PKEY_get_bn_param(key, name, &number) &&
           BN_bn2binpad(number, bytes, NUMBER_BYTES) > 0);
     BN_free(number);
-    return base64url(bytes, sizeof(bytes));
+    return base64url_encode(bytes, sizeof(bytes));
 }
 
 char *jws_public_key(const EVP_PKEY *key)
@@ -75,14 +45,14 @@ static char *signing_input(struct buf *header, const char *url, const char *payl
     buf_puts(header, ",\"url\":");
     buf_put_json(header, url);
     buf_putc(header, '}');
-    cleanup_free char *left = base64url(header->data, header->len);
-    cleanup_free char *right = base64url(payload, strlen(payload));
+    cleanup_free char *left = base64url_encode(header->data, header->len);
+    cleanup_free char *right = base64url_encode(payload, strlen(payload));
     return str_printf("%s.%s", left, right);
 }
 
 static char *flatten(const char *input, const unsigned char *signature, size_t len)
 {
-    cleanup_free char *text = base64url(signature, len);
+    cleanup_free char *text = base64url_encode(signature, len);
     int dot = (int)strcspn(input, ".");
     return str_printf("{\"protected\":\"%.*s\",\"payload\":\"%s\",\"signature\":\"%s\"}", dot,
                       input, input + dot + 1, text);

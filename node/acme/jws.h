@@ -11,14 +11,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct buf;
-
-/* @len bytes in base64url, without padding (RFC 4648, section 5). */
-char *base64url(const void *data, size_t len);
-
-/* Append what @text stands for, in either alphabet, padded or not. False: it is not base64. */
-bool base64url_decode(const char *text, struct buf *out);
-
 /* SHA-256 of @text in base64url. Of jws_public_key() that is the key's thumbprint (RFC 7638). */
 char *jws_hash(const char *text);
 

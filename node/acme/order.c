@@ -2,6 +2,7 @@
 #include "node/acme/order.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/clock.h"
 #include "node/acme/acme.h"
 #include "node/acme/challenge.h"
@@ -191,7 +192,7 @@ static int finalize(struct order *o, struct acme *acme, const char *key, struct 
     int rv = site_cert_request(key, o->row.host, &der, err);
     if (rv < 0)
         return rv;
-    cleanup_free char *request = base64url(der.data, der.len);
+    cleanup_free char *request = base64url_encode(der.data, der.len);
     json_auto_t *payload = json_pack("{ss}", "csr", request);
     return post(o, acme, acme_text(acme->json, "finalize"), payload, err);
 }

@@ -2,10 +2,10 @@
 #include "node/acme/settings.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/netip.h"
 #include "cluster/pki/cert.h"
 #include "node/acme/acme.h"
-#include "node/acme/jws.h"
 #include "node/dns/records.h"
 
 #include <openssl/x509.h>
@@ -54,7 +54,7 @@ static int put_binding(struct site_keys *keys, const char *value, struct err *er
     cleanup_secret struct buf key = BUF_INIT;
     const char *colon = strrchr(value, ':');
     if (*value &&
-        (!colon || colon == value || !base64url_decode(colon + 1, &key) || key.len < MAC_KEY_MIN))
+        (!colon || colon == value || !base64_decode(colon + 1, &key) || key.len < MAC_KEY_MIN))
         return err_set(err, ERR_INVALID, "give ID:KEY, with the key in base64 as the CA shows it");
     cleanup_free char *id = str_printf("%.*s", colon ? (int)(colon - value) : 0, value);
     bytes_set(&keys->secrets.eab_key, key.data, key.len);

@@ -2,9 +2,9 @@
 #include "node/acme/site_cert.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/digest.h"
 #include "cluster/pki/cert.h"
-#include "node/acme/jws.h"
 
 #include <openssl/x509v3.h>
 
@@ -142,8 +142,9 @@ char *site_cert_ari_id(const char *chain)
     const ASN1_OCTET_STRING *authority = X509_get0_authority_key_id(cert);
     int len = i2d_ASN1_INTEGER(X509_get0_serialNumber(cert), &der);
     if (authority && len > 2 && len < 128) {
-        cleanup_free char *left = base64url(authority->data, (size_t)authority->length);
-        cleanup_free char *right = base64url(der + 2, (size_t)len - 2); /* past tag and length */
+        cleanup_free char *left = base64url_encode(authority->data, (size_t)authority->length);
+        cleanup_free char *right =
+            base64url_encode(der + 2, (size_t)len - 2); /* past tag and length */
         id = str_printf("%s.%s", left, right);
     }
     OPENSSL_free(der);

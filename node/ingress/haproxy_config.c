@@ -3,9 +3,8 @@
 #include "node/ingress/haproxy_config.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/digest.h"
-
-#include <openssl/evp.h>
 
 static const char global[] =
     "    noreuseport\n" /* never share the ports with another server */
@@ -213,8 +212,7 @@ static char *target_of(const struct route *route, size_t number)
     bool redirects = *str_or_empty(spec->redirect);
     if (route->paused && (route->page.len == 0 || redirects)) {
         const char *text = *route->paused ? route->paused : "This site is down for maintenance.";
-        cleanup_free char *coded = mem_alloc(strlen(text) + 3, 2);
-        EVP_EncodeBlock((unsigned char *)coded, (const unsigned char *)text, (int)strlen(text));
+        cleanup_free char *coded = base64_encode(text, strlen(text));
         return str_printf("paused|%s|%s", scheme, coded);
     }
     if (redirects)

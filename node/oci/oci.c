@@ -3,8 +3,8 @@
 #include "node/oci/oci.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/log.h"
-#include "node/acme/jws.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -151,7 +151,7 @@ static char *token_of(const struct http_request *r)
     const char *shown = str_or_empty(http_header(r, "Authorization"));
     cleanup_buf struct buf login = BUF_INIT;
     if (strncasecmp(shown, basic, strlen(basic)) != 0 ||
-        !base64url_decode(shown + strlen(basic), &login))
+        !base64_decode(shown + strlen(basic), &login))
         return str_copy(http_token(r));
     const char *colon = strchr(str_or_empty(login.data), ':');
     return str_copy(colon ? colon + 1 : "");

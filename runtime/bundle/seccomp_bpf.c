@@ -2,11 +2,11 @@
 #include "runtime/bundle/seccomp_bpf.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "runtime/bundle/seccomp.h"
 
 #include <ctype.h>
 #include <errno.h>
-#include <openssl/evp.h>
 #include <pthread.h>
 #include <seccomp.h>
 #include <sys/mman.h>
@@ -150,10 +150,8 @@ static char *make_program(const struct seccomp_profile *p, uint64_t capabilities
         return NULL;
     cleanup_buf struct buf bytes = BUF_INIT;
     char *text = NULL;
-    if (fill(filter, p, capabilities, kernel, default_action) && export(filter, &bytes)) {
-        text = mem_alloc(bytes.len / 3 * 4 + 8, 1);
-        EVP_EncodeBlock((unsigned char *)text, (const unsigned char *)bytes.data, (int)bytes.len);
-    }
+    if (fill(filter, p, capabilities, kernel, default_action) && export(filter, &bytes))
+        text = base64_encode(bytes.data, bytes.len);
     seccomp_release(filter);
     return text;
 }

@@ -2,9 +2,9 @@
 #include "node/docker/common/swarm_json.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 
 #include <ctype.h>
-#include <openssl/evp.h>
 
 void swarm_refuse(struct err *err, const char *fmt, ...)
 {
@@ -172,7 +172,6 @@ json_t *swarm_of_ms(int64_t ms)
 
 json_t *swarm_of_bytes(const void *data, size_t len)
 {
-    cleanup_free char *text = mem_alloc(len / 3 + 2, 4);
-    EVP_EncodeBlock((unsigned char *)text, data, (int)len);
+    cleanup_free char *text = base64_encode(data, len);
     return json_string(text);
 }

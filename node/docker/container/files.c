@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The files of a container: `docker cp`, `export` and `diff`. */
+#include "base/base64.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/transfer.h"
 
-#include <openssl/evp.h>
 #include <sys/stat.h>
 
 enum {
@@ -71,8 +71,7 @@ static void add_stat(struct docker_request *q, const struct copy *c, const char 
                   "mode", mode_of(&c->file), "mtime", docker_time(seconds * 1000), "linkTarget",
                   docker_text(c->target));
     cleanup_free char *text = json_dumps(stat, JSON_COMPACT);
-    cleanup_free char *encoded = mem_alloc(strlen(text) / 3 + 2, 4);
-    EVP_EncodeBlock((unsigned char *)encoded, (unsigned char *)text, (int)strlen(text));
+    cleanup_free char *encoded = base64_encode(text, strlen(text));
     http_add_header(q->http, "X-Docker-Container-Path-Stat", encoded);
 }
 

@@ -3,7 +3,7 @@
  * cluster's. */
 #include "node/docker/image/registries.h"
 
-#include "node/acme/jws.h"
+#include "base/base64.h"
 #include "node/common/job.h"
 #include "node/docker/common/events.h"
 #include "node/docker/common/routes.h"
@@ -16,7 +16,7 @@
 static json_t *read_header(const struct docker_request *q, const char *name)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    bool good = base64url_decode(str_or_empty(http_header(q->http, name)), &text);
+    bool good = base64_decode(str_or_empty(http_header(q->http, name)), &text);
     return good ? json_loadb(text.data, text.len, 0, NULL) : NULL;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Configs and secrets: the newest version of each. Unlike Swarm's they can be given a new content,
  * which rolls out to their services. */
-#include "node/acme/jws.h"
+#include "base/base64.h"
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/swarm_id.h"
@@ -117,7 +117,7 @@ static int read_spec(struct docker_request *q, struct content_set_request *r, st
     r->kind = kind_of(q);
     r->name = str_copy(swarm_text(q->body, "Name", err));
     swarm_pairs(q->body, "Labels", &r->labels, &r->labels_n, err);
-    if (!base64url_decode(swarm_text(q->body, "Data", err), &data))
+    if (!base64_decode(swarm_text(q->body, "Data", err), &data))
         swarm_refuse(err, "Data must be in base64");
     r->data = (struct bytes){(unsigned char *)data.data, data.len};
     if (*swarm_text(q->body, "Driver.Name", err) || *swarm_text(q->body, "Templating.Name", err))

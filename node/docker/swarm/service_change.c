@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Services, created, updated and removed. A write is a deploy of that one service to its stack. */
+#include "base/base64.h"
 #include "base/digest.h"
-#include "node/acme/jws.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/swarm/swarm_spec.h"
@@ -87,7 +87,7 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
     cleanup_of(registry) struct registry row = {0};
     cleanup_buf struct buf text = BUF_INIT;
     struct image_ref ref;
-    base64url_decode(str_or_empty(http_header(q->http, "X-Registry-Auth")), &text);
+    base64_decode(str_or_empty(http_header(q->http, "X-Registry-Auth")), &text);
     json_auto_t *sent = json_loads(str_or_empty(text.data), 0, NULL);
     if (!*docker_string(sent, "password") || image_ref_parse(image, &ref, NULL) < 0)
         return;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parts of a ServiceSpec that say what runs in a container, and what it may do. */
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/container/signals.h"
-#include "node/acme/jws.h"
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/swarm/swarm_part.h"
 
@@ -245,7 +245,7 @@ static void take_seccomp(struct swarm_reading *r, json_t *value)
     if (str_equal(mode, "unconfined"))
         buf_puts(&profile, mode);
     else if (str_equal(mode, "custom") &&
-             (!base64url_decode(swarm_text(value, "Profile", r->err), &profile) || !profile.len))
+             (!base64_decode(swarm_text(value, "Profile", r->err), &profile) || !profile.len))
         swarm_refuse(r->err, "Profile must be a profile in base64");
     free(r->spec->options.seccomp);
     r->spec->options.seccomp = buf_take(&profile);

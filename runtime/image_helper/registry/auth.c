@@ -2,6 +2,7 @@
 #include "runtime/image_helper/registry/auth.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "runtime/image/format/image_json.h"
 
 #include <strings.h>
@@ -226,29 +227,12 @@ void auth_token_release(struct auth_token *token)
 
 /* --- Basic ------------------------------------------------------------------------------------ */
 
-/* RFC 4648, section 4; @out has room for 4 bytes per begun 3 and the terminator. */
-static void base64(const unsigned char *data, size_t len, char *out)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (size_t i = 0; i < len; i += 3) {
-        unsigned bits = (unsigned)data[i] << 16;
-        bits |= i + 1 < len ? (unsigned)data[i + 1] << 8 : 0;
-        bits |= i + 2 < len ? data[i + 2] : 0;
-        *out++ = digits[bits >> 18];
-        *out++ = digits[bits >> 12 & 63];
-        *out++ = i + 1 < len ? digits[bits >> 6 & 63] : '=';
-        *out++ = i + 2 < len ? digits[bits & 63] : '=';
-    }
-    *out = '\0';
-}
-
 char *auth_basic(const char *username, const char *password)
 {
     char *plain = str_printf("%s:%s", username, password);
-    size_t len = strlen(plain);
-    char *header = mem_alloc(1, 6 + (len + 2) / 3 * 4 + 1);
-    memcpy(header, "Basic ", 6);
-    base64((const unsigned char *)plain, len, header + 6);
+    char *encoded = base64_encode(plain, strlen(plain));
+    char *header = str_printf("Basic %s", encoded);
     auth_wipe(plain);
+    auth_wipe(encoded);
     return header;
 }

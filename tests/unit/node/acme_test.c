@@ -3,9 +3,9 @@
 #include "../store/world.h"
 
 #include "base/base.h"
+#include "base/base64.h"
 #include "base/file.h"
 #include "node/acme/dns_zone.h"
-#include "node/acme/jws.h"
 #include "node/acme/renewal.h"
 #include "node/acme/settings.h"
 #include "node/acme/site_cert.h"
@@ -193,7 +193,7 @@ static void settings_are_checked(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
         assert_int_equal(acme_setting_put(&keys, bad[i][0], bad[i][1], &err), ERR_INVALID);
     assert_int_equal(acme_setting_put(&keys, "eab", "id:+/+/AAAAAAAAAAAAAAAAAQ==", &err), 0);
-    cleanup_free char *key = base64url(keys.secrets.eab_key.data, keys.secrets.eab_key.len);
+    cleanup_free char *key = base64url_encode(keys.secrets.eab_key.data, keys.secrets.eab_key.len);
     assert_string_equal(key, "-_-_AAAAAAAAAAAAAAAAAQ");
     assert_int_equal(acme_setting_put(&keys, "acme", "https://ca.lan/", &err), 0);
     assert_null(keys.issuer.acme.eab_id);
