@@ -10,9 +10,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
+
+/* On a volume while a whole copy is being moved into it. A new volume of that name lacks it. */
+#define FILLING "trusted.wherry.filling"
 
 /* The folder at @path below @root_fd, whose links lead nowhere else. -1 when there is none. */
 static int open_below(int root_fd, const char *path)
@@ -38,7 +43,7 @@ static bool is_empty(int fd)
 
 /* --- the volume ------------------------------------------------------------------------------- */
 
-/* Another file system is mounted there: it is filled in place, as it cannot be replaced. */
+/* Another file system is mounted there: nothing can be moved into it, so it is filled directly. */
 static bool is_mount(int fd, const char *parent)
 {
     struct statx here, above; /* by the mount: a bound folder may be of the same file system */
@@ -48,26 +53,98 @@ static bool is_mount(int fd, const char *parent)
             here.stx_dev_minor != above.stx_dev_minor);
 }
 
-static int fill_beside(int from, const char *folder, const char *parent, struct err *err)
+/* Copy @from to the directory @staging, durably. */
+static int stage(int from, const char *staging, const char *folder, struct err *err)
 {
-    const char *name = strrchr(folder, '/') + 1;
-    cleanup_free char *beside = str_printf("%s/.fill-%s", parent, name);
-    struct err ignored;
-    file_remove_tree(beside, &ignored);
-    if (mkdir(beside, 0700) < 0)
-        return err_errno(err, errno, "make %s", beside);
-    if (disk_quota_follow(beside, folder, err) < 0)
+    file_remove_tree(staging, NULL);
+    if (mkdir(staging, 0700) < 0)
+        return err_errno(err, errno, "create %s", staging);
+    if (disk_quota_follow(staging, folder, err) < 0)
         return err->code;
-    cleanup_close int to = open(beside, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int rv = to < 0 ? err_errno(err, errno, "open %s", beside) : tree_copy(from, to, err);
+    cleanup_close int to = open(staging, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rv = to < 0 ? err_errno(err, errno, "open %s", staging) : tree_copy(from, to, err);
     if (rv == 0 && syncfs(to) < 0)
-        rv = err_errno(err, errno, "sync %s", beside);
-    if (rv == 0 && rename(beside, folder) < 0)
-        rv = err_errno(err, errno, "put %s in its place", beside);
-    if (rv == 0)
-        rv = file_sync_dir(parent, err);
-    else
-        file_remove_tree(beside, &ignored);
+        rv = err_errno(err, errno, "sync %s", staging);
+    return rv;
+}
+
+/* Move what is in @staging into the volume. What a container wrote there meanwhile stays. */
+static int move_entries(const char *staging, int volume, struct err *err)
+{
+    DIR *dir = opendir(staging);
+    int rv = dir ? 0 : err_errno(err, errno, "open %s", staging);
+    for (struct dirent *e; dir && rv == 0 && (e = readdir(dir));) {
+        if (str_equal(e->d_name, ".") || str_equal(e->d_name, ".."))
+            continue;
+        if (renameat2(dirfd(dir), e->d_name, volume, e->d_name, RENAME_NOREPLACE) == 0)
+            continue;
+        /* Not every file system knows the flag. */
+        int failure = errno;
+        if (failure == EINVAL && faccessat(volume, e->d_name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+            failure = EEXIST;
+        else if (failure == EINVAL)
+            failure = renameat(dirfd(dir), e->d_name, volume, e->d_name) < 0 ? errno : 0;
+        cleanup_free char *path = str_printf("%s/%s", staging, e->d_name);
+        if (failure == EEXIST)
+            rv = file_remove_tree(path, err);
+        else if (failure != 0)
+            rv = err_errno(err, failure, "move %s", path);
+    }
+    if (dir)
+        closedir(dir);
+    return rv;
+}
+
+/* Put a whole staged copy in place. Safe to repeat after a crash. */
+static int publish(const char *staging, int volume, struct err *err)
+{
+    struct stat st;
+    cleanup_close int from = open(staging, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (from < 0 || fstat(from, &st) < 0)
+        return errno == ENOENT ? 0 : err_errno(err, errno, "open %s", staging);
+    /* The emptied copy still has the owner, mode and attributes that the volume gets. */
+    if (move_entries(staging, volume, err) < 0 || tree_copy(from, volume, err) < 0)
+        return err->code;
+    futimens(volume, (const struct timespec[]){st.st_atim, st.st_mtim});
+    return fsync(volume) < 0 ? err_errno(err, errno, "sync the volume") : 0;
+}
+
+static bool is_interrupted(int volume)
+{
+    return fgetxattr(volume, FILLING, NULL, 0) >= 0;
+}
+
+/* With the lock held. @from is -1 if the image has nothing there. */
+static int fill_staged(int from, int volume, const char *folder, const char *staging,
+                       struct err *err)
+{
+    if (!is_interrupted(volume)) {
+        if (from < 0 || !is_empty(volume))
+            return 0; /* another start was first */
+        if (stage(from, staging, folder, err) < 0) {
+            file_remove_tree(staging, NULL);
+            return err->code;
+        }
+        if ((fsetxattr(volume, FILLING, "", 0, 0) < 0 && errno != EOPNOTSUPP) || fsync(volume) < 0)
+            return err_errno(err, errno, "mark the volume");
+    }
+    if (publish(staging, volume, err) < 0)
+        return err->code;
+    if (is_interrupted(volume) && (fremovexattr(volume, FILLING) < 0 || fsync(volume) < 0))
+        return err_errno(err, errno, "unmark the volume");
+    return file_remove_tree(staging, err);
+}
+
+/* The lock is not on the volume itself, where a container could hold it. */
+static int fill_locked(int from, int volume, const char *folder, const char *parent,
+                       struct err *err)
+{
+    cleanup_free char *staging = str_printf("%s/.fill-%s", parent, strrchr(folder, '/') + 1);
+    cleanup_close int lock = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock < 0 || TEMP_FAILURE_RETRY(flock(lock, LOCK_EX)) < 0)
+        return err_errno(err, errno, "lock %s", parent);
+    int rv = fill_staged(from, volume, folder, staging, err);
+    flock(lock, LOCK_UN); /* a child forked meanwhile shares the descriptor */
     return rv;
 }
 
@@ -81,10 +158,12 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
     if (to < 0)
         return err_errno(err, errno, "open volume %s", folder);
     cleanup_close int from = open_below(root_fd, target);
-    if (from < 0 || !is_empty(to))
-        return 0;
-    int rv = !*parent || is_mount(to, parent) ? tree_copy(from, to, err)
-                                              : fill_beside(from, folder, parent, err);
+    const bool wanted = from >= 0 && is_empty(to);
+    int rv = 0;
+    if (*parent && !is_mount(to, parent) && (wanted || is_interrupted(to)))
+        rv = fill_locked(from, to, folder, parent, err);
+    else if (wanted)
+        rv = tree_copy(from, to, err);
     return rv < 0 ? err_wrap(err, "fill volume %s with what the image has at %.100s", slash + 1,
                              target)
                   : 0;

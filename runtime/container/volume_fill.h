@@ -4,8 +4,11 @@
  *
  * As Docker does it: a volume that is empty gets a copy of the image's folder, with owners, modes,
  * times, links and extended attributes, and the folder's own owner and mode; so a program that does
- * not run as root may write to it. The copy is made beside the volume and put in its place at once,
- * after it is on the disk: a power cut leaves a volume that is empty or whole.
+ * not run as root may write to it.
+ *
+ * The volume's directory is never replaced, because other containers may have it mounted. The copy
+ * is made beside it, synced, and then moved in entry by entry. The next call finishes a move that
+ * a power cut interrupted, so the container starts on a whole copy.
  *
  * The root is hostile: it is looked into without following links out of it. Blocking; any thread.
  */

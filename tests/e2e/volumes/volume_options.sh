@@ -93,6 +93,17 @@ YAML
 )
 
 test_case "they are deployed" deploys
+shared_while_empty() {
+    w 1 deploy -f "$(compose pair <<'YAML'
+name: pair
+services:
+  a: &a {image: demo/busybox:1, command: [sleep, "100000"], stop_grace_period: 0s, volumes: ["v:/root"]}
+  b: {<<: *a, depends_on: [a]}
+volumes: {v: }
+YAML
+    )" && w 1 exec pair.a touch /root/x && w 1 exec pair.b test -e /root/x && w 1 rm pair
+}
+test_case "two services that share an empty volume see each other's files" shared_while_empty
 test_case "an empty one has what the image has, once, unless nocopy" filled
 test_case "a part of one" wait_for 20 "the file" in_part
 test_case "one in memory, on every member" in_memory
