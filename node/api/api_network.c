@@ -2,6 +2,7 @@
 /* Verbs about networks and the users' own records of DNS. */
 #include "base/base.h"
 #include "node/api/api.h"
+#include "node/api/subnet_check.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/dns/records.h"
@@ -29,7 +30,11 @@ void api_network_create(struct api_call *c, const void *request)
                                                        .labels = r->labels,
                                                        .labels_n = r->labels_n},
                                            .ipv6 = r->ipv6};
-    api_propose(c, CHANGE_NETWORK_CREATE, &change);
+    struct err err = {0};
+    if (!r->lan.on && subnet_check(c->daemon, r->name, r->subnet, &err) < 0)
+        api_fail(c, &err);
+    else
+        api_propose(c, CHANGE_NETWORK_CREATE, &change);
 }
 
 void api_network_remove(struct api_call *c, const void *request)

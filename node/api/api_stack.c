@@ -4,6 +4,7 @@
 #include "node/acme/sites.h"
 #include "node/api/api.h"
 #include "node/api/portcheck.h"
+#include "node/api/subnet_check.h"
 #include "node/auth/isolation.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -201,7 +202,8 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
 static bool may_run(struct api_call *c, const struct deploy_request *r)
 {
     struct err err = {0};
-    if (speccheck(r, &err) == 0 && route_report_check(r, &err) == 0)
+    if (speccheck(r, &err) == 0 && route_report_check(r, &err) == 0 &&
+        subnet_check_deploy(c->daemon, r, &err) == 0)
         return true;
     api_fail(c, &err);
     return false;

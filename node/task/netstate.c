@@ -16,6 +16,39 @@ enum {
     VXLAN_PORT = 4789,
 };
 
+/* Where the state has @node; false: nowhere that we could send to. */
+static bool read_underlay(const struct node *node, struct in_addr *ret)
+{
+    char ip[64];
+    str_fill(ip, sizeof(ip), str_or_empty(node->address));
+    ip[strcspn(ip, ":")] = '\0';
+    return inet_pton(AF_INET, ip, ret) == 1;
+}
+
+/* Routing such a range would cut the nodes off from each other, and then nobody could remove it. */
+static bool skip_if_node_inside(struct netstate *net, const struct network *row,
+                                const struct node *nodes, size_t nodes_n)
+{
+    struct network_prefix *range = &net->skipped[net->skipped_n];
+    if (!row->own_range || !netprefix_parse(str_or_empty(row->prefix), range))
+        return false;
+    for (size_t i = 0; i < nodes_n; i++) {
+        struct in_addr underlay = net->state.underlay;
+        if (nodes[i].id != net->state.node_id && !read_underlay(&nodes[i], &underlay))
+            continue;
+        const struct in6_addr address = netip_from4(underlay);
+        if (!netprefix_contains(range, &address))
+            continue;
+        if (net->skipped_n++ == 0)
+            snprintf(net->conflict, sizeof(net->conflict),
+                     "network %.60s is disabled: its subnet %.18s contains the address of node "
+                     "%.40s; remove it, or its stack, and choose another subnet",
+                     row->name, row->prefix, nodes[i].name);
+        return true;
+    }
+    return false;
+}
+
 /* A range of @row, of either family; one that is none is left out. */
 static void add_range(struct netstate *net, const struct network *row, const char *prefix)
 {
@@ -53,8 +86,11 @@ static const struct network_lan *lan_of(const struct netstate *net, int64_t netw
 static void add_networks(struct netstate *net, struct store *store)
 {
     struct network *rows;
-    size_t n;
+    struct node *nodes;
+    size_t n, nodes_n;
     store_list(store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
+    store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &nodes_n);
+    net->skipped = mem_alloc(n, sizeof(*net->skipped));
     net->networks = mem_alloc(2 * n, sizeof(*net->networks));
     net->network_ids = mem_alloc(2 * n, sizeof(*net->network_ids));
     net->internals = mem_alloc(2 * n, sizeof(*net->internals));
@@ -65,13 +101,15 @@ static void add_networks(struct netstate *net, struct store *store)
             add_lan(net, &rows[i]);
             continue;
         }
-        add_range(net, &rows[i], rows[i].prefix);
+        if (!skip_if_node_inside(net, &rows[i], nodes, nodes_n))
+            add_range(net, &rows[i], rows[i].prefix);
         if (net->ipv6)
             add_range(net, &rows[i], rows[i].prefix6);
     }
     net->state.networks = net->networks;
     net->state.internals = net->internals;
     record_free_list(&network_type, rows, n);
+    record_free_list(&node_type, nodes, nodes_n);
 }
 
 static const struct network_prefix *network_of(const struct netstate *net, int64_t id,
@@ -87,8 +125,13 @@ static const struct network_prefix *network_of(const struct netstate *net, int64
 static bool read_address(const struct netstate *net, const struct task_address *from, bool six,
                          struct in6_addr *ret)
 {
-    return (!six || net->ipv6) &&
-           netip_parse(str_or_empty(six ? from->address6 : from->address), ret);
+    if ((six && !net->ipv6) ||
+        !netip_parse(str_or_empty(six ? from->address6 : from->address), ret))
+        return false;
+    for (size_t i = 0; i < net->skipped_n; i++)
+        if (netprefix_contains(&net->skipped[i], ret))
+            return false;
+    return true;
 }
 
 static bool is_internal(const struct netstate *net, int64_t id)
@@ -190,15 +233,6 @@ static void add_endpoints(struct netstate *net, const struct agent *agents)
         net->state.endpoints_n++;
     }
     net->state.endpoints = net->endpoints;
-}
-
-/* Where the state has @node; false: nowhere that we could send to. */
-static bool read_underlay(const struct node *node, struct in_addr *ret)
-{
-    char ip[64];
-    str_fill(ip, sizeof(ip), str_or_empty(node->address));
-    ip[strcspn(ip, ":")] = '\0';
-    return inet_pton(AF_INET, ip, ret) == 1;
 }
 
 /* A machine that is lost may leave its address to another one, long before its row is removed: of
@@ -499,6 +533,7 @@ void netstate_release(struct netstate *net)
     free(net->services);
     free(net->internals);
     free(net->lans);
+    free(net->skipped);
     free(net->internal);
     free(net->networks);
     free(net->network_ids);

@@ -39,6 +39,9 @@ struct netstate {
     bool *internal; /* in step with networks */
     struct netstate_lan *lans;
     size_t lans_n;
+    struct network_prefix *skipped; /* ranges that contain the address of a node */
+    size_t skipped_n;
+    char conflict[240];  /* names the first of them; "": none */
     bool *connected;     /* in step with endpoints: for who applies it */
     char (*waiting)[24]; /* containers whose address another here has still */
     size_t waiting_n;

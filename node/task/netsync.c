@@ -125,7 +125,8 @@ static void watch_paths(struct netsync *n, const struct err *err)
     netpaths_set_mtu(n->paths, network_mtu(n->memory));
 }
 
-/* One thing at a time: a port that is held, else what rules of others do. */
+/* One thing at a time: a disabled network, else a port that is held, else what rules of others do.
+ */
 static void note_held(struct netsync *n, const char *held)
 {
     if (strcmp(n->held, held) != 0 && held[0])
@@ -140,7 +141,9 @@ static void done(void *arg)
     n->running = false;
     if (!n->stopping) {
         note_error(n, &job->err);
-        note_held(n, job->net.held[0] ? job->net.held : network_warning(n->memory));
+        note_held(n, job->net.conflict[0] ? job->net.conflict
+                     : job->net.held[0]   ? job->net.held
+                                          : network_warning(n->memory));
         str_fill(n->port, sizeof(n->port), network_port_advice(n->memory));
         n->on_applied(n->daemon);
         watch_paths(n, &job->err);

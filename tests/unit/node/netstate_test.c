@@ -183,6 +183,25 @@ static void a_task_that_was_given_up_has_no_way_to_it(void **state)
     assert_int_equal(peers, 3);
 }
 
+/* Releases up to 0.9.0 accepted such a subnet, and a node can move into one. */
+static void a_subnet_that_contains_a_node_is_disabled(void **state)
+{
+    struct world *w = *state;
+    struct task_parts parts = {0};
+    struct daemon d = {.id = 1, .store = w->store, .task = &parts};
+    struct change_network_create lan = {
+        .network = {.name = "lan", .prefix = "10.0.1.0/28", .internal = true}};
+    struct change_network_create other = {.network = {.name = "other", .prefix = "10.0.2.0/24"}};
+    struct netstate net;
+    must(w, CHANGE_NETWORK_CREATE, &lan);
+    must(w, CHANGE_NETWORK_CREATE, &other);
+    assert_true(netstate_init(&net, &d, NULL));
+    assert_int_equal(net.state.networks_n, 2); /* app_default and other */
+    assert_int_equal(net.state.internals_n, 0);
+    assert_non_null(strstr(net.conflict, "network lan is disabled"));
+    netstate_release(&net);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
@@ -193,6 +212,7 @@ int main(void)
         TEST(a_task_that_was_given_up_has_no_way_to_it),
         TEST(our_own_serve_whatever_the_state_says_of_us),
         TEST(without_a_living_member_it_refuses),
+        TEST(a_subnet_that_contains_a_node_is_disabled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
