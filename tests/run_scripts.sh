@@ -4,20 +4,22 @@
 # as soon as the processors are idle for a part of the time; CHECK_JOBS is the most at once (two a
 # processor). What a script wrote is shown when it has ended. Each appends its count to $WHERRY_COUNTS;
 # one that ends without is a failure. LONG=10 has the scripts of tests/fault do ten times as much.
+# Each script's wall time and CPU time follow its output. The most expensive scripts are listed at the
+# end, unless the caller collects the times in $WHERRY_TIMES.
 dir=$(mktemp -d) || exit 2
 trap 'rm -rf "$dir"' EXIT
 processors=$(nproc)
 most=${CHECK_JOBS:-$((processors * 2))}
 failed=() running=()
+cpu_time=$(dirname "$0")/cpu_time.py
+export WHERRY_TIMES=${WHERRY_TIMES:-$dir/times}
 
 file() { echo "$dir/${1//\//_}"; }
 
 run() { # run SCRIPT: with its own count and output
-    local began=$SECONDS status
-    WHERRY_COUNTS=$(file "$1").counts timeout $((1800 * ${LONG:-1})) bash "$1" >"$(file "$1").log" 2>&1 </dev/null
-    status=$?
-    echo "   $((SECONDS - began)) s" >>"$(file "$1").log"
-    echo $status >"$(file "$1").status"
+    WHERRY_COUNTS=$(file "$1").counts "$cpu_time" "$1" timeout $((1800 * ${LONG:-1})) bash "$1" \
+        >"$(file "$1").log" 2>&1 </dev/null
+    echo $? >"$(file "$1").status"
 }
 
 reap() { # show and count those that have ended
@@ -58,4 +60,5 @@ while [ ${#running[@]} -gt 0 ]; do
     sleep 0.5
     reap
 done
+[ ! -e "$dir/times" ] || "$cpu_time" --top
 [ ${#failed[@]} -eq 0 ] || { echo "failed: ${failed[*]}"; exit 1; }

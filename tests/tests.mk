@@ -64,6 +64,7 @@ include tests/fuzz.mk
 # Each layer appends "passed failed skipped" to $(COUNTS); the last line adds them up.
 
 COUNTS = $(CURDIR)/build/counts
+TIMES = $(CURDIR)/build/times
 # In check-long alone.
 ONLY_LONG = tests/e2e/builds/build_long.sh tests/e2e/machines/download.sh tests/e2e/machines/machine_long.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh)
@@ -79,9 +80,10 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2
 .PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm check-long
 
 check: deps-test
-	@mkdir -p build && rm -f $(COUNTS)
-	$(MAKE) -j$$(nproc) all $(DRIVERS)
-	@status=0; WHERRY_COUNTS=$(COUNTS) tests/both.sh || status=1; \
+	@mkdir -p build && rm -f $(COUNTS) $(TIMES)
+	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(nproc) all $(DRIVERS)
+	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) tests/both.sh || status=1; \
+	tests/cpu_time.py --top; \
 	awk -v status=$$status '{p += $$1; f += $$2; s += $$3} END {if (status && !f) f = 1; \
 	  printf "%d passed, %d failed, %d skipped\n", p, f, s}' $(COUNTS); \
 	exit $$status
@@ -91,7 +93,9 @@ check-scripts: all $(DRIVERS)
 	tests/run_scripts.sh $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
 
 # What keeps the processors busy.
-check-computed: check-rooms check-unit check-sim check-tidy check-san
+COMPUTED = check-rooms check-unit check-sim check-tidy check-san
+check-computed:
+	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
 check-rooms:
 	@tests/layers.sh && tests/docs.sh && echo "ok     rooms, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
