@@ -47,7 +47,7 @@ row() { # row WAY CHANGE [LAYER COMPRESSOR]
         '{printf "%-42s %9d %6d %9d %6d %6.1f %% %9d %7d\n", title, $1 / 1000, $2, $3 / 1000, $4, 100 * $3 / $1, $5 / 1000, $6 / 1000}'
 }
 printf '%-42s %9s %6s %9s %6s %8s %9s %7s\n' "way, change, layer" "whole kB" ms "update kB" ms share "zstd kB" "of tar"
-for way in members bundle registry; do
+for way in members bundle; do
     row $way one_file
     row $way all_times
     row $way one_file "GNU gzip" gzip
@@ -58,5 +58,7 @@ for way in members bundle registry; do
     row $way one_file zstd "by_skopeo zstd"
     TAR_OPTIONS=-b1 row $way one_file zstd:chunked "by_skopeo zstd:chunked"
 done
+row registry one_file "Docker's gzip" by_docker
+TAR_OPTIONS=-b1 row registry one_file zstd:chunked "by_skopeo zstd:chunked"
 row push one_file
 row push all_times

@@ -149,8 +149,8 @@ static void follow_plan(struct range_delta *r)
 void range_delta_blob(struct range_delta *r)
 {
     r->old_size = lseek(r->old_fd, 0, SEEK_END);
-    if (r->blob->size >= CHUNKS_WORTH && !range_delta_plan_toc(r))
-        range_delta_plan_ends(r);
+    if (r->blob->size >= CHUNKS_WORTH)
+        range_delta_plan_toc(r);
     if (r->plan.n > 0)
         follow_plan(r);
     free(steal(&r->plan.runs));

@@ -3,9 +3,9 @@
  * range_delta - a layer from an older version of it, and from a registry only the ranges that
  * differ.
  *
- * A registry lists no chunks, so what the two share is a guess: by the layers' tables of contents
- * if they have them (reuse_toc.c), else by samples of their beginnings and ends (reuse_ends.c).
- * The caller checks the digest, and downloads the whole if it is wrong. One thread.
+ * A registry lists no chunks, so this needs layers with a table of contents: zstd:chunked or
+ * eStargz (range_delta_toc.c). A table can be wrong, so the caller checks the digest and downloads
+ * the whole layer on a mismatch. One thread.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_RANGE_DELTA_H
 #define WHERRY_RUNTIME_IMAGE_HELPER_REGISTRY_RANGE_DELTA_H
@@ -30,7 +30,7 @@ struct range_delta {
 /* Write as much of the blob as this works for, and count it on the meter. Stops at any fault. */
 void range_delta_blob(struct range_delta *r);
 
-/* --- for the planners ------------------------------------------------------------------------- */
+/* --- for the planner -------------------------------------------------------------------------- */
 
 /* Make @out the @len bytes of the new blob from @offset on. False: they did not come. */
 bool range_delta_read_new(struct range_delta *r, int64_t offset, int64_t len, struct buf *out);
@@ -41,10 +41,7 @@ bool range_delta_read_old(struct range_delta *r, int64_t offset, int64_t len, st
 /* The blob's next @size bytes are the old one's at @from, or new if that is -1. */
 void range_delta_plan(struct range_delta *r, int64_t from, int64_t size);
 
-/* Plan by tables of contents. False: there are none, and nothing is planned. */
-bool range_delta_plan_toc(struct range_delta *r);
-
-/* Plan by samples; nothing if they show too little. */
-void range_delta_plan_ends(struct range_delta *r);
+/* Plan by the tables of contents. Plans nothing unless both layers have one. */
+void range_delta_plan_toc(struct range_delta *r);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reuse_toc - which pieces of a layer the old one has, by their tables of contents. */
+/* range_delta_toc - which pieces of a layer the old one has, by their tables of contents. */
 #include "runtime/image_helper/registry/range_delta.h"
 
 #include "base/base.h"
@@ -20,7 +20,7 @@ static int compare(const void *a, const void *b)
     return memcmp(a, b, DIGEST_BYTES);
 }
 
-bool range_delta_plan_toc(struct range_delta *r)
+void range_delta_plan_toc(struct range_delta *r)
 {
     cleanup_buf struct buf old_tail = BUF_INIT;
     struct layer_toc old = {0}, new = {0};
@@ -35,5 +35,4 @@ bool range_delta_plan_toc(struct range_delta *r)
     }
     free(old.pieces);
     free(new.pieces);
-    return good;
 }

@@ -57,33 +57,34 @@ trap 'registry_stop; kill "${stub:-}" 2>/dev/null; finish' EXIT
 registry_start "$registry"
 asked() { grep -c "GET /v2/.*$(sum_of layer)" "$LAB_RUN/registry.log"; }
 grow() { numbers 2000 "$(cat root/* | wc -c)" >>"root/$1"; }
-# Whether a guess is right depends on the bytes, so they are the same in every run.
+# The size of a difference depends on the bytes, so they are the same in every run.
 texts
-export TAR_OPTIONS=--mtime=@1000000000
+export TAR_OPTIONS='--mtime=@1000000000 -b1'
+chunked='by_skopeo zstd:chunked 1'
 pulled() { # pulled REPOSITORY [COMPRESSOR]
     local image=$registry/$1:$SRANDOM
     archive "$image" "${2:-}" && publish "$image" && w 2 image pull "$image" && cmp layer "$(stored 2)"
 }
-in_ranges() { # in_ranges FILE REPOSITORY [COMPRESSOR]: the second of two versions takes a tenth, or $tenths
+in_ranges() {
     local whole
-    pulled "${@:2}" && whole=$(stat -c %s layer) && grow "$1" && pulled "${@:2}" && tenth $((($(registry_gave "$2") - whole) / ${tenths:-1}))
+    pulled chunked "$chunked" && whole=$(stat -c %s layer) && grow be && pulled chunked "$chunked" && tenth $(($(registry_gave chunked) - whole))
 }
-test_case "a registry gives a tenth of a plain layer" in_ranges bc plain
-tenths=2 test_case "and a fifth of one by gzip --rsyncable" in_ranges bd syncs 'gzip --rsyncable -1n'
-TAR_OPTIONS+=" -b1" test_case "and a tenth of zstd:chunked" in_ranges be chunked 'by_skopeo zstd:chunked 1'
-test_case "and of ordinary gzip what follows the change" in_ranges "$(ls root | tail -1)" usual 'gzip -1n'
-wrong_guess() { # a change that moves nothing, beside one that is found
-    pulled plain >/dev/null && printf x | dd of=root/ak conv=notrunc status=none && grow bc &&
-        pulled plain && wait_for 5 "the whole" grep "$(sum_of layer) HTTP/1.1\" 200" "$LAB_RUN/registry.log" && [ "$(asked)" -gt 3 ]
+test_case "an update of a zstd:chunked layer downloads a tenth of it" in_ranges
+one_request() { wait_for 5 "one request" eval '[ "$(asked)" = 1 ]'; }
+no_table() { pulled plain && grow bc && pulled plain && one_request; }
+test_case "a layer without a table of contents is downloaded in one request" no_table
+wrong_digest() {
+    pulled chunked "$chunked" && damage 2 1000000 && grow bc && pulled chunked "$chunked" &&
+        wait_for 5 "the whole" grep "$(sum_of layer) HTTP/1.1\" 200" "$LAB_RUN/registry.log" && [ "$(asked)" -gt 3 ]
 }
-test_case "after a wrong guess the layer comes whole" wrong_guess
-apart() { grow bc && pulled team/plain && wait_for 5 "one request" eval '[ "$(asked)" = 1 ]'; }
+test_case "the whole layer is downloaded if the reused parts are damaged" wrong_digest
+apart() { grow bc && pulled team/chunked "$chunked" && one_request; }
 test_case "layers of another repository are not compared" apart
 
 # The stub serves one image, and sins as its repository is called.
 serve() {
     [ -z "${stub:-}" ] || { kill "$stub" && wait "$stub"; }
-    version 'gzip -1' && rm -rf oci && mkdir -p oci/blobs/sha256 && manifest_of layer >manifest
+    version "$chunked" && rm -rf oci && mkdir -p oci/blobs/sha256 && manifest_of layer >manifest
     for file in layer config.json manifest; do cp $file "oci/blobs/sha256/$(sum_of $file)"; done
     echo "{\"manifests\": [{\"digest\": \"sha256:$(sum_of manifest)\"}]}" >oci/index.json
     nsenter --net="/run/netns/$LAB-2" python3 "$top/tests/e2e/lib/registries/stub.py" 5079 oci "$LAB_RUN/stub.log" 2>/dev/null &
@@ -93,7 +94,7 @@ serve() {
 all_the_same() { w 2 image pull "127.0.0.1:5079/$1/app:2" && cmp layer "$(stored 2)" && grep -E "$(sum_of layer) - bytes=[0-9]+-[0-9]" "$LAB_RUN/stub.log"; }
 for sin in norange wrongrange endless; do # it never heeds a range's end
     app=127.0.0.1:5079/$sin/app
-    version 'gzip -1' && w 2 image load image.tar >/dev/null && serve
+    version "$chunked" && w 2 image load image.tar >/dev/null && serve
     test_case "a registry with bad ranges gives the whole: $sin" all_the_same $sin
 done
 exit
