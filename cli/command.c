@@ -3,8 +3,8 @@
 #include "base/base.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
-#include "cli/common/settings.h"
 #include "cli/habit.h"
+#include "cli/settings.h"
 #include "cli/topics.h"
 #include "cluster/rpc/client.h"
 
@@ -131,9 +131,12 @@ void command_describe(const struct command *command, const char *path, struct bu
 void program_describe(const struct program *program, struct buf *out)
 {
     buf_puts(out, "Usage: wherry [OPTIONS] COMMAND\n\n"
-                  "Wherry runs the services of Compose files on a cluster of machines.\n\n"
-                  "Commands:\n");
-    list_commands(program->commands, out);
+                  "Wherry runs the services of Compose files on a cluster of machines.\n");
+    for (const struct help_line *line = program->help; line->heading || line->command; line++)
+        if (line->heading)
+            buf_printf(out, "\n%s:\n", line->heading);
+        else
+            list_commands((const struct command *const[]){line->command, NULL}, out);
     buf_puts(out, "\nOptions:\n");
     args_describe(global_options, NULL, out);
     buf_puts(out, "\nTopics:\n");

@@ -12,6 +12,12 @@
 static const struct command *const commands[] = {COMMANDS(X) NULL};
 #undef X
 
+#define HEADING(text) {.heading = (text)},
+#define X(name)       {.command = &command_##name},
+static const struct help_line help[] = {COMMAND_GROUPS(HEADING, X){0}};
+#undef X
+#undef HEADING
+
 static int run_daemon(const struct daemon_options *options, struct err *err)
 {
     return node_run(
@@ -63,6 +69,7 @@ int main(int argc, char **argv)
 {
     return cli_main(&(struct program){.version = WHERRY_VERSION,
                                       .commands = commands,
+                                      .help = help,
                                       .run_daemon = run_daemon,
                                       .recover = recover,
                                       .check_host = hostcheck,

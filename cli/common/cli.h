@@ -71,10 +71,17 @@ struct command {
     const struct command *const *subcommands; /* NULL-terminated, or NULL */
 };
 
+/* A line of 'wherry help': one of the two. */
+struct help_line {
+    const char *heading;
+    const struct command *command;
+};
+
 /* What main.c knows and the rest must not include. */
 struct program {
     const char *version;
     const struct command *const *commands; /* NULL-terminated */
+    const struct help_line *help;          /* ends with an empty one */
     int (*run_daemon)(const struct daemon_options *options, struct err *err);
     /* What a member whose daemon is stopped has; with @act make it the only voter first. */
     int (*recover)(const char *data_dir, bool act, struct recover_report *ret, struct err *err);

@@ -1,82 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commands - all commands, in the order in which the help shows them.
+ * commands - all commands, under the headings and in the order of the help.
  */
 #ifndef WHERRY_CLI_COMMON_COMMANDS_H
 #define WHERRY_CLI_COMMON_COMMANDS_H
 
 struct command;
 
-#define COMMANDS(X)                                                                                \
-    X(deploy)                                                                                      \
-    X(plan)                                                                                        \
-    X(build)                                                                                       \
-    X(push)                                                                                        \
-    X(rm)                                                                                          \
-    X(import)                                                                                      \
-    X(ls)                                                                                          \
-    X(ps)                                                                                          \
-    X(why)                                                                                         \
-    X(logs)                                                                                        \
-    X(events)                                                                                      \
-    X(exec)                                                                                        \
-    X(attach)                                                                                      \
-    X(port_forward)                                                                                \
-    X(scale)                                                                                       \
-    X(stop)                                                                                        \
-    X(start)                                                                                       \
-    X(restart)                                                                                     \
-    X(kill)                                                                                        \
-    X(rollout)                                                                                     \
-    X(rollback)                                                                                    \
-    X(promote)                                                                                     \
-    X(history)                                                                                     \
-    X(job)                                                                                         \
-    X(run)                                                                                         \
-    X(move)                                                                                        \
-    X(inspect)                                                                                     \
-    X(registry)                                                                                    \
-    X(volume)                                                                                      \
-    X(config)                                                                                      \
-    X(secret)                                                                                      \
-    X(network)                                                                                     \
-    X(ingress)                                                                                     \
-    X(dns)                                                                                         \
-    X(docker)                                                                                      \
-    X(container)                                                                                   \
-    X(image)                                                                                       \
-    X(status)                                                                                      \
-    X(ui)                                                                                          \
-    X(notify)                                                                                      \
-    X(machine)                                                                                     \
-    X(upgrade)                                                                                     \
-    X(bundle)                                                                                      \
-    X(init)                                                                                        \
-    X(join)                                                                                        \
-    X(connect)                                                                                     \
-    X(leave)                                                                                       \
-    X(uninstall)                                                                                   \
-    X(cluster)                                                                                     \
-    X(token)                                                                                       \
-    X(login)                                                                                       \
-    X(logout)                                                                                      \
-    X(context)                                                                                     \
-    X(node)                                                                                        \
-    X(ca)                                                                                          \
-    X(key)                                                                                         \
-    X(lock)                                                                                        \
-    X(unlock)                                                                                      \
-    X(backup)                                                                                      \
-    X(restore)                                                                                     \
-    X(recover)                                                                                     \
-    X(check_host)                                                                                  \
-    X(support)                                                                                     \
-    X(version)                                                                                     \
-    X(completion)                                                                                  \
-    X(manual)                                                                                      \
-    X(help)                                                                                        \
-    X(pasted)                                                                                      \
+/* clang-format off */
+#define COMMAND_GROUPS(HEADING, X) \
+    HEADING("Deploy") \
+    X(deploy) X(plan) X(build) X(push) X(rm) \
+    X(import) \
+    HEADING("Inspect and troubleshoot") \
+    X(status) X(ls) X(ps) X(why) X(logs) \
+    X(events) X(inspect) X(history) X(ui) X(notify) \
+    HEADING("Manage services") \
+    X(scale) X(stop) X(start) X(restart) X(kill) \
+    X(move) X(rollout) X(rollback) X(promote) X(job) \
+    HEADING("Work with containers") \
+    X(run) X(exec) X(attach) X(port_forward) X(container) \
+    X(docker) \
+    HEADING("Manage resources") \
+    X(image) X(registry) X(volume) X(config) X(secret) \
+    X(network) X(ingress) X(dns) \
+    HEADING("Set up nodes") \
+    X(machine) X(node) X(init) X(join) X(connect) \
+    X(leave) X(upgrade) X(bundle) X(check_host) X(uninstall) \
+    HEADING("Access and security") \
+    X(login) X(logout) X(context) X(token) X(ca) \
+    X(key) X(lock) X(unlock) \
+    HEADING("Maintain the cluster") \
+    X(cluster) X(backup) X(restore) X(recover) X(support) \
+    HEADING("Other commands") \
+    X(version) X(completion) X(manual) X(help) X(pasted) \
     X(debug)
+/* clang-format on */
+
+#define COMMAND_IGNORE(x)
+#define COMMANDS(X) COMMAND_GROUPS(COMMAND_IGNORE, X)
 
 #define X(name) extern const struct command command_##name;
 COMMANDS(X)

@@ -48,7 +48,7 @@ test_case "zsh looks where its completion is" zsh_finds "$root/x"
 manual() { # the page has a section for each command of the help
     local command
     gzip -dc "$root/x/usr/share/man/man1/wherry.1.gz" >"$root/wherry.1" || return 1
-    for command in $("$WHERRY" help | awk '/^Commands:/ {on = 1; next} !NF {on = 0} on {print $1}'); do
+    for command in $("$WHERRY" help | awk '/^Options:/ {exit} /^  / {print $1}'); do
         grep -qx "\.SS wherry ${command//-/\\\\-}" "$root/wherry.1" || { echo "none for $command"; return 1; }
     done
     grep -qx '\.SS wherry volume snapshot restore' "$root/wherry.1"

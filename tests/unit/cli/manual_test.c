@@ -31,6 +31,8 @@ static const struct command above = {.name = "above",
                                      .subcommands = subcommands};
 static const struct command hidden = {.name = "hidden", .usage = "", .run = run};
 static const struct command *const commands[] = {&above, &hidden, NULL};
+static const struct help_line help[] = {
+    {.heading = "Some group"}, {.command = &above}, {.command = &hidden}, {0}};
 
 static void has(const char *page, const char *text)
 {
@@ -42,8 +44,9 @@ static void commands_have_sections(void **state)
 {
     cleanup_buf struct buf out = BUF_INIT;
     (void)state;
-    manual_write(&(struct program){.version = "1.2", .commands = commands}, &out);
+    manual_write(&(struct program){.version = "1.2", .commands = commands, .help = help}, &out);
     has(out.data, ".TH WHERRY 1 \"\" \"wherry 1.2\"");
+    has(out.data, "\nSome group:\n  above ");
     has(out.data, "\n.SS wherry above\n");
     has(out.data, "\n.SS wherry above below\n");
     assert_null(strstr(out.data, "hidden"));
@@ -53,7 +56,7 @@ static void text_is_no_request(void **state)
 {
     cleanup_buf struct buf out = BUF_INIT;
     (void)state;
-    manual_write(&(struct program){.version = "1.2", .commands = commands}, &out);
+    manual_write(&(struct program){.version = "1.2", .commands = commands, .help = help}, &out);
     has(out.data, "\n\\&.br is text\n\\&\\(aqso is this\\(aq and a\\eb \\-\\-c\n");
     has(out.data, "below NAME\\[u2026]\n");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/common/settings.h"
+#include "cli/settings.h"
 
 #include "base/base.h"
 #include "base/file.h"

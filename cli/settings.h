@@ -16,8 +16,8 @@
  * Keys are long options without the dashes, flags are true or false. All of a file is checked each
  * time, whichever command runs.
  */
-#ifndef WHERRY_CLI_COMMON_SETTINGS_H
-#define WHERRY_CLI_COMMON_SETTINGS_H
+#ifndef WHERRY_CLI_SETTINGS_H
+#define WHERRY_CLI_SETTINGS_H
 
 #include <stddef.h>
 
