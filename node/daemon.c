@@ -13,7 +13,6 @@
 #include "node/trust/parts.h"
 
 #include "base/base.h"
-#include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "cluster/bus/bus.h"
@@ -35,6 +34,7 @@
 #include "node/common/stalls.h"
 #include "node/common/waiters.h"
 #include "node/core.h"
+#include "node/describe.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
 #include "node/docker/docker.h"
@@ -100,23 +100,7 @@ enum {
 
 /* --- for others ------------------------------------------------------------------------------- */
 
-bool daemon_is_synced(const struct daemon *d)
-{
-    return d->member->heartbeat && heartbeat_is_synced(d->member->heartbeat);
-}
-
-void daemon_node_name(const struct daemon *d, int64_t id, char *out, size_t size)
-{
-    struct node node;
-    if (store_get(d->store, TABLE_NODE, id, &node) < 0) {
-        snprintf(out, size, "n%lld", (long long)id);
-        return;
-    }
-    str_fill(out, size, node.name);
-    record_release(&node_type, &node);
-}
-
-void daemon_on_removed(struct daemon *d)
+static void on_removed(struct daemon *d)
 {
     if (!d->witness)
         reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
@@ -251,7 +235,7 @@ static void on_bus_refused(void *arg, int64_t by, const char *host)
     copy_on_refused(arg, by, host);
 }
 
-int daemon_start_bus(struct daemon *d, struct err *err)
+static int start_bus(struct daemon *d, struct err *err)
 {
     if (d->bus)
         return 0;
@@ -294,7 +278,7 @@ static void start_machine(struct daemon *d)
     d->task->lease = lease_new(d);
 }
 
-int daemon_start_member(struct daemon *d, bool bootstrap, struct err *err)
+static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 {
     cleanup_free char *raft_dir = str_printf("%s/raft", d->data_dir);
     cleanup_free char *calls = NULL;
@@ -471,7 +455,7 @@ static void stop_parts(struct daemon *d)
     stop_next(d);
 }
 
-void daemon_stop(struct daemon *d, int code, const struct err *err)
+static void stop_daemon(struct daemon *d, int code, const struct err *err)
 {
     if (d->stopping)
         return;
@@ -499,31 +483,6 @@ static void on_signal(uv_signal_t *signal, int number)
 
 /* --- the beginning ------------------------------------------------------------------------------
  */
-
-char *daemon_program_dir(void)
-{
-    char path[4096];
-    ssize_t n = readlink("/proc/self/exe", path, sizeof(path) - 1);
-    check(n > 0);
-    path[n] = '\0';
-    *strrchr(path, '/') = '\0';
-    return str_copy(path);
-}
-
-char *daemon_cgroup_parent(const char *data_dir, const char *chosen)
-{
-    unsigned char hash[DIGEST_BYTES];
-    char hex[2 * 4 + 1];
-    if (chosen)
-        return str_copy(chosen);
-    cleanup_free char *real = realpath(data_dir, NULL);
-    const char *dir = real ? real : data_dir;
-    if (strcmp(dir, NODE_DATA_DIR) == 0)
-        return str_copy("/wherry");
-    digest_of(dir, strlen(dir), hash);
-    hex_encode(hash, 4, hex);
-    return str_printf("/wherry-%s", hex);
-}
 
 static int open_runtime(struct daemon *d, struct err *err)
 {
@@ -650,6 +609,13 @@ static void raise_loop(void)
     }
 }
 
+static const struct daemon_ops ops = {.start_member = start_member,
+                                      .start_bus = start_bus,
+                                      .find_address = describe_address,
+                                      .describe = describe_node,
+                                      .stop = stop_daemon,
+                                      .on_removed = on_removed};
+
 int node_run(const struct node_options *options, struct err *err)
 {
     if (geteuid() != 0)
@@ -659,6 +625,7 @@ int node_run(const struct node_options *options, struct err *err)
     sd_notify_take();
     sd_notify_send("STATUS=Starting: reading what is stored\n");
     struct daemon *d = core_new();
+    d->ops = &ops;
     d->options = *options;
     d->data_dir = str_copy(options->data_dir ? options->data_dir : NODE_DATA_DIR);
     d->run_dir = str_copy(options->run_dir ? options->run_dir : NODE_RUN_DIR);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What this machine is: from the daemon's options and the kernel. */
+#include "node/describe.h"
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
 
@@ -74,7 +75,7 @@ static bool is_here(struct in_addr address)
            errno != EADDRNOTAVAIL;
 }
 
-int daemon_find_address(struct daemon *d, struct err *err)
+int describe_address(struct daemon *d, struct err *err)
 {
     char text[INET_ADDRSTRLEN];
     if (d->bus)
@@ -212,7 +213,7 @@ static void put_labels(const struct daemon *d, struct node *node)
     qsort(node->labels, node->labels_n, sizeof(*node->labels), compare_pairs);
 }
 
-void daemon_describe(const struct daemon *d, struct node *ret_node)
+void describe_node(const struct daemon *d, struct node *ret_node)
 {
     struct utsname uts;
     struct sysinfo info;

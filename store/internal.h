@@ -123,7 +123,7 @@ void secret_key_fill(struct store *store, struct content *content);
 /* Delete the key of secret @id. It need not be there. */
 void secret_key_drop(struct store *store, int64_t id);
 
-/* --- mentions.c: which rows name a thing ----------------------------------------------------- */
+/* --- references.c: which rows name a thing ---------------------------------------------------- */
 
 /* What a row may name; a thing of the state by the name of its row. */
 enum mention {

@@ -1,6 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The order of the source: where a new file goes, and what it may include. Arrows point down only.
+#
+#   layers.sh            checks the includes
+#   layers.sh BUILD_DIR  checks the symbols of its objects instead: a header may declare what lives above it
 cd "$(dirname "$0")/.." || exit 2
 
 # From the top down: a folder | what lives there | what it may include, of that which stands below it.
@@ -93,6 +96,33 @@ layer_of() { # layer_of FILE: sets layer
     [[ $1 =~ ^[^/]+/[^/]+/|^[^/]+/ ]]
     layer=${BASH_REMATCH[0]%/}
 }
+
+# Prints "USER DEFINER SYMBOL" for the objects of one binary.
+uses() { # uses SOURCE...
+    (cd "$build" && nm -A -g "${@/%.c/.o}") | awk '
+        { file = $1; sub(/:.*/, "", file) }
+        $(NF - 1) == "U" { used[file " " $NF] = 1; next }
+        { home[$NF] = file }
+        END { for (u in used) { split(u, part, " "); if (part[2] in home) print part[1], home[part[2]], part[2] } }'
+    [ "${PIPESTATUS[0]}" = 0 ] || echo "base/ cli/ (objects are missing: run make)"
+}
+if [ $# -gt 0 ]; then
+    build=$1
+    place[store/apply]=${place[store]} # rows keep their indexes through it
+    mapfile -t helper < <(find runtime/image_helper runtime/image/format base -name '*.c')
+    mapfile -t rest < <(find "${tops[@]}" -name '*.c' ! -path 'runtime/image_helper/*' ! -path 'runtime/shim/*')
+    while read -r user definer symbol; do
+        [ "$symbol" != syscall ] || continue # cluster/log/libraft_aio.c wraps libc's for the whole process
+        layer_of "$user"
+        folder=$layer
+        layer_of "$definer"
+        [ "${place[$layer]}" -ge "${place[$folder]}" ] && continue
+        echo "$user: $folder/ must not use $symbol of $definer"
+        bad=1
+    done < <(uses "${helper[@]}"; uses "${rest[@]}")
+    exit $bad
+fi
+
 while read -r folder; do
     [ "${place[$folder]}" ] && continue
     echo "$folder/ is new: list it in tests/layers.sh, with what lives there and what it may include"

@@ -15,6 +15,7 @@
 #include "node/images/blobs.h"
 #include "node/images/imagejob.h"
 #include "node/join/repair.h"
+#include "node/member/heartbeat.h"
 #include "node/member/introduce.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"

@@ -11,6 +11,7 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/member/heartbeat.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/task/parts.h"

@@ -31,7 +31,21 @@
 #include <stdlib.h>
 #include <uv.h>
 
+struct daemon;
+
+/* What the parts of a daemon ask of the code that runs them: node/daemon.c, or the simulation. The
+ * contracts are at the daemon_ functions of the same names below. */
+struct daemon_ops {
+    int (*start_member)(struct daemon *d, bool bootstrap, struct err *err);
+    int (*start_bus)(struct daemon *d, struct err *err);
+    int (*find_address)(struct daemon *d, struct err *err);
+    void (*describe)(const struct daemon *d, struct node *ret_node);
+    void (*stop)(struct daemon *d, int code, const struct err *err);
+    void (*on_removed)(struct daemon *d);
+};
+
 struct daemon {
+    const struct daemon_ops *ops;
     uv_loop_t loop;
     struct node_options options;
     char *name;
@@ -115,9 +129,6 @@ int daemon_start_member(struct daemon *d, bool bootstrap, struct err *err);
 /* Start the bus alone, to join a cluster with. */
 int daemon_start_bus(struct daemon *d, struct err *err);
 
-/* Take name, address and labels from the options; what is not given comes from the machine. */
-int daemon_parse_options(struct daemon *d, struct err *err);
-
 /* Where this machine listens, and where others reach it: d->ip, listen, address. Asked of the
  * machine until the bus has started; before, it may have none (ERR_NOTFOUND, ERR_UNAVAILABLE). */
 int daemon_find_address(struct daemon *d, struct err *err);
@@ -138,9 +149,6 @@ void daemon_stop(struct daemon *d, int code, const struct err *err);
 
 /* This machine is no member any more: its tasks end. */
 void daemon_on_removed(struct daemon *d);
-
-/* True when this member knows a leader and its store has what that leader had committed. */
-bool daemon_is_synced(const struct daemon *d);
 
 /* The time: by our clock where it is right, by the others' where it is not (clocks.h). A clock that
  * jumps is not followed before it was looked at. */

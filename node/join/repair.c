@@ -14,6 +14,7 @@
 #include "node/disk/copy.h"
 #include "node/disk/log_state.h"
 #include "node/join/parts.h"
+#include "node/member/heartbeat.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/peers/admission.h"

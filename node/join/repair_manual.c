@@ -16,6 +16,7 @@
 #include "node/join/parts.h"
 #include "node/join/repair.h"
 #include "node/member/handover.h"
+#include "node/member/heartbeat.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/peers/forward.h"

@@ -405,3 +405,8 @@ int64_t heartbeat_unsynced_ms(struct heartbeat *h)
         return 0;
     return h->was_synced ? clock_boot_ms() - h->synced_ms : INT64_MAX;
 }
+
+bool daemon_is_synced(const struct daemon *d)
+{
+    return d->member->heartbeat && heartbeat_is_synced(d->member->heartbeat);
+}

@@ -62,4 +62,7 @@ bool heartbeat_has_room(const struct heartbeat *h, int64_t id);
 /* Milliseconds since a leader last answered us; 0 while we lead. */
 int64_t heartbeat_out_of_contact_ms(const struct heartbeat *h);
 
+/* True when this member knows a leader and its store has what that leader had committed. */
+bool daemon_is_synced(const struct daemon *d);
+
 #endif

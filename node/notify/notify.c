@@ -8,6 +8,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
+#include "node/member/heartbeat.h"
 #include "node/notify/delivery.h"
 #include "node/status/diagnose.h"
 

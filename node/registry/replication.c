@@ -8,6 +8,7 @@
 #include "node/images/blob_verbs.h"
 #include "node/images/fileset_gc.h"
 #include "node/images/parts.h"
+#include "node/member/heartbeat.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/registry/holders.h"

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/member/heartbeat.h"
 #include "node/task/container_poll.h"
 #include "node/task/netsync.h"
 #include "node/task/parts.h"

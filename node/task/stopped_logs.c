@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/member/heartbeat.h"
 #include "runtime/container/log.h"
 
 static bool give_name(struct stopped_log *log)

@@ -10,6 +10,7 @@
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
 #include "node/member/clocks.h"
+#include "node/member/heartbeat.h"
 #include "node/member/members.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"

@@ -10,6 +10,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
+#include "node/member/heartbeat.h"
 #include "node/peers/forward.h"
 #include "node/peers/parts.h"
 #include "node/trust/keychange.h"

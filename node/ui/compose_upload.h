@@ -3,7 +3,7 @@
  * compose_upload - plans and deploys of Compose files that callers send as text.
  *
  * The daemon does not read them. It starts its own program as `wherry pasted`, which locks itself
- * in with the caller's files (cli/service/compose_upload.c) and then calls this member like any
+ * in with the caller's files (cli/compose_upload.c) and then calls this member like any
  * remote command line, with the caller's token. So messages and rights are those of `wherry
  * deploy`. Loop thread.
  */

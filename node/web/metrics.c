@@ -13,6 +13,7 @@
 #include "node/common/job.h"
 #include "node/http/http.h"
 #include "node/ingress/traffic.h"
+#include "node/member/heartbeat.h"
 #include "node/task/agent.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"

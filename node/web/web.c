@@ -9,6 +9,7 @@
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
 #include "node/http/http.h"
+#include "node/member/heartbeat.h"
 #include "node/oci/oci.h"
 #include "node/ui/parts.h"
 #include "node/web/csrf.h"

@@ -9,6 +9,7 @@
 #include "sim.h"
 
 #include "base/clock.h"
+#include "node/member/heartbeat.h"
 #include "node/task/parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"

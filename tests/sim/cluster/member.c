@@ -30,18 +30,7 @@ enum {
 /* --- what the parts of node/ ask their daemon for ----------------------------------------------
  */
 
-bool daemon_is_synced(const struct daemon *d)
-{
-    return d->member->heartbeat && heartbeat_is_synced(d->member->heartbeat);
-}
-
-void daemon_node_name(const struct daemon *d, int64_t id, char *out, size_t size)
-{
-    (void)d;
-    snprintf(out, size, "n%lld", (long long)id);
-}
-
-void daemon_describe(const struct daemon *d, struct node *ret_node)
+static void describe(const struct daemon *d, struct node *ret_node)
 {
     *ret_node = (struct node){.name = str_copy(d->name),
                               .address = str_copy(d->address),
@@ -52,16 +41,19 @@ void daemon_describe(const struct daemon *d, struct node *ret_node)
               identity_public_key(d->identity)->len);
 }
 
-void daemon_stop(struct daemon *d, int code, const struct err *err)
+static void stop_daemon(struct daemon *d, int code, const struct err *err)
 {
     (void)code, (void)err;
     ((struct member *)d->loop.data)->failed = true;
 }
 
-void daemon_on_removed(struct daemon *d)
+static void on_removed(struct daemon *d)
 {
     reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
 }
+
+static const struct daemon_ops ops = {
+    .describe = describe, .stop = stop_daemon, .on_removed = on_removed};
 
 /* --- what happens in the cluster ---------------------------------------------------------------
  */
@@ -189,6 +181,7 @@ void member_step(struct member *m)
 static struct daemon *make_daemon(struct member *m)
 {
     struct daemon *d = core_new();
+    d->ops = &ops;
     check(uv_loop_init(&d->loop) == 0);
     d->loop.data = m;
     d->name = str_copy(m->name);
