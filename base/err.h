@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * err - the one error object: a code for programs and a message for people.
+ * err - the one error object: a code, a reason and an object for programs, a message for people.
  *
  * It lives in the caller's memory, needs no release and fits on the wire. Functions take it last
  * and return a negative code on failure, 0 on success; on success *err is not touched. The message
@@ -43,21 +43,32 @@ enum err_code {
 };
 
 struct err {
-    int code;      /* 0 or one of enum err_code */
-    char msg[240]; /* cut, never overrun; always terminated */
+    int code;                 /* 0 or one of enum err_code */
+    char msg[240];            /* cut, never overrun; always terminated */
+    unsigned short reason;    /* enum reason (reason.h); 0: only the generic one of @code */
+    unsigned char prefix_len; /* how much of @msg err_wrap() put in front; 0 if @msg was cut */
+    char object[129];         /* name of what it is about; "" if none, or if it does not fit */
 };
 
 /* Set @err to @code with a formatted message. @err may be NULL. Returns @code. */
 int err_set(struct err *err, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
+/* As err_set, with a @reason (enum reason) and the name of the @object, which may be NULL. */
+int err_set_reason(struct err *err, int code, int reason, const char *object, const char *fmt, ...)
+    __attribute__((format(printf, 5, 6)));
+
+/* As err_set, but with the reason and object of @cause, which may be @err itself. */
+int err_set_from(struct err *err, const struct err *cause, int code, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
 /* As err_set with ": strerror(errnum)" appended; the code follows from @errnum (ENOENT is
  * ERR_NOTFOUND, EEXIST ERR_EXISTS, ENOSPC and EDQUOT ERR_NOSPACE, EACCES and EPERM ERR_DENIED,
- * else ERR_IO). Returns the code. */
+ * else ERR_IO), and so does the reason. Returns the code. */
 int err_errno(struct err *err, int errnum, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Prefix the message of @err with a formatted text and ": ". Returns err->code. @err may be NULL,
- * then ERR_FAILED is returned. */
+/* Prefix the message of @err with a formatted text and ": "; the reason and object stay. Returns
+ * err->code. @err may be NULL, then ERR_FAILED is returned. */
 int err_wrap(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* The short text of a code ("not found"). Never NULL. */

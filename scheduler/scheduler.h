@@ -124,6 +124,8 @@ struct unplaced {
     char platform[44];            /* what spec.platform asks for */
     char runtime[64];             /* … and spec.options.runtime */
     char waits_for[96];           /* not for a node: "app.db to be healthy"; else "" */
+    bool
+        waits_for_successor; /* @waits_for only says that the slot's replacement is not ready yet */
 };
 
 struct plan {

@@ -284,6 +284,7 @@ struct task_observation {
     int64_t state_ms;
     int64_t attempts;
     bool ready;
+    char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
 } RECORD_AS(task_observation, "observation");
 
 /* A batch of observations by one node. Those of tasks that are gone, are not its own, or do not

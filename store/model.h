@@ -459,6 +459,10 @@ struct task_address {
     char *address6; /* "fd00::5"; "": its network has no IPv6 */
 } RECORD_AS(task_address, "address");
 
+/* What a user's own action stores as a cause or rollout_message. A stored value that code compares,
+ * also in released nodes: it must not be reworded. */
+#define CAUSE_MANUAL "by hand"
+
 struct service {
     int64_t id;
     int64_t stack_id;
@@ -598,6 +602,7 @@ struct task {
     int64_t state_ms; /* when the state was last reported */
     int64_t created_index;
     int64_t modified_index;
+    char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
 } RECORD(task);
 
 enum availability {
@@ -831,11 +836,16 @@ struct dns_record {
     int64_t modified_index;
 } RECORD(dns_record);
 
+/* Every value of event.kind. */
+#define EVENT_KINDS                                                                                \
+    "certificate", "cluster", "config", "dns", "job", "network", "node", "registry", "secret",     \
+        "service", "stack", "task", "token", "volume"
+
 /* What a change did. The newest EVENTS_KEPT are kept. */
 struct event {
     int64_t id; /* counts up without gaps */
     int64_t at_ms;
-    char *kind;   /* "node", "service", "task", … */
+    char *kind;   /* one of EVENT_KINDS */
     char *object; /* "app.web.2", "n3" */
     char *text;   /* "placed on n2" */
     int64_t created_index;

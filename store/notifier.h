@@ -43,7 +43,8 @@ struct alert {
     char *text;
     char *advice;
     int64_t since_ms;
-    char *stack; /* as in the finding */
+    char *stack;                     /* as in the finding */
+    char *reason FIELD(.since = 10); /* as in the finding */
 } RECORD(alert);
 
 enum delivery_state {

@@ -6,6 +6,7 @@
 #include "base/record/record.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "base/record/record_scan.h"
 
 struct decoder {
@@ -221,7 +222,8 @@ static int unpack_record(struct decoder *d, const struct record_type *type, void
             return err_set(d->err, ERR_CORRUPT, "%s: a key is not a string", type->name);
         size_t i = find_field(type, next, take_bytes(d, key), (size_t)key.value);
         if (i == type->fields_n && d->strict)
-            return err_set(d->err, ERR_CORRUPT, "%s: has an unknown field", type->name);
+            return err_set_reason(d->err, ERR_CORRUPT, REASON_UNKNOWN_FIELD, NULL,
+                                  "%s: has an unknown field", type->name);
         if (i == type->fields_n) {
             scan_advance(&d->scan, scan_value(d->scan.data, d->scan.len));
             continue;

@@ -447,9 +447,10 @@ struct deploy_reply {
  * for a web address. */
 struct plan_item {
     char *action;
-    char *object; /* "app.web" or "app.web.2" */
-    char *node;   /* where the slot's task is in the end, or for "stop" was */
-    char *detail; /* what changes, or why it waits */
+    char *object;       /* "app.web" or "app.web.2" */
+    char *node;         /* where the slot's task is in the end, or for "stop" was */
+    char *detail;       /* what changes, or why it waits */
+    bool settings_only; /* an update of settings that restart nothing; @detail names no field */
 } RECORD(plan_item);
 
 struct plan_reply {
@@ -522,6 +523,7 @@ struct task_info {
     char *moves_to;    /* a member's name, "another member"; "": it stays */
     char *move_reason; /* why it moves, or why it did not */
     bool away;         /* its node is down: all this is what that last said */
+    char *reason;      /* of @message (base/reason.h) */
 } RECORD(task_info);
 
 struct task_list_reply {
@@ -624,6 +626,8 @@ struct job_progress {
     size_t names_n;
     int64_t bytes;                /* that a prune gave, or would give */
     struct image_checked checked; /* by a check */
+    char *reason;                 /* with a code: as in struct err */
+    char *object;
 } RECORD(job_progress);
 
 struct image_info {

@@ -83,6 +83,8 @@ struct build_read_reply {
     int64_t code; /* wire number, 0: it was built */
     char *message;
     struct build_result result;
+    char *reason; /* with a code: as in struct err */
+    char *object;
 } RECORD(build_read_reply);
 
 #endif

@@ -297,6 +297,8 @@ struct container_job_reply {
     int64_t size;
     char *digest; /* of a commit: the image's */
     char *name;
+    char *reason; /* with a code: as in struct err */
+    char *object;
 } RECORD(container_job_reply);
 
 #endif

@@ -16,6 +16,7 @@ struct health_finding {
     char *text;   /* what is, and why */
     char *advice; /* what to do; "": nothing, or @text says it */
     char *stack;  /* of a certificate: whose host it is for */
+    char *reason; /* base/reason.h; its object is @about */
 } RECORD(health_finding);
 
 struct health_member {

@@ -11,6 +11,7 @@ struct host_check {
     char *what;   /* "control groups" */
     char *result; /* "ok", "warning", "failed" */
     char *text;   /* what there is, or what is missing and what to do */
+    char *reason; /* base/reason.h */
 } RECORD(host_check);
 
 struct host_checks {

@@ -71,6 +71,7 @@ struct why_item {
         *state; /* "stopped", "paused", "waits"; "no": this node does not take it; a task's state */
     char *cause;
     char *advice; /* what to do or look at; "" */
+    char *reason; /* of @cause (base/reason.h) */
 } RECORD(why_item);
 
 struct why_reply {

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/reason.h"
 
 /* FNV-1a (draft-eastlake-fnv) of each, added up. */
 int64_t wire_addresses_sum(char *const *addresses, size_t n)
@@ -24,6 +25,11 @@ void reply_set_err(struct reply *reply, const struct err *err)
     reply->code = -(int64_t)err->code;
     free(reply->message);
     reply->message = str_copy(err->msg);
+    free(reply->reason);
+    reply->reason = str_copy(reason_name(reason_of_err(err)));
+    free(reply->object);
+    reply->object = str_copy(err->object);
+    reply->prefix_len = err->prefix_len;
     bytes_set(&reply->body, NULL, 0);
 }
 
@@ -31,11 +37,10 @@ int reply_get_err(const struct reply *reply, struct err *err)
 {
     if (reply->code == 0)
         return 0;
-    /* A number out of range is one this build does not know. */
-    bool known = reply->code > 0 && reply->code < 1 << 16;
-    int code = err_from_wire(known ? (long)reply->code : 0);
-    const char *message = str_or_empty(reply->message);
-    return err_set(err, code, "%s", *message ? message : err_text(code));
+    int code = err_from_peer(err, reply->code, reply->message, reply->reason, reply->object);
+    if (err && reply->prefix_len > 0 && (uint64_t)reply->prefix_len < strlen(err->msg))
+        err->prefix_len = (unsigned char)reply->prefix_len;
+    return code;
 }
 
 void wire_new_request_id(unsigned char ret_id[16])

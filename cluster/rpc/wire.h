@@ -50,6 +50,9 @@ struct reply {
     int64_t members; /* wire_addresses_sum() of where the members take calls; 0: not said */
     struct bytes body;
     int64_t size; /* of the whole body, when this is a part of it */
+    char *reason; /* with an error, these three are as in struct err; 0.9.0 and older send none */
+    char *object;
+    int64_t prefix_len;
 } RECORD(reply);
 
 /* Draw the id of a request: 4 bytes of the time and 12 random ones. Ids of the same moment lie
@@ -66,7 +69,7 @@ size_t wire_frame_len(const void *header);
 /* A number that tells whether two sets of addresses are the same, in whatever order. */
 int64_t wire_addresses_sum(char *const *addresses, size_t n);
 
-/* Set @reply to an error. */
+/* Set @reply to an error. The caller releases it with record_release(). */
 void reply_set_err(struct reply *reply, const struct err *err);
 
 /* The error a reply holds: 0 and *err untouched when it holds none. */

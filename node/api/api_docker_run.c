@@ -163,7 +163,7 @@ static void on_checked(void *arg, const struct err *err, const char *warning)
     if (err->code != 0)
         fail(w, err);
     else if (c->daemon->stopping)
-        fail(w, &(struct err){ERR_UNAVAILABLE, "this member is stopping"});
+        fail(w, &(struct err){.code = ERR_UNAVAILABLE, .msg = "this member is stopping"});
     else
         propose_request(c->daemon->member->propose, &c->caller, CHANGE_SOLO_ACT, &change,
                         c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,

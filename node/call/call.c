@@ -18,7 +18,7 @@ void api_fail(struct api_call *c, const struct err *err)
     struct reply reply = {0};
     reply_set_err(&reply, err);
     c->answer(c, &reply);
-    free(reply.message);
+    record_release(&reply_type, &reply);
 }
 
 void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
@@ -30,6 +30,19 @@ void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
     va_end(args);
     struct err err;
     err_set(&err, code, "%s", text);
+    api_fail(c, &err);
+}
+
+void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
+                     ...)
+{
+    char text[200];
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    struct err err;
+    err_set_reason(&err, code, reason, object, "%s", text);
     api_fail(c, &err);
 }
 

@@ -60,6 +60,10 @@ void api_fail(struct api_call *c, const struct err *err);
 void api_fail_with(struct api_call *c, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* As api_fail_with, with a @reason (enum reason) and the name of the @object, which may be NULL. */
+void api_fail_reason(struct api_call *c, int code, int reason, const char *object, const char *fmt,
+                     ...) __attribute__((format(printf, 5, 6)));
+
 /* Split "stack", "stack.service", "stack.service.3" into owned parts; parts not given are NULL,
  * slot 0. ERR_INVALID says how it should look. */
 struct object_name {

@@ -182,7 +182,8 @@ static void answer(struct question *q)
         reply_set_err(&reply, &q->err);
     }
     q->cb(q->arg, &reply, q->type == &blob_read_request_type && q->err.code == 0);
-    free(reply.message);
+    if (q->err.code != 0) /* otherwise it only borrows the body */
+        record_release(&reply_type, &reply);
     free_question(q);
 }
 

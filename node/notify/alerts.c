@@ -126,7 +126,7 @@ void alerts_judge(const struct notifier *notifier, const struct health_reply *he
         const struct health_finding *f = &health->findings[i];
         char text[TEXT_MAX];
         str_shorten(text, sizeof(text), str_or_empty(f->text));
-        struct alert a = {f->level, f->kind, f->about, text, f->advice, 0, f->stack};
+        struct alert a = {f->level, f->kind, f->about, text, f->advice, 0, f->stack, f->reason};
         if (!concerns(notifier, &a))
             continue;
         cleanup_free char *key = key_of(&a);

@@ -33,6 +33,8 @@ struct welcome {
     int64_t raft_id;    /* to one that asked to be renewed */
     struct node *nodes; /* where the members are */
     size_t nodes_n;
+    char *reason; /* with a code: as in struct err */
+    char *object;
 } RECORD(welcome);
 
 /* Answer @stranger, who is gone then. */

@@ -100,7 +100,8 @@ static void test_a_stack_hears_of_its_own_certificates(void **state)
 static void test_many_problems_fit_one_chat_message(void **state)
 {
     cleanup_of(notice) struct notice notice = {0};
-    struct alert alert = {"broken", "service", "a\r\nBcc: x", "no task runs", "look", 0, NULL};
+    struct alert alert = {"broken", "service", "a\r\nBcc: x", "no task runs",
+                          "look",   0,         NULL,          NULL};
     (void)state;
     for (int i = 0; i < NOTIFIER_ALERTS_MAX; i++)
         alerts_add(&notice.problems, &notice.problems_n, &alert);
