@@ -8,10 +8,11 @@
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own
+#   make DEBUG=1 ...                 the same without optimization, in build/debug
 
 PACKAGES = build-essential pkg-config \
   libraft-dev libuv1-dev libnng-dev libmsgpack-dev libsqlite3-dev libarchive-dev libssl-dev \
-  libfyaml-dev libhttp-parser-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
+  libfyaml-dev libcurl4-openssl-dev libjansson-dev libmnl-dev libnftnl-dev libldns-dev libseccomp-dev uthash-dev \
   musl-tools crun runc iproute2 nftables curl jq busybox-static procps util-linux zstd \
   ca-certificates tzdata haproxy
 TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-dev libcmocka-dev xz-utils attr libcap2-bin bind9-dnsutils pebble unbound \
@@ -21,20 +22,26 @@ TEST_PACKAGES = chromium dpkg-dev clang clang-format clang-tidy lld libclang-rt-
 TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(apt-cache pkgnames docker-cli | grep -x docker-cli))
 # Debian 12 has it in QEMU's package.
 TEST_PACKAGES += $$(apt-cache pkgnames virtiofsd | grep -x virtiofsd)
-# Tests build release 0.8.0.
-TEST_PACKAGES += libmicrohttpd-dev
+# Tests build releases 0.8.0 and 0.9.0.
+TEST_PACKAGES += libmicrohttpd-dev libhttp-parser-dev
 
 SAN ?=
 comma := ,
 HOST_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
 ARCH = $(HOST_ARCH)
-O := build/$(if $(SAN),san-$(subst $(comma),-,$(SAN)),release)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
+MODE := $(if $(SAN),san-$(subst $(comma),-,$(SAN)),$(if $(filter 1,$(COVERAGE)),coverage,$(if $(filter 1,$(DEBUG)),debug,release)))
+O := build/$(MODE)$(if $(filter-out $(HOST_ARCH),$(ARCH)),-$(ARCH))
 
 WARN = -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wswitch-enum -Wvla -Wmissing-prototypes \
   -Wstrict-prototypes -Wnull-dereference -Wpointer-arith -Wcast-align $(WERROR)
 # A compiler that is newer than Debian 13's knows more warnings. They should not stop a user's build.
 WERROR := $(shell [ "$$(gcc -dumpversion 2>&1 | cut -d. -f1)" -gt 14 ] 2>/dev/null || echo -Werror)
-ifeq ($(SAN),)
+ifeq ($(MODE),debug)
+MODE_CFLAGS = -O0 -g3
+else ifeq ($(MODE),coverage)
+MODE_CFLAGS = -O0 --coverage -fprofile-update=atomic
+MODE_LDFLAGS = --coverage
+else ifeq ($(MODE),release)
 CFLAGS ?= -O2 -g
 MODE_CFLAGS = -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
 MODE_LDFLAGS = -pie -Wl,-z,relro,-z,now
@@ -50,6 +57,7 @@ endif
 ALL_CFLAGS = -std=gnu17 -D_GNU_SOURCE -I. -MMD -MP $(WARN) $(CFLAGS) $(MODE_CFLAGS)
 ALL_LDFLAGS = $(LDFLAGS) -Wl,--as-needed $(MODE_LDFLAGS)
 include deploy/static/cross.mk
+include node/http/llhttp.mk
 
 # make V=1 shows the commands.
 V ?= 0
@@ -80,10 +88,10 @@ RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD
   base store cluster scheduler runtime node cli)))
 
 LIB_SRC = $(BASE) $(STORE) $(CLUSTER) $(SCHEDULER) $(RUNTIME) $(SHIM_SHARED) $(filter-out node/main.c,$(NODE)) \
-  $(filter-out cli/main.c,$(CLI)) $(RECORDS) build/page/assets.c
+  $(filter-out cli/main.c,$(CLI)) $(RECORDS) build/page/assets.c $(LLHTTP_SRC)
 # Debian 13 calls it libmsgpack-c.
 MSGPACK := $(shell pkg-config --libs-only-l msgpack-c 2>/dev/null || echo -lmsgpackc)
-LIBS = -lhttp_parser -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfyaml -ljansson -lmnl -lnftnl \
+LIBS = $(LLHTTP_LIBS) -lraft -luv -lnng $(MSGPACK) -lsqlite3 -lssl -lcrypto -lfyaml -ljansson -lmnl -lnftnl \
   -lldns -lseccomp -lpthread
 FETCH_LIBS = -lcurl -larchive -ljansson -lcrypto -lpthread
 
@@ -92,7 +100,7 @@ obj = $(patsubst %.c,$(O)/%.o,$(1))
 .DELETE_ON_ERROR:
 .PHONY: all as-root deps deps-test demo demo-down format layers clean
 
-all: $(if $(CROSS),static,wherry wherry-shim wherry-image wherry-vm)
+all: $(if $(CROSS),static,$(addprefix $(if $(filter release,$(MODE)),,$(O)/bin/),wherry wherry-shim wherry-image wherry-vm))
 
 # The programs at the top are those of the release build; others stay in their build folder.
 wherry wherry-shim wherry-image wherry-vm: %: $(O)/bin/%
@@ -141,7 +149,7 @@ as-root:
 
 deps: as-root
 	$(call install,$(PACKAGES))
-	$(call install,$(PAGE_PACKAGES))
+	$(call install,$(LLHTTP_PACKAGE) $(PAGE_PACKAGES))
 
 # The services of a newly installed unbound would take port 53 and become the machine's resolver.
 deps-test: deps

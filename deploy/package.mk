@@ -41,7 +41,8 @@ stripped = $(STRIP) --strip-unneeded -o $(2)/wherry $(1)/wherry; \
   $(STRIP) --strip-unneeded -o $(2)/wherry-image $(1)/wherry-image; cp $(1)/wherry-shim $(2)/
 
 # What is linked into the programs has its licenses with it.
-licenses = mkdir -p $(1) && cp /usr/share/doc/libc6/copyright $(1)/libc6 && \
+llhttp_license = $(if $(LLHTTP_LICENSE),install -Dm 644 $(LLHTTP_LICENSE) $(1)/llhttp,true)
+licenses = mkdir -p $(1) && $(call llhttp_license,$(1)) && cp /usr/share/doc/libc6/copyright $(1)/libc6 && \
   for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright $(1)/$$p; done
 
 # Linked with Debian's own libraries, which it keeps up to date; for another kind of machine with none.
@@ -50,7 +51,7 @@ deb: $(if $(CROSS),static,all)
 	mkdir -p $(STAGE).programs
 	$(call stripped,$(if $(CROSS),$(STATIC),$(O)/bin),$(STAGE).programs)
 	PREFIX=/usr DESTDIR=$(abspath $(STAGE)) PROGRAMS=$(abspath $(STAGE).programs) RUN='$(RUN)' deploy/install.sh
-	$(if $(CROSS),@$(call licenses,$(STAGE)/usr/share/doc/wherry/licenses))
+	@$(call $(if $(CROSS),licenses,llhttp_license),$(STAGE)/usr/share/doc/wherry/licenses)
 	deploy/debian/build.sh $(STAGE) $(DEB_VERSION) $(ARCH) build/wherry_$(DEB_VERSION)_$(ARCH).deb
 
 deb-vm: $(O)/bin/wherry-vm

@@ -55,7 +55,7 @@ root_copy_sources() {
 # Prints what decides the result of a build, apart from the sources.
 root_tools() {
     echo "CC=${CC:-} CFLAGS=${CFLAGS:-} LDFLAGS=${LDFLAGS:-}"
-    inside dpkg-query -W '*-dev' '*-dev-*-cross' 'gcc-*' binutils gzip tar xz-utils | awk '$2 {print $1, $2}'
+    inside dpkg-query -W '*-dev' '*-dev-*-cross' 'gcc-*' '*llhttp*' binutils gzip tar xz-utils | awk '$2 {print $1, $2}'
 }
 
 # root_prepare NUMBER ARCHITECTURE...: create or update the root, ready to build for these.

@@ -36,6 +36,7 @@ endif
 LINKED_PACKAGES = $(filter lib%-dev uthash-dev,$(PACKAGES)) $(STATIC_PACKAGES) musl-dev
 # In Debian 13, libmsgpack-dev only depends on this one.
 LINKED_PACKAGES += $(if $(filter -lmsgpack-c,$(MSGPACK)),libmsgpack-c-dev)
+LINKED_PACKAGES += $(if $(LLHTTP_LIBS),libllhttp-dev)
 
 $(SYSROOT): deploy/static/unpack.sh
 	$(call say,GET $@)

@@ -37,7 +37,8 @@ static void account(struct http *http, struct http_connection *c)
 {
     const struct http_request *r = c->request;
     http->held_bytes -= c->held_bytes;
-    c->held_bytes = c->in.len + c->out.len + (r ? r->target.len + r->headers.len + r->body.len : 0);
+    c->held_bytes = c->in.len + c->out.len +
+                    (r ? r->line.len + r->target.len + r->headers.len + r->body.len : 0);
     http->held_bytes += c->held_bytes;
     if (c->moved) {
         DL_DELETE(http->connections, c);

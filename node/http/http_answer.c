@@ -29,10 +29,46 @@ void http_deprecate(struct http_request *r)
     http_add_header(r, "Deprecation", DEPRECATED_SINCE);
 }
 
+/* Empty for other codes, which section 4 allows. */
+static const char *reason_phrase(int status)
+{
+    static const struct {
+        int status;
+        const char *phrase;
+    } phrases[] = {
+        {101, "Switching Protocols"},
+        {200, "OK"},
+        {201, "Created"},
+        {202, "Accepted"},
+        {204, "No Content"},
+        {206, "Partial Content"},
+        {304, "Not Modified"},
+        {400, "Bad Request"},
+        {401, "Unauthorized"},
+        {403, "Forbidden"},
+        {404, "Not Found"},
+        {405, "Method Not Allowed"},
+        {409, "Conflict"},
+        {413, "Payload Too Large"},
+        {416, "Range Not Satisfiable"},
+        {429, "Too Many Requests"},
+        {431, "Request Header Fields Too Large"},
+        {500, "Internal Server Error"},
+        {501, "Not Implemented"},
+        {503, "Service Unavailable"},
+        {504, "Gateway Timeout"},
+        {507, "Insufficient Storage"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
+        if (phrases[i].status == status)
+            return phrases[i].phrase;
+    return "";
+}
+
 static void put_head(struct http_request *r, int status)
 {
-    buf_printf(&r->connection->out, "HTTP/1.1 %d %s\r\n%s\r\n", status,
-               http_status_str((enum http_status)status), r->answer_headers.data);
+    buf_printf(&r->connection->out, "HTTP/1.1 %d %s\r\n%s\r\n", status, reason_phrase(status),
+               r->answer_headers.data);
     buf_release(&r->answer_headers);
     http_wake(r->connection);
 }

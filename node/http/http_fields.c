@@ -33,7 +33,7 @@ const char *http_body(const struct http_request *r, size_t *ret_len)
 
 const char *http_method(const struct http_request *r)
 {
-    return http_method_str(r->parser.method);
+    return llhttp_method_name((llhttp_method_t)r->parser.method);
 }
 
 const char *http_header(const struct http_request *r, const char *name)
@@ -45,6 +45,17 @@ const char *http_header(const struct http_request *r, const char *name)
         at += strlen(found) + strlen(value) + 2;
     }
     return NULL;
+}
+
+size_t http_header_count(const struct http_request *r, const char *name)
+{
+    size_t n = 0;
+    for (size_t at = 0; at < r->headers.len;) {
+        const char *found = r->headers.data + at, *value = found + strlen(found) + 1;
+        n += strcasecmp(found, name) == 0;
+        at += strlen(found) + strlen(value) + 2;
+    }
+    return n;
 }
 
 const char *http_token(const struct http_request *r)

@@ -4,7 +4,8 @@
  *
  *     http.c             accepts, keeps the limits, and gives connections their turns
  *     http_connection.c  one turn: bytes from and to the socket
- *     http_request.c     bytes to requests
+ *     http_parse.c       bytes to requests
+ *     http_request.c     hands requests and their data to the caller
  *     http_answer.c      answers to bytes
  *
  * Sockets and callers only put a connection in the queue. All work and all callbacks happen in
@@ -16,7 +17,7 @@
 #include "base/buf.h"
 #include "node/http/http.h"
 
-#include <http_parser.h>
+#include <llhttp.h>
 #include <uv.h>
 
 struct http {
@@ -65,12 +66,26 @@ enum http_mode {
     HTTP_MODE_RAW,
 };
 
+enum http_line {
+    HTTP_LINE_REQUEST,
+    HTTP_LINE_HEADER,
+    HTTP_LINE_CHUNK_SIZE,
+    HTTP_LINE_CHUNK_END, /* the empty line after a chunk's data */
+    HTTP_LINE_TRAILER,
+};
+
 struct http_request {
     struct http_connection *connection; /* NULL: the client is gone */
     char source[INET6_ADDRSTRLEN];
     bool local;
 
-    http_parser parser;
+    llhttp_t parser;
+    struct buf line; /* the incomplete line that llhttp has not seen yet */
+    enum http_line next_line;
+    size_t head_bytes;
+    uint64_t content_length; /* 0 if the body is chunked */
+    uint64_t data_left;      /* bytes of the body or chunk that come before the next line */
+
     struct buf target;  /* path and query point into it */
     struct buf headers; /* "name\0value\0" of each */
     struct buf body;
@@ -79,7 +94,7 @@ struct http_request {
         const char *name, *value;
     } query[HTTP_QUERY_MAX];
     size_t query_n;
-    bool in_value, has_head, whole; /* how far the parser is */
+    bool has_head, whole; /* how far the parser is */
     bool keep_alive;
     bool upload;
     bool handed; /* to on_request */
@@ -115,6 +130,18 @@ void http_connection_close(struct http_connection *c);
 
 /* Go on with what c->in holds, making one callback at most. False: there was nothing to do. */
 bool http_request_step(struct http_connection *c);
+
+/* Prepare the zeroed request @r for http_parse(). */
+void http_parse_init(struct http_request *r);
+
+/* Parse the next @len bytes into @r, and stop at the end of the request: *@ret_used bytes belong
+ * to it. The result does not depend on how the input is split. The caller limits r->body.
+ * ERR_INVALID: malformed. ERR_TOOBIG: the headers are too long. Do not call again after an error.
+ */
+int http_parse(struct http_request *r, const char *data, size_t len, size_t *ret_used);
+
+/* The number of headers called @name, in any case. */
+size_t http_header_count(const struct http_request *r, const char *name);
 
 /* Begin the next request of @c. */
 struct http_request *http_request_new(struct http_connection *c);

@@ -72,7 +72,7 @@ plain() {
 }
 test_case "exec without an upgrade, and only once" plain
 detaches() {
-    printf 'POST /exec/%s/start HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n\1x\1d' \
+    printf 'POST /exec/%s/start HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n\1x\1d' \
         "$(exec_id '{"Cmd": ["cat"], "Tty": true, "AttachStdin": true, "DetachKeys": "ctrl-a,d"}')" |
         timeout 100 socat -t 200 - "unix:$LAB_RUN/1/docker.sock" >"$dir/answer" && grep ' 101 ' "$dir/answer"
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP server and its websockets on a unix socket. The client runs the server's loop. */
+/* The HTTP server on a unix socket. The client runs the server's loop. */
 #include "node/http/http_internal.h"
-#include "node/http/websocket.h"
 
 #include "base/base.h"
 
@@ -25,7 +24,6 @@ static struct {
     uv_loop_t loop;
     struct http *http;
     struct http_request *request;
-    struct websocket *ws;
     size_t bytes;
     int closed;
     struct buf heard;
@@ -76,15 +74,6 @@ static void describe(void *arg)
     http_answer(arg, 200, "text/plain", &body);
 }
 
-static void on_message(void *arg, bool text, const void *data, size_t len)
-{
-    (void)arg;
-    if (str_equal(data, "quit"))
-        websocket_close(t.ws, WEBSOCKET_DENIED, "no");
-    else
-        websocket_send(t.ws, text, data, len);
-}
-
 static bool is_upload(void *arg, const struct http_request *r)
 {
     (void)arg;
@@ -96,7 +85,6 @@ static void on_request(void *arg, struct http_request *r)
     static const struct http_events stream = {.on_room = pour, .on_close = on_close};
     static const struct http_events upload = {count, describe, NULL, on_close};
     static const struct http_events raw = {echo, say_bye, NULL, on_close};
-    static const struct websocket_events messages = {on_message, NULL, on_close};
     const char *path = http_path(r);
     (void)arg;
     t.request = r;
@@ -110,8 +98,6 @@ static void on_request(void *arg, struct http_request *r)
     } else if (http_wants_upgrade(r, "tcp")) {
         http_watch(r, &raw, r);
         http_upgrade(r, "tcp");
-    } else if (str_equal(path, "/ws")) {
-        t.ws = websocket_accept(r, &messages, NULL);
     } else if (!str_equal(path, "/later")) {
         describe(r);
     }
@@ -190,24 +176,16 @@ static bool hear(int fd)
 }
 #define HEARD(text) (t.heard.len > 0 && memmem(t.heard.data, t.heard.len, text, sizeof(text) - 1))
 
-static int dial_websocket(void)
-{
-    int fd =
-        dial("GET /ws HTTP/1.1\r\nConnection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\n"
-             "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n");
-    assert_true(!hear(fd) && HEARD("Accept: ICX+Yqv66kxgM0FcWaLWlFLwTAI=\r\n"));
-    return fd;
-}
-
 /* --- tests --------------------------------------------------------------------------------- */
 
 static void test_requests_read_the_same_however_they_are_cut(void **state)
 {
     static const char text[] =
-        "POST /a%2Fb+?&q=x+%79%z HTTP/1.1\r\nEmpty:\r\nauthorization: bearer t \r\n"
+        "POST /a%2Fb+?&q=x+%79%z HTTP/1.1\r\nHost: h\r\nEmpty:\r\nauthorization: bearer t \r\n"
         "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n0\r\nTrailer: x\r\n\r\n"
-        "HEAD /head HTTP/1.1\r\nEmpty: \r\n\r\n"
-        "POST /h2 HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 1\r\n\r\nd"
+        "HEAD /head HTTP/1.1\r\nHost: h\r\nEmpty: \r\n\r\n"
+        "POST /h2 HTTP/1.1\r\nHost: h\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: "
+        "1\r\n\r\nd"
         "GET /%0d%0aSet:%20x HTTP/1.0\n\n";
     (void)state;
     for (size_t piece = 1; piece < sizeof(text); piece++) {
@@ -222,22 +200,24 @@ static void test_requests_read_the_same_however_they_are_cut(void **state)
 
 static void test_bad_requests_end_the_connection(void **state)
 {
-    cleanup_free char *long_head = str_printf("GET / HTTP/1.1\r\nA: %060000d", 0);
+    cleanup_free char *long_head = str_printf("GET / HTTP/1.1\r\nHost: h\r\nA: %060000d", 0);
     const char *cases[][2] = {
         {"400", "hello"},
-        {"400", "GET /a%00 HTTP/1.1"},
-        {"400", "POST / HTTP/1.1\r\nContent-Length : 0"},
-        {"400", "POST / HTTP/1.1\r\nContent-Length: 0\r\nContent-Length: 1"},
-        {"400", "POST / HTTP/1.1\r\nContent-Length: 0\r\nTransfer-Encoding: chunked"},
-        {"413", "POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2000000"},
+        {"400", "GET /a%00 HTTP/1.1\r\nHost: h"},
+        {"400", "POST / HTTP/1.1\r\nHost: h\r\nContent-Length : 0"},
+        {"400", "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\nContent-Length: 1"},
+        {"400", "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\nTransfer-Encoding: chunked"},
+        {"400", "GET / HTTP/1.1"},
+        {"400", "POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nxAB0"},
+        {"413", "POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2000000"},
         {"431", long_head},
-        {"200", "PUT /answered-early HTTP/1.1\r\nContent-Length: 99"},
+        {"200", "PUT /answered-early HTTP/1.1\r\nHost: h\r\nContent-Length: 99"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         cleanup_close int fd = dial(cases[i][1]);
         SAY(fd, "\r\n\r\n");
-        SAY(fd, "GET /next HTTP/1.1\r\n\r\n");
+        SAY(fd, "GET /next HTTP/1.1\r\nHost: h\r\n\r\n");
         assert_true(hear(fd) && !HEARD("/next"));
         assert_memory_equal(t.heard.data + strlen("HTTP/1.1 "), cases[i][0], 3);
     }
@@ -246,14 +226,15 @@ static void test_bad_requests_end_the_connection(void **state)
 static void test_a_stream_goes_as_fast_as_it_is_read(void **state)
 {
     (void)state;
-    cleanup_close int fd = dial("GET /pour HTTP/1.1\r\n\r\nGET /next HTTP/1.1\r\n\r\n");
+    cleanup_close int fd =
+        dial("GET /pour HTTP/1.1\r\nHost: h\r\n\r\nGET /next HTTP/1.1\r\nHost: h\r\n\r\n");
     assert_in_range(t.bytes, 1, BUFFERED_MAX);
     assert_false(hear(fd));
     assert_true(t.heard.len > LARGE && HEARD("\r\n0\r\n\r\nHTTP/1.1 200") && HEARD("</next"));
-    SAY(fd, "GET /quiet HTTP/1.1\r\n\r\n");
+    SAY(fd, "GET /quiet HTTP/1.1\r\nHost: h\r\n\r\n");
     http_abort(t.request);
     assert_true(hear(fd) && !HEARD("\r\n0\r\n"));
-    cleanup_close int head = dial("HEAD /quiet HTTP/1.1\r\n\r\n");
+    cleanup_close int head = dial("HEAD /quiet HTTP/1.1\r\nHost: h\r\n\r\n");
     assert_true(hear(head) && HEARD("200 OK"));
     assert_int_equal(t.closed, 1);
 }
@@ -261,8 +242,8 @@ static void test_a_stream_goes_as_fast_as_it_is_read(void **state)
 static void test_an_upload_goes_as_fast_as_it_is_taken(void **state)
 {
     (void)state;
-    cleanup_close int fd =
-        dial("PUT /upload HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 8388608\r\n\r\n");
+    cleanup_close int fd = dial("PUT /upload HTTP/1.1\r\nHost: h\r\nExpect: "
+                                "100-continue\r\nContent-Length: 8388608\r\n\r\n");
     assert_true(!hear(fd) && HEARD("100 Continue"));
     http_pause(t.request, true);
     size_t sent = put_zeros(fd, LARGE);
@@ -271,7 +252,7 @@ static void test_an_upload_goes_as_fast_as_it_is_taken(void **state)
     settle();
     put_zeros(fd, LARGE - sent);
     assert_true(!hear(fd) && HEARD("</upload") && t.bytes == LARGE);
-    SAY(fd, "PUT /upload HTTP/1.1\r\nContent-Length: 9\r\n\r\nhalf");
+    SAY(fd, "PUT /upload HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\nhalf");
     shutdown(fd, SHUT_WR);
     assert_true(hear(fd) && t.heard.len == 0 && t.closed == 1);
 }
@@ -279,11 +260,11 @@ static void test_an_upload_goes_as_fast_as_it_is_taken(void **state)
 static void test_a_client_may_close_its_half(void **state)
 {
     (void)state;
-    cleanup_close int raw = dial("POST / HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: "
+    cleanup_close int raw = dial("POST / HTTP/1.1\r\nHost: h\r\nConnection: Upgrade\r\nUpgrade: "
                                  "tcp\r\nContent-Length: 2\r\n\r\n{}early");
     shutdown(raw, SHUT_WR);
     assert_true(hear(raw) && HEARD("HTTP/1.1 101") && HEARD("\r\n\r\nearlybye"));
-    cleanup_close int fd = dial("GET /later HTTP/1.1\r\n\r\n");
+    cleanup_close int fd = dial("GET /later HTTP/1.1\r\nHost: h\r\n\r\n");
     shutdown(fd, SHUT_WR);
     assert_false(hear(fd));
     describe(t.request);
@@ -296,8 +277,8 @@ static void test_silent_clients_make_way_and_streams_stay(void **state)
     size_t n = t.http->connections_max;
     cleanup_free int *fds = mem_alloc(n, sizeof(int));
     for (size_t i = 0; i < n; i++)
-        fds[i] = dial(i == n / 2 ? "GET / HT" : "GET /quiet HTTP/1.1\r\n\r\n");
-    cleanup_close int fd = dial("GET /new HTTP/1.1\r\n\r\n");
+        fds[i] = dial(i == n / 2 ? "GET / HT" : "GET /quiet HTTP/1.1\r\nHost: h\r\n\r\n");
+    cleanup_close int fd = dial("GET /new HTTP/1.1\r\nHost: h\r\n\r\n");
     assert_true(!hear(fd) && HEARD("</new"));
     assert_true(hear(fds[n / 2]) && t.closed == 0);
     for (size_t i = 0; i < n; i++)
@@ -311,7 +292,7 @@ static void test_unfinished_bodies_share_one_limit(void **state)
     int fds[70];
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
-        fds[i] = dial("POST / HTTP/1.1\r\nContent-Length: 1048576\r\n\r\n");
+        fds[i] = dial("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1048576\r\n\r\n");
         put_zeros(fds[i], HTTP_BODY_MAX - 1);
     }
     assert_true(hear(fds[0]) && !hear(fds[10]));
@@ -324,55 +305,16 @@ static void test_unfinished_bodies_share_one_limit(void **state)
 static void test_a_stalled_client_is_dropped(void **state)
 {
     (void)state;
-    cleanup_close int quiet = dial("GET /quiet HTTP/1.1\r\n\r\n");
+    cleanup_close int quiet = dial("GET /quiet HTTP/1.1\r\nHost: h\r\n\r\n");
     t.http->config.patience_ms = 20;
     http_write(t.request, "x", 1);
-    cleanup_close int deaf = dial("GET /pour HTTP/1.1\r\n\r\n");
-    cleanup_close int slow = dial("GET / HTTP/1.1\r\nA: ");
+    cleanup_close int deaf = dial("GET /pour HTTP/1.1\r\nHost: h\r\n\r\n");
+    cleanup_close int slow = dial("GET / HTTP/1.1\r\nHost: h\r\nA: ");
     while (t.http->connections_n > 1) {
         usleep(2000);
         SAY(slow, "a");
     }
     assert_true(hear(slow) && t.heard.len == 0 && hear(deaf) && !hear(quiet));
-}
-
-static void test_websocket_messages(void **state)
-{
-    static const char fragments[] = "\x01\x82\1\2\3\4i\xc1\x89\x81\0\0\0\0p\x80\x81\0\0\0\0\xa9";
-    (void)state;
-    cleanup_close int fd = dial_websocket();
-    for (size_t i = 0; i < sizeof(fragments) - 1; i++)
-        put(fd, fragments + i, 1);
-    assert_true(!hear(fd) && HEARD("\x8a\1p\x81\3hé"));
-    SAY(fd, "\x82\xff\0\0\0\0\0\1\0\0mask");
-    put_zeros(fd, 1 << 16);
-    assert_true(!hear(fd) && HEARD("\x82\x7f\0\0\0\0\0\1\0\0maskmask"));
-    SAY(fd, "\x81\x80mask\x81\x84\0\0\0\0quit\x81\x81\0\0\0\0x");
-    assert_true(hear(fd) && HEARD("\x81\0\x88\4\3\xf0no") && !HEARD("x") && t.closed == 0);
-}
-
-static void test_websocket_endings(void **state)
-{
-    static const struct {
-        char frame[14];
-        int code;
-    } cases[] = {
-        {"\x88\x80", 1000},     /* goodbye */
-        {"\x81\x01", 1002},     /* no mask */
-        {"\xc1\x80", 1002},     /* a reserved bit */
-        {"\x80\x80", 1002},     /* continues nothing */
-        {"\x89\xfe", 1002},     /* a long ping */
-        {"\x81\x81\xff", 1007}, /* not UTF-8 */
-        {"\x82\xff\xff", 1009}, /* too long */
-    };
-    (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_close int fd = dial_websocket();
-        put(fd, cases[i].frame, sizeof(cases[i].frame));
-        assert_true(hear(fd) && t.heard.len == 4);
-        assert_int_equal(t.heard.data[2] << 8 | (uint8_t)t.heard.data[3], cases[i].code);
-        assert_int_equal(t.closed, i + 1);
-    }
 }
 
 int main(void)
@@ -391,8 +333,6 @@ int main(void)
         TEST(test_silent_clients_make_way_and_streams_stay),
         TEST(test_unfinished_bodies_share_one_limit),
         TEST(test_a_stalled_client_is_dropped),
-        TEST(test_websocket_messages),
-        TEST(test_websocket_endings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
