@@ -9,6 +9,7 @@
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own
 #   make DEBUG=1 ...                 the same without optimization, in build/debug
+#   make test, coverage, compile_commands.json: tests/dev.mk
 
 PACKAGES = build-essential pkg-config \
   libraft-dev libuv1-dev libnng-dev libmsgpack-dev libsqlite3-dev libarchive-dev libssl-dev \
@@ -177,5 +178,6 @@ include deploy/static/static.mk
 include node/ui/ui.mk
 include deploy/package.mk
 include tests/tests.mk
+include tests/dev.mk
 
 -include $(shell find $(O) -name '*.d' 2>/dev/null)

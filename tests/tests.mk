@@ -93,7 +93,7 @@ check-scripts: all $(DRIVERS)
 	tests/run_scripts.sh $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
 
 # What keeps the processors busy.
-COMPUTED = check-rooms check-unit check-sim check-tidy check-san
+COMPUTED = check-rooms check-lint check-unit check-sim check-tidy check-san
 check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 

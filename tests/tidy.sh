@@ -1,12 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # clang-tidy on the source and test files that were added since 0.8.0, as .clang-tidy says; a renamed
-# file is not new. Without the history there is nothing to compare with, and nothing is checked.
+# file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
 cd "$(dirname "$0")/.." || exit 2
 since=22d5497
-history() { git -c safe.directory='*' "$@"; }
-if ! history rev-parse -q --verify "$since^{commit}" >/dev/null 2>&1; then
+files=$(tests/new_files.sh $since)
+found=$?
+[ $found = 0 ] || [ $found = 3 ] || exit 2
+if [ $found = 3 ]; then
     echo "skip   tidy: this copy has no history since $since"
     [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
@@ -18,10 +20,10 @@ if [ "${version:-14}" != 14 ]; then
     [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 fi
-mapfile -t new < <(history diff --name-only -M -l10000 --diff-filter=A $since -- '*.c')
+mapfile -t new < <(grep '\.c$' <<<"$files")
 run() { # run FILE
     local out
-    if out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -include tests/tidy.h \
+    if out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -include tests/tidy.h \
         -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null); then exit 0; fi
     printf 'FAILED tidy %s\n%s\n' "$1" "$out"
     exit 1

@@ -1,0 +1,59 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# clang-format on all C files; shellcheck and ESLint on the files that are new since release 0.9.0.
+# Each linter counts as one test: "PASSED FAILED SKIPPED" is appended to $WHERRY_COUNTS if that is set.
+cd "$(dirname "$0")/../.." || exit 2
+since=41d6a19
+status=0
+
+count() { [ -z "${WHERRY_COUNTS:-}" ] || echo "$1" >>"$WHERRY_COUNTS"; }
+
+skip() { # skip LINTER REASON
+    echo "skip   $1: $2"
+    count "0 0 1"
+}
+
+lint() { # lint LINTER NUMBER-OF-FILES COMMAND...
+    local linter=$1 n=$2 out
+    shift 2
+    if [ "$n" = 0 ] || out=$("$@" 2>&1); then
+        echo "ok     $linter ($n files)"
+        count "1 0 0"
+    else
+        printf 'FAILED %s\n%s\n' "$linter" "$out"
+        count "0 1 0"
+        status=1
+    fi
+}
+
+is_shell_script() { [[ $1 == *.sh ]] || head -c 40 "$1" | head -1 | grep -qaE '^#!.*[/ ](ba|da)?sh\b'; }
+
+# Each version of clang-format lays out some code differently.
+version=$(clang-format --version | sed -n 's/.*clang-format version \([0-9]*\).*/\1/p')
+if [ "${version:-14}" = 14 ]; then
+    mapfile -t sources < <(find . \( -path ./build -o -path './.*' \) -prune -o -name '*.[ch]' -print)
+    lint clang-format ${#sources[@]} clang-format --dry-run --Werror --ferror-limit=3 "${sources[@]}"
+else
+    skip clang-format "the code is formatted with version 14, this is $version"
+fi
+
+files=$(tests/new_files.sh $since)
+case $? in
+0)
+    scripts=() javascript=()
+    while IFS= read -r file; do
+        case $file in
+        '' | tests/fuzz/corpus/*) ;;
+        *.js | *.jsx | *.mjs) javascript+=("$file") ;;
+        *) ! is_shell_script "$file" || scripts+=("$file") ;;
+        esac
+    done <<<"$files"
+    lint shellcheck ${#scripts[@]} shellcheck -x --source-path=SCRIPTDIR "${scripts[@]}"
+    node/ui/fetch.sh tests/lint build/lint || exit 2
+    lint eslint ${#javascript[@]} node build/lint/node_modules/eslint/bin/eslint.js \
+        --config tests/lint/eslint.config.js --max-warnings 0 "${javascript[@]}"
+    ;;
+3) for linter in shellcheck eslint; do skip $linter "this copy has no history since $since"; done ;;
+*) exit 2 ;;
+esac
+exit $status
