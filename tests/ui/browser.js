@@ -55,7 +55,7 @@ export const go = (path) => page.goto(`${url}#/${path}`);
 export async function logIn(options = "") {
   await page.goto("about:blank");
   await page.goto(await lab(`w 1 ui -q ${options}`));
-  await see("members up");
+  await see("nodes up");
 }
 
 export async function confirm(label) {
@@ -68,7 +68,7 @@ export async function firstView() {
   await page.goto("about:blank");
   await (await context.newCDPSession(page)).send("Network.clearBrowserCache");
   await go("");
-  await see("members up");
+  await see("nodes up");
   return page.evaluate(() => {
     // Only the first request to each address: the page goes on asking.
     const all = performance

@@ -60,8 +60,8 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
   for (const [path, text] of [
     ["overview", /^\d+% of/],
     ["stacks", "8080 → 80"],
-    ["members", "leader"],
-    ["members/n2", "shop.db.1"],
+    ["nodes", "leader"],
+    ["nodes/n2", "shop.db.1"],
     ["stacks/shop", "report"],
     ["stacks/shop.web", "3 tasks"],
     ["stacks/shop.db.1", "Addresses"],
@@ -71,7 +71,7 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
     ["ingress", "https://shop.test"],
     ["volumes", "used by shop.db"],
     ["images", "demo/busybox:1"],
-    ["graphs", "Most memory"],
+    ["graphs", "Top services by memory"],
   ]) {
     await go(path);
     await see(text);
@@ -79,9 +79,17 @@ await test("each screen shows the cluster, and passes axe-core", async () => {
   }
   await go("stacks/shop.db/graphs");
   await page
-    .getByRole("img", { name: /^Memory, newest values: n2 [\d.]+ [KM]iB$/ })
+    .getByRole("img", { name: /^Memory, latest values: n2 [\d.]+ [KM]iB$/ })
     .locator("canvas")
     .waitFor();
+});
+
+await test("bookmarks of #/members open the node pages", async () => {
+  await go("members");
+  await page.getByRole("heading", { name: "Nodes", level: 1 }).waitFor();
+  await go("members/n2/events");
+  await page.getByRole("heading", { name: "n2", level: 1 }).waitFor();
+  assert.deepEqual(await page.locator("[aria-current=page]").allTextContents(), ["Nodes", "Events"]);
 });
 
 await test("logs of all replicas come in time order and go on; markup in logs and labels stays text", async () => {
@@ -94,7 +102,7 @@ await test("logs of all replicas come in time order and go on; markup in logs an
     .waitFor();
   const times = await page.locator(".log time").evaluateAll((all) => all.map((time) => time.title));
   assert.deepEqual(times, [...times].sort());
-  await page.getByLabel("Search these lines").fill("GRÖßE");
+  await page.getByLabel("Filter logs").fill("GRÖßE");
   assert.deepEqual(await page.locator(".log > div > span > .c2").allTextContents(), ["green", "green", "green"]);
   assert.equal(await page.locator(".log > div").count(), 3);
   await audit("logs");
@@ -138,11 +146,11 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   await page.getByRole("link", { name: "Open blog" }).click();
   await page.evaluate(() => sessionStorage.removeItem("draft blog")); // as in another browser
   await page.getByRole("link", { name: "Update" }).click();
-  await see("The last deploy also had .env");
+  await see("not stored in the cluster: .env");
   assert.equal(await editor.inputValue(), BLOG);
   assert.ok(await button("Show plan").isDisabled());
   await page.getByLabel("Variables").fill("COLOUR=blue");
-  await page.getByLabel("Keep variables").check();
+  await page.getByLabel("Store variables").check();
   await button("Show plan").click();
   await button("Deploy blog").waitFor();
   assert.deepEqual(await page.locator(".diff > div").allTextContents(), [
@@ -151,7 +159,7 @@ await test("deploy: dropped files, plan, button; an update shows its diff", asyn
   ]);
   await audit("deploy-plan");
   await button("Deploy blog").click();
-  await see("has accepted blog");
+  await see("Deploy of blog accepted");
   assert.deepEqual((await inspect("blog.app")).spec.environment, ["COLOUR=blue"]);
   await page.reload();
   assert.equal(await page.getByLabel("Variables (.env)").inputValue(), "COLOUR=blue");
@@ -176,7 +184,7 @@ await test("deployed: roll back, restart once though the answer is lost, scale b
   });
   await button("Restart blog.app").click();
   await button("Restart").click();
-  await see("It may have been done");
+  await see("The request may have succeeded");
   await confirm("Restart");
   assert.equal((await inspect("blog.app")).revision, 4);
 
@@ -226,7 +234,7 @@ await test("a dropped folder names the stack, and its files are mounted; the tab
   assert.match(await editor.inputValue(), /^services:/m);
 });
 
-await test("upkeep on a phone: remove a volume, pause a member, run a job, save a log", async () => {
+await test("upkeep on a phone: remove a volume, pause a node, run a job, save a log", async () => {
   await lab("w 3 volume create spare");
   await page.setViewportSize({ width: 390, height: 844 });
   await button("More").click();
@@ -235,7 +243,7 @@ await test("upkeep on a phone: remove a volume, pause a member, run a job, save 
   await page.getByLabel("to confirm").fill("spare");
   await confirm("Remove");
   await button("Remove spare").waitFor({ state: "detached" });
-  await go("members/n3");
+  await go("nodes/n3");
   for (const label of ["Pause", "Activate"]) {
     await button(`${label} n3`).click();
     await confirm(label);
@@ -251,7 +259,7 @@ await test("upkeep on a phone: remove a volume, pause a member, run a job, save 
   await audit("all-logs");
 });
 
-await test("a shell runs in a task of another member", async () => {
+await test("a shell runs in a task of another node", async () => {
   await go("stacks/shop.db");
   await page.getByRole("link", { name: "Shell in shop.db.1" }).click();
   await see("Connected.");
@@ -261,7 +269,7 @@ await test("a shell runs in a task of another member", async () => {
   await see("sum=42");
   await audit("shell");
   await page.keyboard.type("exit 3\n");
-  await see("ended with status 3");
+  await see("closed with exit code 3");
   await button("New session").click();
   await see("Connected.");
 });
@@ -277,7 +285,7 @@ await test("a service that fails says why, with its last lines, which stay when 
   await go("stacks/mail.app");
   await button("Stop mail.app").click();
   await confirm("Stop");
-  await see("There are no tasks here");
+  await see("No tasks.");
   await go("stacks/mail.app/logs");
   await see("no database at db:5432", ".log");
 });
@@ -305,7 +313,7 @@ await test("roles: a viewer is offered no change, a deployer only its own stacks
   const screens = () => page.locator(".side nav").textContent();
   await logIn("--role viewer");
   assert.doesNotMatch(await screens(), /Deploy|Volumes/);
-  for (const path of ["stacks/shop.db", "members/n2"]) {
+  for (const path of ["stacks/shop.db", "nodes/n2"]) {
     await go(path);
     await see("shop.db.1");
     assert.equal(await page.locator("main :is(button, .button)").count(), 0);
@@ -330,25 +338,25 @@ await test("roles: a viewer is offered no change, a deployer only its own stacks
   await button("Log in").waitFor();
 });
 
-await test("a member is lost and comes back while the page is open", async () => {
+await test("a node is lost and comes back while the page is open", async () => {
   await logIn();
   await lab("host_cut 3");
   try {
-    await see("2/3 members up");
+    await see("2/3 nodes up");
     await see("n3", ".findings");
-    await audit("member-down");
+    await audit("node-down");
   } finally {
     await lab("host_heal 3");
   }
-  await see("3/3 members up");
+  await see("3/3 nodes up");
 });
 
-await test("without its own member the last state stays, grey and with its age, until that is back", async () => {
+await test("without its own node the last state stays, grey and with its age, until that is back", async () => {
   await go("stacks/shop.db");
   await see("shop.db.1");
   await lab("daemon_stop 1");
   try {
-    await see(/cannot reach n1\. You see the state of \d+ \w+ ago/);
+    await see(/Cannot connect to n1\. Last updated \d+ \w+ ago/);
     await see("shop.db.1", ".stale");
     await see("Try n2");
     assert.ok(await button("Restart shop.db").isDisabled());

@@ -43,7 +43,8 @@ function Dialog({
         const reply = await call(verb, warned ? { ...one, yes: true } : one, { key: (keys[i] ??= randomId()) });
         if (reply.done === false) return setState({ error: new Error(reply.warning), warned: true });
       } catch (failure) {
-        if (UNSURE.includes(failure.code)) failure.message += ". It may have been done; trying again here is safe.";
+        if (UNSURE.includes(failure.code))
+          failure.message += ". The request may have succeeded. It is safe to retry from this dialog.";
         else keys[i] = null;
         if (!dialog.current) toast(`${title}: ${failure.message}`);
         return setState({ error: failure, warned });
@@ -98,7 +99,7 @@ export function Action({ as: Form = Dialog, disabled, ...props }) {
 
 export function Foresight({ request }) {
   return (
-    <div class="card foresight" tabindex="0" role="group" aria-label="What will happen">
+    <div class="card foresight" tabindex="0" role="group" aria-label="Planned changes">
       <Loaded from={useCall("service.foresee", request)}>
         {({ items }) => <Steps items={items.filter((item) => item.action !== "scale")} />}
       </Loaded>
@@ -113,7 +114,7 @@ function Scale({ from, ...props }) {
     <Dialog {...props} request={request}>
       <div class="tools">
         From {count(from, "replica")} to
-        <button type="button" aria-label="One fewer" onClick={() => setText(Math.max(0, +text - 1))}>
+        <button type="button" aria-label="Decrease replicas" onClick={() => setText(Math.max(0, +text - 1))}>
           −
         </button>
         <input
@@ -125,7 +126,7 @@ function Scale({ from, ...props }) {
           value={text}
           onInput={(e) => setText(e.target.value)}
         />
-        <button type="button" aria-label="One more" onClick={() => setText(+text + 1)}>
+        <button type="button" aria-label="Increase replicas" onClick={() => setText(+text + 1)}>
           +
         </button>
       </div>
@@ -136,7 +137,7 @@ function Scale({ from, ...props }) {
 
 export const isJob = (service) => service.mode.endsWith("job");
 
-/** A member with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/stop_on_full_disk.c. */
+/** A node with a full disk takes no changes, so it has to be told directly to end tasks. As cli/service/stop_on_full_disk.c. */
 async function haltOnFullDisks(services) {
   for (const { name: node } of cluster.nodes.filter((n) => n.disk_full && n.status === "up")) {
     const halt = () => call("service.halt", { node, services: services.map((s) => s.name) });
@@ -168,23 +169,23 @@ export function ServiceActions({ name, services }) {
       {one?.mode === "replicated" && (
         <Action as={Scale} verb="service.scale" label="Scale" subject={name} from={one.replicas} />
       )}
-      {one && act("Run", "run", (s) => isJob(s) && !s.stopped, "The job runs once now.")}
-      {act("Restart", "restart", (s) => !isJob(s) && !s.stopped, "Tasks are replaced step by step, as in an update.")}
-      {one && act("Pause", "pause", (s) => s.state === "updating", "The rollout stops where it is.")}
-      {one && act("Resume", "resume", (s) => s.state === "paused", "The rollout goes on.")}
+      {one && act("Run", "run", (s) => isJob(s) && !s.stopped, "Runs the job once, now.")}
+      {act("Restart", "restart", (s) => !isJob(s) && !s.stopped, "Replaces all tasks with a rolling update.")}
+      {one && act("Pause", "pause", (s) => s.state === "updating", "Pauses the rollout at its current step.")}
+      {one && act("Resume", "resume", (s) => s.state === "paused", "Resumes the paused rollout.")}
       {one &&
         act(
           "Roll back",
           "back",
           (s) => s.revision > 1,
-          "The last revision that was rolled out completely comes back. History offers the others.",
+          "Rolls back to the last fully deployed revision. To pick another one, use the History tab.",
         )}
-      {act("Start", "start", (s) => s.stopped, "Stopped services get their tasks back.")}
+      {act("Start", "start", (s) => s.stopped, "Starts the tasks of stopped services.")}
       {act(
         "Stop",
         "stop",
         (s) => !s.stopped && (one || !isJob(s)),
-        "All tasks end until you start it again. Volumes stay.",
+        "Stops all tasks until you start them again. Volumes are kept.",
       )}
       <Action
         danger
@@ -196,7 +197,7 @@ export function ServiceActions({ name, services }) {
         before={() => haltOnFullDisks(services)}
         after={() => (location.hash = "#/stacks")}
       >
-        All tasks end, and settings and history are deleted. Volumes stay.
+        Stops all tasks and deletes the settings and history. Volumes are kept.
       </Action>
     </>
   );

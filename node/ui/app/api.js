@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls to the member that served the page, and the token they carry.
+// Calls to the node that served the page, and the token they carry.
 //
 // The token stays in sessionStorage. A cookie would also go to the applications on the host's other ports.
 
@@ -24,7 +24,7 @@ export async function visible() {
 const parse = (text) => JSON.parse(text.replace(/"file": (-?\d+)/, '"file": "$1"'));
 const stringify = (request) => JSON.stringify(request).replace(/"file":"(-?\d+)"/, '"file":$1');
 
-/** Rejects with an Error whose `code` is the member's ("ERR_DENIED"), or "LOST" when no answer came. */
+/** Rejects with an Error whose `code` is the node's ("ERR_DENIED"), or "LOST" when No response from the node. */
 export async function post(path, request, { token = sessionStorage.token, key, timeout = 40000, keepalive } = {}) {
   let response, reply;
   try {
@@ -41,14 +41,14 @@ export async function post(path, request, { token = sessionStorage.token, key, t
     });
     reply = parse(await response.text());
   } catch {
-    throw Object.assign(new Error("no answer came"), { code: "LOST" });
+    throw Object.assign(new Error("No response from the node"), { code: "LOST" });
   }
   if (!response.ok)
     throw Object.assign(new Error(reply.error?.message ?? response.statusText), { code: reply.error?.code });
   return reply;
 }
 
-/** Call a verb of cluster/api/api.h. Reads use the member's own copy, which the page follows. `whole` keeps specs whole. */
+/** Call a verb of cluster/api/api.h. Reads use the node's own copy, which the page follows. `whole` keeps specs whole. */
 export const call = (verb, request = {}, options = {}) =>
   post(`v1/${verb}?stale=1${options.whole ? "" : "&short=1"}`, request, options);
 

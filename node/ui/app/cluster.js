@@ -17,7 +17,7 @@ export const cluster = {
   outdated: [],
   version: 0, // counts readings
   heardAt: 0,
-  lost: null, // the error, while the member does not serve us
+  lost: null, // the error, while the node does not serve us
   dialog: null,
   toast: "",
   onChange() {},
@@ -28,7 +28,7 @@ export function update(fields) {
   cluster.onChange();
 }
 
-/** Only decides what is offered; the member checks every call. */
+/** Only decides what is offered; the node checks every call. */
 export const may = (verb) => cluster.verbs.includes(verb);
 
 /** True when `name` is `scope` or part of it, as "shop.web.2" is of "shop". */
@@ -47,7 +47,7 @@ async function read() {
 
 const newer = { revisions: "", at: 0, busy: false };
 
-/** The member remembers what registries said. It is asked again after a deploy, and every hour. */
+/** The node remembers what registries said. It is asked again after a deploy, and every hour. */
 async function findNewer() {
   const revisions = cluster.services.map((s) => `${s.id}.${s.revision}`).join();
   if (newer.busy || !may("image.outdated") || (revisions === newer.revisions && Date.now() - newer.at < 3600000))
@@ -80,7 +80,7 @@ async function follow() {
       await read();
       failures = 0;
       findNewer();
-      await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy member is asked less often
+      await sleep(Math.min(3000, 400 + 4 * (Date.now() - began))); // a busy node is asked less often
     } catch (error) {
       if (error.code === "ERR_DENIED") {
         sessionStorage.removeItem("token");
@@ -140,19 +140,19 @@ export function useLoad(load, key, every) {
 export const useCall = (verb, request, options) =>
   useLoad(() => call(verb, request, options), verb + JSON.stringify(request));
 
-/** `ask(name)` for each member, three at a time: `[{node, ...reply}]`, or `{node, error}` for one that did not answer. */
-export async function askMembers(nodes, ask) {
+/** `ask(name)` for each node, three at a time: `[{node, ...reply}]`, or `{node, error}` for one that did not answer. */
+export async function askNodes(nodes, ask) {
   const answers = [];
   const queue = nodes.entries();
   async function work() {
     for (const [i, { name, status }] of queue) {
       const reply =
-        status === "up" ? await ask(name).catch((error) => ({ error })) : { error: new Error("it is down") };
+        status === "up" ? await ask(name).catch((error) => ({ error })) : { error: new Error("node is down") };
       answers[i] = { ...reply, node: name };
     }
   }
   await Promise.all([work(), work(), work()]);
-  // If our own member is gone, what was shown is better than a list of errors.
+  // If our own node is gone, what was shown is better than a list of errors.
   if (answers.some((a) => a.error?.code === "LOST") && answers.every((a) => a.error)) throw answers[0].error;
   return answers;
 }

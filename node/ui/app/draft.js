@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Compose file with what belongs beside it, and its way to the member (node/ui/compose_upload.h).
+// A Compose file with what belongs beside it, and its way to the node (node/ui/compose_upload.h).
 import { call, fromHex, post, toHex } from "./api.js";
 
 const BODY_MAX = 1 << 20; // of a request; files travel in hexadecimal
-const TOO_LARGE = "The page takes files of up to 500 kB together. Use 'wherry deploy' for more.";
+const TOO_LARGE = "The files are too large for the web UI (limit 500 kB in total). Use 'wherry deploy' instead.";
 // The first of these that is there counts, as in cli/compose/compose.c.
 const COMPOSE = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
 const mainOf = (files) => COMPOSE.find((name) => files.some(([path]) => path === name));

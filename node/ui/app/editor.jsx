@@ -20,7 +20,7 @@ function onKeyDown(event) {
   document.execCommand("insertText", false, `\n${line.match(/^ */)[0]}${line.endsWith(":") ? "  " : ""}`);
 }
 
-// Comments, keys, variables, quoted text. A guess line by line: the member does the real reading.
+// Comments, keys, variables, quoted text. A guess line by line: the node does the real reading.
 const TOKENS = /((?:^|\s)#.*)|(^[\s-]*[\w.<][\w.<\/-]*:(?=\s|$))|(\$\{[^}]*\})|("[^"]*"|'[^']*')/;
 const CLASSES = ["", "idle", "c4", "c5", "c2"];
 

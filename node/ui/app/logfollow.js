@@ -2,7 +2,7 @@
 // Follows the logs of many tasks and keeps their newest lines in time order.
 //
 // A browser cannot hold a connection for each task, so tasks are asked in turn: quiet ones less often, one at a time
-// on each member, and at a limited rate overall. Each goes on from its cursor, so an outage loses no line.
+// on each node, and at a limited rate overall. Each goes on from its cursor, so an outage loses no line.
 import { call, fromHex, sleep, visible } from "./api.js";
 import { LogReader } from "./logtext.js";
 
@@ -37,14 +37,14 @@ export class LogFollower {
     return [...this.sources.values()].filter((s) => !s.due && !s.task.away).length;
   }
 
-  /** `[{node, error}]` of members whose lines are missing. */
+  /** `[{node, error}]` of nodes whose lines are missing. */
   get missing() {
     const failed = [...this.sources.values()].filter((s) => s.error || s.task.away);
     return [
       ...new Map(
         failed.map(({ task, error }) => [
           task.node,
-          { node: task.node, error: task.away ? new Error("it is down") : error },
+          { node: task.node, error: task.away ? new Error("node is down") : error },
         ]),
       ).values(),
     ];
@@ -76,7 +76,7 @@ export class LogFollower {
       source.cursor = { run, file, offset };
       source.behind = more ? source.behind + 1 : 0;
       if (source.behind > BEHIND_MAX && taken.length) {
-        const text = "… lines left out here: too many to follow. 'wherry logs' has them all.";
+        const text = "… lines skipped: output is too fast to follow. Run 'wherry logs' to see all of it.";
         taken.push({ time: taken.at(-1).time, text, parts: [{ text, colour: 3 }] });
         Object.assign(source, { cursor: { has_tail: true, tail: 0 }, behind: 0 });
       }

@@ -8,7 +8,7 @@ import { Deploy } from "./screens/deploy.jsx";
 import { Events } from "./screens/events.jsx";
 import { Graphs } from "./screens/graphs.jsx";
 import { Logs } from "./screens/logs.jsx";
-import { Members } from "./screens/nodes.jsx";
+import { Nodes } from "./screens/nodes.jsx";
 import { Overview } from "./screens/overview.jsx";
 import { Images, Ingress, Volumes } from "./screens/resources.jsx";
 import { Stacks } from "./screens/stacks.jsx";
@@ -28,11 +28,11 @@ const headed =
     </>
   );
 
-// Title, view, and the verb that a token needs for it.
+// Title, view, the API method that a token needs for it, and a former URL that bookmarks may still use.
 const SCREENS = [
   ["Overview", Overview, "cluster.health"],
   ["Stacks", Stacks, "service.list"],
-  ["Members", Members, "node.list"],
+  ["Nodes", Nodes, "node.list", "members"],
   ["Logs", headed(Logs), "logs.read"],
   ["Tasks", headed(Tasks), "task.list"],
   ["Events", headed(Events), "event.list"],
@@ -41,7 +41,7 @@ const SCREENS = [
   ["Volumes", headed(Volumes), "volume.list"],
   ["Images", headed(Images), "image.list"],
   ["Deploy", Deploy, "compose.start"],
-].map(([title, View, verb]) => ({ id: title.toLowerCase(), title, View, verb }));
+].map(([title, View, verb, alias = null]) => ({ id: title.toLowerCase(), title, View, verb, alias }));
 
 const Brand = () => (
   <span class="brand">
@@ -81,7 +81,7 @@ function Login() {
           Log in
         </button>
         <small>
-          Run <code>wherry ui</code> for a link that logs you in, or <code>wherry token create</code> for a token.
+          Run <code>wherry ui</code> to get a login link, or <code>wherry token create</code> to create a token.
         </small>
       </form>
     </main>
@@ -97,7 +97,7 @@ function Sidebar({ current, health }) {
         <Brand />
         {health && <State is={cluster.lost ? "unreachable" : health} />}
       </a>
-      <nav aria-label="Screens">
+      <nav aria-label="Main">
         {SCREENS.filter((s) => may(s.verb)).map(({ id, title }) => (
           <a key={id} href={`#/${id}`} aria-current={id === current && "page"} onClick={() => setOpen(false)}>
             <Icon name={id} />
@@ -112,10 +112,10 @@ function Sidebar({ current, health }) {
       <div class="who">
         <small>
           {session.name || "Token"}, {session.role}
-          {session.stacks.length > 0 && ` of ${session.stacks.join(", ")}`}
+          {session.stacks.length > 0 && ` for ${session.stacks.join(", ")}`}
         </small>
         <small>
-          {session.node} · {status.version} · <a href="page/licenses.txt">Licences</a>
+          {session.node} · {status.version} · <a href="page/licenses.txt">Licenses</a>
         </small>
         <button onClick={logOut}>Log out</button>
       </div>
@@ -129,16 +129,16 @@ function Connection() {
     return (
       !status.leader && (
         <p class="notice warn" role="alert">
-          There is no leader. This is what {session.node} last knew; changes have to wait.
+          The cluster has no leader and cannot accept changes. Showing the last state known to {session.node}.
         </p>
       )
     );
-  // Plain HTTP is for the loopback only, where no other member can be reached.
+  // Plain HTTP is for the loopback only, where no other node can be reached.
   const others = location.protocol === "https:" ? nodes.filter((n) => n.name !== session.node).slice(0, 5) : [];
   return (
     <p class="notice warn connection">
-      <b role="alert">{lost.code === "LOST" ? `This browser cannot reach ${session.node}` : lost.message}.</b> You see
-      the state of <Ago ms={heardAt} />. Trying again…
+      <b role="alert">{lost.code === "LOST" ? `Cannot connect to ${session.node}` : lost.message}.</b> Last updated{" "}
+      <Ago ms={heardAt} />. Reconnecting…
       {others.map((n) => (
         <>
           {" "}
@@ -151,19 +151,19 @@ function Connection() {
 
 function Screen({ screen, ...props }) {
   const [error] = useErrorBoundary((thrown) => console.error(thrown));
-  if (error) return <Problem error={{ message: `This screen failed (${error.message}). Reload the page.` }} />;
+  if (error) return <Problem error={{ message: `Cannot display this page (${error.message}). Try reloading it.` }} />;
   if (screen && may(screen.verb)) return <screen.View title={screen.title} {...props} />;
   return (
     <>
       <Head title="Not available" />
-      <Empty>{screen ? "Your token does not allow this screen." : "There is no such screen."}</Empty>
+      <Empty>{screen ? "Your token does not have access to this page." : "Page not found."}</Empty>
     </>
   );
 }
 
 function Frame() {
   const [, id, name, tab] = location.hash.split("/");
-  const screen = SCREENS.find((s) => s.id === (id || "overview"));
+  const screen = SCREENS.find((s) => s.id === (id || "overview") || s.alias === id);
   const health = useCall("cluster.health");
   const level = health.data?.health;
   const main = useRef(null);

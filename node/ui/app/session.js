@@ -5,7 +5,7 @@ import { call, fromHex, randomId, sleep, toHex } from "./api.js";
 
 const INPUT_MAX = 32768;
 const PASSING = ["LOST", "ERR_UNAVAILABLE", "ERR_BUSY", "ERR_TIMEOUT", "ERR_UNKNOWN"];
-const RETRY_MS = 60000; // after that the member has ended the session
+const RETRY_MS = 60000; // after that the node has ended the session
 
 class Session {
   input = [];
@@ -77,7 +77,7 @@ class Session {
   }
 }
 
-/** Resolves to the exit status, or null. `onLink(up)` says whether the member answers. */
+/** Resolves to the exit status, or null. `onLink(up)` says whether the node answers. */
 export async function runInTask(request, terminal, onLink) {
   const started = await call("exec.start", {
     ...request,

@@ -41,12 +41,12 @@ function Shell() {
       const task = (await call("task.list", { name })).tasks.find((t) => t.name === name && t.state === "running");
       if (!task) throw new Error(`${name} is not running`);
       const { spec } = await call("service.inspect", { name: task.service }, { whole: true });
-      setWhere(`on ${task.node}, as ${spec.user || "the image's user"}`);
+      setWhere(`on ${task.node}, as ${spec.user || "the image's default user"}`);
       terminal.focus();
       const code = await runInTask({ task_id: task.id, argv: ARGV }, terminal, (up) =>
-        setStatus({ text: up ? "Connected. Shift-Tab leaves the terminal." : "Connection lost, trying again…" }),
+        setStatus({ text: up ? "Connected. Shift-Tab leaves the terminal." : "Connection lost. Reconnecting…" }),
       );
-      setStatus({ over: true, text: `The session has ended${code ? ` with status ${code}` : ""}.` });
+      setStatus({ over: true, text: `Session closed${code ? ` with exit code ${code}` : ""}.` });
     } catch (error) {
       setStatus({
         over: true,

@@ -13,7 +13,7 @@ const ICONS = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
   stacks: "M12 3l9 5-9 5-9-5zM3 12l9 5 9-5M3 16l9 5 9-5",
   tasks: "M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z",
-  members: "M3 4h18v6H3zM3 14h18v6H3zM7 7h1M7 17h1",
+  nodes: "M3 4h18v6H3zM3 14h18v6H3zM7 7h1M7 17h1",
   logs: "M4 5h16M4 10h10M4 15h16M4 20h7",
   events: "M12 3a9 9 0 1 0 .01 0M12 7v5l3 3",
   graphs: "M4 4v16h16M8 15l4-6 3 3 5-6",
@@ -30,11 +30,13 @@ export const Icon = ({ name }) => (
   </svg>
 );
 
+const STATE_LABELS = { well: "healthy", damaged: "corrupt" };
+
 /** A state is a word and a shape, never a colour alone. */
 export const State = ({ is }) => (
   <span class={`state ${tone(is)}`}>
     <Icon name={tone(is)} />
-    {is}
+    {STATE_LABELS[is] ?? is}
   </span>
 );
 
@@ -44,9 +46,9 @@ export const Name = ({ of, children }) => (
     {children ?? of}
   </a>
 );
-export const Member = ({ name }) =>
+export const NodeLink = ({ name }) =>
   name && (
-    <a class="name" href={`#/members/${name}`}>
+    <a class="name" href={`#/nodes/${name}`}>
       {name}
     </a>
   );
@@ -71,7 +73,7 @@ function Command({ text }) {
   return <code>{name ? <a href={`#/stacks/${name}/${verb === "why" ? "" : verb}`}>{text}</a> : text}</code>;
 }
 
-/** A message of the member, with the commands in it set off. */
+/** A message of the node, with the commands in it set off. */
 export const Words = ({ text }) =>
   text
     .split(/'((?:wherry|sudo|systemctl|journalctl) [^']*)'/)
@@ -158,7 +160,7 @@ export function Loaded({ from: { data, error }, children }) {
       {data ? (
         children(data)
       ) : cluster.lost ? (
-        <Empty>This was not loaded before the connection was lost.</Empty>
+        <Empty>Not available while disconnected.</Empty>
       ) : (
         !error && (
           <p class="empty" aria-busy="true">
@@ -170,13 +172,13 @@ export function Loaded({ from: { data, error }, children }) {
   );
 }
 
-/** Names the members that did not answer askMembers(). */
+/** Names the nodes that did not answer askNodes(). */
 export const Missing = ({ answers, what }) =>
   answers.map(
     ({ node, error }) =>
       error && (
         <p class="notice warn" key={node}>
-          No {what} from {node}: {error.message}
+          Cannot load {what} from {node}: {error.message}
         </p>
       ),
   );
@@ -219,7 +221,7 @@ export function Tabs({ base, chosen, tabs }) {
   const shown = titles.find((title) => title.toLowerCase() === chosen) ?? titles[0];
   return (
     <>
-      <nav class="tabs" aria-label="Views">
+      <nav class="tabs" aria-label="Tabs">
         {titles.map((title, i) => (
           <a key={title} href={i ? `${base}/${title.toLowerCase()}` : base} aria-current={title === shown && "page"}>
             {title}
@@ -249,7 +251,7 @@ export const Steps = ({ items }) => (
     id={(_, i) => i}
     empty="No task changes."
     columns={[
-      ["Step", (item) => item.action, "tight"],
+      ["Action", (item) => item.action, "tight"],
       [
         "Task",
         (item) => (
@@ -259,7 +261,7 @@ export const Steps = ({ items }) => (
           </>
         ),
       ],
-      ["Member", (item) => item.node],
+      ["Node", (item) => item.node],
     ]}
   />
 );

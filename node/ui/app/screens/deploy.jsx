@@ -48,7 +48,8 @@ function Form({ name, first }) {
       }
       setResult(result);
     } catch (failure) {
-      if (deploy && failure.code === "LOST") failure.message += ". Show the plan again to see whether it was deployed.";
+      if (deploy && failure.code === "LOST")
+        failure.message += ". Show the plan again to check whether the deploy succeeded.";
       setResult({ error: failure });
     }
     outcome.current?.focus();
@@ -85,14 +86,13 @@ function Form({ name, first }) {
     <>
       {name && !first.text && !deployed && (
         <p class="notice busy">
-          The cluster does not have the file of {name}, which was deployed from {first.project}. Paste it here, or
-          deploy from there.
+          The Compose file for {name} is not stored in the cluster. Paste it here, or deploy again from {first.project}.
         </p>
       )}
       {missing.length > 0 && (
         <p class="notice warn">
-          The last deploy also had {missing.join(", ")}, which the cluster did not keep. Add that again first.{" "}
-          <button onClick={() => change({ missing: [] })}>Go on without</button>
+          The last deploy used files that are not stored in the cluster: {missing.join(", ")}. Add them again.{" "}
+          <button onClick={() => change({ missing: [] })}>Continue without them</button>
         </p>
       )}
       <div class="halves" onDragOver={(e) => e.preventDefault()} onDrop={onDrop}>
@@ -101,7 +101,7 @@ function Form({ name, first }) {
             <div class="tools">
               <input
                 aria-label="Stack name"
-                placeholder="Stack name, if the file has none"
+                placeholder="Stack name (if not set in the file)"
                 autocapitalize="off"
                 value={draft.stack}
                 onInput={(e) => change({ stack: e.target.value.trim() })}
@@ -119,7 +119,7 @@ function Form({ name, first }) {
             <Editor
               area={area}
               aria-label="Compose file"
-              placeholder={"Paste a Compose file,\nor drop it or its folder here."}
+              placeholder={"Paste a Compose file,\nor drop the file or its directory here."}
               required
               value={draft.text}
               set={(value) => change({ text: value })}
@@ -138,7 +138,7 @@ function Form({ name, first }) {
                   <button
                     type="button"
                     key={file.name}
-                    aria-label={`Leave out ${file.name}`}
+                    aria-label={`Remove ${file.name}`}
                     onClick={() => change({ files: draft.files.filter((f) => f !== file) })}
                   >
                     {file.name} ×
@@ -157,14 +157,14 @@ function Form({ name, first }) {
               />
             </label>
             <div>
-              {option("pull", "Ask registries for newer images")}
+              {option("pull", "Check registries for newer images")}
               {option("prune", "Remove services that are not in the file")}
-              {offered("adopt", "Take over the stack that was deployed from elsewhere")}
-              {offered("keep_data", "Leave the data in volumes as it is")}
-              {offered("yes", "Replace or delete the data named in the plan")}
+              {offered("adopt", "Take over a stack that was deployed from another location")}
+              {offered("keep_data", "Keep existing volume data")}
+              {offered("yes", "Replace or delete the data listed in the plan")}
               {(draft.env || draft.files.length > 0) && (
                 <Check value={draft.store_files} set={(on) => change({ store_files: on })}>
-                  Keep variables and files for the next update, unencrypted
+                  Store variables and files for the next update (unencrypted)
                 </Check>
               )}
             </div>
@@ -199,7 +199,7 @@ function Form({ name, first }) {
                 <Empty>Working…</Empty>
               ) : (
                 !(plan || deployed || text || error) && (
-                  <Empty>You see what would change here, before anything does.</Empty>
+                  <Empty>Select “Show plan” to preview the changes before you deploy.</Empty>
                 )
               )}
             </div>

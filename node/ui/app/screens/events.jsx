@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { call } from "../api.js";
 import { useLoad } from "../cluster.js";
 import { matches, moment } from "../format.js";
-import { Card, Choice, Filter, Loaded, Member, Name, Table } from "../widgets.jsx";
+import { Card, Choice, Filter, Loaded, Name, NodeLink, Table } from "../widgets.jsx";
 
 const KEPT = 4096; // as the cluster does
 
@@ -18,7 +18,7 @@ async function readOn(request, { events, last } = { events: [], last: 0 }) {
 }
 
 function About({ kind, object }) {
-  if (kind === "node") return <Member name={object} />;
+  if (kind === "node") return <NodeLink name={object} />;
   return object && ["stack", "service", "task", "job"].includes(kind) ? (
     <Name of={object} />
   ) : (
@@ -37,12 +37,12 @@ export function Events({ name }) {
       <div class="tools">
         <Filter label="Filter events" value={filter} set={setFilter} />
         <Choice
-          label="Period"
+          label="Time range"
           value={hours}
           set={setHours}
           options={[
             ["1", "Last hour"],
-            ["24", "Last day"],
+            ["24", "Last 24 hours"],
             ["0", "All"],
           ]}
         />
@@ -54,9 +54,9 @@ export function Events({ name }) {
               kind="findings"
               id={(e) => e.id}
               rows={events.filter((e) => matches(filter, e.kind, e.object, e.text))}
-              empty={filter ? `No event matches “${filter}”.` : "Nothing happened in this period."}
+              empty={filter ? `No events match “${filter}”.` : "No events in this time range."}
               columns={[
-                ["When", (e) => <small>{moment(e.at_ms)}</small>, "tight"],
+                ["Time", (e) => <small>{moment(e.at_ms)}</small>, "tight"],
                 [
                   "Event",
                   (e) => (

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Use over time, a line for each member. uPlot is loaded with the first graph.
+// Use over time, a line for each node. uPlot is loaded with the first graph.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "../api.js";
-import { askMembers, cluster, useLoad } from "../cluster.js";
+import { askNodes, cluster, useLoad } from "../cluster.js";
 import { bytes, clock, cores, sum } from "../format.js";
 import { Bar, Card, Choice, Empty, Loaded, Missing, Name, Problem, Table } from "../widgets.jsx";
 
@@ -11,30 +11,30 @@ const rate = (n) => `${bytes(n)}/s`;
 const CHARTS = [
   { title: "CPU (100% is one core)", field: "cpu_micro", format: cores, least: 10000 },
   { title: "Memory", field: "memory_bytes", format: bytes },
-  { title: "Received by tasks", field: "rx_bytes", format: rate },
-  { title: "Sent by tasks", field: "tx_bytes", format: rate },
-  { title: "Disk", field: "disk_bytes", format: bytes, machines: true },
+  { title: "Task network in", field: "rx_bytes", format: rate },
+  { title: "Task network out", field: "tx_bytes", format: rate },
+  { title: "Disk", field: "disk_bytes", format: bytes, nodesOnly: true },
 ];
 const BINARY = Array.from({ length: 50 }, (_, i) => 2 ** i);
 const css = (name) => () => getComputedStyle(document.body).getPropertyValue(name);
 
-/** uPlot's columns: the times, then each member's values, with null where it has no sample. */
-function columns(members, field) {
-  const step = members[0].step_ms;
-  const last = Math.max(...members.map((m) => m.points.at(-1).at_ms));
-  const first = Math.min(...members.map((m) => m.points[0].at_ms));
+/** uPlot's columns: the times, then each node's values, with null where it has no sample. */
+function columns(sampled, field) {
+  const step = sampled[0].step_ms;
+  const last = Math.max(...sampled.map((n) => n.points.at(-1).at_ms));
+  const first = Math.min(...sampled.map((n) => n.points[0].at_ms));
   const length = Math.max(30, Math.min(STEPS, (last - first) / step + 1));
   const times = Array.from({ length }, (_, i) => last - (length - 1 - i) * step);
   return [
     times,
-    ...members.map((m) => {
-      const values = new Map(m.points.map((p) => [p.at_ms, p[field]]));
+    ...sampled.map((n) => {
+      const values = new Map(n.points.map((p) => [p.at_ms, p[field]]));
       return times.map((t) => values.get(t) ?? null);
     }),
   ];
 }
 
-function plotOptions({ members, format, least = 1024 }) {
+function plotOptions({ sampled, format, least = 1024 }) {
   const axis = { stroke: css("--dim"), grid: { stroke: css("--line"), width: 1 }, ticks: { show: false } };
   // Without the pointer over it, the legend shows the newest values.
   const legend = (words) => (plot, value, series, index) => {
@@ -57,7 +57,7 @@ function plotOptions({ members, format, least = 1024 }) {
     ],
     series: [
       { value: legend(clock) },
-      ...members.map(({ node }) => {
+      ...sampled.map(({ node }) => {
         const i = cluster.nodes.findIndex((n) => n.name === node);
         const stroke = css(`--c${[4, 3, 2, 5, 6, 1][i % 6]}`);
         return {
@@ -74,25 +74,25 @@ function plotOptions({ members, format, least = 1024 }) {
 }
 
 function Chart({ Plot, limit, ...chart }) {
-  const { title, field, format, members } = chart;
+  const { title, field, format, sampled } = chart;
   const box = useRef(null),
     plot = useRef(null);
   useEffect(() => {
     const element = box.current;
     const size = () => ({ width: element.clientWidth, height: 190 });
-    const made = (plot.current = new Plot({ ...plotOptions(chart), ...size() }, columns(members, field), element));
+    const made = (plot.current = new Plot({ ...plotOptions(chart), ...size() }, columns(sampled, field), element));
     const observer = new ResizeObserver(() => requestAnimationFrame(() => element.isConnected && made.setSize(size())));
     observer.observe(element);
     return () => {
       observer.disconnect();
       made.destroy();
     };
-  }, [members.map((m) => m.node).join()]);
-  useEffect(() => plot.current.setData(columns(members, field)), [members]);
-  const newest = members.map((m) => `${m.node} ${format(m.points.at(-1)[field])}`).join(", ");
+  }, [sampled.map((n) => n.node).join()]);
+  useEffect(() => plot.current.setData(columns(sampled, field)), [sampled]);
+  const newest = sampled.map((n) => `${n.node} ${format(n.points.at(-1)[field])}`).join(", ");
   return (
-    <Card title={title} beside={limit > 0 && <small>limit {format(limit)} a task</small>}>
-      <div class="chart" ref={box} role="img" aria-label={`${title}, newest values: ${newest}`} />
+    <Card title={title} beside={limit > 0 && <small>limit {format(limit)} per task</small>}>
+      <div class="chart" ref={box} role="img" aria-label={`${title}, latest values: ${newest}`} />
     </Card>
   );
 }
@@ -111,7 +111,7 @@ function Top({ answers, title, field, format }) {
           columns={[
             ["Service", (r) => <Name of={`${r.name}/graphs`}>{r.name}</Name>],
             [
-              "Now",
+              "Current",
               (r) => (
                 <div class="gauge">
                   {format(r.value)}
@@ -126,10 +126,10 @@ function Top({ answers, title, field, format }) {
   );
 }
 
-/** Only new points are fetched. A member that does not answer keeps those it had. */
+/** Only new points are fetched. A node that does not answer keeps those it had. */
 async function readOn(nodes, request, before) {
   const old = (node) => before?.find((a) => a.node === node) ?? { points: [] };
-  const answers = await askMembers(nodes, (node) =>
+  const answers = await askNodes(nodes, (node) =>
     call("usage.list", { ...request, node, since_ms: old(node).points.at(-1)?.at_ms }),
   );
   return answers.map(({ points = [], ...answer }) => ({
@@ -149,37 +149,37 @@ export function Graphs({ name, node }) {
     "limits",
   ).data;
   const limit = { cpu_micro: limits?.cpu_milli * 1000, memory_bytes: limits?.memory_bytes };
-  const members = usage.data?.filter((a) => a.points.length) ?? [];
+  const sampled = usage.data?.filter((a) => a.points.length) ?? [];
   return (
     <>
       <div class="tools">
         <Choice
-          label="Period"
+          label="Time range"
           value={period}
           set={setPeriod}
           options={[
             ["hour", "Last hour"],
-            ["day", "Last day"],
+            ["day", "Last 24 hours"],
           ]}
         />
-        <small>A member records from the first visit to this page until its daemon restarts.</small>
+        <small>Recording starts when you first open the web UI, and resets when a node's daemon restarts.</small>
       </div>
       <Problem error={library.error} />
       <Loaded from={usage}>
         {(answers) => (
           <>
-            <Missing answers={answers} what="samples" />
-            {!members.length && <Empty>No samples yet. Running tasks are measured every ten seconds.</Empty>}
+            <Missing answers={answers} what="metrics" />
+            {!sampled.length && <Empty>No data yet. Running tasks are sampled every 10 seconds.</Empty>}
             <div class="halves">
-              {members.length > 0 &&
+              {sampled.length > 0 &&
                 library.data &&
-                CHARTS.filter((c) => !(c.machines && name)).map((c) => (
-                  <Chart key={c.field} {...c} Plot={library.data.default} members={members} limit={limit[c.field]} />
+                CHARTS.filter((c) => !(c.nodesOnly && name)).map((c) => (
+                  <Chart key={c.field} {...c} Plot={library.data.default} sampled={sampled} limit={limit[c.field]} />
                 ))}
             </div>
             <div class="halves">
-              <Top {...CHARTS[0]} title="Most CPU" answers={answers} />
-              <Top {...CHARTS[1]} title="Most memory" answers={answers} />
+              <Top {...CHARTS[0]} title="Top services by CPU" answers={answers} />
+              <Top {...CHARTS[1]} title="Top services by memory" answers={answers} />
             </div>
           </>
         )}

@@ -2,7 +2,7 @@
 // The logs of all tasks of the cluster, a stack or a service, as one.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { call } from "../api.js";
-import { askMembers, cluster, useLoad, within } from "../cluster.js";
+import { askNodes, cluster, useLoad, within } from "../cluster.js";
 import { clock, count, matches } from "../format.js";
 import { LogFollower } from "../logfollow.js";
 import { Check, Choice, Empty, Filter, Missing, Problem } from "../widgets.jsx";
@@ -26,11 +26,11 @@ function download(name, lines) {
   setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
-/** Stopped services have no tasks, but members keep their logs. */
+/** Stopped services have no tasks, but nodes keep their logs. */
 async function tasksWithLogs(name) {
   const { tasks } = await call("task.list", { name });
   if (!name || !cluster.services.some((s) => s.stopped && (within(s.name, name) || within(name, s.name)))) return tasks;
-  const kept = await askMembers(cluster.nodes, (node) => call("logs.kept", { node, name }));
+  const kept = await askNodes(cluster.nodes, (node) => call("logs.kept", { node, name }));
   return [...tasks, ...kept.flatMap((answer) => answer.tasks ?? [])];
 }
 
@@ -71,7 +71,7 @@ export function Logs({ name = "" }) {
   return (
     <>
       <div class="tools">
-        <Filter label="Search these lines" value={filter} set={setFilter} />
+        <Filter label="Filter logs" value={filter} set={setFilter} />
         <Choice
           label="Source"
           value={source}
@@ -92,12 +92,12 @@ export function Logs({ name = "" }) {
       {!cluster.lost && (
         <>
           <Problem error={error} />
-          <Missing answers={follower.missing} what="new lines" />
+          <Missing answers={follower.missing} what="logs" />
         </>
       )}
       {follower.sources.size > 50 && (
         <small>
-          New lines of {follower.sources.size} tasks take a while to arrive. Choose a source to see them sooner.
+          Following {follower.sources.size} tasks, so new lines may be delayed. Select a source for faster updates.
         </small>
       )}
       <div
@@ -113,7 +113,7 @@ export function Logs({ name = "" }) {
         {lines.map((line) => (line.drawn ??= draw(line)))}
         {!lines.length && (
           <Empty>
-            {loading ? "Loading…" : filter ? `None of these lines matches “${filter}”.` : "No lines so far."}
+            {loading ? "Loading…" : filter ? `No loaded lines match “${filter}”.` : "No logs yet."}
           </Empty>
         )}
       </div>

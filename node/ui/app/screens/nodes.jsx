@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// All members, and one.
+// All nodes, and one.
 import { useState } from "preact/hooks";
 import { Action, Foresight } from "../actions.jsx";
 import { call } from "../api.js";
-import { askMembers, cluster, may, useLoad } from "../cluster.js";
+import { askNodes, cluster, may, useLoad } from "../cluster.js";
 import { bytes, count } from "../format.js";
-import { Ago, Bar, Card, Empty, Facts, Head, Member, State, Table, Tabs } from "../widgets.jsx";
+import { Ago, Bar, Card, Empty, Facts, Head, NodeLink, State, Table, Tabs } from "../widgets.jsx";
 import { Events } from "./events.jsx";
 import { Graphs } from "./graphs.jsx";
 import { Tasks } from "./tasks.jsx";
@@ -23,11 +23,11 @@ function Gauge({ part, whole, of }) {
   );
 }
 
-export function MemberTable() {
+export function NodeTable() {
   const [every, setEvery] = useState(10000);
   const { data } = useLoad(
     async () => {
-      const answers = await askMembers(cluster.nodes, (node) => call("usage.list", { node, since_ms: -1 }));
+      const answers = await askNodes(cluster.nodes, (node) => call("usage.list", { node, since_ms: -1 }));
       setEvery(answers.every((a) => a.error || a.now) ? 10000 : 1000); // a first sample takes a moment
       return answers;
     },
@@ -40,10 +40,10 @@ export function MemberTable() {
       rows={rows}
       columns={[
         [
-          "Member",
+          "Node",
           (n) => (
             <>
-              <Member name={n.name} />
+              <NodeLink name={n.name} />
               <small>
                 {roleOf(n)}
                 <span class="wide"> · {n.address.replace(/:\d+$/, "")}</span>
@@ -72,7 +72,7 @@ export function MemberTable() {
   );
 }
 
-function OneMember({ node, tab }) {
+function OneNode({ node, tab }) {
   const { name } = node;
   const set = (label, availability, text) =>
     node.availability !== availability &&
@@ -83,14 +83,14 @@ function OneMember({ node, tab }) {
     );
   return (
     <>
-      <Head title={name} state={stateOf(node)} above={<a href="#/members">Members</a>}>
-        {set("Activate", "active", "It takes tasks again.")}
-        {set("Pause", "pause", "It keeps its tasks and gets no new ones.")}
+      <Head title={name} state={stateOf(node)} above={<a href="#/nodes">Nodes</a>}>
+        {set("Activate", "active", "Allows new tasks to be scheduled on this node.")}
+        {set("Pause", "pause", "Stops scheduling new tasks on this node. Existing tasks keep running.")}
         {set(
           "Drain",
           "drain",
           <>
-            Its tasks move to other members.
+            Moves this node's tasks to other nodes.
             <Foresight request={{ action: "drain", name }} />
           </>,
         )}
@@ -99,7 +99,7 @@ function OneMember({ node, tab }) {
         of={{
           Role: roleOf(node),
           Address: node.address,
-          Machine: `${node.arch}, ${count(node.cpu_milli / 1000, "core")}, ${bytes(node.memory_bytes)}`,
+          Hardware: `${node.arch}, ${count(node.cpu_milli / 1000, "core")}, ${bytes(node.memory_bytes)}`,
           Reserved: `${count(node.cpu_reserved_milli / 1000, "core")}, ${bytes(node.memory_reserved_bytes)}`,
           Version: node.version,
           Joined: <Ago ms={node.joined_ms} />,
@@ -107,7 +107,7 @@ function OneMember({ node, tab }) {
         }}
       />
       <Tabs
-        base={`#/members/${name}`}
+        base={`#/nodes/${name}`}
         chosen={tab}
         tabs={{ Tasks: <Tasks node={name} />, Graphs: <Graphs node={name} />, Events: <Events name={name} /> }}
       />
@@ -115,19 +115,19 @@ function OneMember({ node, tab }) {
   );
 }
 
-export function Members({ name, tab }) {
+export function Nodes({ name, tab }) {
   const node = cluster.nodes.find((n) => n.name === name);
-  if (node) return <OneMember node={node} tab={tab} />;
+  if (node) return <OneNode node={node} tab={tab} />;
   return (
     <>
-      <Head title="Members" />
-      {name && <Empty>There is no member {name}.</Empty>}
+      <Head title="Nodes" />
+      {name && <Empty>No such node: {name}</Empty>}
       <Card>
-        <MemberTable />
+        <NodeTable />
       </Card>
       {may("token.create") && (
         <small>
-          To add a machine, run <code>wherry token</code> on a member. It prints the command to join with.
+          To add a node, run <code>wherry token</code> on an existing node. It prints the join command.
         </small>
       )}
     </>

@@ -2,16 +2,16 @@
 // Is all well? If not, what is there to do?
 import { cluster } from "../cluster.js";
 import { count, tone } from "../format.js";
-import { Card, Head, Icon, Loaded, Member, Name, State, Table, Words } from "../widgets.jsx";
-import { MemberTable } from "./nodes.jsx";
+import { Card, Head, Icon, Loaded, Name, NodeLink, State, Table, Words } from "../widgets.jsx";
+import { NodeTable } from "./nodes.jsx";
 import { DeployLink, FirstStack, Newer, Ready, stacksOf } from "./stacks.jsx";
 
 function Finding({ kind, about, text, advice }) {
   const isService = cluster.services.some((s) => s.name === about);
-  const isMember = kind !== "service" && cluster.nodes.some((n) => n.name === about);
+  const isNode = kind !== "service" && cluster.nodes.some((n) => n.name === about);
   return (
     <>
-      {isService ? <Name of={about} /> : isMember ? <Member name={about} /> : <b>{about}</b>} <Words text={text} />
+      {isService ? <Name of={about} /> : isNode ? <NodeLink name={about} /> : <b>{about}</b>} <Words text={text} />
       <small>
         <Words text={advice} />
       </small>
@@ -30,28 +30,28 @@ function Verdict({ health, findings, services_well, services_wanted }) {
         </span>
         <div>
           <h2 aria-live="polite">
-            {health === "well" ? "All is well" : `${count(n, "thing")} ${n === 1 ? "needs" : "need"} attention`}
+            {health === "well" ? "All is well" : `${count(n, "issue")} ${n === 1 ? "needs" : "need"} attention`}
           </h2>
           {leader && (
             <small>
               {losable > 0
-                ? `The cluster can lose ${count(losable, "voter")} and still take changes.`
-                : "The cluster has no voter to spare."}
+                ? `The cluster can lose ${count(losable, "voter")} without losing quorum.`
+                : "The cluster loses quorum if one voter fails."}
             </small>
           )}
         </div>
         <div class="numbers">
-          <a href="#/members">
+          <a href="#/nodes">
             <b>
               {nodes_up}/{nodes}
             </b>{" "}
-            members up
+            nodes up
           </a>
           <a href="#/stacks">
             <b>
               {services_well}/{services_wanted}
             </b>{" "}
-            services well
+            services healthy
           </a>
           <a href="#/tasks">
             <b>{tasks_running}</b> tasks running
@@ -64,8 +64,8 @@ function Verdict({ health, findings, services_well, services_wanted }) {
           rows={findings}
           id={(_, i) => i}
           columns={[
-            ["Level", (f) => <State is={f.level} />, "tight"],
-            ["Finding", (f) => <Finding {...f} />],
+            ["Severity", (f) => <State is={f.level} />, "tight"],
+            ["Issue", (f) => <Finding {...f} />],
           ]}
         />
       )}
@@ -96,8 +96,8 @@ export function Overview({ health }) {
         ))}
       </div>
       {stacks.length > 12 && <a href="#/stacks">All {stacks.length} stacks</a>}
-      <Card title="Members">
-        <MemberTable />
+      <Card title="Nodes">
+        <NodeTable />
       </Card>
     </>
   );

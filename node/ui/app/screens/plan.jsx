@@ -53,7 +53,7 @@ export function Plan({ items }) {
   return (
     <>
       {!items.some((item) => ["create", "update", "scale", "remove"].includes(item.action)) && (
-        <p>The services are already as the file says.</p>
+        <p>All services are up to date.</p>
       )}
       {items
         .filter((item) => !OF_TASKS.includes(item.action))
@@ -68,7 +68,7 @@ export function Plan({ items }) {
         <details open={steps.length <= 8}>
           <summary>
             {count(steps.length, "task")}
-            {waiting > 0 && `, ${waiting} will have to wait`}
+            {waiting > 0 && `, ${waiting} cannot be scheduled yet`}
           </summary>
           <Steps items={steps} />
         </details>
@@ -98,7 +98,7 @@ export function Output({ text, failed, area }) {
 
 export const Rollout = ({ stack }) => (
   <>
-    <p class="notice good">The cluster has accepted {stack}. The rollout goes on if you close the page.</p>
+    <p class="notice good">Deploy of {stack} accepted. The rollout continues if you close this page.</p>
     <Table
       rows={cluster.services.filter((s) => s.stack === stack)}
       columns={[

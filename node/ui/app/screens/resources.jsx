@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Volumes and images of all members, and the routes of the ingress.
+// Volumes and images of all nodes, and the routes of the ingress.
 import { useState } from "preact/hooks";
 import { Action } from "../actions.jsx";
 import { call } from "../api.js";
-import { askMembers, cluster, useCall, useLoad } from "../cluster.js";
+import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { byName, bytes, count, matches, sum } from "../format.js";
-import { Ago, Card, Filter, Loaded, Member, Missing, Name, Outside, State, Table, Words } from "../widgets.jsx";
+import { Ago, Card, Filter, Loaded, Missing, Name, NodeLink, Outside, State, Table, Words } from "../widgets.jsx";
 
 const EVERY_MS = 300000; // counting the size of a volume reads all its folders
 
-/** `removal(row)` is the request that removes it, or false while it is needed. The member checks that again. */
-function OnMembers({ noun, title, use, removal, warning, typed }) {
+/** `removal(row)` is the request that removes it, or false while it is needed. The node checks that again. */
+function OnNodes({ noun, title, use, removal, warning, typed }) {
   const [filter, setFilter] = useState("");
   const nodes = cluster.nodes.filter((n) => n.role !== "witness");
   const list = useLoad(
-    () => askMembers(nodes, (node) => call(`${noun}.list`, { node })),
+    () => askNodes(nodes, (node) => call(`${noun}.list`, { node })),
     nodes.map((n) => n.status).join(),
     EVERY_MS,
   );
@@ -40,7 +40,7 @@ function OnMembers({ noun, title, use, removal, warning, typed }) {
             <Table
               rows={rows}
               id={(row) => `${row.node} ${row.name} ${row.digest}`}
-              empty={filter ? `No ${noun} matches “${filter}”.` : `There are no ${noun}s.`}
+              empty={filter ? `No ${noun}s match “${filter}”.` : `No ${noun}s.`}
               columns={[
                 [
                   title,
@@ -51,7 +51,7 @@ function OnMembers({ noun, title, use, removal, warning, typed }) {
                     </>
                   ),
                 ],
-                ["Member", (row) => <Member name={row.node} />],
+                ["Node", (row) => <NodeLink name={row.node} />],
                 ["Size", (row) => `${row.size_cut ? "over " : ""}${bytes(row.size_bytes)}`, "tight"],
                 ["Created", (row) => <Ago ms={row.created_ms} />, "wide"],
                 [
@@ -86,12 +86,12 @@ function OnMembers({ noun, title, use, removal, warning, typed }) {
 const usersOf = (volume) => (volume.services.length ? volume.services : volume.users).join(", ");
 
 export const Volumes = () => (
-  <OnMembers
+  <OnNodes
     noun="volume"
     title="Volume"
     typed
-    warning="Its data is deleted for good."
-    use={(v) => (usersOf(v) ? `used by ${usersOf(v)}${v.home ? ", at home here" : ""}` : "not in use")}
+    warning="Permanently deletes the volume and its data."
+    use={(v) => (usersOf(v) ? `used by ${usersOf(v)}${v.home ? ", pinned to this node" : ""}` : "not in use")}
     removal={(v) => !usersOf(v) && { volume: v.name }}
   />
 );
@@ -102,10 +102,10 @@ function imageUse({ damaged, containers, kept }) {
 }
 
 export const Images = () => (
-  <OnMembers
+  <OnNodes
     noun="image"
     title="Image"
-    warning="Other members keep their copies."
+    warning="Copies on other nodes are not removed."
     use={imageUse}
     removal={(i) => !i.containers && !i.kept && { name: i.name }}
   />
@@ -120,7 +120,7 @@ export const Ingress = () => (
           id={(_, i) => i}
           empty={
             <>
-              No service has a host name yet. <code>wherry help ingress</code> shows how to give it one.
+              No ingress routes yet. See <code>wherry help ingress</code> to add one.
             </>
           }
           columns={[

@@ -29,7 +29,7 @@ export function Why({ name }) {
   const last = useLoad(() => lastWords(name), name).data;
   return (
     items.length > 0 && (
-      <Card title="Why it does not run as it should" beside={items.length > 5 && <small>5 of {items.length}</small>}>
+      <Card title="Problems" beside={items.length > 5 && <small>5 of {items.length}</small>}>
         <Table
           kind="findings"
           rows={items.slice(0, 5)}
@@ -52,7 +52,7 @@ export function Why({ name }) {
         />
         {last?.text && (
           <div class="pad">
-            <small>Last lines of {last.name}</small>
+            <small>Recent logs from {last.name}</small>
             <pre>{last.text}</pre>
           </div>
         )}
@@ -76,7 +76,7 @@ export function History({ name }) {
             subject={`${name} to revision ${r.revision}`}
             request={{ name, action: "back", revision: r.revision }}
           >
-            Its settings are rolled out as a new revision.
+            Deploys this revision's settings as a new revision.
             <Diff lines={specDiff(all.at(-1).spec, r.spec).filter((line) => line.field !== "replicas")} />
           </Action>
         )
@@ -107,7 +107,7 @@ export function Settings({ name }) {
       title="Settings"
       beside={
         <Check value={shown} set={setShown}>
-          Show values of variables
+          Show environment values
         </Check>
       }
     >
@@ -144,7 +144,7 @@ export function Runs({ name }) {
           <Table
             rows={[...job.runs].reverse()}
             id={(run) => run.number}
-            empty="It has not run yet."
+            empty="No runs yet."
             columns={[
               [
                 "Run",
@@ -156,8 +156,12 @@ export function Runs({ name }) {
                 ),
               ],
               ["State", (run) => <State is={run.state} />],
-              ["Began", (run) => <Ago ms={run.started_ms} />],
-              ["Took", (run) => run.ended_ms > 0 && run.started_ms > 0 && span(run.ended_ms - run.started_ms), "wide"],
+              ["Started", (run) => <Ago ms={run.started_ms} />],
+              [
+                "Duration",
+                (run) => run.ended_ms > 0 && run.started_ms > 0 && span(run.ended_ms - run.started_ms),
+                "wide",
+              ],
             ]}
           />
         </Card>

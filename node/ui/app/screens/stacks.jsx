@@ -32,8 +32,8 @@ export const DeployLink = ({ stack }) =>
 export const FirstStack = () => (
   <Card>
     <Empty>
-      Nothing is deployed yet.{" "}
-      {may("compose.start") && <a href="#/deploy">Paste a Compose file to run your first stack.</a>}
+      No stacks yet.{" "}
+      {may("compose.start") && <a href="#/deploy">Paste a Compose file to deploy your first stack.</a>}
     </Empty>
   </Card>
 );
@@ -109,7 +109,7 @@ const ServiceTable = ({ services, routes }) => (
       ["State", (s) => <State is={s.state} />],
       ["Tasks", (s) => <Ready services={[s]} />],
       ["Image", (s) => s.image, "wide"],
-      ["Reached at", (s) => addresses(s, routes), "wide"],
+      ["Endpoints", (s) => addresses(s, routes), "wide"],
     ]}
   />
 );
@@ -129,7 +129,7 @@ function AllStacks({ routes }) {
       ) : (
         <FirstStack />
       )}
-      {filter && !stacks.length && <Empty>No service matches “{filter}”.</Empty>}
+      {filter && !stacks.length && <Empty>No services match “{filter}”.</Empty>}
       {stacks.map(({ name, services }) => (
         <Card
           key={name}
@@ -169,7 +169,7 @@ function Detail({ name, tab, routes, stack: { services, state } }) {
         .filter((s) => ["updating", "rolling back"].includes(s.state))
         .map((s) => (
           <p class="notice busy" key={s.name}>
-            {s.name} is {s.state}: {s.updated} of {count(s.replicas, "task")} done. This goes on if you close the page.
+            {s.name} is {s.state}: {s.updated} of {count(s.replicas, "task")} updated. You can close this page.
           </p>
         ))}
       {one?.rollout_message && (
@@ -190,9 +190,9 @@ function Detail({ name, tab, routes, stack: { services, state } }) {
                 {one.image} <Newer services={services} />
               </>
             ),
-            "Reached at": addresses(one, routes),
+            Endpoints: addresses(one, routes),
             Revision: `${one.revision}, ${one.cause}`,
-            Changed: <Ago ms={one.updated_ms} />,
+            Updated: <Ago ms={one.updated_ms} />,
           }}
         />
       )}
@@ -228,7 +228,7 @@ export function Stacks({ name, tab }) {
   return (
     <>
       <Head title={name} above={<a href="#/stacks">Stacks</a>} />
-      <Empty>There is no stack or service of this name.</Empty>
+      <Empty>No such stack or service.</Empty>
     </>
   );
 }

@@ -14,8 +14,8 @@ import {
   Head,
   Headings,
   Loaded,
-  Member,
   Name,
+  NodeLink,
   State,
   Tabs,
 } from "../widgets.jsx";
@@ -46,7 +46,7 @@ const COLUMNS = [
     ),
   ],
   ["State", (t) => <State is={taskState(t)} />],
-  ["Member", (t) => <Member name={t.node} />],
+  ["Node", (t) => <NodeLink name={t.node} />],
   ["Restarts", (t) => t.restarts, "wide"],
   ["Since", (t) => <Ago ms={t.state_ms} />, "wide"],
   ["", (t) => <Shell task={t} />, "wide end"],
@@ -101,7 +101,7 @@ export function Tasks({ name, node }) {
             {rows.length ? (
               <Rows rows={rows} />
             ) : (
-              <Empty>{filter ? `No task matches “${filter}”.` : "There are no tasks here."}</Empty>
+              <Empty>{filter ? `No tasks match “${filter}”.` : "No tasks."}</Empty>
             )}
           </Card>
         </>
@@ -130,7 +130,7 @@ export function OneTask({ name, tab, service }) {
         {task && <Shell task={task} />}
         {task?.id > 0 && service.mode === "replicated" && (
           <Action verb="task.move" label="Move" subject={name} request={{ name }}>
-            A task on another member replaces it.
+            Replaces this task with a new one on another node.
           </Action>
         )}
       </Head>
@@ -140,17 +140,17 @@ export function OneTask({ name, tab, service }) {
           task ? (
             <Facts
               of={{
-                Member: task.node && <Member name={task.node} />,
+                Node: task.node && <NodeLink name={task.node} />,
                 Image: task.image,
                 Addresses: task.addresses.join(", "),
                 Revision: task.revision,
                 Restarts: String(task.restarts),
-                "Last exit status": task.exit_code,
+                "Last exit code": task.exit_code,
                 Since: task.state_ms && <Ago ms={task.state_ms} />,
               }}
             />
           ) : (
-            <Empty>This task is gone.</Empty>
+            <Empty>This task no longer exists.</Empty>
           )
         }
       </Loaded>
