@@ -146,7 +146,7 @@ install = @missing=; for p in $(1); do \
   DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends $$missing; }
 
 as-root:
-	@[ "$$(id -u)" = 0 ] || { echo "this must run as root: sudo make $(MAKECMDGOALS)" >&2; exit 1; }
+	@[ "$$(id -u)" = 0 ] || { echo "this target requires root: run 'sudo make $(MAKECMDGOALS)'" >&2; exit 1; }
 
 deps: as-root
 	$(call install,$(PACKAGES))

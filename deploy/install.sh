@@ -83,15 +83,15 @@ install() {
     systemd-sysusers "$sysusers"
     systemctl daemon-reload
     if systemctl --quiet is-active wherry; then
-        echo "Now: systemctl restart wherry. Containers run on meanwhile."
+        echo "Next: run 'systemctl restart wherry'. Containers keep running during the restart."
     else
-        echo "Now: systemctl enable --now wherry, then 'wherry init' or 'wherry join'."
+        echo "Next: run 'systemctl enable --now wherry', then 'wherry init' or 'wherry join'."
     fi
 }
 
 uninstall() {
     if live && systemctl --quiet is-active wherry; then
-        echo "install.sh: the daemon runs: 'wherry leave', 'systemctl disable --now wherry' and 'wherry uninstall' come first" >&2
+        echo "install.sh: the daemon is still running: first run 'wherry leave', 'systemctl disable --now wherry' and 'wherry uninstall'" >&2
         exit 1
     fi
     rm -rf "$lib" "$unit" "$sysusers" "$networkd" "$settings" "$DESTDIR$PREFIX/bin/wherry" "$share/doc/wherry" "$share/wherry" \
@@ -103,7 +103,16 @@ uninstall() {
 case ${1-install} in
 install | client | uninstall) "${1-install}" ;;
 *)
-    sed -n 's/^# \{0,1\}//; 3,9p' "$0" >&2
+    cat >&2 <<'TEXT'
+Usage: install.sh [install | client | uninstall]
+
+  install     install the binaries, systemd unit, completions, man page and docs (default)
+  client      the same without the daemon's files; writes nothing outside PREFIX
+  uninstall   remove the installed files
+
+Environment: PREFIX (default /usr/local), DESTDIR, UNITDIR, PROGRAMS (the directory
+with the binaries), RUN (a command to run them with, such as an emulator).
+TEXT
     exit 2
     ;;
 esac

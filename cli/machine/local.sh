@@ -20,7 +20,7 @@ packages_of() {
 # FOLDER PROGRAMS ARCHITECTURE VERSION KIT: KIT has the rest of an archive, install.sh and the unit.
 step_offer_programs() {
     for program in wherry wherry-shim wherry-image; do
-        [ -f "$2/$program" ] || fail "$2 has no $program: name a package or an archive with --from"
+        [ -f "$2/$program" ] || fail "$program not found in $2: use --from to specify a package or an archive"
         strip --strip-unneeded -o "$5/$program" "$2/$program" 2>/dev/null || cp "$2/$program" "$5/"
     done
     [ ! -f "$2/wherry-vm" ] || strip -o "$5/wherry-vm" "$2/wherry-vm" 2>/dev/null || cp "$2/wherry-vm" "$5/"
@@ -42,17 +42,17 @@ package_field() {
 
 step_offer_file() { # FOLDER FILE [WHERRY-VM.deb, which may be missing]
     if head -c 7 "$2" | grep -q '^!<arch>'; then
-        [ "$(package_field "$2" Package)" = wherry ] || fail "it is damaged, or not a package of Wherry"
+        [ "$(package_field "$2" Package)" = wherry ] || fail "the file is corrupt or not a Wherry package"
         cp "$2" "$1/new"
         offer "$1" package "$(package_field "$2" Architecture)" "$(package_field "$2" Version)"
         [ ! -f "$3" ] || cp "$3" "$1/$offered.vm"
         return
     fi
     # Small installations have no xz, but all have gzip.
-    has xz || fail "xz is needed to read it: install xz-utils"
-    xz -dc <"$2" >"$1/new.tar" 2>/dev/null || fail "it is damaged, or neither a package nor an archive of 'make tarball'"
+    has xz || fail "xz is required to read the archive: install xz-utils"
+    xz -dc <"$2" >"$1/new.tar" 2>/dev/null || fail "the file is corrupt, or not a Debian package or a 'make tarball' archive"
     found=$(tar -tf "$1/new.tar" | sed -n 's,^wherry-\([^/ ]*\)-linux-\([a-z0-9]*\)/install.sh$,\2 \1,p')
-    [ "$found" ] || fail "it is not an archive of Wherry: 'make tarball' writes one"
+    [ "$found" ] || fail "not a Wherry archive: run 'make tarball' to create one"
     gzip -1n <"$1/new.tar" >"$1/new"
     rm "$1/new.tar"
     # shellcheck disable=SC2086
@@ -65,7 +65,7 @@ step_download() { # URL FILE
     elif has wget; then
         wget -nv -t 2 -T 60 -O "$2" "$1"
     else
-        fail "curl or wget is needed to download it"
+        fail "cannot download: install curl or wget"
     fi
 }
 
@@ -87,11 +87,11 @@ step_repository() {
 
 # FOLDER PROGRAMS NEEDS: FOLDER/packages.tar, such a repository for NEEDS and for the offered programs.
 step_packages() {
-    has apt-get || fail "this machine has no apt to fetch crun with"
+    has apt-get || fail "cannot download crun: apt is not installed on this machine"
     needs=$3
     while read -r kind architecture version file; do
         case $version in *-deb*) [ "-deb${version##*-deb}" = "$(debian_suffix)" ] || continue ;; esac
-        [ "$architecture" = "$(dpkg --print-architecture)" ] || { note "$architecture machines must have crun or runc already"; continue; }
+        [ "$architecture" = "$(dpkg --print-architecture)" ] || { note "$architecture machines must already have crun or runc installed"; continue; }
         case $kind in
         package) more=$(dpkg-deb -f "$2/$file" Depends) ;;
         archive) more=$(tar -xzOf "$2/$file" --wildcards '*/needs' 2>/dev/null) || true ;;
@@ -110,7 +110,7 @@ step_copy() { # FROM TO
 
 step_image_names() { # ARCHIVE: its indexes, which have the names
     tar -xOf "$1" index.json manifest.json ./index.json ./manifest.json 2>/dev/null | grep . ||
-        fail "it is not an archive of images, as 'docker save' or 'wherry image save' writes it"
+        fail "not an image archive: create one with 'docker save' or 'wherry image save'"
 }
 
 step_format() { tar -xOf - bundle/format <"$1"; } # BUNDLE
@@ -122,5 +122,5 @@ step_seal() { # FOLDER
 
 step_verify() { # FOLDER
     cd "$1"
-    sha256sum -c SHA256SUMS >/dev/null 2>&1 || fail "it is damaged: copy it again"
+    sha256sum -c SHA256SUMS >/dev/null 2>&1 || fail "checksum mismatch: the bundle is corrupt; copy it again"
 }

@@ -71,7 +71,7 @@ daemon_pid() { # fails if it does not run
 
 is_ours() {
     daemon_pid >/dev/null || ! status up >/dev/null ||
-        fail "its daemon was started by hand or by another service manager: stop it first, containers run on"
+        fail "the daemon was started manually or by another service manager: stop it first (containers keep running)"
 }
 
 stop() {
@@ -107,8 +107,8 @@ start() { # start SECONDS: and wait until it answers
             ! systemctl show -p SubState --value wherry | grep -qE 'failed|auto-restart'
         else
             kill -0 $! 2>/dev/null
-        fi || fail "the daemon does not start: $(last_words)"
-        [ "$(date +%s)" -lt $end ] || fail "the daemon does not answer after $1 s: $(last_words)"
+        fi || fail "the daemon failed to start: $(last_words)"
+        [ "$(date +%s)" -lt $end ] || fail "the daemon is not responding after $1 s: $(last_words)"
         sleep 0.1
     done
 }
@@ -139,7 +139,7 @@ apt_get() {
 fetch() { # fetch NEEDS, written as in Depends
     ! apt_get -d satisfy "$1" 2>/dev/null || return 0
     apt_get update || true
-    why=$(apt_get -d satisfy "$1" 2>&1) || fail "apt cannot get what is needed: ${why##* : }"
+    why=$(apt_get -d satisfy "$1" 2>&1) || fail "apt failed to download the required packages: ${why##* : }"
 }
 
 satisfy() {
@@ -160,7 +160,7 @@ provide() { # provide PROGRAM...: those that are missing, from the packages of t
     elif has zypper; then quietly zypper -n install $missing
     elif has pacman; then quietly pacman -S --noconfirm $missing
     elif has apk; then quietly apk add $missing
-    else fail "it has no package manager that is known here: install $missing on it"
+    else fail "no supported package manager found: install $missing manually"
     fi
 }
 
@@ -205,13 +205,13 @@ staged() { LD_LIBRARY_PATH=$(find $stage/libraries -type d -name '*-linux-gnu*' 
 
 # KIND SHA-256: the programs are on standard input. Prints "same" if they are the ones that run.
 step_stage() {
-    for tool in tar gzip timeout sha256sum; do has $tool || fail "it has no $tool: install that first"; done
+    for tool in tar gzip timeout sha256sum; do has $tool || fail "$tool not found: install it first"; done
     mkdir -p $stage
     cd $stage
     rm -rf package archive root programs libraries
     mkdir root libraries
     cat >"$1"
-    [ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || fail "the programs were damaged on their way"
+    [ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || fail "checksum mismatch: the binaries were corrupted in transit"
     needs=
     if [ "$1" = package ]; then
         quietly dpkg-deb -x package root
@@ -241,11 +241,11 @@ step_stage() {
             dpkg-deb -x "cache/$library" libraries
         done
     fi
-    why=$(staged version 2>&1) || fail "the programs do not run there (an archive of 'make tarball' needs no libraries): ${why#*: }"
+    why=$(staged version 2>&1) || fail "the binaries do not run on this machine (try a static 'make tarball' archive): ${why#*: }"
     if [ -e programs/wherry-vm ]; then
         cmp -s programs/wherry-vm $prefix/lib/wherry/wherry-vm || return 0
     elif [ -e $prefix/lib/wherry/wherry-vm ]; then
-        note "its wherry-vm stays as it is: give --from a folder that has wherry-vm too"
+        note "wherry-vm is not upgraded: use --from with a directory that also contains wherry-vm"
     fi
     for program in wherry-shim wherry-image; do cmp -s programs/$program $prefix/lib/wherry/$program || return 0; done
     ! cmp -s programs/wherry "/proc/$(daemon_pid)/exe" || echo same
@@ -303,7 +303,7 @@ step_firewall() {
             ! iptables -C "$@" 2>/dev/null || continue
             iptables -I "$@"
             echo "iptables -D $*"
-            note "iptables forgets the rule for $port at a reboot: save it with your other rules"
+            note "the iptables rule for $port will not survive a reboot: save it with your other rules"
         fi
     done >>$state/firewall
 }
@@ -314,7 +314,7 @@ step_start() { # SECONDS OPTIONS
     if systemd; then
         quietly systemctl enable wherry
     else
-        note "it has no systemd: have 'wherry node' started at boot, with the options in $settings"
+        note "systemd is not running: set up 'wherry node' to start at boot, with the options in $settings"
     fi
     stop
     start "$1"
@@ -365,8 +365,8 @@ step_back() { # SECONDS
 # SECONDS. Writes nothing before its end, so it also goes back when the connection is lost.
 step_switch() {
     ! why=$({ put_programs && stop && start "$1"; } 2>&1) || return 0
-    worse=$(step_back "$1" 2>&1) || fail "neither the new nor the old programs work: $worse"
-    fail "it went back to the old programs, because $why"
+    worse=$(step_back "$1" 2>&1) || fail "the upgrade failed, and so did the rollback: $worse"
+    fail "rolled back to the previous binaries: $why"
 }
 
 step_remove() { # [--keep-volumes]; install.sh is on standard input
@@ -382,10 +382,10 @@ step_remove() { # [--keep-volumes]; install.sh is on standard input
     archive) PREFIX=$prefix sh -c "$installer" install.sh uninstall ;;
     esac
     groupdel wherry 2>/dev/null || true
-    [ ! -e $state/firewall ] || quietly sh $state/firewall || note "its firewall may still let 7400 and 7401 in"
+    [ ! -e $state/firewall ] || quietly sh $state/firewall || note "ports 7400 and 7401 may still be open in the firewall"
     # Somebody may have come to use them, so the last word is theirs.
     if [ -s $state/packages ] && xargs apt-mark auto <$state/packages >/dev/null 2>&1; then
-        note "'apt autoremove' there removes the packages that were installed for Wherry"
+        note "run 'apt autoremove' on the machine to remove the packages that were installed for Wherry"
     fi
     if [ "$1" ] && [ -e $state/before-upgrade.backup ]; then
         install -Dm 600 $state/before-upgrade.backup "$data/backups/before-upgrade.backup"

@@ -20,8 +20,8 @@ Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
 Depends: ${libraries#shlibs:Depends=}, wherry (>= $2), crun, qemu-system-x86, virtiofsd | qemu-system-common (<< 1:8), xz-utils
-Description: virtual machines for Wherry's tasks
- With "runtime: vm" each task of a service gets its own kernel.
- Run "wherry-vm setup" after the installation.
+Description: virtual machine runtime for Wherry
+ Runs each task of a service with "runtime: vm" in its own virtual machine.
+ Run "wherry-vm setup" after installing.
 CONTROL
 "$(dirname "$0")/pack.sh" "$root" "$3"

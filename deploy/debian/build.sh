@@ -14,7 +14,7 @@ if objdump -p "$root/usr/lib/wherry/wherry" | grep -q NEEDED; then
     printf 'Source: wherry\n\nPackage: wherry\nArchitecture: any\n' >"$work/debian/control"
     libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/lib/wherry/wherry" "$root/usr/lib/wherry/wherry-image" 2>/dev/null |
         sed -n 's/^shlibs:Depends=//p')
-    [ -n "$libraries" ] || { echo "build.sh: dpkg-shlibdeps (package dpkg-dev) says nothing" >&2; exit 1; }
+    [ -n "$libraries" ] || { echo "build.sh: dpkg-shlibdeps found no dependencies: is dpkg-dev installed?" >&2; exit 1; }
 fi
 cat >"$root/DEBIAN/control" <<CONTROL
 Package: wherry
@@ -25,10 +25,10 @@ Section: admin
 Priority: optional
 Depends: ${libraries:+$libraries, }crun | runc, ca-certificates, tzdata, adduser
 Recommends: buildah, haproxy, iptables, slirp4netns
-Description: container orchestrator for a handful of machines
- One small daemon on each machine runs Compose files on several of them: with a
- replicated state, a routed network, rollouts that go back by themselves, and
- nothing else to install but an OCI runtime.
+Description: container orchestrator for small clusters
+ Wherry runs Compose files across a cluster, with one small daemon per node.
+ It provides replicated state, a routed network, and rolling updates with
+ automatic rollback. It needs only an OCI runtime.
 CONTROL
 echo /etc/default/wherry >"$root/DEBIAN/conffiles"
 install -m 755 "$here"/{preinst,postinst,prerm,postrm} "$root/DEBIAN/"

@@ -33,7 +33,7 @@ services:
   greet:
     image: demo/web:1
     entrypoint: ["/bin/sh", "-c"]
-    command: ["printf 'SET greeting welcome\\r\\nQUIT\\r\\n' | nc store 6379 && echo the store has a greeting now"]
+    command: ["printf 'SET greeting welcome\\r\\nQUIT\\r\\n' | nc store 6379 && echo greeting saved"]
     depends_on:
       - store
     deploy:

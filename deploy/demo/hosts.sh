@@ -86,8 +86,8 @@ daemon_start() { # daemon_start N [OPTION...]; the options are remembered
         "${address[@]}" "${options[@]}" >>"$LAB_RUN/$n.log" 2>&1 </dev/null &
     echo $! >"$LAB_RUN/$n.pid"
     disown
-    wait_for 20 "daemon of host $n" daemon_listens_or_ended "$n" "$stale" || return 1
-    [ -S "$LAB_RUN/$n/wherry.sock" ] || { echo "the daemon of host $n has ended: see $LAB_RUN/$n.log" >&2; return 1; }
+    wait_for 20 "the daemon of node $n to start" daemon_listens_or_ended "$n" "$stale" || return 1
+    [ -S "$LAB_RUN/$n/wherry.sock" ] || { echo "the daemon of node $n exited: see $LAB_RUN/$n.log" >&2; return 1; }
     # The daemon raises its own priority, but the kernel shares processors among sessions first.
     { echo -10 >"/proc/$(daemon_pid "$n")/autogroup"; } 2>/dev/null || true
 }
@@ -104,12 +104,12 @@ daemon_alive() { kill -0 "$(daemon_pid "$1")" 2>/dev/null; }
 
 daemon_stop() { # SIGTERM; containers run on
     kill -TERM "$(daemon_pid "$1")" 2>/dev/null
-    wait_for 20 "end of the daemon of host $1" not daemon_alive "$1"
+    wait_for 20 "the daemon of node $1 to exit" not daemon_alive "$1"
 }
 
 daemon_kill() {
     kill -KILL "$(daemon_pid "$1")" 2>/dev/null
-    wait_for 20 "end of the daemon of host $1" not daemon_alive "$1"
+    wait_for 20 "the daemon of node $1 to exit" not daemon_alive "$1"
 }
 
 not() { ! "$@"; }
@@ -211,7 +211,7 @@ wait_for() { # wait_for SECONDS WHAT COMMAND...: until it succeeds; WAIT_FACTOR 
     shift 2
     until "$@" >/dev/null 2>&1; do
         if [ $SECONDS -ge $end ]; then
-            echo "waited too long for: $what" >&2
+            echo "timed out waiting for: $what" >&2
             return 1
         fi
         sleep 0.05
@@ -225,7 +225,7 @@ cluster_form() {
     token=$(w "$first" token -q) || return 1
     shift
     for n; do w "$n" join "$PREFIX.$first" --token "$token" >/dev/null || return 1; done
-    wait_for 30 "all members up" members_up "$first" $(($# + 1))
+    wait_for 30 "all nodes up" members_up "$first" $(($# + 1))
 }
 
 members_up() { [ "$(w "$1" node ls --json | jq '[.[] | select(.status == "up" and .role != "joining")] | length')" = "$2" ]; }

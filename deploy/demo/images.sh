@@ -12,14 +12,20 @@
 set -euo pipefail
 
 if [ $# -lt 1 ]; then
-    sed -n '3,11s/^# \{0,1\}//p' "$0"
+    cat <<'TEXT'
+Usage: images.sh OUT-DIR [busybox|nginx|redis|torture|web|postgres|gunicorn]...
+
+Build the demo and test images (default: all but the last two) from Debian packages,
+without installing them. Writes image demo/NAME:1 to the OCI archive OUT-DIR/NAME.tar,
+unless that file exists. Requires root.
+TEXT
     exit 2
 fi
 mkdir -p "$1"
 out=$(realpath "$1")
 shift
 [ $# -gt 0 ] || set -- busybox nginx redis torture web
-[ "$(id -u)" = 0 ] || { echo "images.sh: must run as root: layers hold files of several owners" >&2; exit 1; }
+[ "$(id -u)" = 0 ] || { echo "images.sh: must run as root: layers contain files owned by several users" >&2; exit 1; }
 work=$(mktemp -d "$out/.work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 exec 9>"$out/.lock"
@@ -339,7 +345,7 @@ for image; do
     case $image in
     busybox | nginx | redis | torture | web | postgres | gunicorn) ;;
     *)
-        echo "images.sh: no image '$image'; there are busybox, nginx, redis, torture, web, postgres and gunicorn" >&2
+        echo "images.sh: unknown image '$image': expected busybox, nginx, redis, torture, web, postgres or gunicorn" >&2
         exit 2
         ;;
     esac

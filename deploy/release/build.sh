@@ -11,7 +11,7 @@ git() { command git -c safe.directory="$PWD" "$@"; }
 commit=$(git rev-parse HEAD)
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 if [ "$(git status --porcelain)" ]; then
-    echo "release: there are uncommitted changes, so nobody else can repeat this build" >&2
+    echo "release: the working tree has uncommitted changes, so this build is not reproducible" >&2
     commit+=" with changes"
 fi
 mkdir -p build

@@ -14,16 +14,16 @@ usage() {
     cat <<TEXT
 Usage: sh install.sh [OPTION...]    or    curl -fsSL URL/install.sh | sh -s -- [OPTION...]
 
-Install Wherry $version and start its daemon: the package on Debian 12 and 13, elsewhere
-static programs below /usr/local. On an upgrade, containers keep running.
+Install Wherry $version and start its daemon. Uses the package on Debian 12 and 13, and
+static binaries in /usr/local elsewhere. Containers keep running during an upgrade.
 
-  --client        only the command, below ~/.local; needs no root and starts no daemon
-  --archive       the static programs, also on Debian
-  --repository    also add the apt repository, so that 'apt upgrade' brings new releases
-  --vm            also the package wherry-vm, for "runtime: vm"
-  --minimal       on Debian, leave out the packages that sites and builds need
-  --from SOURCE   the URL or folder that has the release
-  --dry-run       download and check, but install nothing
+  --client        install only the CLI, in ~/.local; needs no root and starts no daemon
+  --archive       install the static binaries, even on Debian
+  --repository    also add the apt repository, so that 'apt upgrade' installs new releases
+  --vm            also install the wherry-vm package, for "runtime: vm"
+  --minimal       on Debian, skip the packages that sites and builds need
+  --from SOURCE   URL or directory that contains the release
+  --dry-run       download and verify, but do not install
 TEXT
 }
 
@@ -49,7 +49,7 @@ read_options() {
         --dry-run) dry_run=1 ;;
         --from=*) from=${1#*=} beside='' ;;
         --from)
-            [ $# -gt 1 ] || fail "--from needs a URL or a folder"
+            [ $# -gt 1 ] || fail "--from requires a URL or a directory"
             from=$2 beside=''
             shift
             ;;
@@ -59,19 +59,19 @@ read_options() {
         shift
     done
     [ "$from" ] || from=$beside
-    [ "$from" ] || fail "say where the release is: --from URL"
+    [ "$from" ] || fail "no release location given: use --from URL"
     from=${from%/}
-    case $from in http://* | https://*) ;; *) [ ! "$repository" ] || fail "--repository needs --from with a URL" ;; esac
+    case $from in http://* | https://*) ;; *) [ ! "$repository" ] || fail "--repository requires --from with a URL" ;; esac
 }
 
 # Sets $files. A machine keeps the kind of installation that it has: a second one would hide the first.
 choose_files() {
-    [ "$(uname -s)" = Linux ] || fail "this is $(uname -s), and Wherry needs Linux"
+    [ "$(uname -s)" = Linux ] || fail "unsupported operating system $(uname -s): Wherry requires Linux"
     arch=$(dpkg --print-architecture 2>/dev/null || uname -m)
     case $arch in
     amd64 | x86_64) arch=amd64 ;;
     arm64 | aarch64) arch=arm64 ;;
-    *) fail "this system is for $arch, and Wherry needs amd64 or arm64" ;;
+    *) fail "unsupported architecture $arch: Wherry requires amd64 or arm64" ;;
     esac
     # shellcheck disable=SC1091
     case $([ ! -r /etc/os-release ] || { . /etc/os-release && echo "${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}"; }) in
@@ -81,8 +81,8 @@ choose_files() {
     esac
     [ ! -e /usr/local/lib/wherry/wherry ] || archive=1
     if [ "$archive" ]; then
-        [ ! "$repository$vm" ] || fail "--repository and --vm need the package for Debian 12 or 13, and this machine gets the archive"
-        [ "$client" ] || ! has_package wherry || fail "Wherry is installed as a package: run 'apt remove wherry' first, which keeps its data"
+        [ ! "$repository$vm" ] || fail "--repository and --vm require the package for Debian 12 or 13, but this install uses the archive"
+        [ "$client" ] || ! has_package wherry || fail "Wherry is installed as a package: run 'apt remove wherry' first (your data is kept)"
         files=wherry-$version-linux-$arch.tar.xz
         return
     fi
@@ -95,14 +95,14 @@ choose_files() {
 refuse_downgrade() {
     installed=$("/usr${archive:+/local}/lib/wherry/wherry" version 2>/dev/null | sed -n 's/^wherry //p')
     [ "$(printf '%s\n' "$installed" "$version" | sort -t. -k1,1n -k2,2n -k3,3n | tail -n 1)" = "$version" ] ||
-        fail "Wherry $installed is installed, which is newer than $version"
+        fail "cannot downgrade: the installed Wherry $installed is newer than $version"
 }
 
 fetch() { # fetch FILE: into $work
     wanted=$(echo "$sums" | while read -r sum name; do [ "$name" != "$1" ] || echo "$sum"; done)
-    [ "$wanted" ] || fail "this release has no $1"
+    [ "$wanted" ] || fail "$1 not found in this release"
     source=${beside:-$from}/$1
-    echo "Getting $source"
+    echo "Fetching $source"
     case $source in
     http://* | https://*)
         if has curl; then
@@ -110,13 +110,13 @@ fetch() { # fetch FILE: into $work
         elif has wget; then
             wget -q -O "$work/$1" "$source"
         else
-            fail "curl or wget is needed: install one"
+            fail "cannot download: install curl or wget"
         fi
         ;;
     *) cp -- "$source" "$work/$1" ;;
-    esac || fail "cannot get $source; nothing was installed"
+    esac || fail "failed to fetch $source; nothing was installed"
     [ "$(sha256sum <"$work/$1" | cut -c1-64)" = "$wanted" ] ||
-        fail "$1 has the wrong checksum: it is damaged, or from another build; nothing was installed"
+        fail "checksum mismatch: $1 is corrupt or from another build; nothing was installed"
     chmod 644 "$work/$1"
 }
 
@@ -143,10 +143,10 @@ provide() { # provide PACKAGE...: from the distribution
 
 unpack() {
     if has apt-get; then xz='xz-utils'; else xz=xz; fi
-    has xzcat || { [ ! "$client" ] && provide $xz; } || fail "xz is needed to unpack the archive: install $xz"
+    has xzcat || { [ ! "$client" ] && provide $xz; } || fail "xz is required to unpack the archive: install $xz"
     xzcat "$work/$files" | tar -C "$work" -xf -
     unpacked=$work/${files%.tar.xz}
-    "$unpacked/wherry" version >/dev/null || fail "the programs do not run in $work: if that is mounted noexec, set TMPDIR"
+    "$unpacked/wherry" version >/dev/null || fail "cannot run the binaries in $work: if it is mounted noexec, set TMPDIR"
 }
 
 install_client() {
@@ -172,10 +172,10 @@ main() {
     umask 022
     read_options "$@"
     choose_files
-    for tool in sha256sum tar; do has $tool || fail "$tool is needed: install it"; done
+    for tool in sha256sum tar; do has $tool || fail "$tool not found: install it first"; done
     [ "$client" ] || refuse_downgrade
     [ "$client$dry_run" ] || [ "$(id -u)" = 0 ] || sudo=$(command -v sudo || command -v doas) ||
-        fail "run this as root, or with --client for the command alone"
+        fail "run this as root, or use --client to install only the CLI"
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     trap 'exit 1' HUP INT TERM
@@ -185,7 +185,7 @@ main() {
     [ ! "$client" ] || { install_client; return; }
     if [ "$archive" ]; then install_archive; else install_packages; fi
     echo "Wherry $version is installed."
-    [ -d /run/systemd/system ] || echo "There is no systemd here: have your service manager start or restart 'wherry node'."
+    [ -d /run/systemd/system ] || echo "systemd is not running: use your service manager to start or restart 'wherry node'."
     [ "$installed" ] || echo "Next: 'sudo wherry check-host', then 'sudo wherry init' or 'sudo wherry join'."
 }
 

@@ -43,16 +43,16 @@ write_suite() { # write_suite NUMBER
 }
 
 # It becomes part of a script.
-[[ $URL =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "URL must be the address of a folder, such as https://example.com/wherry"
+[[ $URL =~ ^(https?://[][A-Za-z0-9._~:/%+=@-]+)?$ ]] || fail "invalid URL: expected the URL of a directory, such as https://example.com/wherry"
 [ ! "$KEY" ] || sign --detach-sign <<<'' >/dev/null ||
-    fail "gpg cannot sign with '$KEY'. Under sudo, GNUPGHOME=FOLDER says where your keys are"
+    fail "gpg cannot sign with '$KEY'. Under sudo, set GNUPGHOME to the directory with your keys"
 [ "${1:-}" != --check ] || exit 0
-[ $# = 2 ] || fail "usage: [URL=ADDRESS] [KEY=ID] publish.sh VERSION FOLDER"
+[ $# = 2 ] || fail "usage: [URL=ADDRESS] [KEY=ID] publish.sh VERSION DIR"
 
 [ ! "${GNUPGHOME:-}" ] || GNUPGHOME=$(realpath "$GNUPGHOME")
 cd "$2"
 epoch=$(sed -n 's/^SOURCE_DATE_EPOCH=//p' BUILDINFO)
-[ -e "wherry-$1-linux-amd64.tar.xz" ] || fail "$2 has no release $1"
+[ -e "wherry-$1-linux-amd64.tar.xz" ] || fail "release $1 not found in $2"
 rm -rf dists wherry.asc SHA256SUMS.asc
 for number in "${!SUITES[@]}"; do write_suite "$number"; done
 [ ! "$KEY" ] || gpg --armor --export-options export-minimal --export "$KEY" >wherry.asc
@@ -62,8 +62,8 @@ sha256sum BUILDINFO install.sh wherry* >SHA256SUMS
 if [ "$KEY" ]; then
     sign --detach-sign <SHA256SUMS >SHA256SUMS.asc
 else
-    echo "release: without KEY=ID nothing is signed, and apt will refuse the repository" >&2
+    echo "release: KEY is not set: nothing is signed, and apt will reject the repository" >&2
 fi
-[ "$URL" ] || echo "release: without URL=ADDRESS install.sh needs --from, or the other files beside it" >&2
+[ "$URL" ] || echo "release: URL is not set: install.sh will need --from, or the release files in its directory" >&2
 chmod +x install.sh
 chmod -R go=rX .

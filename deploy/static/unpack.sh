@@ -10,12 +10,12 @@ release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
 # The server that this machine has its packages from.
 mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' "Codename: $release" | head -1)}
 mirror=${mirror%/}
-[ "$mirror" ] || { echo "unpack.sh: apt has no list of packages of $release: apt-get update, or set DEBIAN_MIRROR" >&2; exit 1; }
+[ "$mirror" ] || { echo "unpack.sh: apt has no package lists for $release: run 'apt-get update' or set DEBIAN_MIRROR" >&2; exit 1; }
 declare -A mnl=(
     [amd64]=7f9a7c3f470ec400171981816df189ec86b11083c3f8d391d0800ed09a87bfc3
     [arm64]=046ecea98bfb827fffdc9a19c3efd75b9862995e3532987a9272787e70a3a9b6
 )
-[ "${mnl[$arch]}" ] || { echo "unpack.sh: no libmnl.a is known for $arch; known are ${!mnl[*]}" >&2; exit 1; }
+[ "${mnl[$arch]}" ] || { echo "unpack.sh: unsupported architecture '$arch': expected one of ${!mnl[*]}" >&2; exit 1; }
 rm -rf "$out"
 work=$out.new
 rm -rf "$work"

@@ -34,7 +34,7 @@ embed() { # embed FILE...
 }
 
 without() {
-    echo "  Building without the web page: $1." >&2
+    echo "  Building without the web UI: $1." >&2
     rm -f sources licenses.txt
     embed
     exit
@@ -43,9 +43,9 @@ without() {
 [ "${2:-}" != no ] || without "PAGE=no"
 sources=$(cd "$here" && find app build.sh package-lock.json -type f | sort | xargs sha256sum)
 [ ! -e assets.c ] || [ "$sources" != "$(cat sources 2>/dev/null)" ] || exit 0
-command -v npm >/dev/null || command -v corepack >/dev/null || without "npm is missing ('sudo make deps' installs it)"
-command -v esbuild >/dev/null || without "esbuild is missing ('sudo make deps' installs it)"
-"$here/fetch.sh" "$here" . || without "npm could not fetch its libraries"
+command -v npm >/dev/null || command -v corepack >/dev/null || without "npm is missing (run 'sudo make deps' to install it)"
+command -v esbuild >/dev/null || without "esbuild is missing (run 'sudo make deps' to install it)"
+"$here/fetch.sh" "$here" . || without "npm failed to download the dependencies"
 
 rm -rf out
 # No shared chunks: each would cost the first view a round trip.

@@ -18,7 +18,7 @@ build/page/assets.c: page-look
 deb tarball: page-required
 page-required: build/page/assets.c
 	@[ $(PAGE) = no ] || [ -e build/page/licenses.txt ] || \
-	  { echo "a package should have the web page: run 'sudo make deps', or say PAGE=no" >&2; exit 1; }
+	  { echo "the web UI was not built: run 'sudo make deps', or set PAGE=no to package without it" >&2; exit 1; }
 
 # make page-copy TO=FOLDER: give the built page to a copy of these sources, which then needs no PAGE_PACKAGES.
 page-copy: page-required

@@ -62,7 +62,7 @@ container=$(there pidof sleep)
 on 9 sh -c "ssh $guest 'cat >vm.deb && dpkg -i vm.deb' <first/wherry-vm_0.deb" >/dev/null
 variant broken "sed -i 's/wherry node/& --unheard-of/' usr/lib/systemd/system/wherry.service"
 variant next true
-test_case "a package that does not start goes back" says 'went back.*unheard-of' laptop upgrade --from broken
+test_case "a package that does not start goes back" says 'rolled back to the previous binaries.*unheard-of' laptop upgrade --from broken
 test_case "with wherry-vm" marked first
 test_case "another is installed" prints 'upgraded to' laptop upgrade --from next
 test_case "with wherry-vm" marked next

@@ -21,7 +21,7 @@ mkdir -m 700 "$GNUPGHOME"
 gpg -q --batch --passphrase '' --quick-generate-key test@example.com ed25519 sign never 2>/dev/null
 publish() { env URL=$url KEY=test@example.com "$@" "$top/deploy/release/publish.sh" "$version" "$site"; }
 test_case "an unknown key is refused" says 'gpg cannot sign' publish KEY=other@example.com
-test_case "so is an address that is none" says 'URL must be' publish "URL=$url/it's"
+test_case "so is an address that is none" says 'invalid URL' publish "URL=$url/it's"
 test_case "the folder is signed" publish
 cp "$site/SHA256SUMS" "$site/dists/trixie/Release" "$LAB_RUN"
 same_again() { publish TZ=Asia/Tokyo && cmp {"$site","$LAB_RUN"}/SHA256SUMS && cmp {"$site/dists/trixie","$LAB_RUN"}/Release; }
@@ -61,11 +61,11 @@ bare_up 5 13
 cp -r "$site" "$www/damaged"
 truncate -s -1 "$www"/damaged/*.deb
 sed -i 's/^Label: .*/Label: Other/' "$www/damaged/dists/bookworm/InRelease"
-test_case "a damaged download" says 'wrong checksum' piped 1 --from "${url%/*}/damaged"
-test_case "a wrong address" says 'cannot get' piped 1 --from "$url/none"
+test_case "a damaged download" says 'checksum mismatch' piped 1 --from "${url%/*}/damaged"
+test_case "a wrong address" says 'failed to fetch' piped 1 --from "$url/none"
 test_case "an unknown option" says 'unknown option' piped 1 --clint
 test_case "a script that broke off" says 'Syntax error' on 1 sh -c "head -c -3 $site/install.sh | sh"
-test_case "a dry run, from the folder" prints "Getting $site/wherry_" on 1 sh "$site/install.sh" --dry-run
+test_case "a dry run, from the folder" prints "Fetching $site/wherry_" on 1 sh "$site/install.sh" --dry-run
 [ "$arch" != amd64 ] || test_case "--vm adds its package" prints "wherry-vm_$version-deb12" piped 1 --vm --dry-run
 test_case "none of it changed the machine" untouched 1
 for n in 1 2; do

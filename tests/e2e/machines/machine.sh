@@ -96,7 +96,7 @@ exec "$WHERRY" "\$@"
 SH
 chmod +x "$home/broken/wherry"
 wait_for 15 "three voters" prints '^3 3$' laptop status --format '{voters_up} {nodes_up}'
-test_case "a release that does not start stops the upgrade" says 'went back.*out of luck' laptop upgrade --from broken --monitor 1ms
+test_case "a release that does not start stops the upgrade" says 'rolled back to the previous binaries.*out of luck' laptop upgrade --from broken --monitor 1ms
 all_current() { [ "$(laptop upgrade --dry-run --format '{state}' | grep -c '^up to date')" = 3 ]; }
 test_case "and all run the old programs again" wait_for 15 "the old programs" all_current
 on 1 touch /usr/local/lib/wherry/wherry-vm
@@ -136,7 +136,7 @@ test_case "in a tenth of the bytes" [ "$(stat -c %s "$home/update.bundle")" -lt 
 test_case "it is no base itself" says 'the last whole bundle' since update.bundle -o third.bundle
 rm -r "$home/shop"
 LC_ALL=C sed 's/from the bundle/from the bungle/' "$home/shop.bundle" >"$home/damaged.bundle"
-test_case "a damaged one is refused" says 'is damaged' laptop machine add --bundle damaged.bundle
+test_case "a damaged one is refused" says 'checksum mismatch' laptop machine add --bundle damaged.bundle
 on 3 ip route del default
 test_case "it is installed without a default route" laptop machine add --bundle shop.bundle
 test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"

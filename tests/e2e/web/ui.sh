@@ -83,8 +83,8 @@ test_without_npm() {
     local bin=$LAB_RUN/bin tool
     mkdir "$bin"
     for tool in dirname mkdir flock find sort xargs sha256sum cat rm mv cmp; do ln -s "$(command -v $tool)" "$bin/"; done
-    has 'without the web page: npm is missing' env PATH="$bin" "$top/node/ui/build.sh" "$LAB_RUN/bare" &&
-        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && ! grep '"resolved"' "$top"/{node,tests}/page/package-lock.json
+    has 'without the web UI: npm is missing' env PATH="$bin" "$top/node/ui/build.sh" "$LAB_RUN/bare" &&
+        cc -I"$top" -fsyntax-only "$LAB_RUN/bare/assets.c" && ! grep '"resolved"' "$top"/{node,tests}/ui/package-lock.json
 }
 test_case "without npm the build goes on and says so; lock files name no registry" test_without_npm
 
