@@ -109,3 +109,12 @@ int err_from_peer(struct err *err, int64_t number, const char *message, const ch
         *err = received;
     return code;
 }
+
+void err_put_json(const struct err *err, struct buf *out)
+{
+    buf_printf(out, "{\"error\": {\"code\": \"%s\", \"message\": ", err_name(err->code));
+    buf_put_json(out, err->msg);
+    buf_printf(out, ", \"reason\": \"%s\", \"object\": ", reason_name(reason_of_err(err)));
+    buf_put_json(out, err->object);
+    buf_puts(out, "}}\n");
+}

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct buf;
 struct err;
 
 #define REASONS(X)                                                                                 \
@@ -209,5 +210,9 @@ bool reason_is_missing_command(int reason);
  * 0.9.0 send no reason; it is then recovered from the message. Returns the code, always < 0. */
 int err_from_peer(struct err *err, int64_t number, const char *message, const char *reason,
                   const char *object);
+
+/* Append @err as one line: {"error": {"code": ..., "message": ..., "reason": ..., "object": ...}}.
+ */
+void err_put_json(const struct err *err, struct buf *out);
 
 #endif

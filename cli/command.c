@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From the arguments to the command, and the help texts. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/habit.h"
@@ -239,18 +240,15 @@ static void print_help(const struct cli *cli, const struct chosen *chosen)
     fputs(out.data, stdout);
 }
 
-/* Say where the options are listed, and nothing of one that the command does not have. */
+/* Add the hints that depend on the command. */
 static void amend(const struct chosen *chosen, struct err *err)
 {
-    static const char unknown[] = "unknown option ", stale[] = "; --stale shows";
     struct err was = *err;
-    char *at = strstr(was.msg, stale);
-    if (at && !chosen->command->stale) {
-        *at = '\0';
-        err_set(err, was.code, "%s", was.msg);
-    }
-    if (strncmp(was.msg, unknown, sizeof(unknown) - 1) == 0 && !strchr(was.msg, '('))
-        err_set(err, was.code, "%.200s ('wherry help %s' lists them)", was.msg, chosen->path);
+    if (was.reason == REASON_STATE_NOT_CURRENT && chosen->command->stale)
+        err_set_from(err, &was, was.code, "%.180s; --stale shows what this member has", was.msg);
+    if (was.reason == REASON_UNKNOWN_OPTION)
+        err_set_from(err, &was, was.code, "%.200s ('wherry help %s' lists them)", was.msg,
+                     chosen->path);
 }
 
 /* How many of the arguments are the command's own, and not of the program that it runs. */
@@ -301,7 +299,7 @@ static int run_command(struct cli *cli, const struct chosen *chosen, int argc, c
     else if (rv >= 0)
         rv = check_words(command, chosen->path, words, argv, err);
     if (rv >= 0 && !cli->help && unset.code < 0)
-        rv = err_set(err, unset.code, "%s", unset.msg);
+        rv = err_set_from(err, &unset, unset.code, "%s", unset.msg);
     cli->command = command;
     if (rv >= 0 && !cli->help)
         rv = command->run(cli, options, words, argv, err);
@@ -353,5 +351,10 @@ int cli_main(const struct program *program, int argc, char **argv)
     if (rv == 0)
         return cli.exit_status;
     cli_warn("%s", err.msg);
+    if (cli.json && !cli.format) {
+        cleanup_buf struct buf line = BUF_INIT;
+        err_put_json(&err, &line);
+        fputs(line.data, stderr);
+    }
     return err_exit_status(err.code);
 }

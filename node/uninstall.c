@@ -193,5 +193,5 @@ int uninstall(const struct uninstall_options *options, struct err *err)
         note(&u, &failed);
     runtime_close(rt);
     remove_folders(&u);
-    return u.first.code ? err_set(err, u.first.code, "%s", u.first.msg) : 0;
+    return u.first.code ? err_set_from(err, &u.first, u.first.code, "%s", u.first.msg) : 0;
 }

@@ -2,6 +2,7 @@
 #include "scheduler/filter.h"
 
 #include "base/buf.h"
+#include "base/reason.h"
 
 #include <inttypes.h>
 
@@ -69,6 +70,13 @@ const char *refusal_text_of_one(enum refusal refusal)
         break;
     }
     return "?";
+}
+
+int unplaced_reason(const struct unplaced *unplaced)
+{
+    if (unplaced->waits_for_successor)
+        return REASON_WAITING_FOR_SUCCESSOR;
+    return unplaced->waits_for[0] ? REASON_WAITING_FOR_DEPENDENCY : REASON_UNSCHEDULABLE;
 }
 
 void unplaced_explain(const struct unplaced *unplaced, struct buf *out)

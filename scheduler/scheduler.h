@@ -153,6 +153,9 @@ void plan_release(struct plan *plan);
  * "waits for app.db to be healthy". */
 void unplaced_explain(const struct unplaced *unplaced, struct buf *out);
 
+/* The same as a reason (base/reason.h). */
+int unplaced_reason(const struct unplaced *unplaced);
+
 /* True when @node meets constraint @constraint. Pure. */
 bool constraint_matches(const struct constraint *constraint, const struct node *node);
 

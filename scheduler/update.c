@@ -93,10 +93,12 @@ static int compare_urgency(const void *a, const void *b)
     return (x->id > y->id) - (x->id < y->id);
 }
 
-static void note_wait(struct slots *slots, const struct slot *slot, const char *waits_for)
+static struct unplaced *note_wait(struct slots *slots, const struct slot *slot,
+                                  const char *waits_for)
 {
     struct unplaced *unplaced = planner_unplaced(slots->planner, slots_service(slots), slot->id);
     str_fill(unplaced->waits_for, sizeof(unplaced->waits_for), waits_for);
+    return unplaced;
 }
 
 /* --- steps ----------------------------------------------------------------------------------- */
@@ -196,7 +198,7 @@ static void hand_over(struct slots *slots)
             char waits_for[sizeof(((struct unplaced *)0)->waits_for)];
             snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.60s",
                      *str_or_empty(why) ? ": " : "", str_or_empty(why));
-            note_wait(slots, slot, waits_for);
+            note_wait(slots, slot, waits_for)->waits_for_successor = !*str_or_empty(why);
             continue;
         }
         if (is_outdated(slots, slot))

@@ -3,6 +3,8 @@
 #include "store/internal.h"
 
 #include "base/base.h"
+#include "base/reason.h"
+#include "store/level.h"
 
 struct store *store_new(void)
 {
@@ -167,6 +169,33 @@ void store_forget_old(struct store *store, const struct store_meta *before)
         drop_up_to(store, SQL_REQUEST_DROP, store->meta.last_request - REQUESTS_KEPT);
 }
 
+/* Every snapshot has the columns of table request, so they are fixed. From this feature level on,
+ * the reason and object of a refusal follow its message, each after an ASCII unit separator. */
+enum {
+    LEVEL_REASONS = 10,
+    SEPARATOR = 0x1f,
+};
+
+static char *refusal_encode(struct store *store, const struct err *err)
+{
+    if (err->code == 0 || store_level(store) < LEVEL_REASONS)
+        return str_copy(err->msg);
+    return str_printf("%s%c%s%c%s", err->msg, SEPARATOR, reason_name(reason_of_err(err)), SEPARATOR,
+                      strchr(err->object, SEPARATOR) ? "" : err->object);
+}
+
+static void refusal_decode(int code, const char *text, struct err *err)
+{
+    cleanup_free char *message = str_copy(str_or_empty(text));
+    char *object = strrchr(message, SEPARATOR);
+    if (object)
+        *object++ = '\0';
+    char *reason = strrchr(message, SEPARATOR);
+    if (reason)
+        *reason++ = '\0';
+    err_from_peer(err, -(int64_t)code, message, reason, object);
+}
+
 bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
                    struct change_result *ret_result)
 {
@@ -185,7 +214,7 @@ bool store_request(struct store *store, const unsigned char id[REQUEST_ID_BYTES]
                                          .index = sqlite3_column_int64(stmt, 3)};
     int code = sqlite3_column_int(stmt, 0);
     if (code != 0)
-        err_set(&ret_result->err, code, "%s", (const char *)sqlite3_column_text(stmt, 1));
+        refusal_decode(code, (const char *)sqlite3_column_text(stmt, 1), &ret_result->err);
     sql_reset(stmt);
     return true;
 }
@@ -208,12 +237,13 @@ bool request_may_be_forgotten(struct store *store, int64_t begin)
 void request_put(struct store *store, const unsigned char id[REQUEST_ID_BYTES],
                  const struct change_result *result)
 {
+    cleanup_free char *message = refusal_encode(store, &result->err);
     int64_t seq = ++store->meta.last_request;
     sqlite3_stmt *stmt = sql(&store->sql, SQL_REQUEST_PUT);
     sql_int(stmt, 1, seq);
     sql_blob(stmt, 2, id, REQUEST_ID_BYTES);
     sql_int(stmt, 3, result->err.code);
-    sql_text(stmt, 4, result->err.msg);
+    sql_text(stmt, 4, str_or_empty(message));
     sql_int(stmt, 5, result->id);
     sql_int(stmt, 6, result->index);
     sql_run(stmt);

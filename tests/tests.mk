@@ -98,7 +98,7 @@ check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
 check-rooms:
-	@tests/layers.sh && tests/docs.sh && echo "ok     rooms, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+	@tests/layers.sh && tests/message_matching.sh && tests/docs.sh && echo "ok     rooms, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-tidy:
 	tests/tidy.sh

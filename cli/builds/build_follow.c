@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/text/table.h"
 
 #include <arpa/inet.h>
@@ -102,7 +103,7 @@ static int follow(struct cli *cli, struct build_read_request *request, const cha
         if (request->cancel)
             return err_set(err, ERR_CANCELED, "the build was canceled");
         if (reply.code)
-            return err_set(err, err_from_wire(reply.code), "%s", str_or_empty(reply.message));
+            return err_from_peer(err, reply.code, reply.message, reply.reason, reply.object);
         if (reply.done) {
             record_copy(&build_result_type, &reply.result, ret);
             return 0;

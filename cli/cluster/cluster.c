@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* init and join: machines become members. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"
@@ -73,11 +74,11 @@ static int explain_join(const char *address, struct err *err)
     const char *port = strrchr(address, ':');
     bool other = port && port == strchr(address, ':') && strcmp(port, ":7400") != 0;
     if (port && strcmp(port, ":7401") == 0)
-        err_set(err, was.code, "%.150s (port 7401 is for command lines: machines join at 7400)",
-                was.msg);
-    else if (strstr(was.msg, "connection refused"))
-        err_set(err, was.code, "%.150s; does 'wherry node' run there%s?", was.msg,
-                other ? ", and with that port? It is 7400 if not given" : "");
+        err_set_from(err, &was, was.code,
+                     "%.150s (port 7401 is for command lines: machines join at 7400)", was.msg);
+    else if (was.reason == REASON_CONNECTION_REFUSED)
+        err_set_from(err, &was, was.code, "%.150s; does 'wherry node' run there%s?", was.msg,
+                     other ? ", and with that port? It is 7400 if not given" : "");
     return err->code;
 }
 

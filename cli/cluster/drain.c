@@ -21,6 +21,7 @@ struct mover {
     char *name;
     bool here;  /* still */
     char *line; /* how it is with it */
+    bool waits; /* for a node */
 };
 
 struct draining {
@@ -98,6 +99,7 @@ static void look(struct draining *d, const struct task_list_reply *tasks)
         } else if (!is_over(t) && str_equal(t->desired, "run")) {
             free(m->line);
             m->line = describe(t);
+            m->waits = t->id == 0;
         }
     }
     d->left = 0;
@@ -164,7 +166,7 @@ static void say_rest(const struct draining *d)
         if (m->here)
             cli_warn("%s is still on %s%s%s", m->name, d->node, m->line ? "; " : "",
                      str_or_empty(m->line));
-        else if (m->line && strstr(m->line, " waits: "))
+        else if (m->waits)
             cli_warn("%s", m->line);
     }
 }

@@ -27,13 +27,21 @@ struct events_options {
 
 /* --- what is asked for ----------------------------------------------------------------------- */
 
+static const char *const kinds[] = {EVENT_KINDS};
+
+static int invalid_filter(const char *text, struct err *err)
+{
+    cleanup_buf struct buf list = BUF_INIT;
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        buf_printf(&list, "%s%s", i > 0 ? ", " : "", kinds[i]);
+    return err_set(err, ERR_INVALID, "--filter: '%.60s' is not name=NAME, or kind= one of %s", text,
+                   list.data);
+}
+
 /* "kind=task" and its like. */
 static int read_filters(const struct events_options *o, struct event_request *request,
                         struct err *err)
 {
-    static const char *const kinds[] = {"cluster", "config",   "dns",    "job",     "network",
-                                        "node",    "registry", "secret", "service", "stack",
-                                        "task",    "token",    "volume"};
     request->kinds = mem_alloc(o->filters.n, sizeof(char *));
     for (size_t i = 0; i < o->filters.n; i++) {
         const char *text = o->filters.items[i];
@@ -47,11 +55,7 @@ static int read_filters(const struct events_options *o, struct event_request *re
         else if (name && !request->name)
             request->name = str_copy(name);
         else
-            return err_set(err, ERR_INVALID,
-                           "--filter: '%.60s' is not name=NAME, or kind= one of cluster, config, "
-                           "dns, job, network, node, registry, secret, service, stack, task, token "
-                           "and volume",
-                           text);
+            return invalid_filter(text, err);
     }
     return 0;
 }

@@ -2,6 +2,7 @@
 /* login, logout, context: clusters that this user calls from here. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/context.h"
@@ -316,8 +317,8 @@ static int edit_use(struct contexts *contexts, void *arg, struct err *err)
     const char *name = arg;
     bool local = strcmp(name, CONTEXT_LOCAL) == 0;
     if (!local && !contexts_find(contexts, name))
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no context '%.80s' ('wherry context ls' lists them)", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
+                              "there is no context '%.80s' ('wherry context ls' lists them)", name);
     free(contexts->current);
     contexts->current = local ? NULL : str_copy(name);
     return 0;
@@ -354,8 +355,8 @@ static int run_show(struct cli *cli, const void *options, int words_n, char **wo
     const struct context *c = name ? contexts_find(&contexts, name) : NULL;
     int rv = 0;
     if (!c && name)
-        rv = err_set(err, ERR_NOTFOUND,
-                     "there is no context '%.80s' ('wherry context ls' lists them)", name);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
+                            "there is no context '%.80s' ('wherry context ls' lists them)", name);
     else if (!c)
         rv = err_set(err, ERR_NOTFOUND,
                      "there is no current context: commands call this machine's "

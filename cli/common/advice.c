@@ -2,13 +2,13 @@
 #include "cli/common/advice.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
 #include "cli/common/locate.h"
 
 enum {
     LIST_MS = 5000,
-    NAME_MAX = 160,
 };
 
 /* --- what there is -----------------------------------------------------------------------------
@@ -16,6 +16,7 @@ enum {
 
 /* How messages call a kind of thing, and where its names are. */
 static const struct noun {
+    int reason; /* of the error that there is no such thing */
     const char *word;
     const char *list; /* the command that lists them */
     const char *verb; /* NULL: contexts, which are of this machine */
@@ -25,22 +26,25 @@ static const struct noun {
 #define SERVICES "ls", "service.list", &(struct filter_request){0}, &service_list_reply_type
 #define TASKS    "task.list", &(struct filter_request){0}, &task_list_reply_type
 #define NODES    "node ls", "node.list", &(struct empty){0}, &node_list_reply_type
-    {"stack or service", SERVICES},
-    {"service", SERVICES},
-    {"stack", SERVICES},
-    {"task", "ps", TASKS},
-    {"container", "container ls", TASKS},
-    {"job", "job ls", "job.list", &(struct filter_request){0}, &job_list_reply_type},
-    {"node", NODES},
-    {"member", NODES},
-    {"volume", "volume ls", "volume.list", &(struct volume_request){0}, &volume_list_reply_type},
-    {"network", "network ls", "network.list", &(struct name_request){0}, &network_list_reply_type},
-    {"config", "config ls", "content.list", &(struct content_request){.kind = CONTENT_CONFIG},
-     &content_list_reply_type},
-    {"secret", "secret ls", "content.list", &(struct content_request){.kind = CONTENT_SECRET},
-     &content_list_reply_type},
-    {"token", "token ls", "token.list", &(struct empty){0}, &token_list_reply_type},
-    {"context", "context ls", NULL, NULL, NULL},
+    {REASON_NO_SUCH_STACK_OR_SERVICE, "stack or service", SERVICES},
+    {REASON_NO_SUCH_SERVICE, "service", SERVICES},
+    {REASON_NO_SUCH_STACK, "stack", SERVICES},
+    {REASON_NO_SUCH_TASK, "task", "ps", TASKS},
+    {REASON_NO_SUCH_CONTAINER, "container", "container ls", TASKS},
+    {REASON_NO_SUCH_JOB, "job", "job ls", "job.list", &(struct filter_request){0},
+     &job_list_reply_type},
+    {REASON_NO_SUCH_NODE, "node", NODES},
+    {REASON_NO_SUCH_VOLUME, "volume", "volume ls", "volume.list", &(struct volume_request){0},
+     &volume_list_reply_type},
+    {REASON_NO_SUCH_NETWORK, "network", "network ls", "network.list", &(struct name_request){0},
+     &network_list_reply_type},
+    {REASON_NO_SUCH_CONFIG, "config", "config ls", "content.list",
+     &(struct content_request){.kind = CONTENT_CONFIG}, &content_list_reply_type},
+    {REASON_NO_SUCH_SECRET, "secret", "secret ls", "content.list",
+     &(struct content_request){.kind = CONTENT_SECRET}, &content_list_reply_type},
+    {REASON_NO_SUCH_TOKEN, "token", "token ls", "token.list", &(struct empty){0},
+     &token_list_reply_type},
+    {REASON_NO_SUCH_CONTEXT, "context", "context ls", NULL, NULL, NULL},
 };
 
 /* What a typed name is compared with, and what is shown when it is near: "web" and "app.web". */
@@ -141,45 +145,18 @@ static int list(struct cli *cli, const struct noun *noun, struct names *names, s
 /* --- what was not found ------------------------------------------------------------------------
  */
 
-struct missing {
-    const struct noun *noun;
-    char name[NAME_MAX];
-    int before;       /* length of what stands before it in the message */
-    const char *rest; /* what stands behind it */
-};
-
-/* Take the name at @text, quoted or not. */
-static bool take_name(const char *text, struct missing *ret)
+static const struct noun *noun_of(int reason)
 {
-    bool quoted = *text == '\'';
-    size_t len = strcspn(text + quoted, quoted ? "'" : " ,:;()");
-    if (len == 0 || len >= sizeof(ret->name))
-        return false;
-    memcpy(ret->name, text + quoted, len);
-    ret->name[len] = '\0';
-    ret->rest = text + quoted + len + (quoted && text[quoted + len] == '\'');
-    return true;
+    for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
+        if (nouns[i].reason == reason)
+            return &nouns[i];
+    return NULL;
 }
 
-/* "there is no service 'app.wbe'…" and "service app.wbe does not exist" */
-static bool find_missing(const char *message, struct missing *ret)
+/* A message that already names a command needs no second hint. */
+static bool names_a_command(const struct err *err)
 {
-    static const char there[] = "there is no ", gone[] = " does not exist";
-    const char *at = strstr(message, there);
-    for (size_t i = 0; i < ARRAY_SIZE(nouns); i++) {
-        size_t len = strlen(nouns[i].word);
-        const char *word = at ? at + strlen(there) : strstr(message, nouns[i].word);
-        ret->noun = &nouns[i];
-        if (!word || !str_starts(word, nouns[i].word) || word[len] != ' ' ||
-            !take_name(word + len + 1, ret))
-            continue;
-        if (!at && strcmp(ret->rest, gone) != 0)
-            continue;
-        ret->before = (int)((at ? at : word) - message);
-        ret->rest = at ? ret->rest : "";
-        return true;
-    }
-    return false;
+    return strstr(err->msg, "'wherry ") != NULL;
 }
 
 /* n3 is not n1 mistyped: who counts does not mean another number. */
@@ -215,32 +192,31 @@ static bool add_node(struct cli *cli, const char *kind, const char *name, struct
     char *hint = strstr(was.msg, " ('wherry ");
     if (hint)
         *hint = '\0';
-    err_set(err, was.code, "%s: it is on %s, so add --node %s", was.msg, node, node);
+    err_set_from(err, &was, was.code, "%s: it is on %s, so add --node %s", was.msg, node, node);
     return true;
 }
 
 static void add_name(struct cli *cli, struct err *err)
 {
     struct err was = *err, ignored;
-    struct missing m;
+    const struct noun *noun = noun_of(was.reason);
     struct names names = {0};
-    if (strstr(was.msg, ": it is on ") || !find_missing(was.msg, &m) ||
-        add_node(cli, m.noun->word, m.name, err))
+    if (!noun || !*was.object || add_node(cli, noun->word, was.object, err))
         return;
     const char *near = NULL;
-    if (may_guess(cli, m.noun) && list(cli, m.noun, &names, &ignored) == 0 && names.n > 0)
-        near = args_nearest(m.name, (const char *const *)names.typed);
+    if (may_guess(cli, noun) && list(cli, noun, &names, &ignored) == 0 && names.n > 0)
+        near = args_nearest(was.object, (const char *const *)names.typed);
     for (size_t i = 0; near && i < names.n; i++)
         if (names.typed[i] == near) {
             near = names.shown[i];
             break;
         }
-    if (near && !differ_by_number(near, m.name))
-        err_set(err, was.code, "%.*sthere is no %s '%s' (did you mean '%s'?)", m.before, was.msg,
-                m.noun->word, m.name, near);
-    else if (!*m.rest)
-        err_set(err, was.code, "%.*sthere is no %s '%s' ('wherry %s' lists them)", m.before,
-                was.msg, m.noun->word, m.name, m.noun->list);
+    if (near && !differ_by_number(near, was.object))
+        err_set_from(err, &was, was.code, "%.*sthere is no %s '%s' (did you mean '%s'?)",
+                     was.prefix_len, was.msg, noun->word, was.object, near);
+    else if (!names_a_command(&was))
+        err_set_from(err, &was, was.code, "%.*sthere is no %s '%s' ('wherry %s' lists them)",
+                     was.prefix_len, was.msg, noun->word, was.object, noun->list);
     names_release(&names);
 }
 
@@ -253,10 +229,9 @@ static void add_valid_name(struct err *err)
     const struct err was = *err;
     char name[64];
     size_t n = 0;
-    if (!strstr(was.msg, "' is no name for a container: ") || !str_ends(was.msg, " 0-9 and -"))
+    if (was.reason != REASON_INVALID_CONTAINER_NAME)
         return;
-    const char *from = strchr(was.msg, '\'') + 1;
-    for (; *from != '\'' && n < 30; from++) {
+    for (const char *from = was.object; *from && n < 30; from++) {
         char c = *from >= 'A' && *from <= 'Z' ? (char)(*from + 'a' - 'A') : *from;
         bool fits = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
         if (fits || (n > 0 && strchr("_.-", c)))
@@ -264,32 +239,30 @@ static void add_valid_name(struct err *err)
     }
     name[n] = '\0';
     if (n > 0)
-        err_set(err, was.code, "%s, such as '%s'", was.msg, name);
+        err_set_from(err, &was, was.code, "%s, such as '%s'", was.msg, name);
 }
 
 void advice_add(struct cli *cli, struct err *err)
 {
     static const struct {
-        const char *end; /* of the message */
+        int reason;
         const char *next;
     } nexts[] = {
-        {" is not on this machine", " ('wherry image ls' lists what is)"},
-        {" is what it has now", " ('wherry history' lists the others)"},
-        {" is the last member of the cluster",
+        {REASON_NO_SUCH_IMAGE, " ('wherry image ls' lists what is)"},
+        {REASON_REVISION_IS_CURRENT, " ('wherry history' lists the others)"},
+        {REASON_LAST_NODE,
          ": with it the cluster ends. To give it up, stop the daemon, then 'wherry uninstall'"},
     };
     add_valid_name(err);
-    char image[NAME_MAX];
-    if (err->code == ERR_NOTFOUND &&
-        sscanf(err->msg, "image %159s is not on this machine", image) == 1 &&
-        str_ends(err->msg, nexts[0].end) && add_node(cli, "image", image, err))
+    if (err->code == ERR_NOTFOUND && err->reason == REASON_NO_SUCH_IMAGE && err->prefix_len == 0 &&
+        add_node(cli, "image", err->object, err))
         return;
     if (err->code == ERR_NOTFOUND)
         add_name(cli, err);
     for (size_t i = 0; i < ARRAY_SIZE(nexts); i++)
-        if (str_ends(err->msg, nexts[i].end)) {
+        if (err->reason == nexts[i].reason && !names_a_command(err)) {
             struct err was = *err;
-            err_set(err, was.code, "%s%s", was.msg, nexts[i].next);
+            err_set_from(err, &was, was.code, "%s%s", was.msg, nexts[i].next);
             return;
         }
 }

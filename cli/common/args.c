@@ -2,6 +2,7 @@
 #include "cli/common/args.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/compose/compose_reader.h"
 
 enum {
@@ -235,9 +236,12 @@ static int refuse(const struct cursor *c, enum found found, struct err *err)
         return err_set(err, ERR_INVALID, "option --%s may mean several options: write more of it",
                        given + 1);
     if (nearest)
-        return err_set(err, ERR_INVALID, "unknown option %.60s (did you mean --%s?)",
-                       c->letter ? c->word : shown(c, name), nearest);
-    return err_set(err, ERR_INVALID, "unknown option %s", shown(c, name));
+        return err_set_reason(err, ERR_INVALID, REASON_MISSPELLED_OPTION,
+                              c->letter ? c->word : shown(c, name),
+                              "unknown option %.60s (did you mean --%s?)",
+                              c->letter ? c->word : shown(c, name), nearest);
+    return err_set_reason(err, ERR_INVALID, REASON_UNKNOWN_OPTION, shown(c, name),
+                          "unknown option %s", shown(c, name));
 }
 
 int args_parse(const struct arg_set *sets, size_t sets_n, int argc, char **argv, struct err *err)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/filter.h"
@@ -84,7 +85,7 @@ int cli_call_within(struct cli *cli, const char *verb, const void *request, void
             hint = &hints[i];
     if (!hint || !hint->refused) {
         int rv = call_in_turn(cli, v, request, ret_reply, timeout_ms, err);
-        if (rv == 0 || !hint || !strstr(err->msg, "has an unknown field"))
+        if (rv == 0 || !hint || err->reason != REASON_UNKNOWN_FIELD)
             return rv;
         hint->refused = true;
         *err = (struct err){0};
@@ -163,8 +164,10 @@ static int choose(const struct service_list_reply *list, const char *name, bool 
         return err_set(err, ERR_INVALID, "'%.63s' is a stack: name a service of it, %.63s.SERVICE",
                        name, name);
     else
-        return err_set(err, ERR_NOTFOUND, "there is no %s '%.63s' ('wherry ls' lists them)",
-                       stacks ? "stack or service" : "service", name);
+        return err_set_reason(err, ERR_NOTFOUND,
+                              stacks ? REASON_NO_SUCH_STACK_OR_SERVICE : REASON_NO_SUCH_SERVICE,
+                              name, "there is no %s '%.63s' ('wherry ls' lists them)",
+                              stacks ? "stack or service" : "service", name);
     return 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "store/model.h"
 
 #include <errno.h>
@@ -115,10 +116,10 @@ int contexts_remove(struct contexts *contexts, const char *name, struct err *err
 {
     struct context *at = contexts_find(contexts, name);
     if (!at)
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no context '%.80s' ('wherry context ls' lists "
-                       "them)",
-                       name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
+                              "there is no context '%.80s' ('wherry context ls' lists "
+                              "them)",
+                              name);
     if (str_equal(contexts->current, name)) {
         free(contexts->current);
         contexts->current = NULL;

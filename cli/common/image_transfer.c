@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -182,8 +183,8 @@ static int follow(struct cli *cli, const char *job, const char *node, const char
         else if (*str_or_empty(p.text) && progress.terminal)
             progress_show(&progress, (char *[]){text_for_user(p.text, upload)}, 1);
         if (done && p.code != 0)
-            rv = err_set(err, err_from_wire(p.code), "%s",
-                         without_upload(str_or_empty(p.message), upload));
+            rv = err_from_peer(err, p.code, without_upload(str_or_empty(p.message), upload),
+                               p.reason, p.object);
         free(seen);
         seen = str_copy(p.text);
         if (done && rv == 0)

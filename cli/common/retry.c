@@ -125,16 +125,16 @@ int retry_call(struct cli *cli, const char *verb, const struct record_type *requ
         if (rv == 0)
             return 0;
         if (a.kind == RETRY_NEVER || !is_lost(&a, rv))
-            return err_set(err, rv, "%s", why.msg);
+            return err_set_from(err, &why, rv, "%s", why.msg);
         a.lost = true;
         if (try < RETRIES_MAX && clock_boot_ms() + ((int64_t)PAUSE_MS << try) < deadline_ms) {
             pause_before(try);
             continue;
         }
         if (a.kind == RETRY_READ) /* nothing was to be done */
-            return err_set(err, ERR_UNAVAILABLE, "%s", why.msg);
-        return err_set(
-            err, ERR_UNKNOWN, "%s%s",
+            return err_set_from(err, &why, ERR_UNAVAILABLE, "%s", why.msg);
+        return err_set_from(
+            err, &why, ERR_UNKNOWN, "%s%s",
             rv == ERR_UNKNOWN ? "" : "outcome unknown: it may have been done; then: ", why.msg);
     }
 }

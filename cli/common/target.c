@@ -2,6 +2,7 @@
 #include "cli/common/target.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
 #include "cluster/rpc/client.h"
@@ -83,9 +84,9 @@ static int connect_context(const struct context *c, const char *token, struct cl
     }
     *err = first;
     if (c->addresses_n > 1)
-        return err_set(err, first.code,
-                       "none of the %zu members of context %.63s answers; the first: %.130s",
-                       c->addresses_n, c->name, first.msg);
+        return err_set_from(err, &first, first.code,
+                            "none of the %zu members of context %.63s answers; the first: %.130s",
+                            c->addresses_n, c->name, first.msg);
     return err_wrap(err, "context %.63s", c->name);
 }
 
@@ -99,10 +100,11 @@ static int choose(const struct cli *cli, const struct contexts *contexts, char *
     if (given(cli->host, "WHERRY_HOST") || !name || str_equal(name, CONTEXT_LOCAL))
         return 0;
     if (!contexts_find(contexts, name))
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no context '%.80s': 'wherry context ls' lists them, 'wherry login "
-                       "ADDRESS --name %.80s' makes it",
-                       name, name);
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
+            "there is no context '%.80s': 'wherry context ls' lists them, 'wherry login "
+            "ADDRESS --name %.80s' makes it",
+            name, name);
     *ret_name = str_copy(name);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/container/logline.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/container/session.h"
 #include "cli/text/logprint.h"
@@ -184,10 +185,9 @@ int container_attend(struct attended *run, bool *ret_detached, struct err *err)
     return 0;
 }
 
-int container_not_started(const char *message)
+int container_not_started(int reason)
 {
-    bool missing = strstr(message, "not found") || strstr(message, "o such file");
-    return missing ? STATUS_NOT_FOUND : STATUS_NOT_STARTED;
+    return reason_is_missing_command(reason) ? STATUS_NOT_FOUND : STATUS_NOT_STARTED;
 }
 
 int container_check_terminal(bool wanted, struct err *err)

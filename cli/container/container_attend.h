@@ -24,9 +24,8 @@ struct attended {
  * exit code, or to 125 when that is not known; *@ret_detached: the user left it running. */
 int container_attend(struct attended *run, bool *ret_detached, struct err *err);
 
-/* The exit status for a command that could not be run for the reason given, as shells say it: 126
- * or 127. */
-int container_not_started(const char *message);
+/* The exit status, 127 or 126, for a command that failed to start for @reason (base/reason.h). */
+int container_not_started(int reason);
 
 /* ERR_INVALID when a terminal is @wanted and standard input is none. */
 int container_check_terminal(bool wanted, struct err *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container diff, commit, checkpoint: what a container made of its own. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
@@ -39,7 +40,7 @@ int container_job_run(struct cli *cli, const char *verb, const void *request,
     progress_end(&progress);
     record_release(&job_reply_type, &job);
     if (rv == 0 && reply.code != 0) {
-        rv = err_set(err, err_from_wire((long)reply.code), "%s", str_or_empty(reply.message));
+        rv = err_from_peer(err, reply.code, reply.message, reply.reason, reply.object);
         record_release(&container_job_reply_type, &reply);
     }
     if (rv == 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container create and run: a container of no stack. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/container/container.h"
@@ -95,7 +96,7 @@ static int not_started(struct run *run, const struct err *err)
     cli_warn("%s", err->msg);
     if (run->options->remove)
         remove_it(run, &ignored);
-    run->cli->exit_status = container_not_started(err->msg);
+    run->cli->exit_status = container_not_started(reason_of_failed_start(err));
     return 0;
 }
 

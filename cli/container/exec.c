@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/session.h"
@@ -43,8 +44,7 @@ static bool names(const struct arg_texts *env, const char *key)
 /* The command, which is not run: as a shell says it. */
 static int not_started(struct cli *cli, const struct err *err)
 {
-    bool missing = strstr(err->msg, "not found") || strstr(err->msg, "No such file") ||
-                   strstr(err->msg, "no such file");
+    bool missing = reason_is_missing_command(reason_of_failed_start(err));
     cli_warn("%s", err->msg);
     cli->exit_status = missing ? STATUS_NOT_FOUND : STATUS_NOT_STARTED;
     return 0;

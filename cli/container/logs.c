@@ -5,6 +5,7 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/moment.h"
@@ -177,8 +178,8 @@ static bool is_task(const char *name)
 static int say_none(const char *name, struct err *err)
 {
     if (is_task(name))
-        return err_set(err, ERR_NOTFOUND, "there is no task '%.130s' ('wherry ps' lists them)",
-                       name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
+                              "there is no task '%.130s' ('wherry ps' lists them)", name);
     return err_set(err, ERR_NOTFOUND,
                    "there are no logs of %.130s: it has no task ('wherry why' says why)", name);
 }

@@ -5,6 +5,8 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container_attend.h"
@@ -176,14 +178,14 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
         *ret_detached = false;
         if (await_task(r, &task, &failed, err) < 0)
             return err->code;
-        int rv = 0;
+        int rv = 0, reason = legacy_task_reason(task.reason, task.message);
         if (failed) {
             tell(r, task.message);
             r->withdrawn = true;
             r->cli->exit_status = STATUS_NOT_RUN;
-        } else if (str_equal(task.state, "failed") && strstr(task.message, "cannot start")) {
+        } else if (str_equal(task.state, "failed") && reason_is_failed_start(reason)) {
             cli_warn("%s: %s", r->title, task.message);
-            r->cli->exit_status = container_not_started(task.message);
+            r->cli->exit_status = container_not_started(reason);
         } else {
             cleanup_free char *id = str_printf("t%lld", (long long)task.id);
             struct attended a = {.cli = r->cli,
@@ -215,8 +217,8 @@ static int check_name(struct cli *cli, char *title, struct err *err)
     if (cli_brief(cli, "service.list", &(struct filter_request){.name = title}, &reply, err) < 0)
         return err->code == ERR_NOTFOUND ? 0 : err->code;
     record_release(&service_list_reply_type, &reply);
-    return err_set(err, ERR_EXISTS, "there is a %s already; 'wherry job rm %s' removes it", title,
-                   title);
+    return err_set_reason(err, ERR_EXISTS, REASON_JOB_EXISTS, title,
+                          "there is a %s already; 'wherry job rm %s' removes it", title, title);
 }
 
 /* --- the command --------------------------------------------------------------------------------

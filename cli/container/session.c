@@ -348,6 +348,6 @@ int session_run(struct cli *cli, const struct session_started *started,
     free(s.session);
     pthread_mutex_destroy(&s.lock);
     if (failed.code != 0 && !number)
-        return err_set(err, failed.code, "%s", failed.msg);
+        return err_set_from(err, &failed, failed.code, "%s", failed.msg);
     return 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/container/session.h"
 
@@ -70,8 +71,8 @@ static int choose(const struct task_list_reply *list, const char *name, struct s
             best = t;
     }
     if (!best && strchr(name, '.'))
-        return err_set(err, ERR_NOTFOUND, "there is no task '%.100s' ('wherry ps' lists them)",
-                       name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
+                              "there is no task '%.100s' ('wherry ps' lists them)", name);
     if (!best) {
         *ret = container_target(name);
         return 0;

@@ -159,10 +159,10 @@ static int go_back(struct import *im, bool deployed, struct err *err)
     /* An interrupted stop goes on inside Docker, and would end what we start. */
     if (!im->swarm)
         turn_docker(im, TURN_OFF, &later);
-    return err_set(err, cause.code, "%s; %s", cause.msg,
-                   turn_docker(im, TURN_ON, &later) == 0
-                       ? "the services run in Docker again"
-                       : "start the services in Docker with the commands above");
+    return err_set_from(err, &cause, cause.code, "%s; %s", cause.msg,
+                        turn_docker(im, TURN_ON, &later) == 0
+                            ? "the services run in Docker again"
+                            : "start the services in Docker with the commands above");
 }
 
 int import_cutover(struct import *im, const char *const *deploy, struct err *err)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What an import would do, and what it would leave behind. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/import/commands.h"
 #include "cli/import/import.h"
@@ -103,10 +104,11 @@ static int add_volume(struct import *im, const json_t *volume, char *name, struc
     item->replaces = here.volumes_n > 0;
     if (!(item->replaces && here.volumes[0].home) &&
         volume_find_home(im->cli, name, &home, &none) == 0)
-        return err_set(err, ERR_EXISTS,
-                       "the cluster has a volume %s already, on %s: remove it, or give this one "
-                       "another name: in the file",
-                       name, home.node);
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_VOLUME_EXISTS, name,
+            "the cluster has a volume %s already, on %s: remove it, or give this one "
+            "another name: in the file",
+            name, home.node);
     JSON_EACH (other, im->docker.containers)
         if (docker_runs(other) && !str_equal(docker_project_of(other), im->name) &&
             inspected_find(inspected_get(other, "Mounts"), "Name", source))
@@ -327,9 +329,9 @@ int import_plan(struct import *im, struct err *err)
         return err->code;
     for (size_t i = 0; i < there.services_n; i++)
         if (str_equal(there.services[i].stack, im->project.name))
-            return err_set(err, ERR_EXISTS,
-                           "the cluster has a stack %s already: 'wherry rm %s' removes it",
-                           im->project.name, im->project.name);
+            return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, im->project.name,
+                                  "the cluster has a stack %s already: 'wherry rm %s' removes it",
+                                  im->project.name, im->project.name);
     /* A Swarm keeps the stopped containers of earlier versions. */
     JSON_EACH (container, im->docker.containers)
         if (str_equal(docker_project_of(container), im->name) &&

@@ -2,7 +2,9 @@
 #include "cli/machine/enroll.h"
 
 #include "base/base.h"
+#include "base/legacy_errors.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
@@ -127,10 +129,15 @@ static int check_host(struct machine *m, const struct enroll_options *o, struct 
     for (char *rest = out.data; rest;) {
         char *text = strsep(&rest, "\n");
         const char *result = strsep(&text, "=");
-        if (!text || str_equal(result, "ok") || str_starts(text, "OCI runtime:") ||
-            str_starts(text, "address:") || str_starts(text, "name:"))
+        const char *slash =
+            strchr(result, '/'); /* "REASON/RESULT"; older releases have no reason */
+        cleanup_free char *name = str_printf("%.*s", slash ? (int)(slash - result) : 0, result);
+        result = slash ? slash + 1 : result;
+        int reason = legacy_host_check_reason(name, text);
+        if (!text || str_equal(result, "ok") || reason == REASON_OCI_RUNTIME_MISSING ||
+            reason == REASON_NO_DEFAULT_ADDRESS || reason == REASON_INVALID_NODE_NAME)
             continue;
-        bool closed = str_starts(text, "firewall: other members") && !strstr(text, "nft ");
+        bool closed = reason == REASON_FIREWALL_BLOCKS_NODES;
         if (str_equal(result, "failed") && rv == 0)
             rv = err_set(err, ERR_FAILED, "%s", text);
         else if (!closed || !o->open_firewall)

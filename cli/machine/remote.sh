@@ -254,7 +254,9 @@ step_stage() {
 step_check() {
     program=staged
     [ -e $stage/programs ] || program=$wherry
-    $program check-host --data "$data" --format '{result}={what}: {text}' | grep .
+    # Releases before 0.10.0 refuse {reason}.
+    $program check-host --data "$data" --format '{reason}/{result}={what}: {text}' 2>/dev/null | grep . ||
+        $program check-host --data "$data" --format '{result}={what}: {text}' | grep .
 }
 
 # --- steps that change the machine --------------------------------------------------------------------

@@ -153,7 +153,7 @@ static int try_sudo(struct machine *m, struct err *err)
         str_printf("env LC_ALL=C %ssh -c true", become_root(m, &child.input));
     if (run(m, LIST(NULL), command, &child, err) == 0)
         return 0;
-    if (!strstr(err->msg, "password"))
+    if (err->code != ERR_FAILED || !strstr(str_or_empty(child.errors.data), "password"))
         return err_wrap(err, "the user is not root, and sudo does not work");
     return err_set(err, ERR_DENIED,
                    m->password

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* upgrade: new programs on all members, one after the other, and back at the first fault. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
 #include "cli/machine/bundle.h"
@@ -138,8 +139,9 @@ static int choose(struct fleet *fleet, const struct cluster_access *a, int n, ch
                            a->members.nodes[i].name);
     for (int i = 0; i < n; i++)
         if (!cluster_access_member(a, names[i]))
-            return err_set(err, ERR_NOTFOUND,
-                           "there is no member '%.80s'; programs are named with --from", names[i]);
+            return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, names[i],
+                                  "there is no member '%.80s'; programs are named with --from",
+                                  names[i]);
     for (size_t i = 0; i < a->members.nodes_n && fleet->n < FLEET_MAX; i++) {
         const struct node_info *member = &a->members.nodes[i];
         cleanup_free char *host = cluster_access_host(a, member);

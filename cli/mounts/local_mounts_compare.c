@@ -82,7 +82,7 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
             parts[request.parts_n++] = (char *)(uintptr_t)b->sources[i].part;
     int rv = ask(b, s, &request, &reply, &why);
     if (rv == ERR_DENIED && !b->dry_run)
-        return err_set(err, rv, "%s", why.msg);
+        return err_set_from(err, &why, rv, "%s", why.msg);
     if (rv == 0) {
         take_answer(b, s, node, &reply);
     } else {

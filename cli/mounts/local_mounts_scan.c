@@ -77,7 +77,7 @@ static int scan_traveller(const struct local_mounts *b, struct source *s, struct
         s->root = s;
         return stays ? scan_volume(b, s, err) : 0;
     }
-    return rv < 0 ? err_set(err, rv, "%s", why.msg) : 0;
+    return rv < 0 ? err_set_from(err, &why, rv, "%s", why.msg) : 0;
 }
 
 /* A data folder is expected to be missing at first; a file or something to read is not. */

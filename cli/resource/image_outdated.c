@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image outdated: which services could run a newer image. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/resource/image_commands.h"
 #include "cli/text/table.h"
@@ -66,8 +67,9 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
         ask(cli, &request, &reply, err) < 0)
         return err->code;
     if (words_n > 0 && reply.images_n == 0)
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no stack or service '%.100s' ('wherry ls' lists them)", words[0]);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, words[0],
+                              "there is no stack or service '%.100s' ('wherry ls' lists them)",
+                              words[0]);
     if (cli->json) {
         cli_print_json(cli, &outdated_image_type, reply.images, reply.images_n);
     } else if (cli->quiet) {

@@ -2,6 +2,7 @@
 /* network: the networks of the cluster. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"
@@ -316,9 +317,9 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     int rv = 0;
     if (!ask_members(cli, &nodes, o->node, &all))
-        rv = err_set(err, ERR_NOTFOUND,
-                     "there is no member '%.63s' that has a network ('wherry node ls' lists them)",
-                     o->node);
+        rv = err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, o->node,
+            "there is no member '%.63s' that has a network ('wherry node ls' lists them)", o->node);
     else if (cli->json)
         cli_print_json(cli, &network_way_type, all.ways, all.ways_n);
     else

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/registry_name.h"
@@ -273,8 +274,9 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     if (found)
         cli_print_json_one(cli, &registry_info_type, found);
     else
-        err_set(err, ERR_NOTFOUND,
-                "nothing is set for registry '%.80s' ('wherry registry ls' lists them)", name);
+        err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, name,
+                       "nothing is set for registry '%.80s' ('wherry registry ls' lists them)",
+                       name);
     record_release(&registry_list_reply_type, &reply);
     return found ? 0 : err->code;
 }

@@ -3,6 +3,7 @@
 #include "cli/resource/volume_copy.h"
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"
@@ -255,10 +256,11 @@ int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, str
     record_release(&node_list_reply_type, &nodes);
     if (found)
         return 0;
-    return err_set(err, ERR_NOTFOUND,
-                   silent ? "no member that is up is the home of a volume '%.100s'; %.60s is down"
-                          : "no member is the home of a volume '%.100s'",
-                   volume, str_or_empty(silent));
+    return err_set_reason(
+        err, ERR_NOTFOUND, silent ? REASON_VOLUME_UNAVAILABLE : REASON_NO_SUCH_VOLUME, volume,
+        silent ? "no member that is up is the home of a volume '%.100s'; %.60s is down"
+               : "no member is the home of a volume '%.100s'",
+        volume, str_or_empty(silent));
 }
 
 /* Services, by name. */

@@ -2,6 +2,7 @@
 /* history: the revisions of a service. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
@@ -49,8 +50,8 @@ static int print_one(struct cli *cli, const struct history_reply *reply, const c
             cli_print_json(cli, &revision_info_type, &reply->revisions[i], 1);
             return 0;
         }
-    return err_set(err, ERR_NOTFOUND, "revision %" PRId64 " of %s is not kept", number,
-                   reply->name);
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, reply->name,
+                          "revision %" PRId64 " of %s is not kept", number, reply->name);
 }
 
 static int run_history(struct cli *cli, const void *options, int words_n, char **words,

@@ -2,6 +2,7 @@
 /* ls, ps and inspect: what there is. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/filter.h"
@@ -164,8 +165,8 @@ static int add_tasks(struct cli *cli, const char *word, struct task_list_reply *
     if (cli_call(cli, "task.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
     if (reply.tasks_n == 0 && name && strchr(name, '.') != strrchr(name, '.'))
-        return err_set(err, ERR_NOTFOUND, "there is no task '%.130s' ('wherry ps' lists them)",
-                       name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
+                              "there is no task '%.130s' ('wherry ps' lists them)", name);
     all->tasks = mem_resize(all->tasks, all->tasks_n + reply.tasks_n + 1, sizeof(*all->tasks));
     size_t before = all->tasks_n;
     for (size_t i = 0; i < reply.tasks_n; i++) {
@@ -266,7 +267,8 @@ static int inspect_tasks(struct cli *cli, const char *name, struct err *err)
     if (cli_call(cli, "task.list", &request, &reply, err) < 0)
         return err->code;
     if (reply.tasks_n == 0)
-        err_set(err, ERR_NOTFOUND, "there is no task '%.130s' ('wherry ps' lists them)", name);
+        err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
+                       "there is no task '%.130s' ('wherry ps' lists them)", name);
     else
         cli_print_json(cli, &task_info_type, reply.tasks, reply.tasks_n);
     int rv = reply.tasks_n == 0 ? ERR_NOTFOUND : 0;

@@ -140,8 +140,9 @@ static void advise(struct moving *m, const char *to, struct err *err)
             kept = &reply.volumes[i];
     if (kept) {
         struct err why = *err;
-        err_set(err, why.code, "%.130s; 'wherry volume move %.60s %s' takes its volume along",
-                why.msg, kept->name, *to ? to : "MEMBER");
+        err_set_from(err, &why, why.code,
+                     "%.130s; 'wherry volume move %.60s %s' takes its volume along", why.msg,
+                     kept->name, *to ? to : "MEMBER");
     }
     record_release(&volume_list_reply_type, &reply);
 }

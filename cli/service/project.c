@@ -4,6 +4,7 @@
 #include "cli/common/args.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/text/table.h"
 
@@ -122,7 +123,7 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
                  void *ret_reply, struct err *err)
 {
     int rv = cli_call(cli, verb, request, ret_reply, err);
-    if (rv == 0 || !strstr(err->msg, "has an unknown field"))
+    if (rv == 0 || err->reason != REASON_UNKNOWN_FIELD)
         return rv;
     /* Release 0.8.0 runs no check of an image, and need not be told not to. */
     cleanup_of(deploy_request) struct deploy_request older;
@@ -131,7 +132,7 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
         if (older.services[i].spec.health.image_check == IMAGE_CHECK_OFF)
             older.services[i].spec.health.image_check = IMAGE_CHECK_UNSET;
     rv = cli_call(cli, verb, &older, ret_reply, err);
-    return rv < 0 && strstr(err->msg, "has an unknown field")
+    return rv < 0 && err->reason == REASON_UNKNOWN_FIELD
                ? err_wrap(err, "the member is too old for this file; upgrade it")
                : rv;
 }

@@ -2,6 +2,8 @@
 #include "cli/service/rollout.h"
 
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "cli/service/service_state.h"
 
 enum {
@@ -65,12 +67,12 @@ static void count_steady(const struct rollout *r, const struct task_info *t, int
 static void weigh(const struct rollout *r, const struct task_info *t, int64_t revision,
                   struct evidence *e)
 {
-    bool depends = str_starts(str_or_empty(t->message), "waits for ");
-    bool ready = str_starts(str_or_empty(t->message), "ready");
+    bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
     if (t->id == 0) {
-        if (str_equal(t->message, "waits for its successor to be ready"))
+        int reason = legacy_task_slot_reason(t->reason, t->message);
+        if (reason == REASON_WAITING_FOR_SUCCESSOR)
             return; /* as every task does that is replaced */
-        note(depends ? &e->depends : &e->unfit, t);
+        note(reason == REASON_WAITING_FOR_DEPENDENCY ? &e->depends : &e->unfit, t);
         return;
     }
     if (t->away) /* another takes its place, or nothing is asked for there now */

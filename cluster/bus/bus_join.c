@@ -2,6 +2,7 @@
 #include "cluster/bus/bus_internal.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 static const char default_port[] = "7400";
 
@@ -89,7 +90,10 @@ static void on_join_closed(struct conn *c, const char *reason)
     else if (c->code == ERR_DENIED)
         err_set(&err, ERR_DENIED, "%s: %s", j->address, reason);
     else
-        err_set(&err, ERR_UNAVAILABLE, "no member answers at %s: %s", j->address, reason);
+        err_set_reason(&err, ERR_UNAVAILABLE,
+                       str_equal(reason, uv_strerror(UV_ECONNREFUSED)) ? REASON_CONNECTION_REFUSED
+                                                                       : REASON_NONE,
+                       NULL, "no member answers at %s: %s", j->address, reason);
     /* Not from inside bus_join(): the timer comes at once. */
     j->err = err;
     j->deadline_ms = 0;

@@ -3,6 +3,7 @@
 #include "node/acme/sites.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/acme/wanted_certs.h"
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
@@ -84,7 +85,8 @@ void sites_diagnose(struct daemon *d, const struct caller *caller, struct health
         cleanup_free char *advice = advice_for(want, &row, now_ms);
         put_state(&row, now_ms, &state);
         size_t at = to->findings_n;
-        diagnose_add(to, level, "certificate", want->host, advice, "its certificate %s%s",
+        diagnose_add(to, REASON_CERTIFICATE_PROBLEM, level, "certificate", want->host, advice,
+                     "its certificate %s%s",
                      row.origin == ORIGIN_STAND_IN ? "is "
                      : row.until_ms > now_ms       ? "is valid "
                                                    : "",

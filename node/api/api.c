@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
 #include "node/api/callers.h"
@@ -287,7 +288,7 @@ static void say_to_member(struct api_call *c, const struct reply *reply)
     buf_reset(&message);
     record_encode(&reply_type, &failed, &message);
     bus_send(bus, c->from, BUS_REPLY, false, message.data, message.len);
-    free(failed.message);
+    record_release(&reply_type, &failed);
 }
 
 static void say(struct api_call *c, struct reply *reply)
@@ -335,7 +336,7 @@ void api_cut(struct api_call *c, const struct err *err)
     c->server = NULL;
     c->http = NULL;
     c->http_reply = NULL;
-    free(reply.message);
+    record_release(&reply_type, &reply);
 }
 
 void api_hang_up(struct api_call *c)
@@ -428,9 +429,8 @@ static void on_barrier(void *arg, const struct err *failed)
             &err, ERR_UNAVAILABLE,
             "the disk of %.63s is full and its copy is behind: ask another member, or make room",
             w->call->daemon->name);
-    struct err why = err;
     if (err.code == ERR_UNAVAILABLE && (verb->flags & VERB_READ))
-        err_set(&err, ERR_UNAVAILABLE, "%.180s; --stale shows what this member has", why.msg);
+        err.reason = REASON_STATE_NOT_CURRENT;
     if (err.code != 0)
         api_fail(w->call, &err);
     else if (!answer_known(w->call))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about configs and secrets. What is secret is sealed here, and never told to anybody. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/member/parts.h"
@@ -67,17 +68,23 @@ static int check_set(struct api_call *c, const struct content_set_request *r, st
     bool exists = content_newest(c->daemon->store, r->kind, name, &newest, &none) == 0;
     int rv = 0;
     if (exists && *str_or_empty(newest.stack))
-        rv = err_set(err, ERR_EXISTS, "%s %s belongs to stack %s: change its file and deploy that",
-                     word, name, newest.stack);
+        rv = err_set_reason(err, ERR_EXISTS,
+                            r->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS,
+                            name, "%s %s belongs to stack %s: change its file and deploy that",
+                            word, name, newest.stack);
     else if (exists && !r->update)
-        rv = err_set(err, ERR_EXISTS,
-                     "there is a %s %s already; give it another content with 'wherry %s update %s "
-                     "FILE'",
-                     word, name, word, name);
+        rv = err_set_reason(
+            err, ERR_EXISTS,
+            r->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS, name,
+            "there is a %s %s already; give it another content with 'wherry %s update %s "
+            "FILE'",
+            word, name, word, name);
     else if (!exists && r->update)
-        rv = err_set(err, ERR_NOTFOUND,
-                     "there is no %s %.100s; make it with 'wherry %s create %.100s FILE'", word,
-                     name, word, name);
+        rv = err_set_reason(
+            err, ERR_NOTFOUND,
+            r->kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG, name,
+            "there is no %s %.100s; make it with 'wherry %s create %.100s FILE'", word, name, word,
+            name);
     if (exists)
         record_release(&content_type, &newest);
     return rv;
@@ -212,8 +219,9 @@ void api_content_list(struct api_call *c, const void *request)
     record_free_list(&content_type, rows, n);
     record_free_list(&service_type, services, services_n);
     if (*wanted && reply.contents_n == 0)
-        api_fail_with(c, ERR_NOTFOUND, "there is no %s %.100s", content_kind_names[r->kind],
-                      wanted);
+        api_fail_reason(c, ERR_NOTFOUND,
+                        r->kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG,
+                        wanted, "there is no %s %.100s", content_kind_names[r->kind], wanted);
     else
         api_reply(c, &reply);
     record_release(&content_list_reply_type, &reply);

@@ -3,6 +3,8 @@
 #include "node/api/api_docker_run.h"
 
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "node/api/portcheck.h"
 #include "node/auth/isolation.h"
 #include "node/common/daemon.h"
@@ -70,6 +72,7 @@ static int judge(const struct acting *w, const struct service *s, const struct t
     struct daemon *d = w->call->daemon;
     enum solo_action action = w->action;
     const char *message = str_or_empty(t->message);
+    int reason = legacy_task_reason(t->reason, message);
     cleanup_of(node) struct node node = {0};
     bool makes = action == SOLO_CREATE || starts(w);
     if (!makes && action != SOLO_STOP && action != SOLO_REMOVE)
@@ -88,9 +91,12 @@ static int judge(const struct acting *w, const struct service *s, const struct t
                              "the container's member %s is down; it catches up when it is back",
                              node.name);
     if (starts(w) && t->run >= w->run && t->state != TASK_STARTING)
-        return str_starts(message, SOLO_NOT_STARTED) ? err_set(err, ERR_FAILED, "%s", message) : 0;
+        return reason_is_failed_start(reason)
+                   ? err_set_reason(err, ERR_FAILED, reason, NULL, "%s", message)
+                   : 0;
     if (makes && t->state == TASK_WAITING && t->attempts > 0 && (t->run == 0 || t->ready))
-        return err_set(err, ERR_FAILED, "on %s: %s", str_or_empty(node.name), message);
+        return err_set_reason(err, ERR_FAILED, reason, NULL, "on %s: %s", str_or_empty(node.name),
+                              message);
     if (starts(w))
         return s->stopped ? 0 : WAITING;
     return action != SOLO_REMOVE && (t->ready || !s->stopped) ? 0 : WAITING;
@@ -180,9 +186,8 @@ static void on_pinned(void *arg, const struct err *err, char *const *warnings, s
 /* The checks of a deploy name a service, which the user has never heard of. */
 static const struct err *without_service(struct err *err)
 {
-    static const char prefix[] = "service " SOLO_STACK ".new: ";
-    if (str_starts(err->msg, prefix))
-        memmove(err->msg, err->msg + strlen(prefix), sizeof(err->msg) - strlen(prefix));
+    if (err->code != 0)
+        err_set_from(err, err, err->code, "%s", err->msg + err->prefix_len);
     return err;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/task/parts.h"
 #include "node/task/standalone.h"
@@ -59,8 +60,8 @@ int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err)
                        SOLO_NODE_LABEL ": there is no member '%.63s' ('wherry node ls' lists them)",
                        member);
     if (standalone_has(d->task->standalone, str_or_empty(spec->solo.name)))
-        return err_set(
-            err, ERR_EXISTS,
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_CONTAINER_EXISTS, spec->solo.name,
             "Conflict. The container name \"/%s\" is already in use by a container of %s",
             spec->solo.name, d->name);
     if (*member || (spec->constraints_n == 0 && needs_this_member(d, spec)))

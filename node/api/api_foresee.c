@@ -2,6 +2,7 @@
 /* service.foresee: what scaling a service or draining a member would do. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -63,8 +64,8 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
         .stack = name.stack, .service = name.service, .replicas = r->replicas};
     int rv = 0;
     if (!name.service || name.slot || !caller_sees(&c->caller, name.stack))
-        rv = err_set(err, ERR_NOTFOUND, "there is no service '%.130s' ('wherry ls' lists them)",
-                     r->name);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, r->name,
+                            "there is no service '%.130s' ('wherry ls' lists them)", r->name);
     if (rv == 0)
         rv = foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_SCALE, &change, err);
     object_name_release(&name);
@@ -75,8 +76,9 @@ static int drain(struct store *copy, const struct dry_run_request *r, struct err
 {
     struct node node;
     if (store_find(copy, TABLE_NODE, str_or_empty(r->name), &node) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no node '%.60s' ('wherry node ls' lists them)",
-                       str_or_empty(r->name));
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(r->name),
+                              "there is no node '%.60s' ('wherry node ls' lists them)",
+                              str_or_empty(r->name));
     struct change_node_update change = {
         .node_id = node.id, .set_availability = true, .node = {.availability = AVAILABLE_DRAIN}};
     record_release(&node_type, &node);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs by which people handle services that are there: what cluster/api/api_service.h says. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/stackplan.h"
@@ -20,8 +21,8 @@ static bool find_service(struct api_call *c, const char *text, struct service *r
         api_fail_with(c, ERR_INVALID, "'%.60s' is not a service: STACK.SERVICE is", text);
     else if (!caller_sees(&c->caller, name.stack) ||
              store_find(c->daemon->store, TABLE_SERVICE, title, ret) < 0)
-        api_fail_with(c, ERR_NOTFOUND, "there is no service '%.130s' ('wherry ls' lists them)",
-                      text);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, text,
+                        "there is no service '%.130s' ('wherry ls' lists them)", text);
     else
         found = true;
     object_name_release(&name);
@@ -46,7 +47,7 @@ static void set_rollout(struct api_call *c, const struct service *s, bool resume
     struct change_rollout_set change = {.service_id = s->id,
                                         .revision = s->revision,
                                         .state = state,
-                                        .message = (char *)(uintptr_t) "by hand"};
+                                        .message = (char *)(uintptr_t)CAUSE_MANUAL};
     api_propose(c, CHANGE_ROLLOUT_SET, &change);
 }
 
@@ -56,7 +57,7 @@ static void cancel_run(struct api_call *c, const struct service *s, int64_t numb
     size_t n;
     size_t found = 0;
     struct change_job_end change = {.state = JOB_CANCELED,
-                                    .message = (char *)(uintptr_t) "by hand"};
+                                    .message = (char *)(uintptr_t)CAUSE_MANUAL};
     store_list(c->daemon->store, TABLE_JOB_RUN, BY_SERVICE_ID, s->id, &runs, &n);
     for (size_t i = 0; i < n; i++) {
         if (runs[i].state != JOB_RUNNING || (number && runs[i].number != number))
@@ -97,7 +98,7 @@ static void act(struct api_call *c, const struct service_act_request *r, const s
     } else if (strcmp(action, "run") == 0) {
         struct change_job_start start = {.service_id = s->id,
                                          .service_index = s->modified_index,
-                                         .cause = (char *)(uintptr_t) "by hand"};
+                                         .cause = (char *)(uintptr_t)CAUSE_MANUAL};
         api_propose(c, CHANGE_JOB_START, &start);
     } else if (strcmp(action, "cancel") == 0) {
         cancel_run(c, s, r->revision);
@@ -183,7 +184,7 @@ static void move(struct api_call *c, const struct task_move_request *r,
                  const struct object_name *name)
 {
     struct store *store = c->daemon->store;
-    struct change_task_move change = {.node_id = -1, .reason = (char *)(uintptr_t) "by hand"};
+    struct change_task_move change = {.node_id = -1, .reason = (char *)(uintptr_t)CAUSE_MANUAL};
     struct node node;
     if (!name->service || name->slot == 0) {
         api_fail_with(c, ERR_INVALID, "'%.60s' is not a task: STACK.SERVICE.SLOT is", r->name);
@@ -191,12 +192,14 @@ static void move(struct api_call *c, const struct task_move_request *r,
     }
     change.task_id = caller_sees(&c->caller, name->stack) ? task_of(store, name) : 0;
     if (change.task_id == 0) {
-        api_fail_with(c, ERR_NOTFOUND, "there is no task '%.60s' that is to run", r->name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, r->name,
+                        "there is no task '%.60s' that is to run", r->name);
         return;
     }
     if (*str_or_empty(r->node)) {
         if (store_find(store, TABLE_NODE, r->node, &node) < 0) {
-            api_fail_with(c, ERR_NOTFOUND, "there is no member '%.60s'", r->node);
+            api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, r->node,
+                            "there is no member '%.60s'", r->node);
             return;
         }
         change.node_id = node.id;

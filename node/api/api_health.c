@@ -5,6 +5,8 @@
  * diagnose.h.
  */
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
@@ -122,8 +124,8 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
     }
     floating_ip_diagnose(d->floating, reply);
     if (sites_zone_problem(d->trust->sites))
-        diagnose_add(reply, FINDING_WARNING, "member", d->name, "free that port", "%s",
-                     sites_zone_problem(d->trust->sites));
+        diagnose_add(reply, REASON_DNS_ZONE_FAILED, FINDING_WARNING, "member", d->name,
+                     "free that port", "%s", sites_zone_problem(d->trust->sites));
     diagnose_member(&self, reply);
     record_release(&network_status_reply_type, &net);
     reply->members = mem_alloc(1, sizeof(*reply->members));
@@ -226,7 +228,8 @@ static void describe_time(struct daemon *d, struct health_reply *reply)
     if (ahead_ms <= CLOCK_FAR_MS)
         return;
     clocks_put_offset(ahead_ms, &text);
-    diagnose_add(reply, FINDING_NOTE, "cluster", "", "nothing has to be done",
+    diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "",
+                 "nothing has to be done",
                  "the cluster's state is from the future, %s: a clock was wrong once; events are "
                  "dated by it until that time has come",
                  text.data);
@@ -281,8 +284,12 @@ static void take_findings(struct health_reply *from, struct health_reply *to)
 {
     size_t n = to->findings_n + from->findings_n;
     to->findings = mem_resize(to->findings, n + 1, sizeof(*to->findings));
-    for (size_t i = 0; i < from->findings_n; i++)
-        to->findings[to->findings_n++] = from->findings[i];
+    for (size_t i = 0; i < from->findings_n; i++) {
+        struct health_finding *f = &from->findings[i];
+        if (!f->reason)
+            f->reason = str_copy(reason_name(legacy_finding_reason(NULL, f->kind, f->text)));
+        to->findings[to->findings_n++] = *f;
+    }
     free(from->findings);
     from->findings = NULL;
     from->findings_n = 0;

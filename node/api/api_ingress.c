@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about the web addresses of services. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
@@ -101,8 +102,9 @@ static char *stack_of(const struct api_call *c, const struct routes *routes, con
 
 static void fail_unknown(struct api_call *c, const char *host)
 {
-    api_fail_with(c, ERR_NOTFOUND, "no service has the host '%.100s'; see 'wherry ingress ls'",
-                  str_or_empty(host));
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SITE, str_or_empty(host),
+                    "no service has the host '%.100s'; see 'wherry ingress ls'",
+                    str_or_empty(host));
 }
 
 void api_ingress_pause(struct api_call *c, const void *request)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* job.list: jobs with their runs. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/dues.h"
@@ -82,8 +83,8 @@ void api_job_list(struct api_call *c, const void *request)
     if (reply.jobs_n > 0 || !*str_or_empty(r->name))
         api_reply(c, &reply);
     else
-        api_fail_with(c, ERR_NOTFOUND, "there is no job '%.130s' ('wherry job ls' lists them)",
-                      r->name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_JOB, r->name,
+                        "there is no job '%.130s' ('wherry job ls' lists them)", r->name);
     record_release(&job_list_reply_type, &reply);
     record_free_list(&service_type, services, n);
     dues_free(dues);

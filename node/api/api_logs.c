@@ -2,6 +2,7 @@
 /* logs.read: answered by the node the task is on; any other member forwards it there. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
@@ -169,7 +170,8 @@ static void read_kept(struct api_call *c, const struct logs_request *r)
     const struct stopped_log *log = find_kept(c->daemon, r->task_id);
     struct service service;
     if (!log || !service_of(c, log, &service)) {
-        api_fail_with(c, ERR_NOTFOUND, "task %lld is gone", (long long)r->task_id);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+                        (long long)r->task_id);
         return;
     }
     record_release(&service_type, &service);
@@ -252,7 +254,8 @@ void api_logs(struct api_call *c, const void *request)
         there = false;
     }
     if (!there) {
-        api_fail_with(c, ERR_NOTFOUND, "task %lld is gone", (long long)r->task_id);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+                        (long long)r->task_id);
         return;
     }
     int64_t node = task.node_id;

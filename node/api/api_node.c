@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about members. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
@@ -128,8 +129,8 @@ static bool get_node(struct api_call *c, const char *name, struct node *ret)
 {
     if (find_node(c->daemon, str_or_empty(name), ret) == 0)
         return true;
-    api_fail_with(c, ERR_NOTFOUND, "there is no node '%.80s' ('wherry node ls' lists them)",
-                  str_or_empty(name));
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(name),
+                    "there is no node '%.80s' ('wherry node ls' lists them)", str_or_empty(name));
     return false;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about notifiers. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "base/zone.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
@@ -86,7 +87,8 @@ void api_notify_test(struct api_call *c, const void *request)
     const struct name_request *r = request;
     cleanup_of(notifier) struct notifier row = {0};
     if (store_find(c->daemon->store, TABLE_NOTIFIER, str_or_empty(r->name), &row) < 0)
-        api_fail_with(c, ERR_NOTFOUND, "there is no such notifier ('wherry notify ls' lists them)");
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER, r->name,
+                        "there is no such notifier ('wherry notify ls' lists them)");
     else
         delivery_send(c->daemon, &(struct delivery_request){&row, &(struct notice){0},
                                                             .cb = on_tested, .arg = c});

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about registries. A password is checked and sealed here; the state has it sealed only. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -221,9 +222,9 @@ void api_registry_remove(struct api_call *c, const void *request)
     const struct name_request *r = request;
     struct registry registry;
     if (store_find(c->daemon->store, TABLE_REGISTRY, str_or_empty(r->name), &registry) < 0) {
-        api_fail_with(c, ERR_NOTFOUND,
-                      "nothing is set for registry '%.80s' ('wherry registry ls' lists them)",
-                      str_or_empty(r->name));
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, str_or_empty(r->name),
+                        "nothing is set for registry '%.80s' ('wherry registry ls' lists them)",
+                        str_or_empty(r->name));
         return;
     }
     struct change_registry_remove change = {.registry_id = registry.id,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that show services and tasks, with the reason for whatever waits. */
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
@@ -74,8 +76,10 @@ static int read_filter(const struct picture *p, const char *text, struct object_
             return 0;
     bool service = ret->service;
     object_name_release(ret);
-    return err_set(err, ERR_NOTFOUND, "there is no %s '%s' ('wherry ls' lists the services)",
-                   service ? "service" : "stack", text);
+    return err_set_reason(err, ERR_NOTFOUND,
+                          service ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK, text,
+                          "there is no %s '%s' ('wherry ls' lists the services)",
+                          service ? "service" : "stack", text);
 }
 
 /* --- services --------------------------------------------------------------------------------- */
@@ -325,6 +329,14 @@ static const char *message_of(const struct task *t, const struct node *node)
                                      : "its node is down";
 }
 
+/* The reason that goes with message_of(). */
+static int reason_of(const struct task *t, const struct node *node)
+{
+    if (!node || node->status == NODE_UP || task_is_terminal(t->state))
+        return legacy_task_reason(t->reason, t->message);
+    return REASON_NODE_DOWN;
+}
+
 /* Where it is to go; "": nowhere. */
 static const char *target_of(const struct picture *p, const struct task *t)
 {
@@ -354,6 +366,7 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .restarts = t->run > 1 ? t->run - 1 : 0,
         .exit_code = t->exit_code,
         .message = str_copy(message_of(t, node)),
+        .reason = str_copy(reason_name(reason_of(t, node))),
         .revision = t->revision,
         .created_ms = t->created_ms,
         .state_ms = t->state_ms,
@@ -384,6 +397,7 @@ static void describe_unplaced(const struct unplaced *u, const struct service *s,
         .state = str_copy("pending"),
         .health = str_copy("none"),
         .message = buf_take(&why),
+        .reason = str_copy(reason_name(unplaced_reason(u))),
         .revision = s->revision,
     };
 }

@@ -2,6 +2,7 @@
 /* issuer.* and site.*: where certificates come from, and how one host is served. */
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "cluster/pki/identity.h"
 #include "node/acme/acme.h"
 #include "node/acme/settings.h"
@@ -193,8 +194,8 @@ void api_site_inspect(struct api_call *c, const void *request)
     if (!reply.host)
         find_route(c, wildcard, &reply);
     if (!reply.host) {
-        api_fail_with(c, ERR_NOTFOUND, "no service has the host %.100s; see 'wherry ingress ls'",
-                      host);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SITE, host,
+                        "no service has the host %.100s; see 'wherry ingress ls'", host);
         return;
     }
     store_find(d->store, TABLE_CERTIFICATE, reply.host, &row);

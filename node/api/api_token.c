@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about tokens. The secret is drawn here and told once; the state has its hash. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
@@ -176,8 +177,8 @@ static bool find_token(struct api_call *c, const char *name, struct token *ret)
         record_copy(&token_type, &tokens[at], ret);
     record_free_list(&token_type, tokens, n);
     if (!found)
-        api_fail_with(c, ERR_NOTFOUND, "there is no token '%.80s' ('wherry token ls' lists them)",
-                      name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TOKEN, name,
+                        "there is no token '%.80s' ('wherry token ls' lists them)", name);
     return found;
 }
 

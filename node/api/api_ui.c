@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that exist for the web page. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
@@ -94,7 +95,8 @@ void api_compose_inspect(struct api_call *c, const void *request)
     struct err err;
     if (!caller_sees(&c->caller, name) ||
         store_find(c->daemon->store, TABLE_STACK, name, &stack) < 0) {
-        api_fail_with(c, ERR_NOTFOUND, "stack %.63s does not exist", name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "stack %.63s does not exist",
+                        name);
         return;
     }
     /* Any deployer could have sent these bytes: unreadable ones count as none. */

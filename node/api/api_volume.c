@@ -7,6 +7,7 @@
  * that mounts it finds an empty one. So a removal changes no state.
  */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
@@ -119,13 +120,13 @@ static void set_missing(struct work *w)
 {
     const struct known *k = find_known(w, w->name);
     if (k && k->elsewhere)
-        err_set(&w->err, ERR_NOTFOUND,
-                "there is no volume '%.130s' on %.63s: it is on %.63s, so add --node %.63s",
-                w->name, w->node, k->elsewhere, k->elsewhere);
+        err_set_reason(&w->err, ERR_NOTFOUND, REASON_VOLUME_ON_OTHER_NODE, w->name,
+                       "there is no volume '%.130s' on %.63s: it is on %.63s, so add --node %.63s",
+                       w->name, w->node, k->elsewhere, k->elsewhere);
     else
-        err_set(&w->err, ERR_NOTFOUND,
-                "there is no volume '%.130s' on %.63s ('wherry volume ls' lists them)", w->name,
-                w->node);
+        err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, w->name,
+                       "there is no volume '%.130s' on %.63s ('wherry volume ls' lists them)",
+                       w->name, w->node);
 }
 
 /* --- the course of a call --------------------------------------------------------------------- */

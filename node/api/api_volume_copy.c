@@ -2,6 +2,7 @@
 /* volume.pack, volume.unpack, volume.home: a volume's content to elsewhere. */
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/session/container_job.h"
@@ -111,8 +112,9 @@ static bool find_member(struct api_call *c, const char *name, int64_t *ret)
 {
     struct node node;
     if (store_find(c->daemon->store, TABLE_NODE, str_or_empty(name), &node) < 0) {
-        api_fail_with(c, ERR_NOTFOUND, "there is no node '%.80s' ('wherry node ls' lists them)",
-                      str_or_empty(name));
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(name),
+                        "there is no node '%.80s' ('wherry node ls' lists them)",
+                        str_or_empty(name));
         return false;
     }
     *ret = node.id;

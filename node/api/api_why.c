@@ -5,6 +5,8 @@
  * It looks at the state and asks the scheduler, as the leader does; nothing is kept for it.
  */
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
@@ -23,8 +25,8 @@ struct asking {
     struct why_reply reply;
 };
 
-static void add(struct asking *a, char *object, const char *node, const char *state, char *cause,
-                const char *advice)
+static void add(struct asking *a, char *object, const char *node, const char *state, int reason,
+                char *cause, const char *advice)
 {
     if (a->reply.items_n == ITEMS_MAX) {
         a->reply.cut = true;
@@ -37,6 +39,7 @@ static void add(struct asking *a, char *object, const char *node, const char *st
                                                            .node = str_copy(node),
                                                            .state = str_copy(state),
                                                            .cause = cause,
+                                                           .reason = str_copy(reason_name(reason)),
                                                            .advice = str_copy(advice)};
 }
 
@@ -64,15 +67,17 @@ static void look_at_service(struct asking *a, const struct service *s)
     cleanup_free char *start = str_printf("'wherry start %s.%s'", s->stack, s->name);
     bool paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
     if (s->removed)
-        add(a, title_of(s, 0), "", "removing", str_copy("its tasks are being ended"), "");
+        add(a, title_of(s, 0), "", "removing", REASON_REMOVING,
+            str_copy("its tasks are being ended"), "");
     else if (s->stopped)
-        add(a, title_of(s, 0), "", "stopped", str_copy("by hand"), start);
+        add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
     else if (paused)
-        add(a, title_of(s, 0), "", "paused",
+        add(a, title_of(s, 0), "", "paused", REASON_ROLLOUT_PAUSED,
             str_printf("its rollout: %s", str_or_empty(s->rollout_message)), go_on);
     else if (s->rollout == ROLLOUT_ROLLED_BACK && *str_or_empty(s->rollout_message) &&
-             strcmp(s->rollout_message, "by hand") != 0)
-        add(a, title_of(s, 0), "", "rolled back", str_copy(s->rollout_message), "");
+             strcmp(s->rollout_message, CAUSE_MANUAL) != 0)
+        add(a, title_of(s, 0), "", "rolled back", REASON_ROLLED_BACK, str_copy(s->rollout_message),
+            "");
 }
 
 /* Node by node. */
@@ -82,7 +87,7 @@ static void look_at_nodes(struct asking *a, const struct service *s, int64_t slo
         struct buf text = BUF_INIT;
         const struct node *node = &a->view.nodes[i];
         scheduler_why(&a->view, s, node, &text);
-        add(a, title_of(s, slot), node->name, "no", buf_take(&text), "");
+        add(a, title_of(s, slot), node->name, "no", REASON_NODE_UNSUITABLE, buf_take(&text), "");
     }
 }
 
@@ -95,7 +100,7 @@ static void look_at_unplaced(struct asking *a, const struct service *s)
             continue;
         struct buf text = BUF_INIT;
         unplaced_explain(u, &text);
-        add(a, title_of(s, u->slot), "", "waits", buf_take(&text), "");
+        add(a, title_of(s, u->slot), "", "waits", unplaced_reason(u), buf_take(&text), "");
         if (!u->waits_for[0] && !told)
             look_at_nodes(a, s, u->slot);
         told |= !u->waits_for[0];
@@ -117,6 +122,21 @@ static char *cause_of(const struct task *t, const struct node *node)
     return str_copy(*message ? message : task_state_names[t->state]);
 }
 
+/* The reason that goes with cause_of(). */
+static int reason_of(const struct task *t, const struct node *node)
+{
+    if (!node || node->status == NODE_DOWN)
+        return REASON_NODE_DOWN;
+    if (t->desired == DESIRED_END)
+        return REASON_STOPPING;
+    int reason = legacy_task_reason(t->reason, t->message);
+    if (reason != REASON_NONE)
+        return reason;
+    if (t->health == HEALTH_UNHEALTHY)
+        return REASON_UNHEALTHY;
+    return t->state == TASK_FAILED || t->attempts > 0 ? REASON_FAILED : REASON_STARTING;
+}
+
 static void look_at_tasks(struct asking *a, const struct service *s)
 {
     for (size_t i = 0; i < a->view.tasks_n; i++) {
@@ -134,8 +154,8 @@ static void look_at_tasks(struct asking *a, const struct service *s)
                             : t->desired == DESIRED_END         ? "stopping"
                             : t->state == TASK_RUNNING && !well ? task_health_names[t->health]
                                                                 : task_state_names[t->state];
-        add(a, title_of(s, t->slot), node ? node->name : "", state, cause_of(t, node),
-            ran && t->state != TASK_STARTING ? advice : "");
+        add(a, title_of(s, t->slot), node ? node->name : "", state, reason_of(t, node),
+            cause_of(t, node), ran && t->state != TASK_STARTING ? advice : "");
     }
 }
 
@@ -170,8 +190,8 @@ void api_service_why(struct api_call *c, const void *request)
     if (found || !*str_or_empty(r->name))
         api_reply(c, &a.reply);
     else
-        api_fail_with(c, ERR_NOTFOUND, "there is no '%.130s' ('wherry ls' lists the services)",
-                      r->name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, r->name,
+                        "there is no '%.130s' ('wherry ls' lists the services)", r->name);
     record_release(&why_reply_type, &a.reply);
     plan_release(&a.plan);
     view_release(&a.view);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "cluster/pki/identity.h"
 #include "node/auth/isolation.h"
 #include "node/auth/privilege.h"
@@ -145,7 +146,8 @@ static int check_stack(const struct caller *caller, const char *stack, struct er
 {
     if (caller_sees(caller, str_or_empty(stack)))
         return 0;
-    return err_set(err, ERR_NOTFOUND, "stack %.63s does not exist", str_or_empty(stack));
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK, str_or_empty(stack),
+                          "stack %.63s does not exist", str_or_empty(stack));
 }
 
 static int check_service(const struct caller *caller, const char *stack, const char *service,
@@ -153,8 +155,10 @@ static int check_service(const struct caller *caller, const char *stack, const c
 {
     if (caller_sees(caller, str_or_empty(stack)))
         return 0;
-    return err_set(err, ERR_NOTFOUND, "service %.63s.%.63s does not exist", str_or_empty(stack),
-                   str_or_empty(service));
+    cleanup_free char *title = str_printf("%s.%s", str_or_empty(stack), str_or_empty(service));
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
+                          "service %.63s.%.63s does not exist", str_or_empty(stack),
+                          str_or_empty(service));
 }
 
 int rights_check_folder(const struct caller *caller, const char *volume, const char *folder,
@@ -259,7 +263,8 @@ static int check_rollout(struct store *store, const struct caller *caller,
         change->state != ROLLOUT_ROLLBACK_PAUSED && change->state != ROLLOUT_ROLLING_BACK)
         return err_set(err, ERR_DENIED, "only a leader says that a rollout is over");
     if (store_get(store, TABLE_SERVICE, change->service_id, &service) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no such service");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
+                              "there is no such service");
     /* From a pause of the way on, going back is a rollback, which is checked as one. */
     int rv = check_service(caller, service.stack, service.name, err);
     if (rv == 0 && change->state == ROLLOUT_ROLLING_BACK &&
@@ -274,7 +279,8 @@ static int check_move(struct store *store, const struct caller *caller,
 {
     struct task task;
     if (store_get(store, TABLE_TASK, change->task_id, &task) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no such task");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL,
+                              "there is no such task");
     int rv = check_service(caller, task.stack, task.service, err);
     record_release(&task_type, &task);
     return rv;
@@ -285,7 +291,8 @@ static int check_of(struct store *store, const struct caller *caller, int64_t se
 {
     struct service service;
     if (store_get(store, TABLE_SERVICE, service_id, &service) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no such service");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
+                              "there is no such service");
     int rv = check_service(caller, service.stack, service.name, err);
     record_release(&service_type, &service);
     return rv;

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -265,6 +266,8 @@ bool build_job_read(struct build_job *job, const struct build_read_request *requ
         ret->done = true;
         ret->code = -job->err.code;
         ret->message = str_copy(job->err.msg);
+        ret->reason = str_copy(reason_name(reason_of_err(&job->err)));
+        ret->object = str_copy(job->err.object);
         record_copy(&build_result_type, &job->result, &ret->result);
     }
     return ret->done || *ret->lines || ret->agent_number;

@@ -2,6 +2,7 @@
 #include "node/call/elsewhere.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/peers/forward.h"
@@ -49,8 +50,8 @@ bool call_elsewhere(struct api_call *c, const char *name, const void *request, i
     if (!*str_or_empty(name) || c->from != 0 || str_equal(name, d->name))
         return false;
     if (!d->waiters || !d->store || store_find(d->store, TABLE_NODE, name, &node) < 0) {
-        api_fail_with(c, ERR_NOTFOUND, "there is no node '%.80s' ('wherry node ls' lists them)",
-                      name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
+                        "there is no node '%.80s' ('wherry node ls' lists them)", name);
         return true;
     }
     int64_t id = node.id;

@@ -115,6 +115,9 @@ int http_status_of(int code);
 /* Answer with an error as JSON: the name of @code (err.h), and @message. @r is gone then. */
 void http_refuse(struct http_request *r, int status, int code, const char *message);
 
+/* The same for @err, with its reason and object. */
+void http_refuse_err(struct http_request *r, int status, const struct err *err);
+
 /* Have @events, which must outlive @r, called with @arg from now on. False: the client has left
  * since on_request returned, and @r is gone. */
 bool http_watch(struct http_request *r, const struct http_events *events, void *arg);

@@ -4,6 +4,7 @@
 #include "node/http/http_internal.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 #include <ctype.h>
 #include <time.h>
@@ -146,17 +147,24 @@ int http_status_of(int code)
     }
 }
 
-void http_refuse(struct http_request *r, int status, int code, const char *message)
+void http_refuse_err(struct http_request *r, int status, const struct err *err)
 {
     struct buf body = BUF_INIT;
-    bool flat = r->connection && r->connection->http->config.flat_errors;
-    if (flat)
+    if (r->connection && r->connection->http->config.flat_errors) {
         buf_puts(&body, "{\"message\": ");
-    else
-        buf_printf(&body, "{\"error\": {\"code\": \"%s\", \"message\": ", err_name(code));
-    buf_put_json(&body, message);
-    buf_puts(&body, flat ? "}\n" : "}}\n");
+        buf_put_json(&body, err->msg);
+        buf_puts(&body, "}\n");
+    } else {
+        err_put_json(err, &body);
+    }
     http_answer(r, status, "application/json", &body);
+}
+
+void http_refuse(struct http_request *r, int status, int code, const char *message)
+{
+    struct err err;
+    err_set(&err, code, "%s", message);
+    http_refuse_err(r, status, &err);
 }
 
 bool http_watch(struct http_request *r, const struct http_events *events, void *arg)

@@ -202,7 +202,7 @@ static int on_blob(void *arg, const char *digest, int64_t size, bool wanted, int
             if (rv == 0)
                 return 0;
             if (rv != ERR_NOTFOUND && rv != ERR_CORRUPT)
-                return err_set(err, rv, "%s", why.msg);
+                return err_set_from(err, &why, rv, "%s", why.msg);
             log_info("image", "blob %.19s... does not come from other members: %s", digest,
                      why.msg);
             if (++failures < BLOB_PEERS_MAX)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -307,6 +308,8 @@ static bool try_answer(struct progress_wait *w, bool last)
     reply.text = text;
     reply.code = j->done ? -j->err.code : 0;
     reply.message = reply.code ? j->err.msg : NULL;
+    reply.reason = reply.code ? (char *)(uintptr_t)reason_name(reason_of_err(&j->err)) : NULL;
+    reply.object = reply.code ? j->err.object : NULL;
     reply.names = j->done ? j->names : NULL;
     while (reply.names && reply.names[reply.names_n])
         reply.names_n++;

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
@@ -226,7 +227,8 @@ int64_t floating_ip_holder(const struct floating_ip *f)
 void floating_ip_diagnose(const struct floating_ip *f, struct health_reply *to)
 {
     if (f && f->problem.code)
-        diagnose_add(to, floating_ip_holder(f) ? FINDING_NOTE : FINDING_WARNING, "member",
+        diagnose_add(to, REASON_FLOATING_IP_FAILED,
+                     floating_ip_holder(f) ? FINDING_NOTE : FINDING_WARNING, "member",
                      f->daemon->name, "'wherry ingress address' shows who holds it",
                      "it cannot hold the moving address: %s", f->problem.msg);
 }

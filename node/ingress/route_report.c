@@ -2,6 +2,7 @@
 #include "node/ingress/route_report.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
 #include "cluster/pki/seal.h"
 #include "node/auth/rights.h"
@@ -51,13 +52,15 @@ static void judge_route(const struct route *route, const char *blocked, struct h
     cleanup_free char *url = route_url(route->spec);
     cleanup_free char *resume = str_printf("wherry ingress resume %s", route->spec->host);
     if (blocked)
-        diagnose_add(to, FINDING_WARNING, "service", title,
+        diagnose_add(to, REASON_SITE_BLOCKED, FINDING_WARNING, "service", title,
                      "remove that service or those ports, and the ingress takes over", "%s is %s",
                      url, blocked);
     else if (route->problem.code != 0)
-        diagnose_add(to, FINDING_WARNING, "service", title, "", "%s: %s", url, route->problem.msg);
+        diagnose_add(to, REASON_SITE_ERROR, FINDING_WARNING, "service", title, "", "%s: %s", url,
+                     route->problem.msg);
     else if (route->paused)
-        diagnose_add(to, FINDING_NOTE, "service", title, resume, "%s is paused", url);
+        diagnose_add(to, REASON_SITE_PAUSED, FINDING_NOTE, "service", title, resume, "%s is paused",
+                     url);
 }
 
 void route_report_health(struct daemon *d, const struct caller *caller, struct health_reply *to)
@@ -67,7 +70,8 @@ void route_report_health(struct daemon *d, const struct caller *caller, struct h
     const char *problem = ingress_problem(d->ingress);
     routes_init(&routes, d);
     if (*problem && (caller->trusted || caller->token.stacks_n == 0))
-        diagnose_add(to, FINDING_WARNING, "member", d->name, "", "%s: %s",
+        diagnose_add(to, ingress_serves(d->ingress) ? REASON_INGRESS_OUTDATED : REASON_INGRESS_DOWN,
+                     FINDING_WARNING, "member", d->name, "", "%s: %s",
                      ingress_serves(d->ingress) ? "its ingress is behind" : "it serves no web site",
                      problem);
     for (size_t i = 0; i < routes.n; i++)

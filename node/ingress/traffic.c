@@ -57,7 +57,7 @@ int traffic_log(const struct runtime *rt, const char *after, struct ingress_log_
     struct err why;
     int rv = haproxy_ask(rt, "show events access", &text, &why);
     if (rv < 0)
-        return rv == ERR_NOTFOUND ? 0 : err_set(err, rv, "%s", why.msg);
+        return rv == ERR_NOTFOUND ? 0 : err_set_from(err, &why, rv, "%s", why.msg);
     reply->gap = *after != '\0';
     for (char *rest = text.data; rest;) {
         char *line = strsep(&rest, "\n");

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/keyring.h"
@@ -189,7 +190,7 @@ struct joining {
 static int become_member(struct daemon *d, const struct welcome *w, struct err *err)
 {
     if (w->code != 0)
-        return err_set(err, err_from_wire((long)w->code), "%s", str_or_empty(w->message));
+        return err_from_peer(err, w->code, w->message, w->reason, w->object);
     cleanup_free char *dir = str_printf("%s/identity", d->data_dir);
     struct peers peers;
     peers_from_nodes(w->nodes, w->nodes_n, w->node_id, &peers);

@@ -63,7 +63,8 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
     if (err.code == 0)
         reply_get_err(reply, &err);
     else /* it may have handed over and left for a new log itself */
-        err_set(&err, failed->code, "the leader did not answer (%.120s): try again", failed->msg);
+        err_set_from(&err, failed, failed->code, "the leader did not answer (%.120s): try again",
+                     failed->msg);
     if (err.code == ERR_NOTLEADER) /* or not yet */
         uv_timer_start(&r->timer, on_timer, POLL_MS, POLL_MS);
     else if (err.code == 0 ||

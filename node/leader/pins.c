@@ -81,7 +81,8 @@ static bool is_silent(const char *image, struct err *ret_err)
         return false;
     for (size_t i = 0; i < SILENT_KEPT; i++)
         if (silent[i].until_ms > clock_boot_ms() && strcmp(silent[i].registry, registry) == 0) {
-            err_set(ret_err, silent[i].err.code, "%.120s: %.250s", image, silent[i].err.msg);
+            err_set_from(ret_err, &silent[i].err, silent[i].err.code, "%.120s: %.250s", image,
+                         silent[i].err.msg);
             return true;
         }
     return false;
@@ -272,12 +273,12 @@ static int refuse(const struct deploy_spec *service, const struct err *why, stru
 {
     char registry[IMAGE_NAME_MAX + 1] = "";
     if (why->code == ERR_INVALID || !registry_of(service->spec.image, registry))
-        return err_set(err, why->code, "service %.63s: %.160s", str_or_empty(service->name),
-                       why->msg);
+        return err_set_from(err, why, why->code, "service %.63s: %.160s",
+                            str_or_empty(service->name), why->msg);
     /* What the registry said may be cut, what to do is not. */
-    return err_set(err, why->code,
-                   "service %.40s: %.110s; if it is private: 'wherry registry login %.40s'",
-                   str_or_empty(service->name), why->msg, registry);
+    return err_set_from(err, why, why->code,
+                        "service %.40s: %.110s; if it is private: 'wherry registry login %.40s'",
+                        str_or_empty(service->name), why->msg, registry);
 }
 
 static int conclude_one(struct pins *p, size_t i, struct err *err)

@@ -117,6 +117,7 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         add(reply, "scale", object, "", detail);
     } else if (new->modified_index != old->modified_index) {
         add(reply, "update", object, "", "settings that restart nothing");
+        reply->items[reply->items_n - 1].settings_only = true;
     } else {
         add(reply, "keep", object, "", "");
         return;

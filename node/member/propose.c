@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/auth/rights.h"
@@ -73,14 +74,15 @@ enum {
 struct proposed {
     int64_t code; /* wire number */
     char *message;
+    char *reason;
+    char *object;
     int64_t id;
     int64_t index;
 };
 static const struct field proposed_fields[] = {
-    FIELD_INT(struct proposed, code),
-    FIELD_STRING(struct proposed, message),
-    FIELD_INT(struct proposed, id),
-    FIELD_INT(struct proposed, index),
+    FIELD_INT(struct proposed, code),      FIELD_STRING(struct proposed, message),
+    FIELD_STRING(struct proposed, reason), FIELD_STRING(struct proposed, object),
+    FIELD_INT(struct proposed, id),        FIELD_INT(struct proposed, index),
 };
 static const struct record_type proposed_type =
     RECORD_TYPE("proposed", struct proposed, proposed_fields);
@@ -212,8 +214,7 @@ static void on_forwarded(void *arg, const struct err *err, const struct reply *r
     }
     q->result = (struct change_result){.id = answer.id, .index = answer.index};
     if (answer.code != 0)
-        err_set(&q->result.err, err_from_wire((long)answer.code), "%s",
-                str_or_empty(answer.message));
+        err_from_peer(&q->result.err, answer.code, answer.message, answer.reason, answer.object);
     record_release(&proposed_type, &answer);
     q->state = PROPOSAL_CATCHING_UP;
     if (q->abandoned || store_index(q->owner->daemon->store) >= q->result.index ||
@@ -392,7 +393,7 @@ void propose_request(struct propose *p, const struct caller *caller, enum change
         record_lower(&node_type, &((struct change_node_update *)q->change.body)->node, level);
     else if (kind == CHANGE_NODE_ADD)
         record_lower(&node_type, &((struct change_node_add *)q->change.body)->node, level);
-    else if (kind == CHANGE_TASK_REPORT)
+    else if (kind == CHANGE_TASK_REPORT || kind == CHANGE_NOTIFIER_MARK)
         record_lower(type, q->change.body, level);
     start_attempt(q);
 }
@@ -432,10 +433,13 @@ static void on_served(void *arg, int code, const struct change_result *result)
     } else {
         struct proposed answer = {.code = -result->err.code,
                                   .message = (char *)(uintptr_t)result->err.msg,
+                                  .reason =
+                                      (char *)(uintptr_t)reason_name(reason_of_err(&result->err)),
+                                  .object = (char *)(uintptr_t)result->err.object,
                                   .id = result->id,
                                   .index = result->index};
         if (result->err.code == 0)
-            answer.message = NULL;
+            answer.message = answer.object = NULL;
         cleanup_buf struct buf body = BUF_INIT;
         record_encode(&proposed_type, &answer, &body);
         struct reply reply = {.body = {(unsigned char *)body.data, body.len}};

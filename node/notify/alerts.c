@@ -2,6 +2,8 @@
 #include "node/notify/alerts.h"
 
 #include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "base/shorten.h"
 #include "base/zone.h"
 #include "node/status/diagnose.h"
@@ -9,7 +11,6 @@
 #include <time.h>
 
 enum {
-    KEY_WORDS = 3,
     TEXT_MAX = 600,
 };
 
@@ -19,16 +20,28 @@ void alerts_add(struct alert **list, size_t *n, const struct alert *alert)
     record_copy(&alert_type, alert, &(*list)[(*n)++]);
 }
 
-/* A finding's text changes while it lasts ("down for 5 s"), but its first words before any number
- * or detail do not. They tell two problems of one member apart. */
-static char *key_of(const struct alert *a)
+/* Below feature level 10 an alert is stored without its reason, in the words of whichever release
+ * saw it. It then also matches a finding that begins with the same words. */
+static char *legacy_key_of(const struct alert *a)
 {
     const char *text = str_or_empty(a->text);
-    size_t n = 0, limit = strcspn(text, "0123456789:;,");
-    for (int words = 0; n < limit && words < KEY_WORDS; n++)
-        words += text[n] == ' ';
     return str_printf("%s/%s/%s/%.*s", str_or_empty(a->level), str_or_empty(a->kind),
-                      str_or_empty(a->about), (int)n, text);
+                      str_or_empty(a->about), (int)legacy_alert_key_length(text), text);
+}
+
+/* Tells two problems of one object apart. */
+static char *key_of(const struct alert *a)
+{
+    int reason = legacy_finding_reason(a->reason, a->kind, a->text);
+    /* Tasks that move between failing and finding no node are one outage. */
+    if (str_equal(a->kind, "service") &&
+        (reason == REASON_UNSCHEDULABLE || reason == REASON_VOLUME_UNAVAILABLE))
+        reason = REASON_TASKS_FAILING;
+    const char *name = reason != REASON_NONE ? reason_name(reason) : str_or_empty(a->reason);
+    if (!*name)
+        return legacy_key_of(a);
+    return str_printf("%s/%s/%s:%s", str_or_empty(a->level), str_or_empty(a->kind),
+                      str_or_empty(a->about), name);
 }
 
 static bool is_about(const struct alert *a, const char *kind, const char *about)
@@ -49,23 +62,28 @@ static bool concerns(const struct notifier *notifier, const struct alert *a)
     return notifier->rules.stacks_n == 0;
 }
 
-static struct sighting *find_sighting(const struct sightings *s, const char *key)
+static struct sighting *find_sighting(const struct sightings *s, const struct alert *a)
 {
+    cleanup_free char *key = key_of(a);
+    cleanup_free char *legacy_key = legacy_key_of(a);
     for (size_t i = 0; i < s->seen_n; i++)
-        if (str_equal(s->seen[i].key, key))
+        if (str_equal(s->seen[i].key, key) ||
+            (!*str_or_empty(a->reason) && str_equal(s->seen[i].legacy_key, legacy_key)))
             return &s->seen[i];
     return NULL;
 }
 
 /* Returns when it was first seen. */
-static int64_t sight(struct sightings *s, const char *key, int64_t now_ms)
+static int64_t sight(struct sightings *s, const struct alert *a, int64_t now_ms)
 {
-    struct sighting *found = find_sighting(s, key);
+    struct sighting *found = find_sighting(s, a);
     if (!found) {
         s->seen = mem_resize(s->seen, s->seen_n + 1, sizeof(*s->seen));
         found = &s->seen[s->seen_n++];
-        *found = (struct sighting){.key = str_copy(key), .first_ms = now_ms};
+        *found = (struct sighting){.key = key_of(a), .first_ms = now_ms};
     }
+    free(found->legacy_key);
+    found->legacy_key = legacy_key_of(a);
     found->last_ms = now_ms;
     return found->first_ms;
 }
@@ -77,20 +95,27 @@ static void forget_until(struct sightings *s, int64_t until_ms)
         if (s->seen[i].last_ms > until_ms)
             s->seen[n++] = s->seen[i];
         else
-            free(s->seen[i].key);
+            record_release(&sighting_type, &s->seen[i]);
     s->seen_n = n;
 }
 
-/* Whether a list has an alert about the same thing as @a, and with @key unless that is NULL. */
-static bool has(const struct alert *list, size_t n, const struct alert *a, const char *key)
+/* Whether @stored is the problem that @a reports. */
+static bool is_same(const struct alert *stored, const struct alert *a)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (!is_about(&list[i], a->kind, a->about))
-            continue;
-        cleanup_free char *other = key_of(&list[i]);
-        if (!key || str_equal(key, other))
+    cleanup_free char *key = key_of(a);
+    cleanup_free char *stored_key = key_of(stored);
+    cleanup_free char *words = legacy_key_of(a);
+    cleanup_free char *stored_words = legacy_key_of(stored);
+    return str_equal(key, stored_key) ||
+           (!*str_or_empty(stored->reason) && str_equal(words, stored_words));
+}
+
+/* Whether a list has an alert about the same thing as @a; with @same, the same problem. */
+static bool has(const struct alert *list, size_t n, const struct alert *a, bool same)
+{
+    for (size_t i = 0; i < n; i++)
+        if (is_about(&list[i], a->kind, a->about) && (!same || is_same(&list[i], a)))
             return true;
-    }
     return false;
 }
 
@@ -129,10 +154,9 @@ void alerts_judge(const struct notifier *notifier, const struct health_reply *he
         struct alert a = {f->level, f->kind, f->about, text, f->advice, 0, f->stack, f->reason};
         if (!concerns(notifier, &a))
             continue;
-        cleanup_free char *key = key_of(&a);
-        a.since_ms = sight(sightings, key, now_ms);
-        if (has(told->alerts, told->alerts_n, &a, key) ||
-            has(open->alerts, open->alerts_n, &a, key) ||
+        a.since_ms = sight(sightings, &a, now_ms);
+        if (has(told->alerts, told->alerts_n, &a, true) ||
+            has(open->alerts, open->alerts_n, &a, true) ||
             told->alerts_n + open->alerts_n >= NOTIFIER_ALERTS_MAX)
             continue;
         if (a.since_ms > ripe_ms) {
@@ -145,14 +169,13 @@ void alerts_judge(const struct notifier *notifier, const struct health_reply *he
     forget_until(sightings, ripe_ms);
     for (size_t i = 0; i < told->alerts_n; i++) {
         const struct alert *a = &told->alerts[i];
-        cleanup_free char *key = key_of(a);
         if (!concerns(notifier, a))
             continue;
         if (is_undecided(a, health))
-            sight(sightings, key, now_ms);
-        bool gone = !find_sighting(sightings, key) && sightings->since_ms <= ripe_ms &&
-                    !has(young.alerts, young.alerts_n, a, NULL);
-        if (gone && has(notice->problems, notice->problems_n, a, NULL))
+            sight(sightings, a, now_ms);
+        bool gone = !find_sighting(sightings, a) && sightings->since_ms <= ripe_ms &&
+                    !has(young.alerts, young.alerts_n, a, false);
+        if (gone && has(notice->problems, notice->problems_n, a, false))
             continue; /* it has turned into another problem, which is no good news */
         if (gone && (!quiet || (notifier->rules.wake && str_equal(a->level, FINDING_BROKEN))))
             alerts_add(&notice->resolved, &notice->resolved_n, a);

@@ -30,6 +30,7 @@ struct notice {
 
 struct sighting {
     char *key;
+    char *legacy_key;
     int64_t first_ms;
     int64_t last_ms;
 } RECORD(sighting);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "base/zone.h"
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
@@ -134,6 +135,7 @@ static void tell_quorum(struct notify *n, const struct notifier *row, struct wat
                           .kind = (char[]){"cluster"},
                           .text = text.data,
                           .advice = advice,
+                          .reason = (char *)(uintptr_t)reason_name(REASON_NO_LEADER),
                           .since_ms = n->no_quorum ? daemon_now_ms(d) - lasted_ms : 0};
     struct notice notice = {.problems = &alert,
                             .problems_n = n->no_quorum,

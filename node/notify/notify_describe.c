@@ -3,6 +3,7 @@
 #include "node/notify/notify.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/status/diagnose.h"
 #include "node/trust/notifiers.h"
@@ -44,8 +45,9 @@ void notify_diagnose(struct daemon *d, struct health_reply *to)
         /* A server's refusal may repeat the URL, so only admins get to read it. */
         if (rows[i].address.data.len == 0 ||
             (*str_or_empty(info.problem) && info.state != DELIVERY_FAILED))
-            diagnose_add(to, FINDING_WARNING, "notifier", info.name, "'wherry notify ls' says why",
-                         "notifications do not reach %s", str_or_empty(info.host));
+            diagnose_add(to, REASON_NOTIFIER_FAILING, FINDING_WARNING, "notifier", info.name,
+                         "'wherry notify ls' says why", "notifications do not reach %s",
+                         str_or_empty(info.host));
     }
     record_free_list(&notifier_type, rows, n);
 }

@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/seal.h"
 
@@ -15,6 +16,9 @@ void admission_answer(struct bus_stranger *stranger, const struct welcome *welco
 
 void admission_refuse(struct bus_stranger *stranger, const struct err *err)
 {
-    struct welcome w = {.code = -err->code, .message = (char *)(uintptr_t)err->msg};
+    struct welcome w = {.code = -err->code,
+                        .message = (char *)(uintptr_t)err->msg,
+                        .reason = (char *)(uintptr_t)reason_name(reason_of_err(err)),
+                        .object = (char *)(uintptr_t)err->object};
     admission_answer(stranger, &w);
 }

@@ -3,6 +3,7 @@
 #include "node/registry/push.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -243,7 +244,8 @@ void push_remove(struct api_call *c, const void *request)
             pushed_cleanup(&row);
     }
     if (w->rows_n == 0) {
-        err_set(&w->err, ERR_NOTFOUND, "%.150s was not pushed ('wherry image ls --pushed')", given);
+        err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, given,
+                       "%.150s was not pushed ('wherry image ls --pushed')", given);
         on_done(w);
         return;
     }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -195,6 +196,9 @@ static bool poll_job(void *arg, bool last)
     if (e->done) {
         reply.code = -e->job.err.code;
         reply.message = reply.code ? e->job.err.msg : NULL;
+        reply.reason =
+            reply.code ? (char *)(uintptr_t)reason_name(reason_of_err(&e->job.err)) : NULL;
+        reply.object = reply.code ? e->job.err.object : NULL;
         reply.upload = e->job.upload;
         reply.size = e->job.size;
         reply.digest = e->job.digest;

@@ -2,6 +2,7 @@
 #include "node/session/container_target.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/peers/forward.h"
@@ -124,7 +125,8 @@ static int find_task(struct api_call *c, const char *text, struct task *ret, str
     else if (best)
         record_copy(&task_type, best, ret);
     else
-        rv = err_set(err, ERR_NOTFOUND, "there is no task '%.100s' ('wherry ps' lists them)", text);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, text,
+                            "there is no task '%.100s' ('wherry ps' lists them)", text);
     record_free_list(&task_type, tasks, n);
     object_name_release(&name);
     return rv;
@@ -154,9 +156,10 @@ bool container_target_of(struct api_call *c, const char *id, struct container_ta
 
 static int not_here(struct api_call *c, const char *text, struct err *err)
 {
-    return err_set(err, ERR_NOTFOUND,
-                   "there is no container '%.60s' on %.63s ('wherry container ls' lists them)",
-                   text, c->daemon->name);
+    return err_set_reason(
+        err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, text,
+        "there is no container '%.60s' on %.63s ('wherry container ls' lists them)", text,
+        c->daemon->name);
 }
 
 /* An id, or the beginning of one, among the containers of this machine. */
@@ -259,8 +262,8 @@ static int find_node(struct daemon *d, const char *name, int64_t *ret_id, struct
         rv = *end ? rv : store_get(d->store, TABLE_NODE, id, &node);
     }
     if (rv < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no node '%.80s' ('wherry node ls' lists them)",
-                       name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
+                              "there is no node '%.80s' ('wherry node ls' lists them)", name);
     *ret_id = node.id;
     record_release(&node_type, &node);
     return 0;

@@ -2,6 +2,7 @@
 #include "node/session/enter.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/auth/isolation.h"
 #include "node/call/call.h"
 #include "node/call/elsewhere.h"
@@ -14,7 +15,8 @@ enum {
 
 static void fail_gone(struct api_call *c, int64_t task_id)
 {
-    api_fail_with(c, ERR_NOTFOUND, "task %lld is gone", (long long)task_id);
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+                    (long long)task_id);
 }
 
 bool enter_find_task(struct api_call *c, int64_t id, struct task *ret)
@@ -56,7 +58,8 @@ bool enter_container(struct api_call *c, const char *id, bool privileged)
         store_get(c->daemon->store, TABLE_TASK, task_id, &task) == 0) {
         bool may = caller_sees(&c->caller, task.stack);
         if (!may)
-            api_fail_with(c, ERR_NOTFOUND, "there is no container %.40s", id);
+            api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
+                            "there is no container %.40s", id);
         may = may && enter_task(c, &task, privileged);
         record_release(&task_type, &task);
         return may;

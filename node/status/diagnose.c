@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/member/clocks.h"
 
@@ -19,8 +20,8 @@ enum {
 
 static const int64_t day_ms = 86400000;
 
-void diagnose_add(struct health_reply *to, const char *level, const char *kind, const char *about,
-                  const char *advice, const char *text, ...)
+void diagnose_add(struct health_reply *to, int reason, const char *level, const char *kind,
+                  const char *about, const char *advice, const char *text, ...)
 {
     struct buf said = BUF_INIT;
     va_list args;
@@ -30,11 +31,13 @@ void diagnose_add(struct health_reply *to, const char *level, const char *kind, 
     buf_vprintf(&said, text, args);
     va_end(args);
     to->findings = mem_resize(to->findings, to->findings_n + 1, sizeof(*to->findings));
-    to->findings[to->findings_n++] = (struct health_finding){.level = str_copy(level),
-                                                             .kind = str_copy(kind),
-                                                             .about = str_copy(about),
-                                                             .text = buf_take(&said),
-                                                             .advice = str_copy(advice)};
+    to->findings[to->findings_n++] =
+        (struct health_finding){.level = str_copy(level),
+                                .kind = str_copy(kind),
+                                .about = str_copy(about),
+                                .text = buf_take(&said),
+                                .advice = str_copy(advice),
+                                .reason = str_copy(reason_name(reason))};
 }
 
 static const char *date(int64_t ms, char out[DATE_TEXT])
@@ -49,12 +52,12 @@ static const char *date(int64_t ms, char out[DATE_TEXT])
 static void judge_disk(const struct diagnose_self *s, struct health_reply *to)
 {
     if (s->disk_full)
-        diagnose_add(to, FINDING_WARNING, "member", s->name, "make room there",
+        diagnose_add(to, REASON_DISK_FULL, FINDING_WARNING, "member", s->name, "make room there",
                      "its disk is full: %" PRId64 " MiB are free in %s, %" PRId64
                      " are needed; it takes no changes until there is room",
                      s->disk_free_bytes / MIB, s->data_dir, s->disk_needed_bytes / MIB);
     else if (s->images_short)
-        diagnose_add(to, FINDING_WARNING, "member", s->name, "make room there",
+        diagnose_add(to, REASON_DISK_LOW, FINDING_WARNING, "member", s->name, "make room there",
                      "its disk gets full: %" PRId64
                      " MiB are free in %s, and no unused image is left to delete",
                      s->disk_free_bytes / MIB, s->data_dir);
@@ -63,7 +66,7 @@ static void judge_disk(const struct diagnose_self *s, struct health_reply *to)
 static void judge_backup(const struct diagnose_self *s, struct health_reply *to)
 {
     if (*str_or_empty(s->backup))
-        diagnose_add(to, FINDING_WARNING, "member", s->name,
+        diagnose_add(to, REASON_BACKUP_FAILED, FINDING_WARNING, "member", s->name,
                      "it is tried again; 'wherry backup schedule' says when and where",
                      "it has no new backup of the state: %s", s->backup);
 }
@@ -73,15 +76,16 @@ static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
     char text[DATE_TEXT];
     int64_t lasts = s->cert_until_ms - s->cert_from_ms;
     if (str_equal(s->key, "locked"))
-        diagnose_add(to, FINDING_WARNING, "member", s->name, "'wherry unlock' there opens it",
+        diagnose_add(to, REASON_NODE_LOCKED, FINDING_WARNING, "member", s->name,
+                     "'wherry unlock' there opens it",
                      "locked since it started: it can open no secrets");
     else if (str_equal(s->key, "missing"))
-        diagnose_add(to, FINDING_WARNING, "member", s->name,
+        diagnose_add(to, REASON_CLUSTER_KEY_MISSING, FINDING_WARNING, "member", s->name,
                      "members that have it give it: see that one is up and not locked",
                      "it does not have the cluster key yet");
     /* It is renewed when two thirds of its time are over. */
     if (s->cert_until_ms > 0 && s->now_ms > s->cert_until_ms - lasts / 6)
-        diagnose_add(to, FINDING_WARNING, "member", s->name,
+        diagnose_add(to, REASON_NODE_CERTIFICATE_EXPIRING, FINDING_WARNING, "member", s->name,
                      "its log says why; 'wherry ca inspect' shows the certificates",
                      "its certificate was not renewed, and ends on %s",
                      date(s->cert_until_ms, text));
@@ -98,39 +102,39 @@ static void judge_way(const struct network_way *way, int64_t now_ms, struct heal
     bool tried = way->since_ms > 0 || way->lost_percent == 100;
     int64_t lost = way->plain ? way->plain_lost_percent : way->lost_percent;
     if (!way->up && !way->plain && tried)
-        diagnose_add(to, FINDING_BROKEN, "network", pair, how,
+        diagnose_add(to, REASON_CONTAINERS_UNREACHABLE, FINDING_BROKEN, "network", pair, how,
                      "containers of one do not reach those of the other");
     else if (!way->up && tried)
         diagnose_add(
-            to, FINDING_BROKEN, "network", pair,
+            to, REASON_PUBLISHED_PORTS_UNREACHABLE, FINDING_BROKEN, "network", pair,
             "4789/udp must get through, both ways: 'wherry check-host' on them knows their "
             "firewalls",
             "published ports of one do not lead to containers of the other");
     else if ((way->up || way->plain) && lost >= LOST_PERCENT && now_ms - way->since_ms > LOSS_MS)
-        diagnose_add(to, FINDING_WARNING, "network", pair, how,
+        diagnose_add(to, REASON_PACKET_LOSS, FINDING_WARNING, "network", pair, how,
                      "%" PRId64 " %% of the packets between them are lost", lost);
 }
 
 void diagnose_member(const struct diagnose_self *self, struct health_reply *to)
 {
     if (*str_or_empty(self->outside))
-        diagnose_add(to, FINDING_BROKEN, "member", self->name, "", "%s", self->outside);
+        diagnose_add(to, REASON_NODE_OUTSIDE_CLUSTER, FINDING_BROKEN, "member", self->name, "",
+                     "%s", self->outside);
     judge_disk(self, to);
     judge_backup(self, to);
     judge_keys(self, to);
     if (*str_or_empty(self->network))
-        diagnose_add(to, FINDING_WARNING, "network", self->name, "", "%s", self->network);
+        diagnose_add(to, REASON_NETWORK_ERROR, FINDING_WARNING, "network", self->name, "", "%s",
+                     self->network);
     for (size_t i = 0; i < self->ways_n; i++)
         judge_way(&self->ways[i], self->now_ms, to);
 }
 
-static const char closed[] =
-    "other members cannot connect to it, so it may be cut off when they restart";
-
 void diagnose_closed(const char *name, struct health_reply *to)
 {
-    diagnose_add(to, FINDING_WARNING, "member", name,
-                 "7400/tcp must get through between members, both ways", "%s", closed);
+    diagnose_add(to, REASON_NODE_PORT_CLOSED, FINDING_WARNING, "member", name,
+                 "7400/tcp must get through between members, both ways",
+                 "other members cannot connect to it, so it may be cut off when they restart");
 }
 
 void diagnose_ports(struct health_reply *to)
@@ -139,8 +143,8 @@ void diagnose_ports(struct health_reply *to)
         for (size_t k = 0; k < to->members_n; k++) {
             struct health_finding *f = &to->findings[i];
             const struct health_member *m = &to->members[k];
-            if (!str_equal(f->text, closed) || !str_equal(f->about, m->name) ||
-                !*str_or_empty(m->firewall))
+            if (reason_parse(f->reason) != REASON_NODE_PORT_CLOSED ||
+                !str_equal(f->about, m->name) || !*str_or_empty(m->firewall))
                 continue;
             free(f->advice);
             f->advice = str_printf("run there: %s", m->firewall);
@@ -153,30 +157,31 @@ static void judge_quorum(const struct diagnose_cluster *c, struct health_reply *
 {
     const struct shape_strength *s = &c->strength;
     if (!c->led && c->voters_reached >= s->quorum)
-        diagnose_add(to, FINDING_BROKEN, "cluster", "", "a new one is elected in about a second",
+        diagnose_add(to, REASON_ELECTING_LEADER, FINDING_BROKEN, "cluster", "",
+                     "a new one is elected in about a second",
                      "no leader now, so no changes are possible; what runs goes on");
     else if (!c->led && s->voters == 0)
-        diagnose_add(to, FINDING_WARNING, "cluster", "",
+        diagnose_add(to, REASON_WAITING_FOR_STATE, FINDING_WARNING, "cluster", "",
                      "if it lasts: 7400/tcp must get through between members, both ways",
                      "%s has joined, and waits for the state", c->asked);
     else if (!c->led)
-        diagnose_add(to, FINDING_BROKEN, "cluster", "",
+        diagnose_add(to, REASON_NO_LEADER, FINDING_BROKEN, "cluster", "",
                      "bring the others back; 'wherry help connect' is for addresses that changed, "
                      "'wherry help recover' for voters that are lost for good",
                      "no leader, so no changes are possible; what runs goes on. %s reaches %zu of "
                      "%zu voters, and %zu are needed",
                      c->asked, c->voters_reached, s->voters, s->quorum);
     else if (s->losable == 0 && c->pair)
-        diagnose_add(to, FINDING_NOTE, "cluster", "",
+        diagnose_add(to, REASON_SINGLE_VOTER, FINDING_NOTE, "cluster", "",
                      "a third member, or a witness ('wherry node --witness'), lets the cluster "
                      "survive the loss of any one",
                      "of two members one votes, the other has a copy of the state: when the voter "
                      "is lost no changes are possible");
     else if (s->losable == 0 && s->voters > 1 && s->up == s->voters)
-        diagnose_add(to, FINDING_NOTE, "cluster", "", "",
+        diagnose_add(to, REASON_ADDING_VOTER, FINDING_NOTE, "cluster", "", "",
                      "%zu voters: another member gets a vote in a moment", s->voters);
     else if (s->losable == 0 && s->voters > 1)
-        diagnose_add(to, FINDING_WARNING, "cluster", "", "",
+        diagnose_add(to, REASON_QUORUM_AT_RISK, FINDING_WARNING, "cluster", "", "",
                      "%zu of %zu voters are up: the loss of one more stops changes", s->up,
                      s->voters);
 }
@@ -214,7 +219,7 @@ static void judge_clock(const struct health_member *m, struct health_reply *to)
     if (m->clock_offset_ms == 0)
         return;
     clocks_put_offset(m->clock_offset_ms, &text);
-    diagnose_add(to, FINDING_WARNING, "member", m->name, "set it, by NTP best",
+    diagnose_add(to, REASON_CLOCK_SKEW, FINDING_WARNING, "member", m->name, "set it, by NTP best",
                  "the clock of %s is %s; until it is right %s does not lead", m->name, text.data,
                  m->name);
 }
@@ -228,7 +233,7 @@ static void judge_down(const struct diagnose_cluster *c, size_t i, struct health
     buf_puts(&text, "down for ");
     put_duration(c->now_ms > m->since_ms ? c->now_ms - m->since_ms : 0, &text);
     put_volumes(c, c->nodes[i].id, &text);
-    diagnose_add(to, FINDING_WARNING, "member", m->name, advice, "%s", text.data);
+    diagnose_add(to, REASON_NODE_DOWN, FINDING_WARNING, "member", m->name, advice, "%s", text.data);
 }
 
 static void judge_member(const struct diagnose_cluster *c, size_t i, struct health_reply *to)
@@ -238,28 +243,29 @@ static void judge_member(const struct diagnose_cluster *c, size_t i, struct heal
     cleanup_free char *activate = str_printf("'wherry node activate %s'", m->name);
     judge_clock(m, to);
     if (str_equal(m->role, "cut off"))
-        diagnose_add(to, FINDING_WARNING, "member", m->name, "have it join anew",
-                     "the cluster was recovered without it");
+        diagnose_add(to, REASON_NODE_CUT_OFF, FINDING_WARNING, "member", m->name,
+                     "have it join anew", "the cluster was recovered without it");
     else if (down && c->led)
         judge_down(c, i, to);
     else if (*str_or_empty(m->silence) && c->now_ms - m->since_ms > DIAGNOSE_SETTLED_MS)
-        diagnose_add(to, FINDING_WARNING, "member", m->name,
+        diagnose_add(to, REASON_NODE_UNREACHABLE, FINDING_WARNING, "member", m->name,
                      "look at its daemon, and at 7400/tcp between them",
                      "%s hears nothing from it: %s", c->asked, m->silence);
     else if (str_equal(m->role, "joining"))
-        diagnose_add(to, FINDING_NOTE, "member", m->name, "", "it is joining");
+        diagnose_add(to, REASON_NODE_JOINING, FINDING_NOTE, "member", m->name, "", "it is joining");
     if (str_equal(m->availability, "drain"))
-        diagnose_add(to, FINDING_NOTE, "member", m->name, activate,
+        diagnose_add(to, REASON_NODE_DRAINED, FINDING_NOTE, "member", m->name, activate,
                      "drained: its tasks go elsewhere");
     else if (str_equal(m->availability, "pause"))
-        diagnose_add(to, FINDING_NOTE, "member", m->name, activate, "paused: it gets no new tasks");
+        diagnose_add(to, REASON_NODE_PAUSED, FINDING_NOTE, "member", m->name, activate,
+                     "paused: it gets no new tasks");
 }
 
 static void judge_releases(const struct diagnose_cluster *c, struct health_reply *to)
 {
     for (size_t i = 1; i < c->members_n; i++)
         if (!str_equal(c->members[i].version, c->members[0].version)) {
-            diagnose_add(to, FINDING_NOTE, "cluster", "",
+            diagnose_add(to, REASON_VERSION_MISMATCH, FINDING_NOTE, "cluster", "",
                          "upgrade the others: what is new is there once all have it",
                          "%s has version %s, %s has %s", c->members[0].name,
                          str_or_empty(c->members[0].version), c->members[i].name,
@@ -273,7 +279,8 @@ static void judge_restored(const struct diagnose_cluster *c, struct health_reply
 {
     for (size_t i = 0; i < c->volumes_n; i++)
         if (*str_or_empty(c->volumes[i].home_name))
-            diagnose_add(to, FINDING_WARNING, "volume", c->volumes[i].name,
+            diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume",
+                         c->volumes[i].name,
                          "let that machine join, or restore the volume ('wherry help volume')",
                          "its content is on %s, which has not joined since the restore",
                          c->volumes[i].home_name);
@@ -283,10 +290,11 @@ static void judge_authority(const struct diagnose_cluster *c, struct health_repl
 {
     char text[DATE_TEXT];
     if (c->ca_until_ms > 0 && c->now_ms > c->ca_until_ms - 90 * day_ms)
-        diagnose_add(to, FINDING_WARNING, "cluster", "", "'wherry ca rotate' makes another",
+        diagnose_add(to, REASON_CA_EXPIRING, FINDING_WARNING, "cluster", "",
+                     "'wherry ca rotate' makes another",
                      "the certificate of the cluster's CA ends on %s", date(c->ca_until_ms, text));
     if (c->ca_changing)
-        diagnose_add(to, FINDING_NOTE, "cluster", "",
+        diagnose_add(to, REASON_CA_ROTATING, FINDING_NOTE, "cluster", "",
                      "'wherry ca rotate --finish' when no token of before is in use",
                      "the CA is being changed: the one before is still trusted");
 }
@@ -302,8 +310,9 @@ static void judge_tokens(const struct diagnose_cluster *c, struct health_reply *
             *str_or_empty(t->name) ? str_copy(t->name) : str_printf("%" PRId64, t->id);
         if (t->kind == TOKEN_CALL && t->expires_ms > 0 && left > 0 && left < 7 * day_ms &&
             t->expires_ms - t->created_ms >= 14 * day_ms)
-            diagnose_add(to, FINDING_NOTE, "token", name, "'wherry token create' makes another",
-                         "it ends on %s", date(t->expires_ms, text));
+            diagnose_add(to, REASON_TOKEN_EXPIRING, FINDING_NOTE, "token", name,
+                         "'wherry token create' makes another", "it ends on %s",
+                         date(t->expires_ms, text));
     }
 }
 
@@ -342,11 +351,14 @@ static int compare_findings(const void *a, const void *b)
     return order ? order : strcmp(str_or_empty(x->text), str_or_empty(y->text));
 }
 
-/* Two members may say the same of the way between them, and with other numbers. */
+/* Two nodes may report the same network problem with other numbers, or a closed port in the words
+ * of different releases. */
 static bool is_same(const struct health_finding *a, const struct health_finding *b)
 {
     return str_equal(a->kind, b->kind) && str_equal(a->about, b->about) &&
-           (str_equal(a->text, b->text) || str_equal(a->kind, "network"));
+           (str_equal(a->text, b->text) || str_equal(a->kind, "network") ||
+            (reason_parse(a->reason) == REASON_NODE_PORT_CLOSED &&
+             str_equal(a->reason, b->reason)));
 }
 
 void diagnose_end(struct health_reply *to)

@@ -33,9 +33,10 @@ enum {
         10000, /* that a member is up before what lies between it and others counts */
 };
 
-/* Add a finding: @text is a format. */
-void diagnose_add(struct health_reply *to, const char *level, const char *kind, const char *about,
-                  const char *advice, const char *text, ...) __attribute__((format(printf, 6, 7)));
+/* Add a finding with a @reason (base/reason.h): @text is a format. */
+void diagnose_add(struct health_reply *to, int reason, const char *level, const char *kind,
+                  const char *about, const char *advice, const char *text, ...)
+    __attribute__((format(printf, 7, 8)));
 
 /* What a member knows of itself. Strings that are NULL or "" say that there is nothing. */
 struct diagnose_self {

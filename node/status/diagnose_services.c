@@ -3,6 +3,7 @@
 #include "node/status/diagnose.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 /* One service, looked at. */
 struct looked {
@@ -112,8 +113,9 @@ static void say_waits(const struct looked *l, struct health_reply *to)
         buf_printf(&text, "its volume %s is on %s, which is down", lost->name, home);
     else
         unplaced_explain(l->waits, &text);
-    diagnose_add(to, l->well == 0 ? FINDING_BROKEN : FINDING_WARNING, "service", l->name, advice,
-                 "%s", text.data);
+    diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE,
+                 l->well == 0 ? FINDING_BROKEN : FINDING_WARNING, "service", l->name, advice, "%s",
+                 text.data);
 }
 
 static void say_fails(const struct looked *l, struct health_reply *to)
@@ -136,8 +138,8 @@ static void say_fails(const struct looked *l, struct health_reply *to)
         buf_printf(&text, "failed %" PRId64 " times", t->attempts);
     if (*message)
         buf_printf(&text, ": %s", message);
-    diagnose_add(to, l->well == 0 ? FINDING_BROKEN : FINDING_WARNING, "service", l->name, advice,
-                 "%s", text.data);
+    diagnose_add(to, REASON_TASKS_FAILING, l->well == 0 ? FINDING_BROKEN : FINDING_WARNING,
+                 "service", l->name, advice, "%s", text.data);
 }
 
 static void say_starts(const struct looked *l, struct health_reply *to)
@@ -149,22 +151,24 @@ static void say_starts(const struct looked *l, struct health_reply *to)
         unplaced_explain(l->after, &text);
     else
         buf_puts(&text, l->well > 0 ? "the others are on their way" : "starting");
-    diagnose_add(to, FINDING_NOTE, "service", l->name, "", "%s", text.data);
+    diagnose_add(to, l->after ? unplaced_reason(l->after) : REASON_STARTING, FINDING_NOTE,
+                 "service", l->name, "", "%s", text.data);
 }
 
 /* What became of the newest revision, beside how its tasks are. */
 static void say_rollout(const struct service *s, const char *name, struct health_reply *to)
 {
     const char *message = str_or_empty(s->rollout_message);
-    bool by_hand = strcmp(message, "by hand") == 0;
+    bool by_hand = strcmp(message, CAUSE_MANUAL) == 0;
     cleanup_free char *advice = str_printf(
         "'wherry rollout resume %s' goes on, 'wherry rollback %s' goes back", name, name);
     if (s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED)
-        diagnose_add(to, by_hand ? FINDING_NOTE : FINDING_WARNING, "service", name, advice,
-                     "its rollout is paused: %s", message);
+        diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
+                     name, advice, "its rollout is paused: %s", message);
     else if (s->rollout == ROLLOUT_ROLLED_BACK && *message && !by_hand)
-        diagnose_add(to, FINDING_WARNING, "service", name, "deploy it again when that is mended",
-                     "its last rollout went back: %s", message);
+        diagnose_add(to, REASON_ROLLED_BACK, FINDING_WARNING, "service", name,
+                     "deploy it again when that is mended", "its last rollout went back: %s",
+                     message);
 }
 
 /* The run of a job that ended last. */
@@ -181,8 +185,8 @@ static bool say_job(const struct view *view, const struct service *s, const char
     if (!last || last->state != JOB_FAILED)
         return false;
     cleanup_free char *advice = str_printf("'wherry logs %s' shows what it wrote", name);
-    diagnose_add(to, FINDING_WARNING, "service", name, advice, "its last run failed: %s",
-                 str_or_empty(last->message));
+    diagnose_add(to, REASON_JOB_FAILED, FINDING_WARNING, "service", name, advice,
+                 "its last run failed: %s", str_or_empty(last->message));
     return true;
 }
 
@@ -195,13 +199,13 @@ static void judge(const struct view *view, const struct plan *plan, const struct
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)))
         return;
     if (s->stopped) {
-        diagnose_add(to, FINDING_NOTE, "service", name, start, "stopped by hand");
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped by hand");
         return;
     }
     to->services_wanted++;
     say_rollout(s, name, to);
     if (*str_or_empty(s->spec.auto_update.schedule) && *str_or_empty(s->auto_update.problem))
-        diagnose_add(to, FINDING_WARNING, "service", name,
+        diagnose_add(to, REASON_UPDATE_CHECK_FAILED, FINDING_WARNING, "service", name,
                      "it tries again within 15 minutes; 'wherry image outdated' asks now",
                      "cannot look for a newer image: %s", s->auto_update.problem);
     look(plan, &l);

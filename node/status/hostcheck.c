@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "node/node.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
@@ -39,10 +40,10 @@ enum {
 
 #define POOL "10.192.0.0/10" /* of networks, unless init is told another */
 
-static void say(struct host_checks *checks, const char *what, const char *result, const char *fmt,
-                ...) __attribute__((format(printf, 4, 5)));
-static void say(struct host_checks *checks, const char *what, const char *result, const char *fmt,
-                ...)
+static void say(struct host_checks *checks, const char *what, const char *result, int reason,
+                const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+static void say(struct host_checks *checks, const char *what, const char *result, int reason,
+                const char *fmt, ...)
 {
     char text[800];
     va_list args;
@@ -50,8 +51,11 @@ static void say(struct host_checks *checks, const char *what, const char *result
     vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
     checks->checks = mem_resize(checks->checks, checks->checks_n + 1, sizeof(*checks->checks));
-    checks->checks[checks->checks_n++] = (struct host_check){
-        .what = str_copy(what), .result = str_copy(result), .text = str_copy(text)};
+    checks->checks[checks->checks_n++] =
+        (struct host_check){.what = str_copy(what),
+                            .result = str_copy(result),
+                            .text = str_copy(text),
+                            .reason = str_copy(reason_name(reason))};
 }
 
 static const char ok[] = "ok", warning[] = "warning", failed[] = "failed";
@@ -65,9 +69,10 @@ static void check_kernel(struct host_checks *checks)
     uname(&name);
     sscanf(name.release, "%d.%d", &major, &minor);
     if (major > KERNEL_MAJOR || (major == KERNEL_MAJOR && minor >= KERNEL_MINOR))
-        say(checks, "kernel", ok, "Linux %s, %s", name.release, name.machine);
+        say(checks, "kernel", ok, REASON_OK, "Linux %s, %s", name.release, name.machine);
     else
-        say(checks, "kernel", failed, "Linux %s: 5.10 or newer is needed", name.release);
+        say(checks, "kernel", failed, REASON_KERNEL_TOO_OLD, "Linux %s: 5.10 or newer is needed",
+            name.release);
 }
 
 static bool has_word(const char *path, const char *word)
@@ -87,9 +92,9 @@ static bool has_word(const char *path, const char *word)
 static void check_overlay(struct host_checks *checks)
 {
     if (has_word("/proc/filesystems", "overlay") || system("modprobe -q overlay") == 0)
-        say(checks, "overlayfs", ok, "there");
+        say(checks, "overlayfs", ok, REASON_OK, "there");
     else
-        say(checks, "overlayfs", failed,
+        say(checks, "overlayfs", failed, REASON_OVERLAYFS_MISSING,
             "this kernel has none: images cannot be mounted; load the module overlay");
 }
 
@@ -114,16 +119,16 @@ static void check_cgroups(struct host_checks *checks)
         if (two ? has_word(all, controllers[i]) : access(one, F_OK) == 0)
             continue;
         if (strcmp(controllers[i], "memory") == 0)
-            say(checks, "control groups", failed,
+            say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
                 "the controller memory is missing: add 'cgroup_enable=memory cgroup_memory=1' to "
                 "%s and boot again",
                 command_line_place());
         else
-            say(checks, "control groups", failed,
+            say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
                 "the controller %s is missing: limits would not hold", controllers[i]);
         return;
     }
-    say(checks, "control groups", ok, "version %d", two ? 2 : 1);
+    say(checks, "control groups", ok, REASON_OK, "version %d", two ? 2 : 1);
 }
 
 /* In a child with a network namespace of its own: the real thing, with one peer that is not there.
@@ -176,9 +181,11 @@ static void check_network(struct host_checks *checks)
     if (child > 0)
         waitpid(child, &status, 0);
     if (child > 0 && status == 0)
-        say(checks, "network", ok, "nftables, VXLAN, routes by rules: tried in a namespace");
+        say(checks, "network", ok, REASON_OK,
+            "nftables, VXLAN, routes by rules: tried in a namespace");
     else
-        say(checks, "network", failed, "%s: the kernel lacks a part (nf_tables, vxlan)",
+        say(checks, "network", failed, REASON_KERNEL_NETWORK_MISSING,
+            "%s: the kernel lacks a part (nf_tables, vxlan)",
             *err.msg ? err.msg : "it was not tried");
 }
 
@@ -200,9 +207,9 @@ static void check_runtimes(struct host_checks *checks)
 {
     char path[64];
     if (find_program("crun", path, sizeof(path)) || find_program("runc", path, sizeof(path)))
-        say(checks, "OCI runtime", ok, "%s", path);
+        say(checks, "OCI runtime", ok, REASON_OK, "%s", path);
     else
-        say(checks, "OCI runtime", failed,
+        say(checks, "OCI runtime", failed, REASON_OCI_RUNTIME_MISSING,
             "neither crun nor runc is there: install one ('apt install crun')");
 }
 
@@ -214,21 +221,21 @@ static void check_disk(struct host_checks *checks, const char *data_dir)
         *(strrchr(path, '/') == path ? path + 1 : strrchr(path, '/')) = '\0';
     unsigned long mb = (unsigned long)(disk.f_bavail * disk.f_frsize >> 20);
     if (mb < DISK_WARN_MB)
-        say(checks, "disk", warning, "%lu MiB are free at %s: images and logs take some GiB", mb,
-            path);
+        say(checks, "disk", warning, REASON_DISK_LOW,
+            "%lu MiB are free at %s: images and logs take some GiB", mb, path);
     else
-        say(checks, "disk", ok, "%lu GiB are free at %s", mb >> 10, path);
+        say(checks, "disk", ok, REASON_OK, "%lu GiB are free at %s", mb >> 10, path);
 }
 
 static void check_time(struct host_checks *checks)
 {
     struct timex t = {0};
     if (adjtimex(&t) == TIME_ERROR || (t.status & STA_UNSYNC))
-        say(checks, "time", warning,
+        say(checks, "time", warning, REASON_CLOCK_NOT_SYNCHRONIZED,
             "the clock is not kept by anything: certificates and schedules go by it ('apt install "
             "chrony', or systemd-timesyncd)");
     else
-        say(checks, "time", ok, "the clock is kept");
+        say(checks, "time", ok, REASON_OK, "the clock is kept");
 }
 
 /* --- this machine among others ------------------------------------------------------------- */
@@ -238,10 +245,10 @@ static void check_name(struct host_checks *checks)
     char name[256] = "";
     gethostname(name, sizeof(name) - 1);
     if (node_name_is_valid(name) && strcmp(name, "localhost") != 0)
-        say(checks, "name", ok, "%s", name);
+        say(checks, "name", ok, REASON_OK, "%s", name);
     else
-        say(checks, "name", warning, "'%.100s' is no name for a member: 'wherry node --name NAME'",
-            name);
+        say(checks, "name", warning, REASON_INVALID_NODE_NAME,
+            "'%.100s' is no name for a member: 'wherry node --name NAME'", name);
 }
 
 static void check_address(struct host_checks *checks)
@@ -252,9 +259,10 @@ static void check_address(struct host_checks *checks)
     char text[INET_ADDRSTRLEN];
     struct err err;
     if (network_default_address(&address, &err) < 0)
-        say(checks, "address", failed, "%s", err.msg);
+        say(checks, "address", failed, REASON_NO_DEFAULT_ADDRESS, "%s", err.msg);
     else
-        say(checks, "address", ok, "%s", inet_ntop(AF_INET, &address, text, sizeof(text)));
+        say(checks, "address", ok, REASON_OK, "%s",
+            inet_ntop(AF_INET, &address, text, sizeof(text)));
     check(netprefix_parse(POOL, &pool));
     if (getifaddrs(&list) < 0)
         return;
@@ -266,7 +274,7 @@ static void check_address(struct host_checks *checks)
         const struct in6_addr mapped = netip_from4(four);
         if (!netprefix_contains(&pool, &mapped))
             continue;
-        say(checks, "addresses of containers", warning,
+        say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
             "%s has %s, which is in " POOL ": found the cluster with 'wherry init --pool RANGE'",
             a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
     }
@@ -290,7 +298,7 @@ static void check_ports(struct host_checks *checks)
     size_t n = 0, free_n = 0;
     struct err err;
     if (listeners_read(&list, &n, &err) < 0) {
-        say(checks, "ports", warning, "%s", err.msg);
+        say(checks, "ports", warning, REASON_CHECK_FAILED, "%s", err.msg);
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
@@ -304,11 +312,12 @@ static void check_ports(struct host_checks *checks)
         if (!held || tunnel || strstr(holder, "wherry"))
             free_n++;
         else
-            say(checks, "ports", ports[i].needed ? failed : warning, "%s, is held by %s",
-                ports[i].what, holder);
+            say(checks, "ports", ports[i].needed ? failed : warning, REASON_PORT_IN_USE,
+                "%s, is held by %s", ports[i].what, holder);
     }
     if (free_n == ARRAY_SIZE(ports))
-        say(checks, "ports", ok, "7400, 7401, 7480 and 4789/udp are free, or the daemon's");
+        say(checks, "ports", ok, REASON_OK,
+            "7400, 7401, 7480 and 4789/udp are free, or the daemon's");
     free(list);
 }
 
@@ -320,7 +329,8 @@ static void check_firewall(struct host_checks *checks)
     char advice[FOREIGN_TEXT], port[FOREIGN_TEXT];
     if (netlink_open(NETLINK_NETFILTER, &nl, &err) < 0 ||
         other_firewalls_scan(nl, true, &foreign, &err) < 0) {
-        say(checks, "firewall", warning, "its rules cannot be read: %s", err.msg);
+        say(checks, "firewall", warning, REASON_CHECK_FAILED, "its rules cannot be read: %s",
+            err.msg);
         return;
     }
     other_firewalls_advice(&foreign, advice);
@@ -328,12 +338,13 @@ static void check_firewall(struct host_checks *checks)
     if (!*port && iptables_legacy_guards_port())
         str_fill(port, sizeof(port), "iptables-legacy -I INPUT -p tcp --dport 7400 -j ACCEPT");
     if (*advice)
-        say(checks, "firewall", warning, "%s", advice);
+        say(checks, "firewall", warning, REASON_FIREWALL_BLOCKS_CONTAINERS, "%s", advice);
     else if (*port)
         say(checks, "firewall", warning,
+            strstr(port, "nft ") ? REASON_NFTABLES_BLOCKS_NODES : REASON_FIREWALL_BLOCKS_NODES,
             "other members cannot connect to this one, unless they are let in already: %s", port);
     else
-        say(checks, "firewall", ok, "nothing drops what members and containers send%s",
+        say(checks, "firewall", ok, REASON_OK, "nothing drops what members and containers send%s",
             foreign.docker ? "; Docker's rules leave room for it" : "");
 }
 
@@ -342,7 +353,8 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     *ret = (struct host_checks){0};
     check_kernel(ret);
     if (geteuid() != 0) {
-        say(ret, "rights", failed, "the daemon runs as root, and so does this: sudo");
+        say(ret, "rights", failed, REASON_NOT_ROOT,
+            "the daemon runs as root, and so does this: sudo");
         return;
     }
     check_overlay(ret);

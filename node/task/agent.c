@@ -4,7 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/container/vm_options.h"
+#include "base/legacy_errors.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "base/shorten.h"
 #include "node/common/daemon.h"
 #include "node/task/container_poll.h"
@@ -55,6 +57,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->ready = a->said_ready = spec_is_solo(spec) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
+    a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
     str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
     return a;
 }
@@ -178,15 +181,17 @@ void agent_report(struct agent *a)
                                            .sequence = a->sequence,
                                            .exit_code = a->exit_code,
                                            .message = a->message,
+                                           .reason = (char *)(uintptr_t)reason_name(a->reason),
                                            .state_ms = a->state_ms,
                                            .attempts = a->attempts + a->failures,
                                            .ready = a->ready});
 }
 
-void agent_say(struct agent *a, enum task_state state, const char *text)
+void agent_say(struct agent *a, enum task_state state, int reason, const char *text)
 {
     char message[sizeof(a->message)];
     str_shorten(message, sizeof(message), text);
+    a->reason = (unsigned short)(*text ? reason : REASON_NONE);
     if (a->state == state && a->said_run == a->run && a->said_health == a->health &&
         a->said_ready == a->ready && strcmp(a->message, message) == 0)
         return;
@@ -220,7 +225,7 @@ static void retry_later(struct agent *a, const struct err *err)
 {
     a->phase = AGENT_RETRY;
     a->due_ms = clock_boot_ms() + doubled(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
-    agent_say(a, TASK_WAITING, err->msg);
+    agent_say(a, TASK_WAITING, reason_of_err(err), err->msg);
 }
 
 void agent_on_fetched(struct agent *a, const struct err *err)
@@ -278,7 +283,8 @@ static bool may_restart(const struct agent *a, int64_t exit_code)
 
 /* A run ended, or could not begin: the policy says what comes next. One that its machine took down
  * (@rebooted) did nothing wrong: it begins again at once, each time. */
-static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, const char *message)
+static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int reason,
+                         const char *message)
 {
     const struct restart_policy *policy = &a->spec.restart;
     int64_t window = policy->window_ms ? policy->window_ms : WINDOW_DEFAULT_MS;
@@ -287,20 +293,20 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, cons
     if (rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window))
         a->attempts = 0;
     if (agent_docker_run_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
-        agent_docker_run_rest(a, message);
+        agent_docker_run_rest(a, reason, message);
         return;
     }
     if (!may_restart(a, exit_code)) {
         a->phase = AGENT_DONE;
         a->due_ms = 0;
-        agent_say(a, exit_code == 0 ? TASK_COMPLETE : TASK_FAILED, message);
+        agent_say(a, exit_code == 0 ? TASK_COMPLETE : TASK_FAILED, reason, message);
         return;
     }
     a->phase = AGENT_DELAY;
     a->due_ms = clock_boot_ms();
     if (!rebooted)
         a->due_ms += doubled(a, first, a->attempts++, DELAY_MAX_MS);
-    agent_say(a, TASK_WAITING, message);
+    agent_say(a, TASK_WAITING, reason, message);
 }
 
 void agent_on_started(struct agent *a, const struct err *err)
@@ -308,7 +314,7 @@ void agent_on_started(struct agent *a, const struct err *err)
     if (err->code != 0 && spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
         cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
         a->exit_code = EXIT_NOT_STARTED;
-        agent_docker_run_rest(a, message);
+        agent_docker_run_rest(a, reason_of_failed_start(err), message);
     } else if (err->code == ERR_NOTFOUND || err->code == ERR_CORRUPT) {
         /* Its image or files went away under it, or a power cut emptied them: from the top, and at
          * first at once. */
@@ -316,7 +322,7 @@ void agent_on_started(struct agent *a, const struct err *err)
         if (a->failures == 1)
             a->due_ms = clock_boot_ms();
     } else if (err->code != 0) {
-        on_run_ended(a, EXIT_NOT_STARTED, false, err->msg);
+        on_run_ended(a, EXIT_NOT_STARTED, false, reason_of_failed_start(err), err->msg);
     } else {
         a->phase = AGENT_RUN;
         a->killed = false;
@@ -327,7 +333,7 @@ void agent_on_started(struct agent *a, const struct err *err)
         a->ailing = false;
         health_begin(a);
         hooks_begin(a);
-        agent_say(a, TASK_RUNNING, "");
+        agent_say(a, TASK_RUNNING, REASON_NONE, "");
         wake_companions(a);
         agent_look(a); /* it may be over already */
     }
@@ -340,11 +346,12 @@ static void note_oom_kills(struct agent *a, int64_t kills)
     if (kills <= a->oom_kills || a->phase != AGENT_RUN)
         return;
     a->oom_kills = kills;
+    a->note_reason = REASON_OUT_OF_MEMORY;
     snprintf(a->note, sizeof(a->note),
              "out of memory: %lld of its processes killed (deploy.resources.limits.memory)",
              (long long)kills);
     log_warn("node", "%s: %s", a->id, a->note);
-    agent_say(a, TASK_RUNNING, a->note);
+    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
 }
 
 /* What is said of a run that was killed since its grace was over. */
@@ -400,31 +407,39 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     }
     int64_t code =
         err->code == 0 && state->status == CONTAINER_EXITED ? state->exit_code : EXIT_UNKNOWN;
-    if (rebooted)
+    int reason = REASON_EXITED;
+    if (rebooted) {
+        reason = REASON_NODE_RESTARTED;
         str_fill(message, sizeof(message), "its machine was restarted");
-    else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0)
+    } else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0) {
+        reason = REASON_STOP_TIMEOUT;
         say_killed(a, message, sizeof(message));
-    else if (err->code != 0 || state->status != CONTAINER_EXITED)
+    } else if (err->code != 0 || state->status != CONTAINER_EXITED) {
+        reason = REASON_KILLED;
         str_fill(message, sizeof(message), "its processes were killed from outside");
-    else if (state->oom_killed)
+    } else if (state->oom_killed) {
+        reason = REASON_OUT_OF_MEMORY;
         str_fill(message, sizeof(message),
                  "killed: out of memory (deploy.resources.limits.memory)");
-    else if (code != 0)
+    } else if (code != 0) {
         snprintf(message, sizeof(message), "exited with %lld%s", (long long)code, meaning_of(code));
+    }
     /* After a reboot its namespace is gone too: the next run begins with CREATE. */
     if (err->code != 0 || state->status != CONTAINER_EXITED)
         a->has_netns = false;
     a->health = HEALTH_NONE;
     if (ending) {
         a->exit_code = code;
-        if (a->killed)
+        if (a->killed) {
+            a->last_words_reason = (unsigned short)reason;
             str_fill(a->last_words, sizeof(a->last_words), message);
+        }
         a->phase = AGENT_REMOVE;
         a->due_ms = 0; /* the rest of its grace is not needed */
     } else if (anew && !spec_is_solo(&a->spec)) {
-        on_run_ended(a, code ? code : EXIT_UNHEALTHY, rebooted, a->ailment);
+        on_run_ended(a, code ? code : EXIT_UNHEALTHY, rebooted, a->ailment_reason, a->ailment);
     } else {
-        on_run_ended(a, code, rebooted, message);
+        on_run_ended(a, code, rebooted, reason, message);
     }
     agent_step(a);
 }
@@ -501,6 +516,7 @@ void agent_on_lease(struct agent *a)
     if (a->phase != AGENT_RUN || until - now > spec_lease_ms(&a->spec) / LEASE_LAST_PART)
         return;
     a->ailing = true;
+    a->ailment_reason = REASON_LEASE_EXPIRED;
     str_fill(a->ailment, sizeof(a->ailment), "its lease ran out: no leader confirmed it");
     agent_step(a);
 }
@@ -523,10 +539,11 @@ void agent_on_signalled(struct agent *a, const struct err *err, const struct con
     /* Whoever waits for the end is to know what for. */
     int64_t left = a->due_ms - clock_boot_ms();
     if (err->code == 0 && stop->unheard && a->phase == AGENT_STOP && left > UNHEARD_SAID_MS) {
+        a->note_reason = REASON_STOP_SIGNAL_IGNORED;
         snprintf(a->note, sizeof(a->note),
                  "%s does not reach its program: killed in %llds ('init: true' helps)",
                  stop->signal, (long long)(left + 500) / 1000);
-        agent_say(a, TASK_RUNNING, a->note);
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
     agent_look(a);
 }
@@ -555,8 +572,9 @@ void agent_on_limited(struct agent *a, const struct err *err)
     if (err->code != 0 && a->phase == AGENT_RUN) {
         log_warn("node", "%s: %s", a->id, err->msg);
         cleanup_free char *text = str_printf("its new limits do not hold: %s", err->msg);
+        a->note_reason = REASON_LIMITS_NOT_APPLIED;
         str_shorten(a->note, sizeof(a->note), text);
-        agent_say(a, TASK_RUNNING, a->note);
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
     agent_step(a);
 }
@@ -567,7 +585,7 @@ void agent_on_removed(struct agent *a, const struct err *err)
         log_warn("node", "remove %s: %s", a->id, err->msg);
         a->due_ms = clock_boot_ms() + doubled(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
         if (!task_is_terminal(a->state))
-            agent_say(a, a->state, err->msg);
+            agent_say(a, a->state, reason_of_err(err), err->msg);
         return;
     }
     a->phase = AGENT_GONE;
@@ -577,7 +595,7 @@ void agent_on_removed(struct agent *a, const struct err *err)
         netsync_request(a->daemon->task->netsync);
     a->has_netns = false;
     if (!task_is_terminal(a->state))
-        agent_say(a, TASK_ENDED, a->last_words);
+        agent_say(a, TASK_ENDED, a->last_words_reason, a->last_words);
     if (a->row_gone)
         reconcile_wake(a->daemon->task->reconcile);
 }
@@ -612,6 +630,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
                 ->stop_due_ms) { /* it has its signal: agent_step() says whether it ends for good */
             a->phase = AGENT_ANEW;
             a->due_ms = state->stop_due_ms;
+            a->ailment_reason = REASON_STOPPING;
             str_fill(a->ailment, sizeof(a->ailment), "it was being ended to begin anew");
         }
         if (state->status == CONTAINER_RUNNING) {
@@ -621,7 +640,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
                 a->health = HEALTH_HEALTHY; /* until a check says otherwise */
             if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
                 hooks_begin(a);
-            agent_say(a, TASK_RUNNING, "");
+            agent_say(a, TASK_RUNNING, REASON_NONE, "");
             wake_companions(a);
         }
     }
@@ -687,15 +706,16 @@ static void step_work(struct agent *a, int64_t now)
 {
     switch (a->phase) {
     case AGENT_FETCH:
-        agent_say(a, TASK_FETCHING, "");
+        agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);
         break;
     case AGENT_CREATE:
         if (!has_network(a)) {
-            agent_say(a, TASK_WAITING, "waits for the task whose network it shares");
+            agent_say(a, TASK_WAITING, REASON_WAITING_FOR_NETWORK,
+                      "waits for the task whose network it shares");
             break;
         }
-        agent_say(a, TASK_CREATING, "");
+        agent_say(a, TASK_CREATING, REASON_NONE, "");
         agent_run_create(a);
         break;
     case AGENT_START:
@@ -710,22 +730,23 @@ static void step_work(struct agent *a, int64_t now)
         }
         a->ready = a->task.desired == DESIRED_READY;
         if (a->ready) {
-            agent_say(a, TASK_WAITING, "ready; waits for its turn");
+            agent_say(a, TASK_WAITING, REASON_READY, "ready; waits for its turn");
             break;
         }
         if (a->spec.single && !has_lease(a)) {
-            agent_say(a, TASK_WAITING, "waits for its lease: a leader must confirm it");
+            agent_say(a, TASK_WAITING, REASON_WAITING_FOR_LEASE,
+                      "waits for its lease: a leader must confirm it");
             break;
         }
         a->run++;
         a->started_ms = 0;
         a->deadline_ms = a->spec.single ? agent_lease_until_ms(a) : 0;
-        agent_say(a, TASK_STARTING, "");
+        agent_say(a, TASK_STARTING, REASON_NONE, "");
         agent_run_start(a);
         break;
     case AGENT_RUN:
         if (a->ailing) {
-            agent_say(a, TASK_RUNNING, a->ailment);
+            agent_say(a, TASK_RUNNING, a->ailment_reason, a->ailment);
             begin_stop(a, AGENT_ANEW);
         } else if (a->limits_due) {
             agent_run_limits(a);

@@ -93,6 +93,8 @@ struct agent {
     int64_t oom_kills;    /* of this run, that were noticed */
     char note[140];       /* what is said of it while it runs; "" */
     char last_words[200]; /* what is said of its end; "" */
+    /* The reasons (base/reason.h) of those texts. One whose text is "" means nothing. */
+    unsigned short reason, ailment_reason, note_reason, last_words_reason;
     int64_t sequence;
     int64_t state_ms;
     bool ready;
@@ -137,7 +139,7 @@ int64_t agent_lease_until_ms(const struct agent *a);
 void agent_on_lease(struct agent *a);
 
 /* Say @state, with @text ("" for none); queued as a report if it is news. */
-void agent_say(struct agent *a, enum task_state state, const char *text);
+void agent_say(struct agent *a, enum task_state state, int reason, const char *text);
 
 /* What agent_say() said last, to be reported (again). */
 void agent_report(struct agent *a);
@@ -191,8 +193,8 @@ bool agent_docker_run_is_over(const struct agent *a);
 /* Do what a stop or a restart asks for. */
 void agent_docker_run_step(struct agent *a, int64_t now);
 
-/* Its run has ended for the reason @message, and none follows by itself. */
-void agent_docker_run_rest(struct agent *a, const char *message);
+/* Its run has ended for @reason, which @message describes, and none follows by itself. */
+void agent_docker_run_rest(struct agent *a, int reason, const char *message);
 
 /* In START: true when its next run does not begin now. */
 bool agent_docker_run_waits(struct agent *a, int64_t now);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the agent of a single container does differently. a->ready says that it rests. */
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
@@ -26,23 +27,25 @@ void agent_docker_run_step(struct agent *a, int64_t now)
         a->due_ms = now;
     } else if (a->phase == AGENT_RETRY && a->run > 0 && a->spec.solo.run == 0) {
         a->ready = true;
-        agent_say(a, TASK_WAITING, a->message);
+        agent_say(a, TASK_WAITING, a->reason, a->message);
     } else if (a->spec.solo.grace_ms < 0 && (a->phase == AGENT_RUN || a->phase == AGENT_ANEW)) {
         a->phase = AGENT_ANEW;
         a->due_ms = a->due_ms && a->due_ms < now + KILL_AGAIN_MS ? a->due_ms : now;
     } else if (a->phase == AGENT_RUN) {
         a->ailing = true;
+        a->ailment_reason = REASON_STOPPING;
         str_fill(a->ailment, sizeof(a->ailment), "it is being stopped");
     }
 }
 
-void agent_docker_run_rest(struct agent *a, const char *message)
+void agent_docker_run_rest(struct agent *a, int reason, const char *message)
 {
+    a->last_words_reason = (unsigned short)reason;
     str_fill(a->last_words, sizeof(a->last_words), *message ? message : "exited with 0");
     a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
     a->due_ms = a->attempts = 0;
     a->ready = true;
-    agent_say(a, TASK_WAITING, a->last_words);
+    agent_say(a, TASK_WAITING, a->last_words_reason, a->last_words);
 }
 
 /* If it failed, it is proposed again. */
@@ -70,7 +73,13 @@ bool agent_docker_run_waits(struct agent *a, int64_t now)
     if (solo->run == 0 || (a->ready && a->run >= solo->run)) {
         a->ready = true;
         a->attempts = a->failures = 0;
-        agent_say(a, TASK_WAITING, *a->last_words ? a->last_words : a->run ? "stopped" : "created");
+        agent_say(a, TASK_WAITING,
+                  *a->last_words ? a->last_words_reason
+                  : a->run       ? REASON_STOPPED
+                                 : REASON_CREATED,
+                  *a->last_words ? a->last_words
+                  : a->run       ? "stopped"
+                                 : "created");
         if (solo->remove_ms > 0 && a->run > 0 && solo->run == 0)
             remove_when_due(a, now);
         return true;

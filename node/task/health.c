@@ -7,6 +7,7 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
@@ -86,7 +87,7 @@ static void done_learn(void *arg)
         return;
     if (a->phase == AGENT_RUN && !health_is_checked(&a->check)) {
         health_begin(a);
-        agent_say(a, TASK_RUNNING, a->note);
+        agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
     reconcile_wake(a->daemon->task->reconcile);
 }
@@ -133,9 +134,10 @@ static void on_failed(struct agent *a, const struct check_job *job)
     }
     if (health->on_unhealthy == UNHEALTHY_RESTART) {
         a->ailing = true;
+        a->ailment_reason = REASON_UNHEALTHY;
         snprintf(a->ailment, sizeof(a->ailment), "unhealthy, %.100s", message);
     }
-    agent_say(a, TASK_RUNNING, message);
+    agent_say(a, TASK_RUNNING, REASON_UNHEALTHY, message);
 }
 
 static void done(void *arg)
@@ -148,7 +150,7 @@ static void done(void *arg)
         if (job->err.code == 0 && job->exit_code == 0) {
             a->check_failures = 0;
             a->health = HEALTH_HEALTHY;
-            agent_say(a, TASK_RUNNING, a->note);
+            agent_say(a, TASK_RUNNING, a->note_reason, a->note);
         } else if (job->err.code != ERR_BUSY) { /* paused: that says nothing of its health */
             on_failed(a, job);
         }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
@@ -172,17 +173,18 @@ bool hooks_post_start(struct agent *a)
         return true;
     a->check_due_ms = clock_boot_ms() + POLL_MS;
     if (a->busy || !step(a, a->spec.post_start, a->spec.post_start_n)) {
-        agent_say(a, TASK_RUNNING, "runs its post_start commands");
+        agent_say(a, TASK_RUNNING, REASON_POST_START_RUNNING, "runs its post_start commands");
         return false;
     }
     if (a->hooks->err.code != 0) {
         a->ailing = true;
+        a->ailment_reason = REASON_POST_START_FAILED;
         snprintf(a->ailment, sizeof(a->ailment), "post_start: %.100s", a->hooks->err.msg);
         return false;
     }
     hooks_release(a);
     health_begin(a);
-    agent_say(a, TASK_RUNNING, a->note);
+    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     return true;
 }
 
@@ -198,6 +200,7 @@ bool hooks_pre_stop(struct agent *a, int64_t grace_ms)
         return false;
     }
     if (a->hooks->err.code != 0) {
+        a->last_words_reason = REASON_PRE_STOP_FAILED;
         snprintf(a->last_words, sizeof(a->last_words), "pre_stop: %.150s", a->hooks->err.msg);
         log_warn("node", "%s: %s", a->id, a->last_words);
     }

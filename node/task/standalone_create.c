@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -74,9 +75,9 @@ int standalone_check_name(const char *name, struct err *err)
     if (strlen(name) <= NAME_MAX_LEN && name[0] != '-' &&
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") == strlen(name))
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "'%.60s' is no name for a container: at most %d of a-z, 0-9 and -", name,
-                   NAME_MAX_LEN);
+    return err_set_reason(err, ERR_INVALID, REASON_INVALID_CONTAINER_NAME, name,
+                          "'%.60s' is no name for a container: at most %d of a-z, 0-9 and -", name,
+                          NAME_MAX_LEN);
 }
 
 static int check_policy(const struct container_create_request *r, enum standalone_policy *ret,
@@ -141,10 +142,10 @@ void standalone_create(struct standalone *all, struct api_call *c,
         return;
     }
     if (standalone_find(all, id)) {
-        api_fail_with(c, ERR_EXISTS,
-                      "there is a container '%s' already: 'wherry container rm %s', or take "
-                      "another --name",
-                      name, name);
+        api_fail_reason(c, ERR_EXISTS, REASON_CONTAINER_EXISTS, name,
+                        "there is a container '%s' already: 'wherry container rm %s', or take "
+                        "another --name",
+                        name, name);
         return;
     }
     struct create_job *t = mem_alloc(1, sizeof(*t));

@@ -2,6 +2,7 @@
 #include "node/trust/contents.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/trust/keys.h"
 #include "node/trust/parts.h"
@@ -110,7 +111,9 @@ int content_newest(struct store *store, enum content_kind kind, const char *base
 {
     if (store_newest_content(store, kind, base, ret) == 0)
         return 0;
-    return err_set(err, ERR_NOTFOUND, "there is no %s %.120s", content_kind_names[kind], base);
+    return err_set_reason(err, ERR_NOTFOUND,
+                          kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG,
+                          base, "there is no %s %.120s", content_kind_names[kind], base);
 }
 
 static bool same_labels(const struct content *a, const struct content *b)
@@ -217,9 +220,11 @@ static int version_of(struct daemon *d, const struct deploy_request *r, struct c
         return 0;
     }
     if (content_newest(d->store, kind, base, &newest, err) < 0)
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no %s %.100s: make it first, 'wherry %s create %.100s FILE'",
-                       content_kind_names[kind], base, content_kind_names[kind], base);
+        return err_set_reason(
+            err, ERR_NOTFOUND,
+            kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG, base,
+            "there is no %s %.100s: make it first, 'wherry %s create %.100s FILE'",
+            content_kind_names[kind], base, content_kind_names[kind], base);
     *ret = content_source(&newest);
     record_release(&content_type, &newest);
     return 0;

@@ -94,7 +94,7 @@ int site_key_reseal(struct store *store, const struct seal_key *now, const struc
     struct err why;
     int rv = site_keys_open(store, now, &keys, &why);
     if (rv < 0)
-        return rv == ERR_NOTFOUND ? 0 : err_set(err, rv, "%s", why.msg);
+        return rv == ERR_NOTFOUND ? 0 : err_set_from(err, &why, rv, "%s", why.msg);
     change->issuer_index = keys.issuer.modified_index;
     seal_site_key(&keys, fresh, &change->site_key);
     return 0;

@@ -144,7 +144,11 @@ void web_openapi(struct http_request *r)
                    "    \"responses\": {\"error\": {\"description\": \"why not\", \"content\": "
                    "{\"application/json\": {\"schema\": {\"type\": \"object\", \"properties\": "
                    "{\"error\": {\"type\": \"object\", \"properties\": {\"code\": {\"type\": "
-                   "\"string\"}, \"message\": {\"type\": \"string\"}}}}}}}}},\n"
+                   "\"string\"}, \"message\": {\"type\": \"string\"}, "
+                   "\"reason\": {\"type\": \"string\", \"description\": \"stable name of the "
+                   "cause, such as no_such_service\"}, "
+                   "\"object\": {\"type\": \"string\", \"description\": \"name of what the error "
+                   "is about, or empty\"}}}}}}}}},\n"
                    "    \"schemas\": {");
     for (size_t i = 0; i < types.n; i++) {
         buf_puts(&out, i > 0 ? "," : "");

@@ -36,7 +36,7 @@ struct web {
 
 void web_refuse(struct http_request *r, const struct err *err)
 {
-    http_refuse(r, http_status_of(err->code), err->code, err->msg);
+    http_refuse_err(r, http_status_of(err->code), err);
 }
 
 static void say(struct http_request *r, int status, const char *text)
@@ -75,10 +75,9 @@ static void answer(struct api_call *c, const struct reply *reply)
     struct http_request *r = steal(&c->http);
     struct err err = {0};
     if (reply->code != 0) {
-        int code = err_from_wire((long)reply->code);
+        int code = reply_get_err(reply, &err);
         bool nobody = code == ERR_DENIED && !c->local && !*http_token(r);
-        http_refuse(r, nobody ? 401 : http_status_of(code), code,
-                    *str_or_empty(reply->message) ? reply->message : err_text(code));
+        http_refuse_err(r, nobody ? 401 : http_status_of(code), &err);
         return;
     }
     void *record = mem_alloc(1, c->verb->reply->size);

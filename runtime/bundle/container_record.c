@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_json.h"
 #include "runtime/common/internal.h"
@@ -43,7 +44,8 @@ int container_record_read(const struct runtime *rt, const char *id, json_t **ret
         return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
     cleanup_free char *path = str_printf("%s/containers/%s/spec.json", rt->data_dir, id);
     if (!file_exists(path))
-        return err_set(err, ERR_NOTFOUND, "there is no container %s", id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
+                              "there is no container %s", id);
     cleanup_buf struct buf text = BUF_INIT;
     int rv = file_read(path, RECORD_MAX, &text, err);
     if (rv < 0)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/device.h"
@@ -136,7 +137,8 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
     cleanup_free char *dir = container_data_dir(rt, spec->id);
     cleanup_free char *fresh = str_printf("%s/.new-%s", parent, spec->id);
     if (file_exists(dir))
-        return err_set(err, ERR_EXISTS, "container %s already exists", spec->id);
+        return err_set_reason(err, ERR_EXISTS, REASON_CONTAINER_EXISTS, spec->id,
+                              "container %s already exists", spec->id);
     /* Its durable folder may have been lost without it. */
     rv = clear_state(rt, spec->id, err);
     if (rv == 0)

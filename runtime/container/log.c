@@ -12,6 +12,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/shim/protocol.h"
@@ -137,7 +138,8 @@ static int open_logs(struct runtime *rt, const char *id, struct err *err)
     if (fd < 0 && errno == ENOENT)
         fd = open(kept, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
-        return err_set(err, ERR_NOTFOUND, "there is no container %s", id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
+                              "there is no container %s", id);
     return fd < 0 ? err_errno(err, errno, "open %s", path) : fd;
 }
 

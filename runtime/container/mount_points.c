@@ -58,8 +58,9 @@ static int make_point(const struct container_spec *spec, const char *target, boo
     const char *path = target + strlen(above->target);
     int rv = folder ? rootfs_mkdirs(fd, path, 0, 0, 0, &why) : make_file(fd, path, &why);
     if (rv < 0)
-        return err_set(err, rv, "mounts: %.80s has to be in the read-only %.80s already: %.100s",
-                       target, above->source, why.msg);
+        return err_set_from(err, &why, rv,
+                            "mounts: %.80s has to be in the read-only %.80s already: %.100s",
+                            target, above->source, why.msg);
     return 0;
 }
 

@@ -3,9 +3,11 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "runtime/container/oci.h"
 #include "runtime/shim/protocol.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -13,6 +15,18 @@ enum {
     ANSWER_MAX = 1024,
     EXTRA_MS = 10000, /* the shim itself gives up at the limit */
 };
+
+/* crun and runc report why a command did not start only as text. */
+static int classify(const char *output)
+{
+    if (strstr(output, "not found") || strstr(output, "open executable: No such file"))
+        return REASON_COMMAND_NOT_FOUND;
+    if (strstr(output, "o such file"))
+        return REASON_NO_SUCH_FILE;
+    if (strstr(output, "ermission denied") || strstr(output, "open executable"))
+        return REASON_COMMAND_NOT_EXECUTABLE;
+    return REASON_NONE;
+}
 
 int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
 {
@@ -37,7 +51,13 @@ int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
         return 0;
     if (answer.data[0] != 'F')
         return err_set(err, ERR_FAILED, "its shim was killed while it started");
+    /* A shim's answer ends with the C library's text for the call that failed. */
+    int reason = str_ends(answer.data, strerror(ENOENT)) ? REASON_NO_SUCH_FILE : REASON_NONE;
     if (answer.len > 2 && answer.data[1] == ' ' && answer.data[2])
-        return err_set(err, ERR_FAILED, "%s", answer.data + 2);
-    return oci_log_error(oci_log, "the OCI runtime failed; the container's log may say why", err);
+        return err_set_reason(err, ERR_FAILED, reason, NULL, "%s", answer.data + 2);
+    struct err logged;
+    oci_log_error(oci_log, "", &logged);
+    if (!*logged.msg)
+        return err_set(err, ERR_FAILED, "the OCI runtime failed; the container's log may say why");
+    return err_set_reason(err, ERR_FAILED, classify(logged.msg), NULL, "%s", logged.msg);
 }

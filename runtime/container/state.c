@@ -19,6 +19,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
@@ -239,7 +240,9 @@ static int check_exists(struct runtime *rt, const char *id, struct err *err)
     if (!container_record_id_ok(id))
         return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
     cleanup_free char *dir = container_data_dir(rt, id);
-    return file_exists(dir) ? 0 : err_set(err, ERR_NOTFOUND, "there is no container %s", id);
+    return file_exists(dir) ? 0
+                            : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
+                                             "there is no container %s", id);
 }
 
 int container_state(struct runtime *rt, const char *id, struct container_state *ret_state,

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
@@ -156,7 +157,7 @@ static int put_memory(const struct target *t, const struct container_spec *to, s
         return rv;
     if (!t->v2) {
         rv = put_memory_v1(t, memory, total, err);
-        if (rv < 0 && err && strstr(err->msg, strerror(EBUSY)))
+        if (rv < 0 && err && err->reason == REASON_DEVICE_BUSY)
             err_set(err, ERR_CONFLICT,
                     "it uses more memory than the new limit of %lld bytes, and the kernel cannot "
                     "take it back",

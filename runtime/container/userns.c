@@ -135,7 +135,7 @@ int userns_mount(const struct userns_tree *tree, int *ret_fd, int *ret_root_fd, 
     pthread_join(thread, NULL);
     cleanup_close int fd = work.fd;
     if (work.rv < 0)
-        return err_set(err, work.rv, "%s", why.msg);
+        return err_set_from(err, &why, work.rv, "%s", why.msg);
     int root_fd = openat(fd, "root", O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (root_fd < 0)
         return err_errno(err, errno, "userns: open the root");

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/idmap.h"
 #include "runtime/common/internal.h"
@@ -287,7 +288,8 @@ static int volume_path(struct runtime *rt, const char *name, char **ret, struct 
     if (rv < 0)
         return rv;
     if (n == 0)
-        rv = err_set(err, ERR_NOTFOUND, "there is no volume '%.130s' on this machine", name);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
+                            "there is no volume '%.130s' on this machine", name);
     else
         *ret = str_copy(volumes[0].path);
     volume_list_free(volumes, n);

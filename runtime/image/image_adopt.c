@@ -124,7 +124,7 @@ static int unpack(struct adoption *a, const char *name, char listed[IMAGE_DIGEST
         return 0;
     int rv = image_fetch_install(a->rt, manifest, name, NULL, a->supply.listener, &why);
     if (rv == ERR_NOSPACE || rv == ERR_CANCELED)
-        return err_set(err, rv, "%s", why.msg);
+        return err_set_from(err, &why, rv, "%s", why.msg);
     if (rv == 0)
         str_fill(listed, IMAGE_DIGEST_SIZE, manifest);
     else if (rv != ERR_UNSUPPORTED)

@@ -126,7 +126,7 @@ static int read_blob(struct checking *c, const char *digest, bool cold, enum sta
     c->result->bytes += size > 0 ? size : 0;
     int rv = image_tree_file(fd, cold, on_bytes, c, found, &why);
     if (rv == ERR_CANCELED)
-        return err_set(err, rv, "%s", why.msg);
+        return err_set_from(err, &why, rv, "%s", why.msg);
     if (rv == 0 && strcmp(found, digest) == 0) /* what cannot be read is damaged as well */
         *ret = WHOLE;
     return 0;
@@ -202,7 +202,7 @@ static int read_layer(struct checking *c, const struct index_layer *layer, char 
     }
     int rv = image_tree_read(path, true, INT64_MAX, INT64_MAX, on_bytes, c, ret_tree, &why);
     if (rv == ERR_CANCELED)
-        return err_set(err, rv, "%s", why.msg);
+        return err_set_from(err, &why, rv, "%s", why.msg);
     if (rv == 0 && (!layer->tree[0] || strcmp(ret_tree->digest, layer->tree) == 0))
         return 0;
     free(*ret_problem);
@@ -252,7 +252,7 @@ static int measure_layer(struct checking *c, const char *chain_id, struct err *e
                                                            &c->listener, &fresh, &why)
                                 : ERR_NOTFOUND;
     if (unpacked == ERR_CANCELED) {
-        rv = err_set(err, unpacked, "%s", why.msg);
+        rv = err_set_from(err, &why, unpacked, "%s", why.msg);
     } else if (unpacked < 0) {
         cleanup_free char *part = str_printf("layer folder %" PRId64, layer.number);
         cleanup_free char *text = str_printf("cannot be checked: %s", why.msg);
@@ -329,10 +329,10 @@ static int check_manifest(struct checking *c, const char *digest, struct err *er
         if (rv == 0 && !same)
             add_finding(c, digest, "index", "does not say what the manifest says", true);
         image_details_release(&details);
-        return rv < 0 && err ? err_set(err, rv, "%s", why.msg) : rv;
+        return rv < 0 && err ? err_set_from(err, &why, rv, "%s", why.msg) : rv;
     }
     if (rv != ERR_CORRUPT)
-        return err_set(err, rv, "%s", why.msg);
+        return err_set_from(err, &why, rv, "%s", why.msg);
     add_finding(c, digest, "documents", why.msg, true);
     return 0;
 }
@@ -447,7 +447,7 @@ static int repair(struct checking *c, struct err *err)
         struct err why;
         int rv = repair_finding(c, f, &why);
         if (rv == ERR_CANCELED)
-            return err_set(err, rv, "%s", why.msg);
+            return err_set_from(err, &why, rv, "%s", why.msg);
         f->repaired = rv == 0;
         if (rv < 0) {
             char *problem = str_printf("%s; not repaired: %s", f->problem, why.msg);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image/image_helper.h"
@@ -123,7 +124,7 @@ int image_fetch_run(struct image_fetch *f, const char *mode, const char *last, i
     struct err why = {0};
     f->similar_fd = -1;
     int rv = image_helper_run(f->rt, &job, &why);
-    if (rv == ERR_TOOBIG && strstr(why.msg, "free or allowed")) /* it was more than max */
+    if (rv == ERR_TOOBIG && why.reason == REASON_SIZE_LIMIT) /* it was more than max */
         rv = say_limit(f->rt, room, &why);
     if (rv < 0 && err)
         *err = why;

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/registry_settings.h"
 
@@ -142,9 +143,12 @@ static int start(const struct runtime *rt, struct helper *h, struct err *err)
     return 0;
 }
 
-/* Its own last words. */
-static int take_error(const char *line, struct err *err)
+/* Its own last words: a code, a message and, after a tab, perhaps a reason. */
+static int take_error(char *line, struct err *err)
 {
+    char *reason = strchr(line, '\t');
+    if (reason)
+        *reason++ = '\0';
     char *text;
     long number = strtol(line, &text, 10);
     char clean[200];
@@ -153,7 +157,7 @@ static int take_error(const char *line, struct err *err)
         if ((unsigned char)*p < ' ' || *p == 0x7f)
             *p = '?';
     }
-    return err_set(err, err_from_wire(number), "%s", clean);
+    return err_set_reason(err, err_from_wire(number), reason_parse(reason), NULL, "%s", clean);
 }
 
 static int nonsense(struct err *err)

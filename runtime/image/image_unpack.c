@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_tree.h"
@@ -270,7 +271,7 @@ int image_unpack_layer(struct runtime *rt, int64_t number, const struct image_bl
         rv = image_whiteout_prune(rt, number, lower, lower_n, &why);
     if (rv == 0)
         rv = measure(path, limit.bytes, image_room, listener, ret_layer, &why);
-    if (rv == ERR_TOOBIG && limit.disk && strstr(why.msg, limit.text)) /* some can be made */
+    if (rv == ERR_TOOBIG && limit.disk && why.reason == REASON_SIZE_LIMIT) /* some can be made */
         rv = err_set(&why, ERR_NOSPACE, "%.80s: %s at %s", listener->label, limit.text,
                      rt->data_dir);
     free_paths(&notes.opaque);

@@ -119,7 +119,7 @@ static int bring(struct runtime *rt, const struct files_sync *sync, struct err *
     struct err why = {0};
     if (image_files_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
         image_files_open(rt, sync->digest, files, &why) < 0)
-        return newer ? 0 : err_set(err, why.code, "%s", why.msg);
+        return newer ? 0 : err_set_from(err, &why, why.code, "%s", why.msg);
     int rv = newer ? 0 : merge(sync, files, err);
     if (rv == 0 && sync->stamp)
         rv = write_stamp(sync, &files->set, err);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
@@ -67,10 +68,11 @@ int volume_snapshot_path(struct runtime *rt, const char *volume, const char *nam
     cleanup_free char *parent = parent_of(rt, volume);
     cleanup_free char *path = str_printf("%s/%s", parent, name);
     if (!file_exists(path))
-        return err_set(err, ERR_NOTFOUND,
-                       "volume %.100s has no snapshot '%.100s' on this machine ('wherry volume "
-                       "snapshot ls' lists them)",
-                       volume, name);
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_SNAPSHOT, name,
+            "volume %.100s has no snapshot '%.100s' on this machine ('wherry volume "
+            "snapshot ls' lists them)",
+            volume, name);
     *ret = steal(&path);
     return 0;
 }
@@ -191,8 +193,8 @@ static int make(struct runtime *rt, const struct volume_state *v, const char *na
     if (file_mkdirs(parent, 0700, err) < 0 || check_reflinks(parent, err) < 0)
         return err->code;
     if (file_exists(path))
-        return err_set(err, ERR_EXISTS, "volume %.100s has a snapshot '%.100s' already", v->name,
-                       name);
+        return err_set_reason(err, ERR_EXISTS, REASON_SNAPSHOT_EXISTS, name,
+                              "volume %.100s has a snapshot '%.100s' already", v->name, name);
     int rv = copy_frozen(rt, v, fresh, running, ret_frozen_ms, err);
     if (rv == 0)
         rv = put_in_place(fresh, path, parent, err);
@@ -213,7 +215,8 @@ int volume_snapshot_make(struct runtime *rt, const char *volume, const char *nam
     if (rv < 0)
         return rv;
     if (n == 0)
-        rv = err_set(err, ERR_NOTFOUND, "there is no volume '%.130s' on this machine", volume);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, volume,
+                            "there is no volume '%.130s' on this machine", volume);
     else
         rv = make(rt, &volumes[0], name, running, ret_frozen_ms, err);
     volume_list_free(volumes, n);

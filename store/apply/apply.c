@@ -16,6 +16,7 @@
 #include "store/level.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 #include <stdarg.h>
 
@@ -58,7 +59,12 @@ int apply_get(struct apply *apply, enum table table, int64_t id, void *ret_row, 
                                                 : table_info(table)->name;
     if (store_get(apply->store, table, id, ret_row) == 0)
         return 0;
-    return err_set(err, ERR_NOTFOUND, "%s %" PRId64 " does not exist", what, id);
+    int reason = table == TABLE_NODE      ? REASON_NO_SUCH_NODE
+                 : table == TABLE_SERVICE ? REASON_NO_SUCH_SERVICE
+                 : table == TABLE_TASK    ? REASON_NO_SUCH_TASK
+                                          : REASON_NONE;
+    return err_set_reason(err, ERR_NOTFOUND, reason, NULL, "%s %" PRId64 " does not exist", what,
+                          id);
 }
 
 void apply_delete(struct apply *apply, enum table table, int64_t id)

@@ -6,6 +6,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/route.h"
 
 /* --- what a spec has ----------------------------------------------------------------------- */
@@ -128,9 +129,11 @@ static int add_version(struct apply *apply, const struct content *given, struct 
         if (!*str_or_empty(versions[i].stack))
             adopt(apply, &versions[i], given->stack);
     if (n > 0 && !str_equal(versions[n - 1].stack, given->stack))
-        return err_set(err, ERR_EXISTS, "%s %s %s; call one of them otherwise", word, given->base,
-                       *str_or_empty(versions[n - 1].stack) ? "belongs to another stack"
-                                                            : "was made by hand");
+        return err_set_reason(
+            err, ERR_EXISTS,
+            given->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS,
+            given->base, "%s %s %s; call one of them otherwise", word, given->base,
+            *str_or_empty(versions[n - 1].stack) ? "belongs to another stack" : "was made by hand");
     if (given->version <= newest || (newest > 0 && given->version != newest + 1))
         return err_set(err, ERR_CONFLICT, "%s %s was changed meanwhile; try again", word,
                        given->base);
@@ -192,7 +195,11 @@ static int remove_versions(struct apply *apply, const char *word, const char *ba
 {
     int rv = 0;
     if (n == 0)
-        return err_set(err, ERR_NOTFOUND, "there is no %s %.120s", word, base);
+        return err_set_reason(err, ERR_NOTFOUND,
+                              str_equal(word, content_kind_names[CONTENT_SECRET])
+                                  ? REASON_NO_SUCH_SECRET
+                                  : REASON_NO_SUCH_CONFIG,
+                              base, "there is no %s %.120s", word, base);
     if (*str_or_empty(versions[0].stack))
         return err_set(err, ERR_DENIED, "%s %s belongs to stack %s and goes with it", word, base,
                        versions[0].stack);

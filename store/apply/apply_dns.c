@@ -4,6 +4,7 @@
 #include "store/apply/apply.h"
 
 #include "base/mem.h"
+#include "base/reason.h"
 
 #include <string.h>
 
@@ -66,10 +67,11 @@ static int check_others(const struct change_dns_set *change, const struct dns_re
         bool other = str_equal(records[i].type, "CNAME") != alias ||
                      (alias && !str_equal(records[i].value, change->value));
         if (other)
-            return err_set(err, ERR_EXISTS,
-                           "%s has a record already, and a CNAME stands alone (RFC 1034): remove "
-                           "that first, 'wherry dns rm %s'",
-                           change->name, change->name);
+            return err_set_reason(
+                err, ERR_EXISTS, REASON_DNS_RECORD_EXISTS, change->name,
+                "%s has a record already, and a CNAME stands alone (RFC 1034): remove "
+                "that first, 'wherry dns rm %s'",
+                change->name, change->name);
     }
     return 0;
 }
@@ -124,7 +126,8 @@ int apply_dns_remove(struct apply *apply, const struct change_dns_remove *change
     }
     record_free_list(&dns_record_type, records, n);
     if (removed == 0)
-        return err_set(err, ERR_NOTFOUND, "there is no such record of %.100s", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_DNS_RECORD, name,
+                              "there is no such record of %.100s", name);
     apply_event(apply, "dns", name, "%zu record%s removed", removed, removed == 1 ? "" : "s");
     return 0;
 }

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "store/route.h"
 
 #include <ctype.h>
@@ -81,15 +82,17 @@ static int take_name(struct apply *apply, struct service *s, const char *name, s
     if (docker_run_find(apply->store, name, &other) == 0) {
         cleanup_of(task) struct task task = {0};
         if (!other.removed && docker_run_task(apply->store, other.id, &task) < 0)
-            return err_set(err, ERR_EXISTS,
-                           "Conflict. The container name \"/%.60s\" is already in use by one that "
-                           "waits for a member: 'wherry container rm' removes it",
-                           name);
+            return err_set_reason(
+                err, ERR_EXISTS, REASON_CONTAINER_EXISTS, name,
+                "Conflict. The container name \"/%.60s\" is already in use by one that "
+                "waits for a member: 'wherry container rm' removes it",
+                name);
         if (!other.removed)
-            return err_set(err, ERR_EXISTS,
-                           "Conflict. The container name \"/%.80s\" is already in use by container "
-                           "\"%s\". Remove or rename it.",
-                           name, str_or_empty(other.spec.solo.id));
+            return err_set_reason(
+                err, ERR_EXISTS, REASON_CONTAINER_EXISTS, name,
+                "Conflict. The container name \"/%.80s\" is already in use by container "
+                "\"%s\". Remove or rename it.",
+                name, str_or_empty(other.spec.solo.id));
         set_text(&other.name, str_printf("removed_%" PRId64, other.id));
         apply_put(apply, TABLE_SERVICE, &other);
     }
@@ -126,7 +129,8 @@ static int find_network(struct apply *apply, const struct attachment *a, struct 
     if (a->full && store_find(apply->store, TABLE_NETWORK, name, &network) == 0)
         return network_attach_check(&network, 0, "the container", err);
     if (!a->full || !str_equal(name, SOLO_NETWORK))
-        return err_set(err, ERR_NOTFOUND, "network %.130s not found", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
+                              "network %.130s not found", name);
     return apply_network_create(
         apply, &(struct change_network_create){.network = {.name = a->network, .attachable = true}},
         err);
@@ -165,7 +169,7 @@ static int create(struct apply *apply, struct service *s, const struct spec *spe
         struct err why;
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(volume.volume.name) &&
             apply_volume_create(apply, &volume, &why) < 0 && why.code != ERR_EXISTS)
-            return err_set(err, why.code, "%s", why.msg);
+            return err_set_from(err, &why, why.code, "%s", why.msg);
     }
     return 0;
 }
@@ -291,7 +295,8 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
     if (change->action != SOLO_CREATE) {
         if (store_get(apply->store, TABLE_SERVICE, change->service_id, &s) < 0 ||
             !spec_is_solo(&s.spec) || (s.removed && change->action != SOLO_REMOVE))
-            return err_set(err, ERR_NOTFOUND, "No such container: it was removed");
+            return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, NULL,
+                                  "No such container: it was removed");
         docker_run_task(apply->store, s.id, &task);
     }
     if (act(apply, &s, &task, change, err) < 0 || spec_validate(&s.spec, s.spec.solo.name, err) < 0)

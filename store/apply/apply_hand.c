@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 /* The service of that name, which is not being removed. */
 static int find_service(struct apply *apply, const char *stack, const char *name,
@@ -10,7 +11,8 @@ static int find_service(struct apply *apply, const char *stack, const char *name
 {
     cleanup_free char *title = str_printf("%s.%s", str_or_empty(stack), str_or_empty(name));
     if (store_find(apply->store, TABLE_SERVICE, title, ret_service) < 0)
-        return err_set(err, ERR_NOTFOUND, "service %.130s does not exist", title);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
+                              "service %.130s does not exist", title);
     apply->made = ret_service->id;
     if (ret_service->removed)
         return err_set(err, ERR_NOTFOUND, "service %.130s is being removed", title);
@@ -61,10 +63,12 @@ int apply_service_rollback(struct apply *apply, const struct change_service_roll
                        "service %s.%s is at revision %" PRId64 ", the rollback was planned from "
                        "%" PRId64,
                        service.stack, service.name, service.revision, change->expected_revision);
+    cleanup_free char *title = service_title(&service);
     if (to == 0)
-        return err_set(err, ERR_NOTFOUND, "service %s.%s has no revision before this one",
-                       service.stack, service.name);
-    return service_roll_back(apply, &service, to, "by hand", err);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
+                              "service %s.%s has no revision before this one", service.stack,
+                              service.name);
+    return service_roll_back(apply, &service, to, CAUSE_MANUAL, err);
 }
 
 int apply_service_retire(struct apply *apply, const struct change_service_retire *change,

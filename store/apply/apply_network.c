@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 
 enum {
     NETWORKS_MAX = 20000,
@@ -194,9 +195,10 @@ static int redescribe(struct apply *apply, struct network *network, const struct
         apply_put(apply, TABLE_NETWORK, network);
     }
     if (network->stack_id != stack->id)
-        return err_set(err, ERR_EXISTS, "network %s %s; rename one of them, or declare it external",
-                       network->name,
-                       network->stack_id == 0 ? "was made by hand" : "belongs to another stack");
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_NETWORK_EXISTS, network->name,
+            "network %s %s; rename one of them, or declare it external", network->name,
+            network->stack_id == 0 ? "was made by hand" : "belongs to another stack");
     if (given->lan.on != network->lan.on)
         return err_set(err, ERR_CONFLICT,
                        "network %s %s a macvlan: remove the stack first, or name the network anew",
@@ -259,7 +261,8 @@ int apply_network_create(struct apply *apply, const struct change_network_create
     if (rv < 0)
         return rv;
     if (store_find(apply->store, TABLE_NETWORK, name, &network) == 0)
-        return err_set(err, ERR_EXISTS, "there is a network %s already", name);
+        return err_set_reason(err, ERR_EXISTS, REASON_NETWORK_EXISTS, name,
+                              "there is a network %s already", name);
     record_copy(&network_type, &change->network, &network);
     network.stack_id = 0;
     network.created_index = 0;
@@ -327,6 +330,7 @@ int apply_network_remove(struct apply *apply, const struct change_network_remove
     cleanup_of(network) struct network network = {0};
     const char *name = str_or_empty(change->name);
     if (store_find(apply->store, TABLE_NETWORK, name, &network) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no network %.130s", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
+                              "there is no network %.130s", name);
     return remove_network(apply, &network, err);
 }

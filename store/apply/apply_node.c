@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "store/node_labels.h"
 
 enum {
@@ -80,7 +81,8 @@ int apply_node_remove(struct apply *apply, const struct change_node_remove *chan
     if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
         return err->code;
     if (store_count(apply->store, TABLE_NODE) == 1)
-        return err_set(err, ERR_INVALID, "%s is the last member of the cluster", node.name);
+        return err_set_reason(err, ERR_INVALID, REASON_LAST_NODE, node.name,
+                              "%s is the last member of the cluster", node.name);
     if (node.status == NODE_UP && !change->force)
         return err_set(err, ERR_INVALID,
                        "member %s is up: stop its daemon first, or remove it with --force",
@@ -131,18 +133,21 @@ static int node_is_new(struct apply *apply, const struct node *node, struct err 
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         if (same_key(&nodes[i], node))
-            rv = err_set(err, ERR_EXISTS, "this machine is a member already: %s", nodes[i].name);
+            rv = err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, nodes[i].name,
+                                "this machine is a member already: %s", nodes[i].name);
         else if (str_equal(nodes[i].name, node->name))
             rv = nodes[i].status == NODE_UP
-                     ? err_set(err, ERR_EXISTS,
-                               "a member named %s exists and is up: give this machine another "
-                               "name with 'wherry node --name'",
-                               node->name)
-                     : err_set(err, ERR_EXISTS,
-                               "a member named %s exists, and is down: 'wherry join --replace' "
-                               "takes its place; 'wherry node rm %s' on a member removes it; "
-                               "or give this machine another name with 'wherry node --name'",
-                               node->name, node->name);
+                     ? err_set_reason(
+                           err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
+                           "a member named %s exists and is up: give this machine another "
+                           "name with 'wherry node --name'",
+                           node->name)
+                     : err_set_reason(
+                           err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
+                           "a member named %s exists, and is down: 'wherry join --replace' "
+                           "takes its place; 'wherry node rm %s' on a member removes it; "
+                           "or give this machine another name with 'wherry node --name'",
+                           node->name, node->name);
         else if (nodes[i].status == NODE_UP && str_equal(nodes[i].address, node->address))
             rv = err_set(err, ERR_EXISTS,
                          "member %s is at %s already: start this machine with another --address, "

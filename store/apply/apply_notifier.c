@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 static int check_notifier(struct apply *apply, const struct notifier *n, struct err *err)
 {
@@ -34,9 +35,9 @@ int apply_notifier_add(struct apply *apply, const struct change_notifier_add *ch
         return err->code;
     bool exists = store_find(apply->store, TABLE_NOTIFIER, row.name, &old) == 0;
     if (exists && !change->replace && old.address.data.len > 0)
-        return err_set(err, ERR_EXISTS,
-                       "there is a notifier %s already: give another --name, or --replace it",
-                       row.name);
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_NOTIFIER_EXISTS, row.name,
+            "there is a notifier %s already: give another --name, or --replace it", row.name);
     if (!exists && store_count(apply->store, TABLE_NOTIFIER) >= NOTIFIERS_MAX)
         return err_set(err, ERR_TOOBIG, "there are %d notifiers already", NOTIFIERS_MAX);
     row.id = apply->made = exists ? old.id : apply_next_id(apply);
@@ -52,9 +53,10 @@ int apply_notifier_remove(struct apply *apply, const struct change_notifier_remo
 {
     cleanup_of(notifier) struct notifier row = {0};
     if (store_find(apply->store, TABLE_NOTIFIER, str_or_empty(change->name), &row) < 0)
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no notifier '%.64s' ('wherry notify ls' lists them)",
-                       str_or_empty(change->name));
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER,
+                              str_or_empty(change->name),
+                              "there is no notifier '%.64s' ('wherry notify ls' lists them)",
+                              str_or_empty(change->name));
     apply_delete(apply, TABLE_NOTIFIER, row.id);
     apply_event(apply, "cluster", row.name, "notifier removed");
     return 0;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A cluster that lost its quorum goes on from one member. */
+#include "base/reason.h"
 #include "store/apply/apply.h"
 
 #include <inttypes.h>
@@ -29,7 +30,8 @@ int apply_recovered(struct apply *apply, const struct change_recovered *change, 
         rv =
             err_set(err, ERR_EXISTS, "this cluster is in epoch %" PRId64 " already", cluster.epoch);
     else if (store_get(apply->store, TABLE_NODE, change->node_id, &survivor) < 0)
-        rv = err_set(err, ERR_NOTFOUND, "member %" PRId64 " does not exist", change->node_id);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, NULL,
+                            "member %" PRId64 " does not exist", change->node_id);
     if (rv < 0)
         return rv;
     cluster.epoch = change->epoch;

@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 enum {
     SEALED_OVERHEAD = 64, /* nonce and tag, and some */
@@ -143,8 +144,9 @@ int apply_registry_remove(struct apply *apply, const struct change_registry_remo
     cleanup_of(registry) struct registry registry = {0};
     int rv = 0;
     if (store_get(apply->store, TABLE_REGISTRY, change->registry_id, &registry) < 0)
-        return err_set(err, ERR_NOTFOUND, "registry %" PRId64 " does not exist (any more)",
-                       change->registry_id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, NULL,
+                              "registry %" PRId64 " does not exist (any more)",
+                              change->registry_id);
     if (registry.modified_index != change->expected_index) {
         rv = changed_meanwhile(registry.name, err);
     } else {

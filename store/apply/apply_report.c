@@ -13,6 +13,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 enum {
     MESSAGE_BYTES_MAX = 512,
@@ -96,6 +97,8 @@ static void take_observation(struct task *task, const struct task_observation *s
     task->exit_code = seen->exit_code;
     free(task->message);
     task->message = cut_message(seen->message);
+    free(task->reason);
+    task->reason = seen->reason ? cut_message(seen->reason) : NULL;
     task->state_ms = clamp_time(seen->state_ms, now_ms);
 }
 
@@ -128,7 +131,8 @@ int apply_task_report(struct apply *apply, const struct change_task_report *chan
 {
     cleanup_of(node) struct node node = {0};
     if (store_get(apply->store, TABLE_NODE, change->node_id, &node) < 0)
-        return err_set(err, ERR_NOTFOUND, "member %" PRId64 " does not exist", change->node_id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, NULL,
+                              "member %" PRId64 " does not exist", change->node_id);
     for (size_t i = 0; i < change->observations_n; i++)
         observe(apply, &node, &change->observations[i]);
     return 0;

@@ -8,6 +8,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/level.h"
 #include "store/spec_change.h"
 
@@ -46,11 +47,14 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_REVISION_FIND);
     sql_int(stmt, 1, service->id);
     sql_int(stmt, 2, revision);
-    if (!sql_step(stmt))
-        return err_set(err, ERR_NOTFOUND,
-                       "service %s.%s: revision %" PRId64 " is not kept; 'wherry history %s.%s' "
-                       "lists those that are",
-                       service->stack, service->name, revision, service->stack, service->name);
+    if (!sql_step(stmt)) {
+        cleanup_free char *title = service_title(service);
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
+            "service %s.%s: revision %" PRId64 " is not kept; 'wherry history %s.%s' "
+            "lists those that are",
+            service->stack, service->name, revision, service->stack, service->name);
+    }
     struct revision row;
     row_decode(TABLE_REVISION, stmt, &row);
     sql_reset(stmt);

@@ -9,6 +9,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/route.h"
 
 static bool may_follow(enum rollout_state from, enum rollout_state to)
@@ -54,8 +55,9 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
     if (rv < 0)
         return rv;
     if (!changed || service->revision == before)
-        return err_set(err, ERR_INVALID, "service %s: revision %" PRId64 " is what it has now",
-                       title, revision);
+        return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
+                              "service %s: revision %" PRId64 " is what it has now", title,
+                              revision);
     service->rollout =
         service->rollout == ROLLOUT_DONE ? ROLLOUT_ROLLED_BACK : ROLLOUT_ROLLING_BACK;
     free(service->rollout_message);
@@ -101,7 +103,8 @@ int apply_rollout_set(struct apply *apply, const struct change_rollout_set *chan
 {
     cleanup_of(service) struct service service = {0};
     if (store_get(apply->store, TABLE_SERVICE, change->service_id, &service) < 0)
-        return err_set(err, ERR_NOTFOUND, "service %" PRId64 " does not exist", change->service_id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
+                              "service %" PRId64 " does not exist", change->service_id);
     apply->made = service.id;
     return set_rollout(apply, &service, change, err);
 }

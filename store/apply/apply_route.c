@@ -4,6 +4,7 @@
 #include "store/route.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 enum {
     SEARCHES_MAX = 16,
@@ -47,10 +48,10 @@ static int check_pair(const struct service *service, const struct route_spec *ou
     if (other->removed || !str_equal(ours->host, theirs->host))
         return 0;
     if (other->stack_id != service->stack_id)
-        return err_set(err, ERR_EXISTS,
-                       "%s belongs to stack %s (service %s); remove it there first, or use "
-                       "another name",
-                       ours->host, other->stack, other->name);
+        return err_set_reason(err, ERR_EXISTS, REASON_SITE_EXISTS, ours->host,
+                              "%s belongs to stack %s (service %s); remove it there first, or use "
+                              "another name",
+                              ours->host, other->stack, other->name);
     if (ours->tls != theirs->tls ||
         strcmp(str_or_empty(ours->certificate), str_or_empty(theirs->certificate)) != 0)
         return err_set(err, ERR_INVALID,
@@ -185,7 +186,9 @@ int apply_ingress_pause(struct apply *apply, const struct change_ingress_pause *
         found++;
     }
     record_free_list(&service_type, services, n);
-    return found ? 0 : err_set(err, ERR_NOTFOUND, "no service has the host %.100s", host);
+    return found ? 0
+                 : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SITE, host,
+                                  "no service has the host %.100s", host);
 }
 
 /* --- weights --------------------------------------------------------------------------------- */
@@ -279,7 +282,8 @@ int apply_ingress_weight(struct apply *apply, const struct change_ingress_weight
             str_printf("%s.%s", str_or_empty(change->stack), str_or_empty(weight->service));
         record_release(&service_type, &service);
         if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
-            return err_set(err, ERR_NOTFOUND, "service %.130s does not exist", title);
+            return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
+                                  "service %.130s does not exist", title);
         if (weight->percent < 0 || weight->percent > 100)
             return err_set(err, ERR_INVALID, "a weight is a percentage, from 0 to 100");
         apply_event(apply, "service", title, "gets %" PRId64 "%% of the requests", weight->percent);

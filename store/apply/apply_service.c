@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 
 char *service_title(const struct service *service)
 {
@@ -124,7 +125,8 @@ int apply_service_scale(struct apply *apply, const struct change_service_scale *
     cleanup_free char *title = joined(change->stack, '.', change->service);
     cleanup_of(service) struct service service = {0};
     if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
-        return err_set(err, ERR_NOTFOUND, "service %.130s does not exist", title);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
+                              "service %.130s does not exist", title);
     return scale(apply, &service, change->replicas, err);
 }
 
@@ -196,7 +198,8 @@ int apply_service_remove(struct apply *apply, const struct change_service_remove
 {
     cleanup_of(service) struct service service = {0};
     if (store_get(apply->store, TABLE_SERVICE, change->service_id, &service) < 0)
-        return err_set(err, ERR_NOTFOUND, "service %" PRId64 " does not exist", change->service_id);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
+                              "service %" PRId64 " does not exist", change->service_id);
     int rv = 0;
     if (!service.removed)
         rv = err_set(err, ERR_CONFLICT, "service %s.%s is not being removed", service.stack,

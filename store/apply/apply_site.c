@@ -3,6 +3,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 void certificate_drop_order(struct certificate *certificate)
 {
@@ -190,8 +191,8 @@ int apply_certificate_renew(struct apply *apply, const struct change_certificate
     cleanup_of(certificate) struct certificate row = {0};
     const char *host = str_or_empty(change->host);
     if (store_find(apply->store, TABLE_CERTIFICATE, host, &row) < 0)
-        return err_set(err, ERR_NOTFOUND, "%.100s has no certificate; see 'wherry ingress ls'",
-                       host);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CERTIFICATE, host,
+                              "%.100s has no certificate; see 'wherry ingress ls'", host);
     if (row.failures > 0)
         certificate_drop_order(&row); /* it may be stuck at the CA */
     certificate_drop_problem(&row);

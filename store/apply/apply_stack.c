@@ -8,6 +8,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
@@ -124,13 +125,14 @@ static int check_precondition(const struct deploy *deploy, bool exists, struct e
         return 0;
     if (str_equal(stack->name, SOLO_STACK) && str_equal(stack->project, SOLO_PROJECT) &&
         store_level(deploy->apply->store) > LEVEL_FIRST)
-        return err_set(err, ERR_EXISTS, "stack %s holds single containers; choose another name",
-                       stack->name);
+        return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, stack->name,
+                              "stack %s holds single containers; choose another name", stack->name);
     if (strcmp(str_or_empty(stack->project), str_or_empty(change->project)) != 0 && !change->adopt)
-        return err_set(err, ERR_EXISTS,
-                       "stack %s was deployed from another project; choose another name, or take "
-                       "it over with --adopt",
-                       stack->name);
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_STACK_EXISTS, stack->name,
+            "stack %s was deployed from another project; choose another name, or take "
+            "it over with --adopt",
+            stack->name);
     if (change->expected_revision == 0)
         return err_set(err, ERR_CONFLICT, "stack %s exists already, at revision %" PRId64,
                        stack->name, stack->revision);
@@ -400,7 +402,8 @@ int apply_stack_remove(struct apply *apply, const struct change_stack_remove *ch
     struct stack stack;
     const char *name = str_or_empty(change->name);
     if (store_find(apply->store, TABLE_STACK, name, &stack) < 0)
-        return err_set(err, ERR_NOTFOUND, "stack %.80s does not exist", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name,
+                              "stack %.80s does not exist", name);
     struct service *services;
     size_t n;
     bool marked = false;

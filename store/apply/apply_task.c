@@ -5,6 +5,7 @@
 #include "store/apply/apply.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 
 char *task_title(const struct task *task)
 {
@@ -143,7 +144,8 @@ int task_take_address(struct apply *apply, struct task *task, const struct attac
     cleanup_free char *name = attachment_network(task->stack, attachment);
     cleanup_of(network) struct network network = {0};
     if (store_find(apply->store, TABLE_NETWORK, name, &network) < 0)
-        return err_set(err, ERR_NOTFOUND, "network %s does not exist", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
+                              "network %s does not exist", name);
     struct task_address *address = &task->addresses[task->addresses_n];
     address->network_id = network.id;
     int rv = 0;

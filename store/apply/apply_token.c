@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 
 static int check_hash(const struct bytes *hash, struct err *err)
 {
@@ -71,10 +72,11 @@ static int make_room(struct apply *apply, const char *name, struct err *err)
         if (tokens[i].expires_ms != 0 && tokens[i].expires_ms <= apply->now_ms)
             apply_delete(apply, TABLE_TOKEN, tokens[i].id);
         else if (*name && str_equal(tokens[i].name, name))
-            rv = err_set(err, ERR_EXISTS,
-                         "there is a token named %s: choose another name, or give it a new secret "
-                         "with 'wherry token rotate %s'",
-                         name, name);
+            rv = err_set_reason(
+                err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
+                "there is a token named %s: choose another name, or give it a new secret "
+                "with 'wherry token rotate %s'",
+                name, name);
         else
             live++;
     }

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/fileset.h"
+#include "base/reason.h"
 #include "store/options.h"
 
 int volume_name_check(const char *name, struct err *err)
@@ -118,7 +119,8 @@ int apply_volume_create(struct apply *apply, const struct change_volume_create *
         volume_options_check(change->volume.options, change->volume.options_n, err) < 0)
         return err->code;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) == 0)
-        return err_set(err, ERR_EXISTS, "there is a volume %s already", name);
+        return err_set_reason(err, ERR_EXISTS, REASON_VOLUME_EXISTS, name,
+                              "there is a volume %s already", name);
     record_copy(&volume_type, &change->volume, &volume);
     volume.id = apply->made = apply_next_id(apply);
     volume.stack_id = 0;
@@ -174,7 +176,8 @@ static int find_volume(struct apply *apply, const char *name, int64_t home_node_
                        struct volume *ret, struct err *err)
 {
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(name), ret) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no volume %.130s", str_or_empty(name));
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, str_or_empty(name),
+                              "there is no volume %.130s", str_or_empty(name));
     if (ret->home_node_id == home_node_id)
         return 0;
     return err_set(err, ERR_CONFLICT, "volume %.130s went to another member meanwhile", name);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GET /containers/{id}/json: the state's view, completed by the container's member. */
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
 #include "node/task/task_container.h"
@@ -34,7 +36,8 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
     const char *status = docker_container_status(d, c), *message = str_or_empty(t->message);
     bool paused = str_equal(status, "paused"), restarting = str_equal(status, "restarting");
     bool runs = paused || str_equal(status, "running"), dead = str_equal(status, "dead");
-    bool failed = str_starts(message, SOLO_NOT_STARTED) || (t->run == 0 && t->attempts > 0);
+    bool failed = reason_is_failed_start(legacy_task_reason(t->reason, message)) ||
+                  (t->run == 0 && t->attempts > 0);
     int64_t code = t->id == 0 || t->state == TASK_RUNNING ? c->info.exit_code : t->exit_code;
     json_t *state = json_pack(
         "{ss sb sb sb sb sb sI sI so so so}", "Status", status, "Running", runs || restarting,

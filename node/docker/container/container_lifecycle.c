@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Start, stop, restart, kill, pause, remove and prune. */
 #include "base/container/signals.h"
+#include "base/reason.h"
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
@@ -36,10 +37,9 @@ static bool rests(struct docker_request *q)
 static void on_started(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {
-    if (err && err->code == ERR_FAILED && strstr(err->msg, "not found"))
+    if (err && err->code == ERR_FAILED && err->reason == REASON_COMMAND_NOT_FOUND)
         docker_refuse(q, 400, "%s (executable file not found)", err->msg);
-    else if (err && err->code == ERR_FAILED &&
-             (strstr(err->msg, "ermission denied") || strstr(err->msg, "open executable")))
+    else if (err && err->code == ERR_FAILED && err->reason == REASON_COMMAND_NOT_EXECUTABLE)
         docker_refuse(q, 400, "%s (permission denied)", err->msg);
     else
         docker_on_done(q, err, reply, arg);

@@ -2,6 +2,7 @@
 /* Commands in containers. Each is a fork on the member that was called, from its creation until
  * some minutes after its end. */
 #include "base/digest.h"
+#include "base/reason.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/relay.h"
@@ -159,7 +160,7 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
         docker_answer(q, 200, NULL);
     if (!err)
         return docker_relay_start(fork, reply);
-    bool missing = strstr(err->msg, "not found") || strstr(err->msg, "o such file");
+    bool missing = reason_is_missing_command(reason_of_failed_start(err));
     docker_relay_end(fork, missing ? STATUS_NOT_FOUND : STATUS_NOT_STARTED, err->msg);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Long work on images: its progress, its jobs, and names that move on all members. */
+#include "base/reason.h"
 #include "node/docker/image/catalog.h"
 
 bool docker_catalog_say(struct docker_request *q, json_t *json)
@@ -30,7 +31,7 @@ static void on_progress(struct docker_request *q, const struct err *err, const v
     struct docker_catalog *c = arg;
     struct err failed;
     if (!err && p->code != 0) {
-        err_set(&failed, err_from_wire((long)p->code), "%s", str_or_empty(p->message));
+        err_from_peer(&failed, p->code, p->message, p->reason, p->object);
         err = &failed;
     }
     if (err || p->done)

@@ -44,7 +44,10 @@ export async function post(path, request, { token = sessionStorage.token, key, t
     throw Object.assign(new Error("No response from the node"), { code: "LOST" });
   }
   if (!response.ok)
-    throw Object.assign(new Error(reply.error?.message ?? response.statusText), { code: reply.error?.code });
+    throw Object.assign(new Error(reply.error?.message ?? response.statusText), {
+      code: reply.error?.code,
+      reason: reply.error?.reason,
+    });
   return reply;
 }
 

@@ -50,7 +50,7 @@ function Shell() {
     } catch (error) {
       setStatus({
         over: true,
-        text: /executable|not found in/.test(error.message)
+        text: ["command_not_found", "command_not_executable"].includes(error.reason)
           ? `This image has no shell (${error.message})`
           : error.message,
       });

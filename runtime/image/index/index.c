@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/image/image_catalog.h"
 #include "runtime/image/index/index_db.h"
 
@@ -125,7 +126,8 @@ int index_tag(struct index *index, const char *name, const char *digest, int64_t
                        " WHERE digest=?2) FROM manifest WHERE digest=?2",
                        "ssi", name, digest, now_ms);
     if (rv == 0 && sqlite3_changes(index->db) == 0)
-        return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", digest);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
+                              "image %s is not on this machine", digest);
     return rv;
 }
 
@@ -167,7 +169,8 @@ int index_name_find(struct index *index, const char *name, struct index_image *r
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
-        return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, name,
+                              "image %s is not on this machine", name);
     if (rv == 1)
         read_image(st, ret_image);
     return rv < 0 ? rv : 0;
@@ -185,7 +188,8 @@ int index_manifest_find(struct index *index, const char *digest, struct index_im
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
-        return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", digest);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
+                              "image %s is not on this machine", digest);
     if (rv == 1)
         read_image(st, ret_image);
     return rv < 0 ? rv : 0;

@@ -5,6 +5,7 @@
 #include "runtime/image/index/index.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "runtime/image/index/index_db.h"
 
 /* One integer, 0 without a row. */
@@ -153,7 +154,8 @@ int index_manifest_layers(struct index *index, const char *digest,
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
-        return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", digest);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
+                              "image %s is not on this machine", digest);
     if (rv < 0)
         return rv;
     if (!*index_text(st, 0))

@@ -5,6 +5,7 @@
 #include "runtime/image/index/index.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "runtime/image/index/index_db.h"
 
 /* ERR_BUSY when @name is the last name of a manifest that a container holds. */
@@ -57,7 +58,8 @@ static int remove_name(struct index *index, const char *name, struct err *err)
     if (rv == 0)
         rv = index_step(index, st, err);
     if (rv == 0)
-        return err_set(err, ERR_NOTFOUND, "image %s is not on this machine", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, name,
+                              "image %s is not on this machine", name);
     if (rv < 0)
         return rv;
     str_fill(digest, sizeof(digest), index_text(st, 0));
@@ -127,7 +129,8 @@ int index_hold(struct index *index, const char *holder, const char *digest, int6
                    "INSERT OR REPLACE INTO hold SELECT ?, digest FROM manifest WHERE digest=?",
                    "ss", holder, digest);
     if (rv == 0 && sqlite3_changes(index->db) == 0)
-        rv = err_set(err, ERR_NOTFOUND, "image %s is not on this machine", digest);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
+                            "image %s is not on this machine", digest);
     if (rv == 0)
         rv = touch(index, holder, now_ms, err);
     return index_finish(index, rv, err);

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/file.h"
+#include "base/reason.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -165,6 +166,8 @@ void report_end(const struct err *err)
         buf_printf(&line, "error %d ", -err->code);
         for (const char *s = err->msg; *s; s++)
             buf_putc(&line, (unsigned char)*s < ' ' ? ' ' : *s);
+        if (err->reason != REASON_NONE)
+            buf_printf(&line, "\t%s", reason_name(err->reason));
     } else {
         buf_puts(&line, "done");
     }

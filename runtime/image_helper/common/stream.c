@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 
 #include <archive.h>
 #include <archive_entry.h>
@@ -198,11 +199,11 @@ void stream_say_limit(struct stream *stream, const char *text)
 static int stream_err(struct stream *s, struct err *err)
 {
     if (s->too_big && s->limit)
-        return err_set(err, ERR_TOOBIG, "%s", s->limit);
+        return err_set_reason(err, ERR_TOOBIG, REASON_SIZE_LIMIT, NULL, "%s", s->limit);
     if (s->too_big)
-        return err_set(err, ERR_TOOBIG,
-                       "it unpacks to more than the %lld bytes that are free or allowed",
-                       (long long)s->max_bytes);
+        return err_set_reason(err, ERR_TOOBIG, REASON_SIZE_LIMIT, NULL,
+                              "it unpacks to more than the %lld bytes that are free or allowed",
+                              (long long)s->max_bytes);
     if (s->bomb)
         return err_set(err, ERR_TOOBIG, "it unpacks to more than %d times its size", BOMB_RATIO);
     if (s->error)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "runtime/image/format/image_json.h"
 #include "runtime/image/format/platform.h"
 #include "runtime/image_helper/common/ingest.h"
@@ -82,7 +83,7 @@ static int fetch_blobs(struct pull *p, struct err *err)
         check(pthread_join(threads[i], NULL) == 0);
     if (!atomic_load(&p->failed))
         return 0;
-    return err_set(err, p->err.code, "%s", p->err.msg);
+    return err_set_from(err, &p->err, p->err.code, "%s", p->err.msg);
 }
 
 /* File a document that was fetched whole. */
@@ -120,9 +121,10 @@ static int measure(struct pull *p, const struct buf *content, int64_t max_bytes,
     int64_t total = m->config.size;
     for (size_t i = 0; i < m->layers_n; i++) {
         if (m->layers[i].size > max_bytes - total)
-            return err_set(err, ERR_TOOBIG,
-                           "the image is larger than the %lld bytes that are free or allowed",
-                           (long long)max_bytes);
+            return err_set_reason(
+                err, ERR_TOOBIG, REASON_SIZE_LIMIT, NULL,
+                "the image is larger than the %lld bytes that are free or allowed",
+                (long long)max_bytes);
         total += m->layers[i].size;
     }
     meter_init(&p->meter, total, (unsigned)m->layers_n);

@@ -161,7 +161,7 @@ static int send_blobs(struct push *p, struct err *err)
         check(pthread_join(threads[i], NULL) == 0);
     if (!atomic_load(&p->failed))
         return 0;
-    return err_set(err, p->err.code, "%s", p->err.msg);
+    return err_set_from(err, &p->err, p->err.code, "%s", p->err.msg);
 }
 
 /* The manifest's media type: what it says itself, else OCI's. */

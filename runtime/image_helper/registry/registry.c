@@ -161,12 +161,9 @@ static int check_redirect(const struct endpoint *e, const struct http_answer *an
 static void name_host(const struct endpoint *e, const char *url, char *host, size_t size)
 {
     const char *at = strstr(url, "://") ? strstr(url, "://") + 3 : url;
-    snprintf(host, size, "%.60s, where %s %.60s redirects,", at, e->mirror ? "mirror" : "registry",
-             e->registry);
-    char *slash = strchr(host, '/');
-    const char *rest = strstr(host, ", where ");
-    if (slash && rest && slash < rest) /* the host of the URL alone */
-        memmove(slash, rest, strlen(rest) + 1);
+    cleanup_free char *name = str_printf("%.*s", (int)strcspn(at, "/"), at);
+    snprintf(host, size, "%.60s, where %s %.60s redirects,", name,
+             e->mirror ? "mirror" : "registry", e->registry);
 }
 
 /* Where redirects have led @q, beyond the endpoint it began at. */

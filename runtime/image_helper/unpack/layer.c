@@ -2,6 +2,7 @@
 #include "runtime/image_helper/unpack/layer.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/common/tree.h"
 #include "runtime/image_helper/unpack/entry.h"
@@ -128,7 +129,8 @@ static int unpack_root(struct layer *l, struct archive_entry *entry, struct err 
 static int too_big(const struct layer_job *job, const char *path, struct err *err)
 {
     if (job->too_big)
-        return err_set(err, ERR_TOOBIG, "%s, at '%.60s'", job->too_big, path);
+        return err_set_reason(err, ERR_TOOBIG, REASON_SIZE_LIMIT, NULL, "%s, at '%.60s'",
+                              job->too_big, path);
     return err_set(err, ERR_TOOBIG, "the layer unpacks to more than %lld bytes, at '%.60s'",
                    (long long)job->max_bytes, path);
 }

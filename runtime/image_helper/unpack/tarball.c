@@ -2,6 +2,7 @@
 #include "runtime/image_helper/unpack/tarball.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "base/tar_write.h"
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/common/stream.h"
@@ -148,7 +149,7 @@ int tarball_look(const char *path, bool time, struct err *err)
     struct err missing;
     cleanup_close int dir = open_parent(path, base, &missing);
     if (dir < 0) {
-        if (missing.code != ERR_NOTFOUND && !strstr(missing.msg, strerror(ENOTDIR))) {
+        if (missing.code != ERR_NOTFOUND && missing.reason != REASON_NOT_A_DIRECTORY) {
             *err = missing;
             return err->code;
         }

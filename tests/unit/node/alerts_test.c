@@ -3,6 +3,7 @@
 #include "node/notify/notification.h"
 
 #include "base/base.h"
+#include "base/reason.h"
 #include "base/zone.h"
 #include "node/status/diagnose.h"
 
@@ -29,15 +30,19 @@ static void play(bool wake, const char *seen, const char *sent)
         if (what == 'n')
             record_release(&sightings_type, &sightings);
         else if (what == 'b')
-            diagnose_add(&health, "broken", "service", "a.web", "", "no task runs: %d", (int)i);
+            diagnose_add(&health, REASON_TASKS_FAILING, "broken", "service", "a.web", "",
+                         "no task runs: %d", (int)i);
         else if (what == 'w')
-            diagnose_add(&health, "warning", "service", "a.web", "", "%d of 99 tasks run", (int)i);
+            diagnose_add(&health, REASON_TASKS_FAILING, "warning", "service", "a.web", "",
+                         "%d of 99 tasks run", (int)i);
         else if (what == 's')
-            diagnose_add(&health, "note", "service", "a.web", "", "starting");
+            diagnose_add(&health, REASON_STARTING, "note", "service", "a.web", "", "starting");
         else if (what == 'd')
-            diagnose_add(&health, "warning", "member", "b", "", "down for %d s", (int)i);
+            diagnose_add(&health, REASON_NODE_DOWN, "warning", "member", "b", "", "down for %d s",
+                         (int)i);
         else if (what == 'f')
-            diagnose_add(&health, "warning", "member", "b", "", "its disk is full");
+            diagnose_add(&health, REASON_DISK_FULL, "warning", "member", "b", "",
+                         "its disk is full");
         alerts_judge(&notifier, &health, (i + 100) * 20000, what != seen[i], &sightings, &notice,
                      &open);
         record_release(&delivery_type, &notifier.delivery);
@@ -62,6 +67,37 @@ static void test_no_good_news_too_soon(void **state)
     play(false, "wwwwbbbbb...", "...!...!...o");
     play(false, "bbbbsssss...", "...!.......o");
     play(false, "ffffdddddfffff...", "...!...!...o....o");
+}
+
+/* How many messages a lasting @finding causes when the alert @stored has no reason. */
+static size_t messages_after_upgrade(struct alert stored, struct health_finding finding)
+{
+    struct notifier notifier = {.rules = {.after_ms = 60000},
+                                .delivery = {.alerts = &stored, .alerts_n = 1}};
+    struct health_reply health = {.findings = &finding, .findings_n = 1};
+    cleanup_of(sightings) struct sightings sightings = {0};
+    size_t messages = 0;
+    for (int64_t now_ms = 100000; now_ms <= 160000; now_ms += 20000) {
+        cleanup_of(notice) struct notice notice = {0};
+        cleanup_of(delivery) struct delivery open = {0};
+        alerts_judge(&notifier, &health, now_ms, false, &sightings, &notice, &open);
+        messages += notice.problems_n + notice.resolved_n;
+    }
+    return messages;
+}
+
+static void test_an_open_alert_is_not_sent_again_after_an_upgrade(void **state)
+{
+    struct alert stored = {"warning", "member", "b", .text = "its disk is full: 1 MiB are free"};
+    struct health_finding finding = {"warning", "member", "b", "new words for it: 2 MiB",
+                                     .reason = "disk_full"};
+    (void)state;
+    assert_int_equal(messages_after_upgrade(stored, finding), 0);
+    stored.text = "new words for it: 1 MiB"; /* stored before the feature level was raised */
+    assert_int_equal(messages_after_upgrade(stored, finding), 0);
+    finding.reason = "node_locked";
+    finding.text = "another problem";
+    assert_int_equal(messages_after_upgrade(stored, finding), 1);
 }
 
 static void test_quiet_hours(void **state)
@@ -115,6 +151,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_problem_is_told_once_and_its_end_once),
         cmocka_unit_test(test_no_good_news_too_soon),
+        cmocka_unit_test(test_an_open_alert_is_not_sent_again_after_an_upgrade),
         cmocka_unit_test(test_quiet_hours),
         cmocka_unit_test(test_a_stack_hears_of_its_own_certificates),
         cmocka_unit_test(test_many_problems_fit_one_chat_message),

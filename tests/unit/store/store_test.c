@@ -3,6 +3,8 @@
 #include "world.h"
 
 #include "base/clock.h"
+#include "base/reason.h"
+#include "store/level.h"
 
 #include <stdio.h>
 
@@ -171,6 +173,29 @@ static void test_a_repeated_request_gets_its_first_result(void **state)
     struct change_result known;
     assert_true(store_request(w->store, first, &known));
     assert_int_equal(known.id, made.id);
+}
+
+static void test_a_remembered_refusal_keeps_its_reason(void **state)
+{
+    static const unsigned char id[REQUEST_ID_BYTES] = {1};
+    struct world *w = *state;
+    struct change_result known;
+    struct change_cluster_init init = {.cluster = {.uuid = "0123456789abcdef0123456789abcdef",
+                                                   .ca = "PEM",
+                                                   .pool = "10.192.0.0/10",
+                                                   .vxlan_id = 77,
+                                                   .level = LEVEL_KNOWN},
+                                       .node = {.name = "n1",
+                                                .address = "10.0.0.1:7400",
+                                                .level = LEVEL_KNOWN,
+                                                .public_key = BYTES("key1")}};
+    must(w, CHANGE_CLUSTER_INIT, &init);
+    struct change_result refusal =
+        submit_as(w, CHANGE_STACK_REMOVE, &(struct change_stack_remove){.name = "a b"}, id);
+    assert_true(store_request(w->store, id, &known));
+    assert_int_equal(known.err.reason, REASON_NO_SUCH_STACK);
+    assert_string_equal(known.err.object, "a b");
+    assert_string_equal(known.err.msg, refusal.err.msg);
 }
 
 /* Request number @n, which began at @begin, to both stores. */
@@ -488,6 +513,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_a_restored_store_goes_on_alike),
+        TEST(test_a_remembered_refusal_keeps_its_reason),
         TEST(test_a_store_that_rested_goes_on_alike),
         TEST(test_rows_one_by_one_are_those_of_the_list),
         TEST(test_a_damaged_snapshot_leaves_the_old_state),

@@ -29,12 +29,12 @@ function comparable(spec) {
 }
 
 /** Of an update, only the fields that the plan names are compared. */
-function diffOf({ action, object, detail }, project, running) {
+function diffOf({ action, object, detail, settings_only }, project, running) {
   const after = comparable(project.services.find((s) => `${project.name}.${s.name}` === object)?.spec);
   if (action === "create") return specDiff({}, after);
   if (action !== "update") return [];
   const lines = specDiff(comparable(running.find((s) => s.name === object)?.spec), after);
-  return detail.startsWith("settings") ? lines : lines.filter((line) => detail.split(/[,;] /).includes(line.field));
+  return settings_only ? lines : lines.filter((line) => detail.split(/[,;] /).includes(line.field));
 }
 
 export async function readPlan(progress) {
