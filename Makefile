@@ -81,8 +81,9 @@ FETCH = $(call sources,runtime/image_helper)
 FETCH_SHARED = runtime/image/format/image_name.c runtime/image/format/image_manifest.c runtime/image/format/platform.c \
   runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
 VM_SRC = $(wildcard runtime/vm/*.c)
-VM_SHARED = $(addprefix runtime/,common/oci_json.c common/process.c common/vm_frame.c net/netdial.c net/netlink.c) \
-  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c shorten.c)
+VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \
+  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c process.c process_wait.c \
+  shorten.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).
 RECORDS := $(patsubst %.h,build/records/%.c,$(sort $(shell grep -rlE '^} (RECORD|WORDS)' --include='*.h' \

@@ -76,7 +76,7 @@ runtime/net          | this node's part of the networks                         
 runtime/image_helper | the binary that pulls, pushes and unpacks images          | runtime/image
 runtime/image        | this node's images                                        | runtime/common
 runtime/shim         | the binary that stays beside each container               |
-runtime/common       | an open runtime, cgroups and child processes              | base
+runtime/common       | an open runtime, and cgroups                              | base
 store/apply          | how each kind of change is checked and applied            | store
 store                | the replicated state                                      | store base
 base/dockerfile      | Dockerfiles, and what else an image is built from         | base

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
 #include "cli/builds/dockerignore.h"
@@ -11,9 +12,7 @@
 #include "cli/text/units.h"
 
 #include <errno.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum {
@@ -22,10 +21,11 @@ enum {
 
 static bool git(char *const *argv)
 {
-    pid_t pid;
-    int status;
-    return posix_spawnp(&pid, "git", NULL, NULL, argv, environ) == 0 &&
-           waitpid(pid, &status, 0) == pid && status == 0;
+    struct process process = {.argv = (const char *const *)argv,
+                              .stdio = (int[]){PROCESS_INHERIT, PROCESS_INHERIT, PROCESS_INHERIT},
+                              .foreground = true};
+    return process_communicate(&process, &(struct process_io){0}, &(struct process_limits){0},
+                               NULL) == 0;
 }
 
 /* "URL#REF:FOLDER". It is fetched here, where the user's credentials are. */

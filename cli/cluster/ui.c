@@ -3,11 +3,11 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <unistd.h>
 
 enum {
@@ -63,17 +63,12 @@ static void open_browser(const char *link)
     cleanup_free char *path = str_printf("%s/wherry-ui.html", folder);
     cleanup_free char *page =
         str_printf("<!doctype html><meta http-equiv=refresh content=\"0;url=%s\">\n", link);
-    cleanup_free char *program = str_copy(*chosen ? chosen : "xdg-open");
+    const char *program = *chosen ? chosen : "xdg-open";
     if (file_write_fast(path, page, strlen(page), 0600, &err) < 0)
         return;
-    posix_spawn_file_actions_t files;
-    pid_t pid;
-    posix_spawn_file_actions_init(&files);
-    for (int fd = 0; fd <= STDERR_FILENO; fd++)
-        posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
-    if (posix_spawnp(&pid, program, &files, NULL, (char *[]){program, path, NULL}, environ) == 0)
+    struct process browser = {.argv = (const char *[]){program, path, NULL}, .foreground = true};
+    if (process_start(&browser, 0, NULL) > 0)
         puts("Opening it in your browser.");
-    posix_spawn_file_actions_destroy(&files);
 }
 
 static void explain(const struct link_reply *reply)

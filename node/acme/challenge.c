@@ -190,7 +190,8 @@ static int run_hook(const struct order *o, const char *action, const char *name,
 {
     const char *const argv[] = {"/proc/self/fd/3", action, name, o->row.txt, NULL};
     cleanup_buf struct buf said = BUF_INIT;
-    int rv = child_run(argv, str_or_empty(o->keys.secrets.hook), HOOK_MS, &o->cancel, &said, err);
+    int rv =
+        child_run(argv, str_or_empty(o->keys.secrets.hook), HOOK_MS, &o->cancel, &said, &said, err);
     if (rv == ERR_NOTFOUND)
         return err_set(err, ERR_FAILED, "the leader lacks the program in the DNS hook's #! line");
     if (rv <= 0)

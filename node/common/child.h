@@ -18,10 +18,10 @@ enum {
     CHILD_OUTPUT_MAX = 2 << 20, /* bytes that are kept of what it prints */
 };
 
-/* Run @argv, append what it prints to @out, and return its exit status (128 + a signal). It is
- * killed, with its own children, after @timeout_ms (ERR_TIMEOUT) or once *@cancel is true
- * (ERR_CANCELED). @cancel may be NULL. */
+/* Run @argv, append its stdout to @out and its stderr to @errors (which may be the same buffer),
+ * and return its exit status (128 + a signal). It is killed, with its own children, after
+ * @timeout_ms (ERR_TIMEOUT) or once *@cancel is true (ERR_CANCELED). @cancel may be NULL. */
 int child_run(const char *const *argv, const char *input, int64_t timeout_ms,
-              const atomic_bool *cancel, struct buf *out, struct err *err);
+              const atomic_bool *cancel, struct buf *out, struct buf *errors, struct err *err);
 
 #endif

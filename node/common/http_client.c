@@ -2,6 +2,7 @@
 #include "node/common/http_client.h"
 
 #include "base/base.h"
+#include "base/log.h"
 #include "cluster/pki/seal.h"
 #include "node/common/child.h"
 #include "node/common/daemon.h"
@@ -90,10 +91,15 @@ int http_client_send(const struct http_client_request *request,
     cleanup_free char *program = str_printf("%s/wherry-image", programs);
     cleanup_secret struct buf input = BUF_INIT;
     cleanup_buf struct buf out = BUF_INIT;
+    cleanup_buf struct buf errors = BUF_INIT;
     const char *const argv[] = {program, "request", "-", "1048576", NULL};
     int64_t timeout_ms = request->timeout_ms ? request->timeout_ms : TIMEOUT_MS;
     describe(request, timeout_ms, &input);
-    int rv = child_run(argv, input.data, timeout_ms + GRACE_MS, request->cancel, &out, err);
+    int rv =
+        child_run(argv, input.data, timeout_ms + GRACE_MS, request->cancel, &out, &errors, err);
+    if (rv >= 0 && out.len == 0 && errors.len > 0)
+        log_warn("request", "wherry-image exited with status %d: %.*s", rv,
+                 (int)strcspn(errors.data, "\n"), errors.data);
     if (rv == ERR_TIMEOUT)
         return err_set(err, ERR_UNKNOWN, "no answer in %" PRId64 " s", timeout_ms / 1000);
     return rv < 0 ? rv : read_answer(&out, ret_answer, err);

@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "cluster/pki/seal.h"
 #include "runtime/common/cgroup.h"
-#include "runtime/common/process.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/network.h"
 #include "runtime/runtime.h"
@@ -228,7 +228,8 @@ static int run_program(const struct runtime *rt, pid_t old, struct err *err)
         return haproxy_prepare(rt, err); /* which says so */
     if (cgroup_make(rt, group, err) < 0)
         return err->code;
-    struct process process = {.argv = argv, .out_fd = out, .join_fds = join_fds};
+    struct process process = {
+        .argv = argv, .stdio = (int[]){PROCESS_NULL, out, out}, .join_fds = join_fds};
     process.join_n = cgroup_open_procs(rt, group, join_fds);
     pid_t pid = process_start(&process, 0, err);
     for (size_t i = 0; i < process.join_n; i++)

@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/common/waiters.h"
 #include "node/ui/parts.h"
-#include "runtime/common/process.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -97,8 +97,10 @@ static void work_start(void *arg)
     struct compose_upload *p = arg;
     /* Not by its path: after an upgrade that is another release. */
     const char *const argv[] = {"/proc/self/exe", "pasted", NULL};
-    struct process process = {
-        .argv = argv, .out_fd = p->fds[TEXT], .keep_fds = p->fds, .keep_n = TEXT};
+    struct process process = {.argv = argv,
+                              .stdio = (int[]){PROCESS_NULL, p->fds[TEXT], p->fds[TEXT]},
+                              .keep_fds = p->fds,
+                              .keep_n = TEXT};
     if (p->err.code == 0)
         p->pid = process_start(&process, 0, &p->err);
 }

@@ -2,9 +2,9 @@
 #include "runtime/builder/sandbox_net.h"
 
 #include "base/base.h"
+#include "base/process.h"
 #include "runtime/builder/sandbox.h"
 #include "runtime/common/cgroup.h"
-#include "runtime/common/process.h"
 #include "runtime/net/firewall/nft_table.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netns.h"
@@ -127,7 +127,7 @@ static int start_slirp(const struct runtime *rt, const struct sandbox *box, int 
                           "eth0",
                           NULL};
     struct process process = {.argv = argv,
-                              .out_fd = log_fd,
+                              .stdio = (int[]){PROCESS_NULL, log_fd, log_fd},
                               .hide = "/sys", /* gives it a mount namespace to rearrange */
                               .keep_fds = (int[]){link_fd, link_fd},
                               .keep_n = 2,

@@ -2,9 +2,9 @@
 #include "runtime/container/exec.h"
 #include "base/base.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/container/container.h"
 #include "runtime/container/exec_process.h"
 #include "runtime/container/oci.h"
@@ -192,12 +192,8 @@ static int launch(struct runtime *rt, const char *id, const char *dir, const str
     size_t join_n = cgroup_open_procs(rt, shims, join_fds);
     char **oci = oci_argv(rt, id, dir, spec->tty);
     const char **argv = shim_argv(head, oci);
-    struct process p = {.argv = argv,
-                        .out_fd = -1,
-                        .keep_fds = &status_fd,
-                        .keep_n = 1,
-                        .join_fds = join_fds,
-                        .join_n = join_n};
+    struct process p = {
+        .argv = argv, .keep_fds = &status_fd, .keep_n = 1, .join_fds = join_fds, .join_n = join_n};
     int rv = process_start(&p, 1, err);
     for (size_t i = 0; i < join_n; i++)
         close(join_fds[i]);

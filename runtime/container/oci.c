@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/image/image.h"
 #include "runtime/shim/protocol.h"
 

@@ -2,8 +2,8 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/process.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/container/oci.h"
 #include "runtime/shim/protocol.h"
 
@@ -118,9 +118,10 @@ static char *ask_version(const char *path)
     const char *argv[] = {path, "--version", NULL};
     const char *slash = strrchr(path, '/');
     cleanup_buf struct buf out = BUF_INIT;
-    int code;
     buf_append(&out, "", 0);
-    process_run(argv, NULL, PROBE_TIMEOUT_MS, OUTPUT_MAX, &out, &code, NULL);
+    process_communicate(&(struct process){.argv = argv},
+                        &(struct process_io){.out = &out, .max_bytes = OUTPUT_MAX},
+                        &(struct process_limits){.timeout_ms = PROBE_TIMEOUT_MS}, NULL);
     out.data[strcspn(out.data, "\n")] = '\0';
     char name[32], version[64];
     if (sscanf(out.data, "%31s version %63s", name, version) == 2)

@@ -11,6 +11,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_record.h"
@@ -23,7 +24,6 @@
 #include "runtime/bundle/seccomp_bpf.h"
 #include "runtime/common/cgroup_warm.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/common/vm_frame.h"
 #include "runtime/container/container.h"
 #include "runtime/container/exec.h"
@@ -383,7 +383,6 @@ static int launch(struct start *s, int status_fd, struct err *err)
     const char **argv = shim_argv(s, oci, owned);
     const int keep[] = {status_fd, s->mount_fd};
     struct process p = {.argv = argv,
-                        .out_fd = -1,
                         .keep_fds = keep,
                         .keep_n = ARRAY_SIZE(keep),
                         .join_fds = join_fds,

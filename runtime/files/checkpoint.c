@@ -3,9 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/process.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
 #include "runtime/container/oci.h"

@@ -4,7 +4,7 @@
  * every start, so the agent always matches the monitor, and crun gets the host's updates.
  */
 #include "base/file.h"
-#include "runtime/common/process.h"
+#include "base/process.h"
 #include "runtime/vm/vm.h"
 
 #include <errno.h>

@@ -17,8 +17,8 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "base/process.h"
 #include "runtime/common/internal.h"
-#include "runtime/common/process.h"
 #include "runtime/container/attach.h"
 #include "runtime/container/container.h"
 #include "runtime/container/oci.h"
@@ -280,7 +280,9 @@ static void bare(const char *name)
     unlink(pid_file);
     check(pipe2(pipes, O_CLOEXEC) == 0);
     rest();
-    struct process p = {.argv = (const char *const *)argv, .out_fd = pipes[1], .hide = oci->hide};
+    struct process p = {.argv = (const char *const *)argv,
+                        .stdio = (int[]){PROCESS_NULL, pipes[1], pipes[1]},
+                        .hide = oci->hide};
     pid_t pid = process_start(&p, 0, NULL);
     int64_t at = clock_mono_ns();
     close(pipes[1]);

@@ -2,7 +2,7 @@
 #include "runtime/net/firewall/iptables.h"
 
 #include "base/base.h"
-#include "runtime/common/process.h"
+#include "base/process.h"
 #include "runtime/net/firewall/ruleset.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"

@@ -95,10 +95,11 @@ daemon_kill 1
 daemon_kill 2
 test_case "the last member says that there is no leader" wait_for 30 "it" told /all problems "$alone"
 daemon_stop 3
-daemon_start 3
+LD_PRELOAD=/nonexistent/libx.so daemon_start 3 # the loader warns on the stderr of every child
 daemon_start 1
 daemon_start 2
 test_case "and, though restarted, that it is over" wait_for 30 "it" got 'any(.body.resolved[]; .text | test("n3 finds no leader"))'
 test_case "all of it once" eval 'told /all problems "$alone" 1 && told /all resolved shop.web 1'
 test_case "nothing for other stacks, or in quiet hours" not got '.path == "/other" or .path == "/asleep"'
+test_case "a warning on the stderr of wherry-image does not fail a notification" w 3 notify test all
 finish
