@@ -82,7 +82,7 @@ FETCH_SHARED = runtime/image/format/image_name.c runtime/image/format/image_mani
   runtime/image/format/compat32.c base/container/architecture.c $(filter-out base/record/% base/container/% base/dockerfile/%,$(BASE))
 VM_SRC = $(wildcard runtime/vm/*.c)
 VM_SHARED = $(addprefix runtime/,common/oci_json.c common/vm_frame.c net/netdial.c net/netlink.c) \
-  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c mem.c netip.c process.c process_wait.c \
+  $(addprefix base/,buf.c clock.c container/vm_options.c err.c file.c json_path.c mem.c netip.c process.c process_wait.c \
   shorten.c)
 
 # The tables of records, written from the headers that mark some (base/record/record.h).

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/base64.h"
 #include "base/file.h"
+#include "base/json_path.h"
 #include "cli/import/commands.h"
 #include "store/model.h"
 
@@ -66,11 +67,7 @@ void docker_release(struct docker *docker)
 
 json_t *inspected_get(const json_t *object, const char *path)
 {
-    size_t len = strcspn(path, "/");
-    json_t *value = json_object_getn(object, path, len);
-    if (path[len])
-        return inspected_get(value, path + len + 1);
-    return json_is_null(value) ? NULL : value;
+    return json_path_get(object, path, JSON_PATH_SLASHES, NULL);
 }
 
 const char *inspected_text(const json_t *object, const char *path)

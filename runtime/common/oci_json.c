@@ -2,6 +2,7 @@
 #include "runtime/common/oci_json.h"
 
 #include "base/base.h"
+#include "base/json_path.h"
 
 #define IN_TEXT   "18446744073709551615"
 #define IN_MEMORY "-9223372036854775807"
@@ -37,10 +38,7 @@ char *oci_json_text(const json_t *json)
 
 json_t *oci_json_at(json_t *json, const char *path)
 {
-    cleanup_free char *copy = str_copy(path);
-    for (char *rest = copy, *key; (key = strsep(&rest, "."));)
-        json = json_object_get(json, key);
-    return json;
+    return json_path_get(json, path, 0, NULL);
 }
 
 const char *oci_json_string(json_t *json, const char *path)

@@ -2,28 +2,13 @@
 #include "node/docker/common/json.h"
 
 #include "base/base.h"
+#include "base/json_path.h"
 
 #include <time.h>
 
-static json_t *member(json_t *object, const char *name, size_t len)
-{
-    for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
-        const char *key = json_object_iter_key(at);
-        if (strncasecmp(key, name, len) == 0 && key[len] == '\0')
-            return json_object_iter_value(at);
-    }
-    return NULL;
-}
-
 json_t *docker_get(const json_t *object, const char *path)
 {
-    json_t *value = (json_t *)(uintptr_t)object;
-    while (value && *path) {
-        size_t len = strcspn(path, ".");
-        value = member(value, path, len);
-        path += len + (path[len] == '.');
-    }
-    return json_is_null(value) ? NULL : value;
+    return json_path_get(object, path, JSON_PATH_ANY_CASE, NULL);
 }
 
 const char *docker_string(const json_t *object, const char *path)

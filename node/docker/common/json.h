@@ -3,7 +3,8 @@
  * json - Docker's JSON, read as Go reads it: keys in any case, and null like a missing value.
  *
  * A path is keys joined by dots, "HostConfig.Memory". What is missing or of another type reads as
- * empty. What is read is borrowed; what is made is a new reference. Pure.
+ * empty; to refuse wrong types in a request, use swarm_json.h.
+ * What is read is borrowed; what is made is a new reference. Pure.
  */
 #ifndef WHERRY_NODE_DOCKER_COMMON_JSON_H
 #define WHERRY_NODE_DOCKER_COMMON_JSON_H

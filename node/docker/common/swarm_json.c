@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/base64.h"
+#include "base/json_path.h"
 
 #include <ctype.h>
 
@@ -18,61 +19,44 @@ void swarm_refuse(struct err *err, const char *fmt, ...)
     err_set(err, ERR_INVALID, "%s", text.data);
 }
 
-static json_t *member(json_t *object, const char *name, size_t len)
+json_t *swarm_at(const json_t *json, const char *path, struct err *err)
 {
-    const char *key;
-    json_t *value;
-    json_object_foreach (object, key, value) {
-        if (strncasecmp(key, name, len) == 0 && !key[len] && !json_is_null(value))
-            return value;
-    }
+    return json_path_get(json, path, JSON_PATH_ANY_CASE, err);
+}
+
+static json_t *typed(const json_t *json, const char *path, json_type type, struct err *err)
+{
+    json_t *value = json_path_expect(json, path, JSON_PATH_ANY_CASE, type, err);
+    if (json_array_size(value) + json_object_size(value) <= SWARM_LIST_MAX)
+        return value;
+    swarm_refuse(err, "%s has more than %d items", *path ? path : "it", SWARM_LIST_MAX);
     return NULL;
 }
 
-json_t *swarm_at(json_t *json, const char *path, struct err *err)
+const char *swarm_text(const json_t *json, const char *path, struct err *err)
 {
-    while (json && *path) {
-        size_t len = strcspn(path, ".");
-        if (!json_is_object(json))
-            swarm_refuse(err, "expected an object that has %s", path);
-        json = member(json, path, len);
-        path += len + (path[len] == '.');
-    }
-    return json_is_null(json) ? NULL : json;
+    return str_or_empty(json_string_value(typed(json, path, JSON_STRING, err)));
 }
 
-static json_t *typed(json_t *json, const char *path, json_type type, const char *what,
-                     struct err *err)
+int64_t swarm_number(const json_t *json, const char *path, struct err *err)
 {
-    json_t *value = swarm_at(json, path, err);
-    if (!value || (json_is_false(value) ? JSON_TRUE : json_typeof(value)) == type) {
-        if (json_array_size(value) + json_object_size(value) <= SWARM_LIST_MAX)
-            return value;
-        swarm_refuse(err, "%s has more than %d items", *path ? path : "it", SWARM_LIST_MAX);
-    }
-    swarm_refuse(err, "%s must be %s", *path ? path : "a value", what);
-    return NULL;
+    return json_integer_value(typed(json, path, JSON_INTEGER, err));
 }
 
-const char *swarm_text(json_t *json, const char *path, struct err *err)
+bool swarm_flag(const json_t *json, const char *path, struct err *err)
 {
-    return str_or_empty(json_string_value(typed(json, path, JSON_STRING, "a string", err)));
-}
-
-int64_t swarm_number(json_t *json, const char *path, struct err *err)
-{
-    return json_integer_value(typed(json, path, JSON_INTEGER, "a whole number", err));
-}
-
-bool swarm_flag(json_t *json, const char *path, struct err *err)
-{
-    json_t *value = typed(json, path, JSON_TRUE, "true or false", err);
+    json_t *value = typed(json, path, JSON_TRUE, err);
     return json_is_true(value);
 }
 
-json_t *swarm_list(json_t *json, const char *path, struct err *err)
+json_t *swarm_list(const json_t *json, const char *path, struct err *err)
 {
-    return typed(json, path, JSON_ARRAY, "a list", err);
+    return typed(json, path, JSON_ARRAY, err);
+}
+
+json_t *swarm_map(const json_t *json, const char *path, struct err *err)
+{
+    return typed(json, path, JSON_OBJECT, err);
 }
 
 int swarm_choice(json_t *json, const char *path, const char *const *words, struct err *err)
@@ -88,7 +72,7 @@ int swarm_choice(json_t *json, const char *path, const char *const *words, struc
     return 0;
 }
 
-int64_t swarm_ms(json_t *json, const char *path, struct err *err)
+int64_t swarm_ms(const json_t *json, const char *path, struct err *err)
 {
     int64_t ns = swarm_number(json, path, err);
     if (ns < 0)
@@ -114,7 +98,7 @@ static int by_key(const void *a, const void *b)
 
 void swarm_pairs(json_t *json, const char *path, struct pair **list, size_t *n, struct err *err)
 {
-    json_t *map = typed(json, path, JSON_OBJECT, "an object of strings", err), *value;
+    json_t *map = typed(json, path, JSON_OBJECT, err), *value;
     const char *key;
     record_free_list(&pair_type, *list, *n);
     *list = mem_alloc(json_object_size(map), sizeof(**list));

@@ -19,19 +19,20 @@ enum {
 void swarm_refuse(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* The value at @path, borrowed, or NULL. @err may be NULL. */
-json_t *swarm_at(json_t *json, const char *path, struct err *err);
+json_t *swarm_at(const json_t *json, const char *path, struct err *err);
 
 /* The same by type. A text is never NULL. */
-const char *swarm_text(json_t *json, const char *path, struct err *err);
-int64_t swarm_number(json_t *json, const char *path, struct err *err);
-bool swarm_flag(json_t *json, const char *path, struct err *err);
-json_t *swarm_list(json_t *json, const char *path, struct err *err);
+const char *swarm_text(const json_t *json, const char *path, struct err *err);
+int64_t swarm_number(const json_t *json, const char *path, struct err *err);
+bool swarm_flag(const json_t *json, const char *path, struct err *err);
+json_t *swarm_list(const json_t *json, const char *path, struct err *err);
+json_t *swarm_map(const json_t *json, const char *path, struct err *err);
 
 /* The place of the text among @words; 0 when it is empty. */
 int swarm_choice(json_t *json, const char *path, const char *const *words, struct err *err);
 
 /* Nanoseconds as milliseconds, rounded up. */
-int64_t swarm_ms(json_t *json, const char *path, struct err *err);
+int64_t swarm_ms(const json_t *json, const char *path, struct err *err);
 
 /* Replace an owned list by the one at @path. Pairs are sorted by key. */
 void swarm_strings(json_t *json, const char *path, char ***list, size_t *n, struct err *err);

@@ -8,6 +8,7 @@
 #define WHERRY_NODE_DOCKER_CONTAINER_CONTAINER_H
 
 #include "node/docker/common/find.h"
+#include "node/docker/common/swarm_json.h"
 
 /* Add an element to a list of a record. Evaluates to it, which the caller must set. */
 #define LIST_ADD(list)                                                                             \
@@ -17,13 +18,16 @@
 #define JSON_EACH(item, list)                                                                      \
     for (size_t item##_at = 0; ((item) = json_array_get(list, item##_at)); item##_at++)
 
+/* The readers of a request below take a zeroed @err. A value of the wrong type sets it without
+ * failing the reader (swarm_json.h), so the caller checks err->code at the end. */
+
 /* --- container_config.c: the process, its limits and its rights ------------------------------- */
 
 /* Read them. What cannot be honoured is added to the list @warnings. */
 int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, struct err *err);
 
 /* The limits alone, from a HostConfig. Those that it lacks stay. */
-void docker_limits_read(const json_t *host, struct resources *limits);
+void docker_limits_read(const json_t *host, struct resources *limits, struct err *err);
 
 /* Config of @spec, with HostConfig in it. */
 json_t *docker_config_show(const struct spec *spec);

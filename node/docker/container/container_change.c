@@ -70,22 +70,23 @@ static void on_limited(struct docker_request *q, const struct err *err, const vo
 static void update(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    const char *policy = docker_string(q->body, "RestartPolicy.Name");
-    cleanup_free char *cpuset = str_copy(docker_string(q->body, "CpusetCpus"));
+    struct err err = {0};
+    const char *policy = swarm_text(q->body, "RestartPolicy.Name", &err);
+    cleanup_free char *cpuset = str_copy(swarm_text(q->body, "CpusetCpus", &err));
     struct resources limits = {0};
-    struct err err;
-    docker_limits_read(q->body, &limits);
-    docker_limits_read(q->body, &c->spec.limits);
+    docker_limits_read(q->body, &limits, &err);
+    docker_limits_read(q->body, &c->spec.limits, &err);
     struct container_update_request r = {.node = c->node,
                                          .container = c->local,
                                          .cpu_milli = limits.cpu_milli,
-                                         .cpu_shares = docker_int(q->body, "CpuShares"),
+                                         .cpu_shares = swarm_number(q->body, "CpuShares", &err),
                                          .cpuset = cpuset,
                                          .memory_bytes = limits.memory_bytes,
-                                         .memswap_bytes = docker_int(q->body, "MemorySwap"),
-                                         .reserved_bytes = docker_int(q->body, "MemoryReservation"),
+                                         .memswap_bytes = swarm_number(q->body, "MemorySwap", &err),
+                                         .reserved_bytes =
+                                             swarm_number(q->body, "MemoryReservation", &err),
                                          .pids_max = limits.pids,
-                                         .io_weight = docker_int(q->body, "BlkioWeight")};
+                                         .io_weight = swarm_number(q->body, "BlkioWeight", &err)};
     r.set =
         (r.cpu_milli ? CONTAINER_UPDATE_CPU : 0) |
         (r.cpu_shares ? CONTAINER_UPDATE_CPU_SHARES : 0) | (*cpuset ? CONTAINER_UPDATE_CPUSET : 0) |
@@ -97,9 +98,11 @@ static void update(struct docker_request *q)
         c->spec.options.memswap_bytes = r.memswap_bytes;
     if (r.reserved_bytes)
         c->spec.options.reserved_bytes = r.reserved_bytes;
-    if (*policy &&
-        docker_run_restart_policy(policy, docker_int(q->body, "RestartPolicy.MaximumRetryCount"),
-                                  &c->spec.restart, &err) < 0)
+    if (*policy)
+        docker_run_restart_policy(policy,
+                                  swarm_number(q->body, "RestartPolicy.MaximumRetryCount", &err),
+                                  &c->spec.restart, &err);
+    if (err.code)
         docker_fail(q, &err);
     else if (r.set)
         docker_call(q, "container.update", &r, on_limited, NULL);

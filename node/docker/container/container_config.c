@@ -109,34 +109,35 @@ static void read_environment(const json_t *list, struct spec *spec)
         LIST_ADD(spec->environment) = str_copy(json_string_value(json_object_iter_value(at)));
 }
 
-static void read_health(const json_t *given, struct health_spec *health)
+static void read_health(const json_t *given, struct health_spec *health, struct err *err)
 {
-    const json_t *test = docker_get(given, "Test");
-    const char *kind = docker_string(json_array_get(test, 0), "");
+    const json_t *test = swarm_list(given, "Test", err);
+    const char *kind = swarm_text(json_array_get(test, 0), "", err);
     health->image_check = str_equal(kind, "NONE") ? IMAGE_CHECK_OFF : IMAGE_CHECK_ON;
     if (str_equal(kind, "CMD-SHELL")) {
         LIST_ADD(health->test) = str_copy("/bin/sh");
         LIST_ADD(health->test) = str_copy("-c");
     }
     for (size_t i = 1; i < json_array_size(test) && str_starts(kind, "CMD"); i++)
-        LIST_ADD(health->test) = str_copy(docker_string(json_array_get(test, i), ""));
-    health->interval_ms = docker_int(given, "Interval") / NS_PER_MS;
-    health->timeout_ms = docker_int(given, "Timeout") / NS_PER_MS;
-    health->start_period_ms = docker_int(given, "StartPeriod") / NS_PER_MS;
-    health->start_interval_ms = docker_int(given, "StartInterval") / NS_PER_MS;
-    health->retries = docker_int(given, "Retries");
+        LIST_ADD(health->test) = str_copy(swarm_text(json_array_get(test, i), "", err));
+    health->interval_ms = swarm_number(given, "Interval", err) / NS_PER_MS;
+    health->timeout_ms = swarm_number(given, "Timeout", err) / NS_PER_MS;
+    health->start_period_ms = swarm_number(given, "StartPeriod", err) / NS_PER_MS;
+    health->start_interval_ms = swarm_number(given, "StartInterval", err) / NS_PER_MS;
+    health->retries = swarm_number(given, "Retries", err);
 }
 
-void docker_limits_read(const json_t *host, struct resources *limits)
+void docker_limits_read(const json_t *host, struct resources *limits, struct err *err)
 {
-    int64_t quota = docker_int(host, "CpuQuota"), period = docker_int(host, "CpuPeriod");
-    int64_t pids = docker_int(host, "PidsLimit");
+    int64_t quota = swarm_number(host, "CpuQuota", err),
+            period = swarm_number(host, "CpuPeriod", err);
+    int64_t pids = swarm_number(host, "PidsLimit", err);
     if (quota > 0 && quota < INT32_MAX)
         limits->cpu_milli = quota * 1000 / (period > 0 ? period : 100000);
-    if (docker_int(host, "NanoCpus") != 0)
-        limits->cpu_milli = docker_int(host, "NanoCpus") / NS_PER_MS;
-    if (docker_int(host, "Memory") != 0)
-        limits->memory_bytes = docker_int(host, "Memory");
+    if (swarm_number(host, "NanoCpus", err) != 0)
+        limits->cpu_milli = swarm_number(host, "NanoCpus", err) / NS_PER_MS;
+    if (swarm_number(host, "Memory", err) != 0)
+        limits->memory_bytes = swarm_number(host, "Memory", err);
     if (pids != 0)
         limits->pids = pids > 0 ? pids : 1 << 22; /* as many as Linux has */
 }
@@ -144,23 +145,23 @@ void docker_limits_read(const json_t *host, struct resources *limits)
 int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, struct err *err)
 {
     const json_t *host = docker_get(body, "HostConfig");
-    int64_t stop_s = docker_int(body, "StopTimeout");
+    int64_t stop_s = swarm_number(body, "StopTimeout", err);
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
         if (read_key(body, &keys[i], spec, err) < 0)
             return err->code;
     read_environment(docker_get(body, "Env"), spec);
-    read_health(docker_get(body, "Healthcheck"), &spec->health);
-    docker_limits_read(host, &spec->limits);
-    if (*docker_string(body, "StopSignal"))
-        spec->stop_signal = container_signal_text(docker_string(body, "StopSignal"));
+    read_health(docker_get(body, "Healthcheck"), &spec->health, err);
+    docker_limits_read(host, &spec->limits, err);
+    if (*swarm_text(body, "StopSignal", err))
+        spec->stop_signal = container_signal_text(swarm_text(body, "StopSignal", err));
     if (docker_get(body, "StopTimeout"))
         spec->stop_grace_ms =
             stop_s == 0 ? 1 : (stop_s < 0 || stop_s > STOP_MAX_S ? STOP_MAX_S : stop_s) * 1000;
-    spec->solo.remove_ms = docker_bool(host, "AutoRemove") ? LINGER_MS : 0;
+    spec->solo.remove_ms = swarm_flag(host, "AutoRemove", err) ? LINGER_MS : 0;
     if (docker_options_read(host, &spec->options, warnings, err) < 0)
         return err->code;
-    return docker_run_restart_policy(docker_string(host, "RestartPolicy.Name"),
-                                     docker_int(host, "RestartPolicy.MaximumRetryCount"),
+    return docker_run_restart_policy(swarm_text(host, "RestartPolicy.Name", err),
+                                     swarm_number(host, "RestartPolicy.MaximumRetryCount", err),
                                      &spec->restart, err);
 }
 

@@ -117,12 +117,13 @@ static void create_from(struct docker_request *q, const struct image_record *ima
     cleanup_of(change_solo_act) struct change_solo_act change = {.action = SOLO_CREATE};
     struct spec *spec = &change.spec;
     const char *name = docker_query(q, "name");
-    struct err err;
+    struct err err = {0};
     w->found = true;
     inherit(q->body, image);
     if (docker_config_read(q->body, spec, w->warnings, &err) < 0 ||
         settle_command(q->body, image, spec, &err) < 0 || settle_image(image, spec, &err) < 0 ||
-        docker_mounts_read(q, image, spec, &err) < 0 || docker_networks_read(q, spec, &err) < 0) {
+        docker_mounts_read(q, image, spec, &err) < 0 || docker_networks_read(q, spec, &err) < 0 ||
+        err.code) {
         /* At 404 the client would pull the image. */
         docker_refuse(q, 400, "%s", err.msg);
         return;

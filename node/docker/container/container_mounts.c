@@ -68,13 +68,13 @@ static int read_bind(const char *text, struct spec *spec, struct err *err)
 
 static int read_mount(const json_t *given, struct spec *spec, struct err *err)
 {
-    const char *type = docker_string(given, "Type"), *target = docker_string(given, "Target");
+    const char *type = swarm_text(given, "Type", err), *target = swarm_text(given, "Target", err);
     bool bind = str_equal(type, "bind");
     if (str_equal(type, "tmpfs")) {
         LIST_ADD(spec->options.tmpfs) =
             (struct tmpfs_spec){.target = clean_target(target),
-                                .size_bytes = docker_int(given, "TmpfsOptions.SizeBytes"),
-                                .mode = docker_int(given, "TmpfsOptions.Mode") & 07777};
+                                .size_bytes = swarm_number(given, "TmpfsOptions.SizeBytes", err),
+                                .mode = swarm_number(given, "TmpfsOptions.Mode", err) & 07777};
         return 0;
     }
     if (!bind && !str_equal(type, "volume"))
@@ -83,12 +83,12 @@ static int read_mount(const json_t *given, struct spec *spec, struct err *err)
     if (json_object_size(docker_get(given, "VolumeOptions.DriverConfig.Options")) > 0)
         return err_set(err, ERR_INVALID, "give the options of a volume to 'docker volume create'");
     struct mount_spec *m =
-        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, docker_string(given, "Source"), target);
-    m->read_only = docker_bool(given, "ReadOnly");
-    m->propagation = str_copy(docker_string(given, "BindOptions.Propagation"));
-    m->create_source = docker_bool(given, "BindOptions.CreateMountpoint");
-    m->no_copy = docker_bool(given, "VolumeOptions.NoCopy");
-    m->subpath = str_copy(docker_string(given, "VolumeOptions.Subpath"));
+        add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
+    m->read_only = swarm_flag(given, "ReadOnly", err);
+    m->propagation = str_copy(swarm_text(given, "BindOptions.Propagation", err));
+    m->create_source = swarm_flag(given, "BindOptions.CreateMountpoint", err);
+    m->no_copy = swarm_flag(given, "VolumeOptions.NoCopy", err);
+    m->subpath = str_copy(swarm_text(given, "VolumeOptions.Subpath", err));
     return 0;
 }
 
@@ -133,17 +133,17 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
                        struct spec *spec, struct err *err)
 {
     const json_t *host = docker_get(q->body, "HostConfig"), *item;
-    json_t *tmpfs = docker_get(host, "Tmpfs"), *volumes = docker_get(q->body, "Volumes");
-    JSON_EACH (item, docker_get(host, "Binds"))
-        if (read_bind(docker_string(item, ""), spec, err) < 0)
+    json_t *tmpfs = swarm_map(host, "Tmpfs", err), *volumes = docker_get(q->body, "Volumes");
+    JSON_EACH (item, swarm_list(host, "Binds", err))
+        if (read_bind(swarm_text(item, "", err), spec, err) < 0)
             return err->code;
-    JSON_EACH (item, docker_get(host, "Mounts"))
+    JSON_EACH (item, swarm_list(host, "Mounts", err))
         if (read_mount(item, spec, err) < 0)
             return err->code;
     for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
-        read_tmpfs(json_object_iter_key(at), docker_string(json_object_iter_value(at), ""), spec);
-    JSON_EACH (item, docker_get(host, "VolumesFrom"))
-        if (read_from(q, docker_string(item, ""), spec, err) < 0)
+        read_tmpfs(json_object_iter_key(at), swarm_text(json_object_iter_value(at), "", err), spec);
+    JSON_EACH (item, swarm_list(host, "VolumesFrom", err))
+        if (read_from(q, swarm_text(item, "", err), spec, err) < 0)
             return err->code;
     for (void *at = json_object_iter(volumes); at; at = json_object_iter_next(volumes, at))
         if (!is_taken(spec, json_object_iter_key(at)))

@@ -59,7 +59,8 @@ int docker_endpoint_read(struct docker_request *q, const char *text, const json_
 /* @key is "80/tcp"; the HostPort of @binding is "8080", "8000-8010" or empty. */
 static int read_port(const char *key, const json_t *binding, struct spec *spec, struct err *err)
 {
-    const char *ip = docker_string(binding, "HostIp"), *host = docker_string(binding, "HostPort");
+    const char *ip = swarm_text(binding, "HostIp", err),
+               *host = swarm_text(binding, "HostPort", err);
     char *protocol, *end, text[INET6_ADDRSTRLEN];
     struct in6_addr address;
     struct port_spec port = {.target = strtol(key, &protocol, 10)};
@@ -91,12 +92,13 @@ static int read_port(const char *key, const json_t *binding, struct spec *spec, 
 
 static int read_ports(const json_t *body, struct spec *spec, struct err *err)
 {
-    json_t *bound = docker_get(body, "HostConfig.PortBindings");
-    json_t *rest =
-        docker_bool(body, "HostConfig.PublishAllPorts") ? docker_get(body, "ExposedPorts") : NULL;
+    json_t *bound = swarm_map(body, "HostConfig.PortBindings", err);
+    json_t *rest = swarm_flag(body, "HostConfig.PublishAllPorts", err)
+                       ? docker_get(body, "ExposedPorts")
+                       : NULL;
     const json_t *item;
     for (void *at = json_object_iter(bound); at; at = json_object_iter_next(bound, at)) {
-        JSON_EACH (item, json_object_iter_value(at))
+        JSON_EACH (item, swarm_list(json_object_iter_value(at), "", err))
             if (read_port(json_object_iter_key(at), item, spec, err) < 0)
                 return err->code;
     }
@@ -126,11 +128,11 @@ static int share_network(struct docker_request *q, const char *name, struct spec
 
 int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err)
 {
-    const char *mode = docker_string(q->body, "HostConfig.NetworkMode");
+    const char *mode = swarm_text(q->body, "HostConfig.NetworkMode", err);
     json_t *all = docker_get(q->body, "NetworkingConfig.EndpointsConfig");
     spec->options.network_host = str_equal(mode, "host");
     if (spec->options.network_host || str_equal(mode, "none") ||
-        docker_bool(q->body, "NetworkDisabled"))
+        swarm_flag(q->body, "NetworkDisabled", err))
         return 0;
     if (str_starts(mode, "container:"))
         return share_network(q, mode + strlen("container:"), spec, err);

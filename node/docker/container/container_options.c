@@ -45,10 +45,11 @@ static int read_security(const char *text, struct container_options *o, struct e
     return 0;
 }
 
-static void read_logging(const json_t *given, struct logging_spec *logging, json_t *warnings)
+static void read_logging(const json_t *given, struct logging_spec *logging, json_t *warnings,
+                         struct err *err)
 {
     static const char *const sizes[] = {"max-file", "max-size"};
-    const char *driver = docker_string(given, "Type");
+    const char *driver = swarm_text(given, "Type", err);
     if (str_equal(driver, "none")) {
         logging->driver = str_copy(driver);
         return;
@@ -58,7 +59,7 @@ static void read_logging(const json_t *given, struct logging_spec *logging, json
             warnings,
             json_sprintf("Wherry has no log driver %s: the member keeps the log", driver));
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
-        const char *text = docker_string(docker_get(given, "Config"), sizes[i]);
+        const char *text = swarm_text(swarm_map(given, "Config", err), sizes[i], err);
         int64_t value = docker_size(text);
         if (i == 0 && value > OPTIONS_LOG_FILES_MAX) {
             value = OPTIONS_LOG_FILES_MAX;
@@ -70,42 +71,43 @@ static void read_logging(const json_t *given, struct logging_spec *logging, json
     }
 }
 
-static void read_io(const json_t *host, const char *key, struct io_spec **ret, size_t *ret_n)
+static void read_io(const json_t *host, const char *key, struct io_spec **ret, size_t *ret_n,
+                    struct err *err)
 {
-    const json_t *list = docker_get(host, key), *item;
+    const json_t *list = swarm_list(host, key, err), *item;
     *ret = mem_alloc(json_array_size(list), sizeof(**ret));
     JSON_EACH (item, list)
         (*ret)[(*ret_n)++] =
-            (struct io_spec){str_copy(docker_string(item, "Path")),
-                             docker_int(item, docker_get(item, "Rate") ? "Rate" : "Weight")};
+            (struct io_spec){str_copy(swarm_text(item, "Path", err)),
+                             swarm_number(item, docker_get(item, "Rate") ? "Rate" : "Weight", err)};
 }
 
-static void read_lists(const json_t *host, struct container_options *o)
+static void read_lists(const json_t *host, struct container_options *o, struct err *err)
 {
     struct blkio_spec *io = &o->blkio;
-    const json_t *item, *devices = docker_get(host, "Devices"),
-                        *ulimits = docker_get(host, "Ulimits"),
-                        *hosts = docker_get(host, "ExtraHosts");
+    const json_t *item, *devices = swarm_list(host, "Devices", err),
+                        *ulimits = swarm_list(host, "Ulimits", err),
+                        *hosts = swarm_list(host, "ExtraHosts", err);
     JSON_EACH (item, devices)
         LIST_ADD(o->devices) =
-            (struct device_spec){str_copy(docker_string(item, "PathOnHost")),
-                                 str_copy(docker_string(item, "PathInContainer")),
-                                 str_copy(docker_string(item, "CgroupPermissions"))};
+            (struct device_spec){str_copy(swarm_text(item, "PathOnHost", err)),
+                                 str_copy(swarm_text(item, "PathInContainer", err)),
+                                 str_copy(swarm_text(item, "CgroupPermissions", err))};
     JSON_EACH (item, ulimits)
         LIST_ADD(o->ulimits) =
-            (struct ulimit_spec){str_copy(docker_string(item, "Name")), docker_int(item, "Soft"),
-                                 docker_int(item, "Hard")};
+            (struct ulimit_spec){str_copy(swarm_text(item, "Name", err)),
+                                 swarm_number(item, "Soft", err), swarm_number(item, "Hard", err)};
     JSON_EACH (item, hosts) {
-        char *line = str_copy(docker_string(item, "")), *gap = strpbrk(line, ":=");
+        char *line = str_copy(swarm_text(item, "", err)), *gap = strpbrk(line, ":=");
         if (gap)
             *gap = ' ';
         LIST_ADD(o->extra_hosts) = line;
     }
-    read_io(host, "BlkioWeightDevice", &io->weights, &io->weights_n);
-    read_io(host, "BlkioDeviceReadBps", &io->read_bps, &io->read_bps_n);
-    read_io(host, "BlkioDeviceWriteBps", &io->write_bps, &io->write_bps_n);
-    read_io(host, "BlkioDeviceReadIOps", &io->read_iops, &io->read_iops_n);
-    read_io(host, "BlkioDeviceWriteIOps", &io->write_iops, &io->write_iops_n);
+    read_io(host, "BlkioWeightDevice", &io->weights, &io->weights_n, err);
+    read_io(host, "BlkioDeviceReadBps", &io->read_bps, &io->read_bps_n, err);
+    read_io(host, "BlkioDeviceWriteBps", &io->write_bps, &io->write_bps_n, err);
+    read_io(host, "BlkioDeviceReadIOps", &io->read_iops, &io->read_iops_n, err);
+    read_io(host, "BlkioDeviceWriteIOps", &io->write_iops, &io->write_iops_n, err);
 }
 
 int docker_options_read(const json_t *host, struct container_options *o, json_t *warnings,
@@ -113,25 +115,25 @@ int docker_options_read(const json_t *host, struct container_options *o, json_t 
 {
     static const char *const ignored[] = {"CgroupParent",       "CpusetMems",   "CpuRealtimePeriod",
                                           "CpuRealtimeRuntime", "KernelMemory", "VolumeDriver"};
-    const json_t *item, *security = docker_get(host, "SecurityOpt");
-    int64_t swappiness = docker_int(host, "MemorySwappiness");
-    if (json_array_size(docker_get(host, "DeviceRequests")) > 0)
+    const json_t *item, *security = swarm_list(host, "SecurityOpt", err);
+    int64_t swappiness = swarm_number(host, "MemorySwappiness", err);
+    if (json_array_size(swarm_list(host, "DeviceRequests", err)) > 0)
         return err_set(err, ERR_INVALID, "Wherry has no --gpus: pass the card with --device");
     JSON_EACH (item, security)
-        if (read_security(docker_string(item, ""), o, err) < 0)
+        if (read_security(swarm_text(item, "", err), o, err) < 0)
             return err->code;
     for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
         if (*docker_string(host, ignored[i]) || docker_int(host, ignored[i]))
             json_array_append_new(warnings, json_sprintf("Wherry ignores %s", ignored[i]));
-    read_lists(host, o);
-    read_logging(docker_get(host, "LogConfig"), &o->logging, warnings);
+    read_lists(host, o, err);
+    read_logging(swarm_map(host, "LogConfig", err), &o->logging, warnings, err);
     spell_capabilities(o->cap_add, o->cap_add_n);
     spell_capabilities(o->cap_drop, o->cap_drop_n);
-    o->init = docker_bool(host, "Init") ? INIT_YES : INIT_DEFAULT;
+    o->init = swarm_flag(host, "Init", err) ? INIT_YES : INIT_DEFAULT;
     if (docker_get(host, "MemorySwappiness") && swappiness >= 0 && swappiness <= 100)
         o->swappiness_set = swappiness + 1;
-    if (*docker_string(host, "StorageOpt.size"))
-        o->storage_bytes = docker_size(docker_string(host, "StorageOpt.size"));
+    if (*swarm_text(host, "StorageOpt.size", err))
+        o->storage_bytes = docker_size(swarm_text(host, "StorageOpt.size", err));
     if (str_equal(o->ipc, "shareable"))
         free(steal(&o->ipc));
     return 0;

@@ -157,6 +157,15 @@ test_case "a version too new" prints 'too new.* 400' api /v1.99/version
 test_case "a version too old" prints 'too old.* 400' api /v1.12/version
 test_case "broken JSON" prints 'invalid JSON: line 1.* 400' api /containers/create -d '{"Image":'
 test_case "a wrong type" prints 'Tty has the wrong type.* 400' api /containers/create -d "{\"image\":\"$image\",\"Tty\":3}"
+for field in '"Memory":67108864.0' '"Memory":"64m"' '"NanoCpus":500000000.0' '"PidsLimit":"10"' '"Ulimits":[{"Name":"nofile","Soft":"9","Hard":9}]' \
+    '"SecurityOpt":"no-new-privileges"' '"PortBindings":{"80/tcp":[{"HostPort":8099}]}' '"Mounts":[{"Type":"volume","Target":"/x","ReadOnly":"true"}]'; do
+    test_case "create refuses the wrong type in $field" prints ' 400$' api /containers/create -d "{\"Image\":\"$image\",\"HostConfig\":{$field}}"
+done
+test_case "create reads limits in any case, and null as absent" prints ' 201$' \
+    api '/containers/create?name=typed' -d "{\"Image\":\"$image\",\"hostconfig\":{\"memory\":67108864,\"PidsLimit\":null}}"
+test_case "update refuses a limit of the wrong type" prints ' 400$' api /containers/typed/update -d '{"Memory":"32m"}'
+test_case "a refused update leaves the limit as it was" prints '^67108864$' d inspect -f '{{.HostConfig.Memory}}' typed
+d rm typed >/dev/null
 test_case "a missing image" prints 'No such image.* 404' api /containers/create -d '{"Image":"demo/none:1"}'
 test_case "another platform" prints 'No such image.* 404' api '/containers/create?platform=linux/s390x' -d "{\"Image\":\"$image\"}"
 test_case "a broken filter" prints 'invalid filter.* 400' api '/containers/json?filters=%7B'
