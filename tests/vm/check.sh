@@ -8,12 +8,7 @@
 #   tests/vm/check.sh [BUILD-DIR]          (root; default: build/release)
 cd "$(dirname "$0")/../.." || exit 2
 . tests/vm/lib.sh
-deploy/demo/images.sh build/images busybox >/dev/null || exit 1
-tests/vm/image.sh "$vm" "${1:-build/release}" build/images/busybox.tar || exit 1
-rm -f "$vm/data.img"
-truncate -s 1G "$vm/data.img"
-mke2fs -q -F -t ext4 -O quota,project -E quotatype=prjquota "$vm/data.img"
-drives=("file=$vm/root.img,readonly=on" "file=$vm/data.img,cache=writeback")
+make_disks "${1:-build/release}" || exit 1
 
 if [ -n "${BUILDS:-}" ]; then
     boot builds "${drives[@]}"

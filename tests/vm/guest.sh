@@ -54,12 +54,14 @@ stop() { # off or reboot, as a machine does when it is asked to
 }
 
 runtime_tests() {
-    local out
+    local out status
     echo "# runtime tests on cgroup2"
     out=$(EMULATED=1 TMPDIR=/data timeout 1200 /wherry/build/tests/unit/runtime/container_test 2>&1)
+    status=$?
     grep -E '^\[ +(OK|FAILED) +\] test_|ERROR|error|Failure|_test\.c|!=' <<<"$out" | awk '
         $2 == "OK" {print "ok   vm: " $4} $2 == "FAILED" {print "FAIL vm: " $4; next} $2 != "OK" {print}'
     grep -E 'container_start|cgroups' <<<"$out"
+    test_case "the runtime tests exit with status 0" is $status 0
 }
 
 first() {
@@ -106,6 +108,10 @@ YAML
     test_case "processor limit" is "$(cat "$dir/cpu.max")" "50000 100000"
     test_case "limit of processes" is "$(cat "$dir/pids.max")" 20
     test_case "the containers are in the daemon's own group" test "${dir#"$group"/}" != "$dir"
+    test_case "container stats reports CPU, memory and processes" stats_reported "$dir"
+    test_case "container pause freezes the cgroup" frozen_after pause 1 "$dir"
+    test_case "container ls reports the paused state" state_is paused
+    test_case "container resume thaws the cgroup" frozen_after resume 0 "$dir"
     test_case "a service out of memory says so" wait_for 40 out_of_memory
     test_case "a writable layer is limited" wait_for 40 limited small
     test_case "a volume is limited" wait_for 40 limited narrow
@@ -116,6 +122,18 @@ YAML
     # The host ends the machine now: its power is cut.
     sleep 600
 }
+stats_reported() { # stats_reported CGROUP: usage is above zero, and CPU time is not above the kernel's count
+    local stats usec
+    stats=$($w container stats --no-stream --json shop.web) || return 1
+    usec=$(sed -n 's/^usage_usec //p' "$1/cpu.stat")
+    echo "$stats" | jq -c .
+    jq -e --argjson usec "$usec" '.[0] | .cpu_ns > 0 and .cpu_ns <= $usec * 1000 and .memory_bytes > 0 and
+        .memory_limit_bytes == 33554432 and .pids > 0' <<<"$stats"
+}
+frozen_after() { # frozen_after COMMAND 0|1 CGROUP
+    $w container "$1" shop.web && is "$(sed -n 's/^frozen //p' "$3/cgroup.events")" "$2"
+}
+state_is() { is "$($w container ls --json shop.web | jq -r '.[0].state')" "$1"; }
 grown() { # what is there counts, too
     sed -i "s/full: {}/full: {driver_opts: {size: 8M}}/; s/of=.full.old bs=1M count=4; .*wrote/of=\/full\/big bs=1M count=40; stat -c 'wrote/; s/%s' .data.big/%s' \/full\/big/" /tmp/shop.yaml
     $w deploy -d -f /tmp/shop.yaml || return 1
@@ -168,6 +186,10 @@ echo "# stage $1, kernel $(uname -r), up $(cut -d' ' -f1 /proc/uptime) s"
 delegate
 case $1 in
 first) first ;;
+cgroup2)
+    rm "$(command -v runc)" # skips the runc tests, a third of the time; the first stage runs them
+    first
+    ;;
 builds)
     builds
     stop

@@ -5,6 +5,7 @@
 # that begin in the repository's folder.
 #
 #   . tests/vm/lib.sh
+#   make_disks BUILD-DIR         the disks for guest.sh, in "${drives[@]}"
 #   boot STAGE DRIVE...          start it; its console is written to "$log.STAGE"
 #   await SECONDS STAGE WORD     until a line of the console begins with it, or the machine ended
 #   end                          its power is cut
@@ -14,6 +15,7 @@ vm=build/vm
 log=$vm/$(basename "$0" .sh).log
 pid=
 within=() devices=() # a command that runs QEMU, and more of its options
+cpu=(-accel "tcg,thread=multi" -cpu max -smp 2)
 if [ "$(dpkg --print-architecture)" != amd64 ]; then
     echo "tests/vm: only written for amd64 yet"
     echo "0 passed, 0 failed, 1 skipped"
@@ -25,14 +27,24 @@ rm -f "$log" "$log".*
 trap '[ -z "$pid" ] || kill -KILL "$pid" 2>/dev/null' EXIT
 trap 'exit 1' INT TERM
 
+make_disks() {
+    local data=${log%.log}.img
+    deploy/demo/images.sh build/images busybox >/dev/null || return 1
+    tests/vm/image.sh "$vm" "$1" build/images/busybox.tar || return 1
+    rm -f "$data"
+    truncate -s 1G "$data"
+    mke2fs -q -F -t ext4 -O quota,project -E quotatype=prjquota "$data"
+    drives=("file=$vm/root.img,readonly=on" "file=$data,cache=writeback")
+}
+
 boot() {
     local stage=$1 drive drives=()
     shift
     for drive; do drives+=(-drive "if=virtio,format=raw,$drive"); done
-    "${within[@]}" qemu-system-x86_64 "${devices[@]}" -M q35 -accel tcg,thread=multi -cpu max -smp 2 -m 1024 -nodefaults \
+    "${within[@]}" qemu-system-x86_64 "${devices[@]}" -M q35 "${cpu[@]}" -m 1024 -nodefaults \
         -no-user-config -display none -no-reboot -serial "file:$log.$stage" -kernel "$vm/vmlinuz" \
         -initrd "$vm/initrd.gz" \
-        -append "console=ttyS0 quiet no_timer_check mitigations=off panic=-1 stage=$stage" "${drives[@]}" </dev/null &
+        -append "console=ttyS0 quiet no_timer_check mitigations=off cryptomgr.notests panic=-1 stage=$stage" "${drives[@]}" </dev/null &
     pid=$!
 }
 
