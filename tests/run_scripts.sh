@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Run test scripts in the order given. Most of their time is waiting for daemons, so the next one begins
-# as soon as the processors are idle for a part of the time; CHECK_JOBS is the most at once (two a
+# as soon as the processors are idle for a part of the time; CHECK_JOBS is the most at once (three a
 # processor). What a script wrote is shown when it has ended. Each appends its count to $WHERRY_COUNTS;
 # one that ends without is a failure. LONG=10 has the scripts of tests/fault do ten times as much.
 # Each script's wall time and CPU time follow its output. The most expensive scripts are listed at the
@@ -9,7 +9,7 @@
 dir=$(mktemp -d) || exit 2
 trap 'rm -rf "$dir"' EXIT
 processors=$(nproc)
-most=${CHECK_JOBS:-$((processors * 2))}
+most=${CHECK_JOBS:-$((processors * 3))}
 failed=() running=()
 cpu_time=$(dirname "$0")/cpu_time.py
 export WHERRY_TIMES=${WHERRY_TIMES:-$dir/times}

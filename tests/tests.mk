@@ -68,32 +68,39 @@ TIMES = $(CURDIR)/build/times
 # In check-long alone.
 ONLY_LONG = tests/e2e/builds/build_long.sh tests/e2e/machines/download.sh tests/e2e/machines/machine_long.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh)
-E2E = $(filter-out $(ONLY_LONG),$(wildcard tests/e2e/*/*.sh))
+E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
-VM = tests/vm/systemd.sh tests/vm/check.sh
+VM = tests/vm/cgroup2.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fault/linear fault/writer \
   fault/rundriver fault/rulechurn unit/runtime/container_test)
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
   e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
-.PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm check-long
+.PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm
+.PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images
 
+# The web UI and the images wait for downloads, so they start first, while the compilers run.
 check: deps-test
 	@mkdir -p build && rm -f $(COUNTS) $(TIMES)
-	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(nproc) all $(DRIVERS)
+	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(($$(nproc) + 1)) build/page/assets.c test-images all $(DRIVERS)
 	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) tests/both.sh || status=1; \
 	tests/cpu_time.py --top; \
 	awk -v status=$$status '{p += $$1; f += $$2; s += $$3} END {if (status && !f) f = 1; \
 	  printf "%d passed, %d failed, %d skipped\n", p, f, s}' $(COUNTS); \
 	exit $$status
 
+# Nearly every script needs these.
+test-images:
+	$(Q)deploy/demo/images.sh build/images busybox nginx redis web >/dev/null
+
 # What mostly waits.
+SCRIPTS = $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
 check-scripts: all $(DRIVERS)
-	tests/run_scripts.sh $(LONGEST) $(filter-out $(LONGEST),$(E2E) $(FAULT))
+	tests/run_scripts.sh $(SCRIPTS)
 
 # What keeps the processors busy.
-COMPUTED = check-rooms check-lint check-unit check-sim check-tidy check-san
+COMPUTED = check-rooms check-lint check-listed check-warnings check-unsanitized check-tidy-quick check-san
 check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
@@ -103,8 +110,35 @@ check-rooms:
 check-tidy:
 	tests/tidy.sh
 
+check-tidy-quick:
+	QUICK=1 tests/tidy.sh
+
+# Every script is run by make check or by a part of check-long, or is a helper of other scripts.
+HELPERS = %/lib.sh tests/e2e/lib/% $(patsubst %,tests/vm/%.sh,debian debian_guest guest image package)
+UNLISTED = $(filter-out $(HELPERS) $(SCRIPTS) $(LONG_SCRIPTS),$(shell find tests/e2e tests/fault tests/vm -name '*.sh'))
+MISSING = $(filter-out $(wildcard $(SCRIPTS) $(LONG_SCRIPTS)),$(SCRIPTS) $(LONG_SCRIPTS))
+check-listed:
+	@[ -z "$(UNLISTED)" ] || { echo "FAILED no target runs $(UNLISTED): see tests/tests.mk and tests/long.mk"; exit 1; }
+	@[ -z "$(MISSING)" ] || { echo "FAILED a target runs $(MISSING), which does not exist"; exit 1; }
+	@echo "ok     every test script is run by a target"; [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"
+
+# The sanitizer build has no warnings turned on.
+check-warnings:
+	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/unit/*/*.c tests/sim/*.c)
+
+# Unit tests and simulations run under sanitizers. These also run without: they measure or limit memory,
+# which sanitizers prevent. So does the cluster simulation, to get through more runs.
+UNSANITIZED = $(patsubst %.c,$(O)/%,$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c)) \
+  $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test sim/cluster_test)
+check-unsanitized: $(UNSANITIZED)
+	SIM_CLUSTER_DAYS=30 tests/run.sh $^
+
+# With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
+# What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
+$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1
 check-san:
-	$(MAKE) SAN=address,undefined check-unit check-sim fuzz FUZZ_SECONDS=3 FUZZ_SEED=1
+	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only' \
+	  check-unit check-sim fuzz FUZZ_SECONDS=3 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
 	tests/run_scripts.sh $(E2E)
@@ -114,16 +148,6 @@ check-fault: all $(DRIVERS)
 
 # In virtual machines: the runtime on cgroup2, power cut and reboot; the package on Debian with systemd.
 check-vm: all $(DRIVERS)
-	tests/run_scripts.sh $(VM)
+	tests/run_scripts.sh $(LONG_boot)
 
-# What is worth an hour: many more seeds, kills, cuts and members.
-check-long: all sim $(DRIVERS)
-	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
-	$(MAKE) fuzz FUZZ_SECONDS=60
-	BUILDS=1 tests/vm/check.sh
-	tests/vm/machine.sh
-	LONG=10 tests/tidy.sh
-	LONG=10 tests/run_scripts.sh $(FAULT) $(ONLY_LONG) tests/e2e/ingress/ingress_load.sh
-	LONG=1 tests/e2e/web/ui.sh
-	tests/release/rebuild.sh build/download-test
-	tests/debian13.sh
+include tests/long.mk

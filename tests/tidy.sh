@@ -3,6 +3,7 @@
 # clang-tidy on the source and test files that were added since 0.8.0, as .clang-tidy says; a renamed
 # file is not new (new_files.sh). Without the history there is nothing to compare with, and nothing is checked.
 # LONG=10 has the analyzer follow about as many paths as by default, which takes five times as long.
+# QUICK=1 runs the analyzer only on files added since 0.9.0; older files get the other checks.
 cd "$(dirname "$0")/.." || exit 2
 since=22d5497
 files=$(tests/new_files.sh $since)
@@ -21,9 +22,14 @@ if [ "${version:-14}" != 14 ]; then
     exit 0
 fi
 mapfile -t new < <(grep '\.c$' <<<"$files")
+analyzed=$files
+[ -z "${QUICK:-}" ] || analyzed=$(tests/new_files.sh 41d6a19) || exit 2
+analyzed=$(grep '\.c$' <<<"$analyzed")
+export analyzed
 run() { # run FILE
-    local out
-    if out=$(clang-tidy --quiet "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -include tests/tidy.h \
+    local out options=(--quiet)
+    grep -qxF "$1" <<<"$analyzed" || options+=('--checks=-clang-analyzer-*')
+    if out=$(clang-tidy "${options[@]}" "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -include tests/tidy.h \
         -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null); then exit 0; fi
     printf 'FAILED tidy %s\n%s\n' "$1" "$out"
     exit 1

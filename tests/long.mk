@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# make check-long-PART runs the long tests of one area; make check-long runs all parts. Each part is
+# planned to end within an hour on two cores. CONTRIBUTING.md says which part to run for a change.
+
+# Parts that run scripts, which need root. LONG=10 multiplies their kills, rounds and cycles.
+scripts = $(patsubst %,tests/%.sh,$(1))
+LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
+  fault/fulldisk_stop e2e/cluster/twenty)
+LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills)
+LONG_runtime = $(call scripts,fault/runtime_kills fault/rules e2e/docker/docker_streams)
+LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long)
+LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load)
+LONG_ui = $(call scripts,e2e/web/ui)
+LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
+LONG_boot = $(call scripts,vm/systemd vm/check)
+LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
+LONG_release = $(call scripts,e2e/machines/download)
+SCRIPT_PARTS = cluster services runtime images ingress ui vm boot machines release
+LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
+
+# What a part runs after its scripts.
+AFTER_boot = BUILDS=1 tests/vm/check.sh
+AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
+  RELEASE=0.8.0 tests/e2e/machines/upgrade.sh
+
+LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) debian13
+
+.PHONY: check-long $(LONG_PARTS:%=check-long-%)
+
+check-long:
+	@failed=; for part in $(LONG_PARTS:%=check-long-%); do \
+	  tests/cpu_time.py $$part $(MAKE) $$part || failed="$$failed $$part"; done; \
+	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
+
+$(SCRIPT_PARTS:%=check-long-%): check-long-%: deps-test
+	$(MAKE) -j$$(nproc) all $(DRIVERS)
+	status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
+	$(if $(AFTER_$*),$(AFTER_$*) || status=1;) exit $$status
+
+# make check runs these with sanitizers; here they run as the release is compiled.
+check-long-unit:
+	$(MAKE) -j$$(nproc) check-unit
+
+check-long-lint:
+	LONG=10 tests/tidy.sh
+
+# The default number of runs comes first: only then does cluster_test check how many faults it injected.
+check-long-sim:
+	$(MAKE) -j$$(nproc) check-sim
+	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
+
+check-long-fuzz:
+	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60
+
+check-long-debian13: deps-test
+	$(MAKE) -j$$(nproc) all $(DRIVERS)
+	tests/debian13.sh
