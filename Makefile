@@ -3,8 +3,8 @@
 #   make deps       install the packages of Debian or Ubuntu that it needs (root); make deps-test: those of the tests
 #   make            wherry, wherry-shim, wherry-image, wherry-vm
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
-#   sudo make check all tests; make check-unit, check-sim, check-e2e, check-fault: one layer;
-#                   make check-long: many more seeds, kills and members, for some hours
+#   sudo make check what CI runs; make check-unit, check-sim, check-e2e, check-fault: one layer;
+#                   make check-long-PART: the long tests of one area; make check-long: all parts (tests/long.mk)
 #   sudo make release                all packages and archives, for a web server: deploy/package.mk
 #   make ARCH=arm64 ...              for another kind of machine: deploy/static/static.mk
 #   make SAN=address,undefined ...   the same with sanitizers (clang's), in a build folder of its own

@@ -8,7 +8,6 @@ scripts = $(patsubst %,tests/%.sh,$(1))
 LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
   fault/fulldisk_stop e2e/cluster/twenty)
 LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills)
-LONG_runtime = $(call scripts,fault/runtime_kills fault/rules e2e/docker/docker_streams)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load)
 LONG_ui = $(call scripts,e2e/web/ui)
@@ -16,6 +15,9 @@ LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_boot = $(call scripts,vm/systemd vm/check)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_release = $(call scripts,e2e/machines/download)
+# This one also gets every fault script that no other part names.
+LONG_runtime = $(call scripts,e2e/docker/docker_streams) \
+  $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
 SCRIPT_PARTS = cluster services runtime images ingress ui vm boot machines release
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
