@@ -241,8 +241,7 @@ static void a_recovered_cluster_cuts_off_the_others(void **state)
     refused(w, CHANGE_RECOVERED, &change, ERR_EXISTS, "epoch 1 already");
 }
 
-/* --- the fields of the first release -----------------------------------------------------------
- */
+/* --- the fields of each release --------------------------------------------------------------- */
 
 enum {
     TYPES_MAX = 256,
@@ -251,7 +250,8 @@ enum {
 struct walk {
     const struct record_type *seen[TYPES_MAX];
     size_t seen_n;
-    const char *known; /* "\ntype: field field…\n" of the first release */
+    const char *known; /* "\ntype: field field…\n" of the release */
+    int level;         /* of the release */
     int wrong;
 };
 
@@ -266,7 +266,7 @@ static bool is_known(const struct walk *w, const struct record_type *type, const
     return strstr(fields, word) != NULL;
 }
 
-/* Whoever adds a field to the state must say since when it is there: members of the first release
+/* Whoever adds a field to the state must say since when it is there: members of an earlier release
  * stop at what they do not know. */
 static void walk(struct walk *w, const struct record_type *type)
 {
@@ -277,35 +277,41 @@ static void walk(struct walk *w, const struct record_type *type)
     w->seen[w->seen_n++] = type;
     for (size_t i = 0; i < type->fields_n; i++) {
         const struct field *f = &type->fields[i];
-        bool first = is_known(w, type, f);
-        if (first != (f->since <= LEVEL_FIRST)) {
-            fprintf(stderr, "%s.%s: %s\n", type->name, f->name,
-                    first ? "is of the first release: .since must not be set"
-                          : "is not of the first release: it needs .since (store/level.h)");
+        bool released = is_known(w, type, f);
+        if (released != (f->since <= w->level)) {
+            fprintf(stderr, "%s.%s: .since must %s %d (store/level.h)\n", type->name, f->name,
+                    released ? "not be above" : "be above", w->level);
             w->wrong++;
         }
-        if (f->type && first) /* a new field's level covers all that is in it */
+        if (f->type && released) /* a new field's level covers all that is in it */
             walk(w, f->type);
     }
+}
+
+/* @path lists the fields of the release that has @level; its tables end with @last. */
+static void check_fields(const char *path, int level, enum table last)
+{
+    cleanup_buf struct buf known = BUF_INIT;
+    struct err err;
+    buf_putc(&known, '\n');
+    if (file_read(path, 1 << 20, &known, &err) < 0)
+        fail_msg("%s", err.msg);
+    struct walk w = {.known = known.data, .level = level};
+#define X(kind, number, body)                                                                      \
+    if (change_kind_level(number) <= level)                                                        \
+        walk(&w, &change_##body##_type);
+    CHANGE_KINDS(X)
+#undef X
+    for (int table = 0; table <= (int)last; table++)
+        walk(&w, store_table_type((enum table)table));
+    assert_int_equal(w.wrong, 0);
 }
 
 static void every_new_field_says_its_level(void **state)
 {
     (void)state;
-    cleanup_buf struct buf known = BUF_INIT;
-    struct err err;
-    buf_putc(&known, '\n');
-    if (file_read("tests/fixtures/fields", 1 << 20, &known, &err) < 0)
-        fail_msg("%s", err.msg);
-    struct walk w = {.known = known.data};
-#define X(kind, number, body)                                                                      \
-    if ((number) <= CHANGE_DNS_REMOVE)                                                             \
-        walk(&w, &change_##body##_type);
-    CHANGE_KINDS(X)
-#undef X
-    for (int table = 0; table <= TABLE_DNS_RECORD; table++)
-        walk(&w, store_table_type((enum table)table));
-    assert_int_equal(w.wrong, 0);
+    check_fields("tests/fixtures/fields", LEVEL_FIRST, TABLE_DNS_RECORD);
+    check_fields("tests/fixtures/fields-0.9.0", 9, TABLE_PUSHED);
 }
 
 int main(void)
