@@ -2,9 +2,16 @@
 # shellcheck shell=bash
 # Sourced by tests that need the previous release: builds its programs from the repository's history
 # into $previous. Without the history the test is skipped.
+# $RELEASE: which release; the latest by default.
 # $WHERRY_PREVIOUS: a folder with programs to use instead, such as those of another distribution.
 
-commit=22d5497 # 0.8.0
+RELEASE=${RELEASE:-0.9.0}
+# shellcheck disable=SC2034
+case $RELEASE in
+0.8.0) commit=22d5497 previous_level=8 ;;
+0.9.0) commit=41d6a19 previous_level=9 ;;
+*) echo "FAIL $name: unknown release '$RELEASE'"; exit 1 ;;
+esac
 previous=${WHERRY_PREVIOUS:-$top/build/previous/$commit}
 
 skip() {
@@ -18,7 +25,8 @@ history() { git -c safe.directory='*' -C "$top" "$@" 2>/dev/null; }
 # 0.8.0 can damage its heap while it stops under load, and then hangs. Kill it as systemd would, but before it
 # counts as down.
 stop_for_upgrade() { # stop_for_upgrade N
-    cmp -s "/proc/$(daemon_pid "$1")/exe" "$previous/wherry" && [ -z "${WHERRY_PREVIOUS:-}" ] || { daemon_stop "$1"; return; }
+    [ "$RELEASE" = 0.8.0 ] && cmp -s "/proc/$(daemon_pid "$1")/exe" "$previous/wherry" && [ -z "${WHERRY_PREVIOUS:-}" ] ||
+        { daemon_stop "$1"; return; }
     kill -TERM "$(daemon_pid "$1")"
     timeout 1 tail -s 0.02 --pid="$(daemon_pid "$1")" -f /dev/null || daemon_kill "$1"
 }
@@ -27,14 +35,15 @@ previous_build() {
     local source=$top/build/previous/source
     flock 9
     [ ! -d "$previous" ] || return 0
-    rm -rf "$top/build/previous" && mkdir -p "$source" &&
+    rm -rf "$source" "$previous.new" && mkdir -p "$source" &&
         history archive "$commit" | tar -xC "$source" &&
-        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" CFLAGS="-O0 -g0" WARN= all &&
+        env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$source" -s -j"$(nproc)" CFLAGS="-O0 -g0" WARN= PAGE=no \
+            wherry wherry-shim wherry-image &&
         mkdir "$previous.new" && mv "$source"/wherry{,-shim,-image} "$previous.new" &&
         rm -rf "$source" && mv "$previous.new" "$previous"
 } 9>"$top/build/previous.lock"
 
 [ -d "$previous" ] || history cat-file -e $commit || skip "this copy has no history with the release before"
-[ -d "$previous" ] || pkg-config --max-version=0.16 raft || skip "release 0.8.0 builds only with the libraft of Debian 12"
-test_case "the release before is built" previous_build
+[ -d "$previous" ] || [ "$RELEASE" != 0.8.0 ] || pkg-config --max-version=0.16 raft || skip "release 0.8.0 builds only with the libraft of Debian 12"
+test_case "release $RELEASE is built" previous_build
 [ $failed = 0 ] || exit 1

@@ -7,7 +7,7 @@ name=level
 . "$top/tests/release/previous.sh"
 next=$WHERRY WHERRY=$previous/wherry
 begin level 3
-old=8 new=10
+old=$previous_level new=10
 
 level() { w "$1" status --json | jq '.[0].level'; }
 level_is() { [ "$(level "$1")" = "$2" ]; }
@@ -26,7 +26,11 @@ wait_for 30 "three members" members_up 1 3 >/dev/null
 # One that leads proposes what it knows: a member that does not know what is new has nothing to refuse.
 [ "$(leader 1)" != 3 ] || { stop_for_upgrade 3 && daemon_start 3; }
 wait_for 30 "three members" members_up 1 3 >/dev/null
-test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "waits until all members know it: n3 has version" use
+if [ "$old" -lt 9 ]; then # sites came with feature level 9
+    test_case "what is new is refused" wait_for 20 "n3 alone to be named" says "waits until all members know it: n3 has version" use
+else
+    test_case "features of the previous release work in a mixed cluster" wait_for 20 "the deploy" use
+fi
 level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }
 test_case "the level stays while one does not know it" level_stays
 

@@ -29,9 +29,14 @@ cheap() { # cheap COMMAND...: it brings host 2 a layer for a tenth of its bytes
 # On a busy machine a member may be too late to say that it has a layer.
 holds() { test_case "$1" wait_for 15 "it" eval "$2"; }
 
-holds "layers go whole from and to a member of the last release" \
-    'version && moves 1 2 && version && moves 1 2 && version && moves 2 1 && [ -z "$(differences)" ]'
-test_case "a push waits for the upgrade" says "all members are upgraded" w 2 push -f image.tar shop:1
+if [ "$RELEASE" = 0.8.0 ]; then
+    holds "layers go whole from and to a member of the last release" \
+        'version && moves 1 2 && version && moves 1 2 && version && moves 2 1 && [ -z "$(differences)" ]'
+    test_case "a push waits for the upgrade" says "all members are upgraded" w 2 push -f image.tar shop:1
+else
+    holds "a node of the previous release sends a delta" 'version && moves 1 2 && version && cheap moves 1 2'
+    holds "a node of the previous release receives a delta" 'version && moves 2 1 && grep "as a difference" "$LAB_RUN/1.log"'
+fi
 daemon_stop 1
 daemon_start 1
 holds "and then works" 'version && w 1 push -f image.tar shop:1'

@@ -54,7 +54,7 @@ cp "${WHERRY%/*}"/wherry-{shim,image} "$home/broken"
 printf '#!/bin/sh\n[ "$1" = version ] && echo wherry 99\n' >"$home/broken/wherry"
 chmod +x "$home/broken/wherry"
 test_case "a release that does not start goes back" says 'all members run what they ran before' laptop upgrade --from broken
-test_case "to 0.8.0" runs 0.8.0
+test_case "to $RELEASE" runs "$RELEASE"
 test_case "a URL needs a checksum" says 'needs its checksum' laptop upgrade --from "$url"
 test_case "the upgrade from a URL" laptop upgrade --from "$url" --sha256 "$sum"
 test_case "all run this release" runs "$version"

@@ -3,6 +3,7 @@
 # A cluster of the real release before this one is upgraded member by member, as docs/install.md
 # tells; one member goes back first. Meanwhile clients, writers, jobs and commands go on: nobody
 # notices, and nothing is lost or done twice. What comes with a level is in level.sh.
+# RELEASE=0.8.0 upgrades from that release instead.
 . "$(dirname "$0")/../lib.sh"
 name=upgrade
 linear=$top/build/release/tests/fault/linear
