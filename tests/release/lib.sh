@@ -8,6 +8,8 @@
 # shellcheck disable=SC2154 # $top is of e2e/lib.sh
 release=$top/tests/release
 export LC_ALL=C # lines are compared in this order
+. "$release/routes.sh"
+. "$top/tests/e2e/lib/machines/lib.sh"
 
 # --- a stored cluster -----------------------------------------------------------------------------
 
@@ -16,12 +18,12 @@ export LC_ALL=C # lines are compared in this order
 stored_network() { PREFIX=10.63.80; }
 
 # stored_start N [OPTION...]: as /etc/default/wherry has it
-stored_start() { daemon_start "$@" --label "zone=z$1" --resource gpu=2; }
+stored_start() { daemon_start "$@" --label "zone=z$1" --resource gpu=2 --docker-tls "$PREFIX.$1:2376"; }
 
 # stored_open ARCHIVE: in a lab with that network; the power is back, and the members start again
 stored_open() {
     local n
-    tar -C "$LAB_DATA" --xattrs --xattrs-include='*' --numeric-owner -xJf "$1" || return 1
+    tar -C "$LAB_DATA" --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp -xJf "$1" || return 1
     for n in 1 2 3; do
         # Records of containers name files of their machine, which had the usual folders.
         find "$LAB_DATA/$n/containers" -name spec.json -exec \
@@ -33,7 +35,7 @@ stored_open() {
     daemon_start 4 &
     host_net 5 # has a locked cluster of its own
     daemon_start 5 &
-    host_net 9 # no member
+    host_net 8 # no member
     wait
     wait_for 30 "the stored members" members_up 1 3
 }
@@ -42,11 +44,40 @@ stored_open() {
 stored_runs() {
     running_is 1 shop.web 2 && running_is 1 shop.rows 1 &&
         w 1 ps shop.web --json | jq -e 'all(.desired == "end" or .health == "healthy")' &&
-        w 2 container ls --json | jq -e 'map(select(.state == "running").name) | contains(["cache", "full"])'
+        w 2 container ls --json | jq -e 'map(select(.state == "running").name) | contains(["cache", "full"])' &&
+        { ! has_sites || sites_run; }
 }
 
+# Sites, and all else that came with 0.9.0.
+has_sites() { [ -e "$LAB_DATA/files/site.key" ]; }
+
+sites_run() {
+    running_is 1 site.web 2 && running_is 1 site.built 1 && running_is 1 swarm.herd 1 &&
+        docker_api http://docker/containers/boxed/json | jq -e .State.Running &&
+        visit_site acme.test 1 && visit_site cluster.lan 1
+}
+
+# visit_site HOST N [CURL-OPTION...]: through PREFIX.N, trusting only the CAs that were stored
+visit_site() { in_host 8 curl -fsS -m 5 --cacert "$LAB_DATA/files/roots.pem" --connect-to "::$PREFIX.$2:" "${@:3}" "https://$1/"; }
+
+# site_certificate HOST N: the fingerprint of the certificate that PREFIX.N presents
+site_certificate() {
+    in_host 8 openssl s_client -connect "$PREFIX.$2:443" -servername "$1" </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256
+}
+
+docker_cli() { in_host 8 env -u DOCKER_CONTEXT DOCKER_CONFIG="$LAB_RUN/docker" DOCKER_HOST="unix://$LAB_RUN/2/docker.sock" "$@"; }
+
+# The binaries in a stored bundle are scripts that run /root/bin/NAME: those of the build under test.
+far_machine_up() {
+    laptop_up
+    machine_up 6 far
+    ln -s "${WHERRY%/*}" "$LAB_DATA/home/far/bin"
+}
+
+far() { on 9 env EVERY_PASSWORD=secret "EVERY_URL=smtp://$PREFIX.8:2525" wherry "$@"; }
+
 # as_home COMMAND...: as the user who once logged in, elsewhere
-as_home() { XDG_CONFIG_HOME=$LAB_DATA/files in_host 9 env -u WHERRY_HOST "$WHERRY" "$@"; }
+as_home() { XDG_CONFIG_HOME=$LAB_DATA/files in_host 8 env -u WHERRY_HOST "$WHERRY" "$@"; }
 
 # --- what it has ----------------------------------------------------------------------------------
 
@@ -61,11 +92,13 @@ dns ls | --json
 events | -n 4000 --json --until $(cat "$LAB_DATA/files/until")
 history | shop.web --json
 history | shop.web 1 --json
+ingress ls | --json
 job ls | --json
 job runs | shop.yearly --json
 ls | --json
 network inspect | shared shop_default every_front every_link
 network ls | --json
+notify ls | --json
 registry inspect | registry.example:5000 --json
 registry ls | --json
 secret inspect | password
@@ -89,6 +122,10 @@ container ls | --node n2 --json
 image history | release/hold:1 --json
 image inspect | release/hold:1 --json
 image ls | --json
+image ls | --pushed --json
+ingress address | --json
+ingress ca | --json
+ingress key | --json
 inspect | shop.web.1 --json
 node inspect | n2 --json
 node ls | --json
@@ -101,21 +138,27 @@ COMMANDS
 # Commands that answer with what changes all the time: only their fields are of interest.
 of_now() {
     cat <<COMMANDS
+build | -f $LAB_DATA/files/site-project/compose.yaml --json
 check-host | --data $LAB_DATA/1 --json
 container diff | --node n2 cache --json
 container stats | --node n2 --no-stream --json
 container top | --node n2 cache --json
 image check | --json
+image outdated | every.follows --json
 image prune | --dry-run --json
+ingress check | --address $PREFIX.1 cluster.lan --json
+ingress log | --json
 inspect | shop --json
 network status | --json
 node drain | --dry-run n2 --json
 plan | --adopt --profile always -f $LAB_DATA/files/every/compose.yaml --json
+push | -f $LAB_DATA/files/hold.tar --name release/again:1 release/hold:1 --json
 scale | --dry-run shop.web=3 --json
 status | --json
 token | --json
 token create | --json
 token rotate | scoped --json
+ui | --no-browser --json
 volume prune | --all --dry-run --node n2 --json
 why | --json
 COMMANDS
@@ -123,9 +166,11 @@ COMMANDS
 
 # of_restoring: … and what host 4, which is in no cluster, says while it becomes one of the backup
 of_restoring() {
+    local key=
+    ! has_sites || key="--site-key $LAB_DATA/files/site.key"
     said 4 <<COMMANDS
 restore | --dry-run $LAB_DATA/files/state.backup --json
-restore | --forget-homes $LAB_DATA/files/state.backup --json
+restore | --forget-homes $key $LAB_DATA/files/state.backup --json
 COMMANDS
 }
 
@@ -135,25 +180,55 @@ of_stopped() {
     said 4 <<<"recover | --show --data $LAB_DATA/4 --json"
 }
 
-# said N <COMMANDS: what member N answers, each as {"of": COMMAND, "said": JSON}
+# of_far: what the cluster has that was installed from the stored bundle
+of_far() {
+    said far <<COMMANDS | sed 's/^{"of": "/&far /'
+cluster inspect | --json
+ls | --json
+node ls | --json
+notify ls | --json
+registry ls | --json
+COMMANDS
+}
+
+# of_removing: … and what the commands that use ssh say, until that cluster is gone
+of_removing() {
+    sed 's/keep: 3/keep: 4/' "$LAB_DATA/files/every/cluster.yaml" >"$LAB_DATA/files/changed.yaml"
+    said far <<COMMANDS
+machine add | --dry-run --from $LAB_DATA/files/binaries root@$PREFIX.6 --json
+machine apply | --dry-run $LAB_DATA/files/changed.yaml --json
+upgrade | --dry-run --bundle $LAB_DATA/files/whole.bundle --json
+machine rm | --yes far --json
+COMMANDS
+}
+
+# said N <COMMANDS: what member N answers, or "far" to the laptop, each as {"of": COMMAND, "said": JSON}
 said() {
-    local command words json
+    local command words json ask=(w "$1")
+    [ "$1" != far ] || ask=(far)
     while IFS='|' read -r command words; do
         # shellcheck disable=SC2086
-        json=$(XDG_CONFIG_HOME=$LAB_DATA/files w "$1" $command $words 2>>"$LAB_RUN/unsaid")
+        json=$(XDG_CONFIG_HOME=$LAB_DATA/files "${ask[@]}" $command $words 2>>"$LAB_RUN/unsaid")
         [[ $json != "{"* ]] || json="[${json//$'\n'/,}]" # events: an object each line
         printf '{"of": "%s", "said": %s}\n' "${command% }" "${json:-null}"
     done
 }
 
 # What depends on the machine, on who leads, or on how a start went.
-unsteady='^node [a-z]*\[.*\.(arch|clock_offset_ms|cpu_milli|disk_full|leader|memory_bytes|status_ms|tasks|version) =
+unsteady='^(far )?node [a-z]*\[.*\.(arch|clock_offset_ms|cpu_milli|disk_free_bytes|disk_full|leader|memory_bytes|status_ms|tasks|version) =
+\.labels\[wherry\.(runs-too|runtimes)\]
 ^container inspect\[.*\]\.(mounts|oci_runtime)
+^ingress .*\.holder =
 \.(message|restarts|run|size_bytes|unpacked_bytes) ='
+
+# without_prose <LINES: free text is no promise, only that its field is there and not empty
+without_prose() {
+    sed -E 's/^([^=]*\.(text|certificate_state|rollout_message) = ").+"$/\1…"/' | sort -u
+}
 
 # values <SAID: "node ls[n1].status = "up""
 values() {
-    jq -r 'def name: if type == "object" then [.name, .key, .id] | map(select(. != null and . != ""))[0] else null end;
+    jq -r 'def name: if type == "object" then [(select(.at_ms) | .id), .name, .key, .id] | map(select(. != null and . != ""))[0] else null end;
         .of as $of | .said | . as $all | paths(type != "object" and type != "array") as $path |
         reduce range($path | length) as $i ($of; . + ($path[$i] | if type == "string" then "." + . else
             "[" + ($all | getpath($path[:$i + 1]) | name // $path[$i] | tostring) + "]" end)) +
@@ -190,7 +265,7 @@ offered_commands() {
         /^Options:/ {options = 1; next}
         /^[^ ]|^$/ {options = 0}
         options && command && /^ +-/ {
-            value = /--[a-z0-9-]+ [^ ]/ ? " VALUE" : ""
+            value = /^ +(-[^-], )?--[a-z0-9-]+ [^ ]/ ? " VALUE" : ""
             for (i = 1; i <= NF && $i ~ /^-/; i++) {sub(/,$/, "", $i); print command " " $i value}
         }' | sort -u
 }
@@ -210,7 +285,7 @@ offered_http() {
         .paths | to_entries[] | (.key | ltrimstr("/v1/")) as $verb | .value | to_entries[] | .key as $method | .value |
         $verb + " " + ($method,
             "?" + (.parameters // [])[].name,
-            (.summary | select(endswith("only") | not) | ltrimstr("for ") | split(", | and "; null)[] | "for " + .),
+            (.summary | ascii_downcase | "for " + (scan("viewer|deployer|admin") + "s", (select(test("stack")) | "also of some stacks"))),
             "<" + (.requestBody.content["application/json"].schema | fields),
             ">" + (.responses["200"].content["application/json"].schema | fields))' | sort -u
 }
@@ -244,12 +319,14 @@ offered_to_scripts() {
         echo "exit $?: ${1//"$files/"/}"
     }
     with() { # with WORDS VARIABLE=VALUE... COMMAND...: its first line
-        echo "$(in_host 9 env "XDG_CONFIG_HOME=$files" "${@:2}" 2>&1 | head -1): $1"
+        echo "$(in_host 8 env "XDG_CONFIG_HOME=$files" "${@:2}" 2>&1 | head -1): $1"
     }
     # shellcheck disable=SC2086
     COMPOSE_PROFILES=always ends "COMPOSE_PROFILES" w 1 $plan
     # shellcheck disable=SC2086
     COMPOSE_PROJECT_NAME=none ends "COMPOSE_PROJECT_NAME" w 1 $plan --profile always
+    # shellcheck disable=SC2086
+    COMPOSE_FILE=$files/every/compose.yaml ends "COMPOSE_FILE" w 1 plan --adopt --exit-code --profile always
     while read -r words; do
         # shellcheck disable=SC2086
         ends "$words" w 1 $words
@@ -265,11 +342,17 @@ network create shared
 backup --verify /proc/version
 backup /proc/none
 exec shop.rows /hold cat /nowhere
+ingress check --address $PREFIX.8 cluster.lan
+ingress pause nowhere.lan
+notify rm nobody
+notify add --name hook http://$PREFIX.8:8025/
+machine add --bundle $files/shop.yaml
+machine apply $files/shop.yaml
 scale every.short=3 --timeout 1s
 $plan --profile always --prune
 WORDS
     ends "ls, without a daemon" "$WHERRY" -H unix:///nowhere ls
-    ends "rm, by a viewer" in_host 9 "$WHERRY" -H "$PREFIX.1" --token "$token" rm shop
+    ends "rm, by a viewer" in_host 8 "$WHERRY" -H "$PREFIX.1" --token "$token" rm shop
     ends "WHERRY_CONTEXT" env "XDG_CONFIG_HOME=$files" WHERRY_CONTEXT=none "$WHERRY" ls
     with "WHERRY_HOST and WHERRY_TOKEN" "WHERRY_HOST=$PREFIX.1" "WHERRY_TOKEN=$token" "$WHERRY" node ls -q
     for words in healthz readyz 'v1/node.list?stale=1' v1/nothing; do
@@ -284,6 +367,8 @@ WORDS
 offered() {
     offered_commands >"$1/commands"
     offered_http >"$1/http"
+    offered_docker | sort -u >"$1/docker"
+    offered_registry | sort -u >"$1/registry"
     offered_metrics >"$1/metrics"
     offered_to_scripts | sort >"$1/scripts"
 }

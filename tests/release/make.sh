@@ -8,14 +8,16 @@
 #
 # or with WHERRY_PROGRAMS=FOLDER of another. It stores a cluster, looks at it with that build, and makes:
 #
-#     VERSION/stored.tar.xz    data folders of members whose power was cut, a backup, a login
+#     VERSION/stored.tar.xz    data folders of members whose power was cut, a backup, a login, bundles
 #     VERSION/has.xz           what that release shows of them, as lines (lib.sh)
 #     VERSION/restored.xz      … and of a new cluster made of the backup
-#     offered/                 commands, fields of --json, calls over HTTP, metrics, and what scripts go by
+#     VERSION/far.xz           … and of one installed from the bundle
+#     offered/                 commands, fields of --json, routes of HTTP, Docker and the registry, metrics,
+#                              and what scripts go by
 #
-# What is in offered/ may only grow: look at the difference before you commit it. Keys of Compose files
-# that are new since the release before go into every/compose.yaml first.
-. "$(dirname "$0")/../e2e/lib.sh"
+# What is in offered/ may only grow: look at the difference before you commit it. Keys and Docker routes
+# that are new since the release before go into every/ first.
+. "$(dirname "$0")/../e2e/lib/acme/lib.sh"
 . "$(dirname "$0")/lib.sh"
 
 begin release-make 0
@@ -49,7 +51,7 @@ step tar -C "$image" -cf "$image/hold.tar" manifest.json config.json layer.tar
 
 for n in 1 2 3; do
     host_net $n
-    stored_start $n --certificate-lifetime 3600d --snapshot-entries 100
+    stored_start $n --certificate-lifetime 3653d --snapshot-entries 100
 done
 step cluster_form 1 2 3
 for n in 1 2 3; do step w $n image load "$image/hold.tar"; done
@@ -135,9 +137,11 @@ step w 2 container run --name ended release/hold:1 say "it has ended"
 step w 2 container create --name made -m 32m release/hold:1 say made
 
 for role in admin deployer viewer; do w 1 token create -q --role $role $role >"$files/token.$role"; done
-step w 1 token create --role deployer --stack shop --ttl 3600d scoped
-step w 1 token create --join --ttl 3600d machines
+step w 1 token create --role deployer --stack shop --ttl 7300d scoped
+step w 1 token create --join --ttl 7300d machines
 XDG_CONFIG_HOME=$files step in_host 1 "$WHERRY" login --name home --token "$(cat "$files/token.admin")" "$PREFIX.2"
+
+. "$release/make_sites.sh"
 
 step w 1 ca rotate # what was given out before names the old one, and goes on working
 
@@ -151,6 +155,8 @@ w 5 lock on -q >"$files/unlock"
 has_backup() { ls "$LAB_DATA/$1"/backups/*.backup; }
 for n in 1 2 3; do step wait_for 20 "a backup by n$n" has_backup $n; done
 step w 1 backup schedule --keep 3 --zone Europe/Berlin "0 3 1 1 *"
+as_home machine export >"$files/exported.yaml" 2>>"$LAB_RUN/made" # fails to reach sshd, and writes the rest
+step w 1 plan --exit-code --profile always -f "$files/every/compose.yaml"
 step w 1 backup "$files/state.backup"
 step w 2 volume backup shop_data "$files/volume.tar"
 cp "$image/hold.tar" "$files/"
@@ -165,6 +171,7 @@ for n in 1 2 3 5; do
 done
 wait
 for n in 1 2 3 5; do host_reap $n; host_unmount $n; done
+for server in unbound front pebble; do kill "$(cat "$world/$server.pid")"; done
 find "$LAB_DATA" -name spec.json -exec \
     sed -Ei "s|\"$LAB_DATA/[0-9]/|\"/var/lib/wherry/|; s|\"$LAB_RUN/[0-9]/|\"/run/wherry/|" {} +
 pack() {
@@ -174,7 +181,7 @@ pack() {
 step pack
 lab_down
 
-# --- what it has and offers: all that is the same each time, in other labs and a year later -------
+# --- what it has and offers: all that is the same each time, in other labs and ten years on -------
 
 found=$(mktemp -d)
 same() { # same FILE: in all three
@@ -183,21 +190,24 @@ same() { # same FILE: in all three
 faketime=$(find /usr/lib -name libfaketime.so.1 | head -1)
 for round in first second later; do
     mkdir "$found/$round"
-    [ $round != later ] || export LD_PRELOAD=$faketime FAKETIME=+400d DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1
+    [ $round != later ] || export LD_PRELOAD=$faketime FAKETIME=+3652d DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1
     begin "release-$round" 0
     stored_network
     step stored_open "$out/stored.tar.xz"
-    step wait_for 60 "the services" stored_runs
+    step wait_for 20 "the services" stored_runs
     { of_state; of_machines; } | said 1 >"$LAB_RUN/has"
     { cat "$LAB_RUN/has"; of_now | said 1; of_restoring; } >"$LAB_RUN/said"
     { values <"$LAB_RUN/has"; inside; } | sort >"$found/$round/has"
     offered "$found/$round"
     of_state | said 4 | values >"$found/$round/restored"
-    of_stopped | cat "$LAB_RUN/said" - | fields >"$found/$round/json"
+    far_machine_up
+    step far machine add --bundle "$LAB_DATA/files/whole.bundle"
+    of_far | values >"$found/$round/far"
+    { of_removing; of_stopped; } | cat "$LAB_RUN/said" - | fields >"$found/$round/json"
     lab_down
 done
-for list in commands http metrics scripts json; do same $list >"$release/offered/$list"; done
-for list in has restored; do same $list | xz -9e >"$out/$list.xz"; done
+for list in commands http docker registry metrics scripts json; do same $list >"$release/offered/$list"; done
+for list in has restored far; do same $list | xz -9e >"$out/$list.xz"; done
 rm -r "$found"
 unsaid=$(comm -23 <(sed -n 's/ --json$//p' "$release/offered/commands" | sort) <(sed 's/[.[].*//' "$release/offered/json" | sort -u))
 [ -z "$unsaid" ] || printf 'These have --json, and lib.sh does not ask them:\n%s\n' "$unsaid"

@@ -7,6 +7,7 @@ include:
   - path: included.yaml
     env_file: every.env
     project_directory: .
+x-wherry: {traefik-labels: true, uncloud-ports: true}
 x-anywhere: &nowhere ["node.labels.nowhere == yes"]
 
 services:
@@ -121,7 +122,6 @@ services:
   # What has another place for it above, or goes with nothing there.
   short:
     image: release/hold:1
-    build: {context: .}
     restart: on-failure:5
     scale: 2
     networks: [link]
@@ -155,6 +155,99 @@ services:
     image: release/hold:1
     deploy: {mode: replicated-job, placement: {constraints: *nowhere}}
     x-wherry: {schedule: "0 3 1 1 *", time-zone: Europe/Berlin, concurrency: replace, catch-up: 0s}
+  # Since 0.9.0.
+  My.App:
+    image: release/hold:1
+    ports: ["127.0.0.1:15432:5432", "82", "18100-18110:83"]
+    volumes: ["./every.json:/etc/every.json:ro"]
+    volumes_from: [plain]
+    env_file: [{path: every.env, format: raw}]
+    links: ["included:alias"]
+    external_links: ["web:theirs"]
+    depends_on: {included: {condition: service_started, restart: true, required: false}}
+    post_start: [{command: [/hold, say, started], user: "1000", working_dir: /data, environment: {A: b}, privileged: true}]
+    pre_stop: [{command: /hold say stopping}]
+    userns_mode: auto
+    logging: {driver: none}
+    deploy: {placement: {constraints: *nowhere}}
+  beside:
+    image: release/hold:1
+    network_mode: service:included
+    deploy: {placement: {constraints: *nowhere}}
+  virtual:
+    image: release/hold:1
+    runtime: vm
+    deploy: {placement: {constraints: *nowhere}}
+  follows:
+    image: localhost:1/follows:1.2.3
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {update: {schedule: "0 3 1 1 *", time-zone: Europe/Berlin, only: patch}}
+  unbuilt: # its image exists, so these keys are only read
+    image: release/hold:1
+    build:
+      context: .
+      dockerfile_inline: FROM scratch AS last
+      target: last
+      args: {A: b}
+      labels: {kind: built}
+      additional_contexts: {more: .}
+      secrets: [{source: password, target: pass}]
+      ssh: [default]
+      tags: ["release/unbuilt:2"]
+      platforms: [linux/amd64]
+      cache_from: ["release/hold:1"]
+      extra_hosts: ["gate=192.0.2.9"]
+      network: none
+      no_cache: false
+      pull: false
+      shm_size: 16m
+      x-wherry: {memory: 1g, disk: 1g, timeout: 1h}
+    deploy: {placement: {constraints: *nowhere}}
+  routed:
+    image: release/hold:1
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry:
+      ingress:
+        - http://plain.every.lan:8000
+        - hosts: [a.every.lan, "*.b.every.lan"]
+          redirect-from: www.every.lan
+          port: 8000
+          path: /api
+          strip: true
+          protocol: h2c
+          proxy-protocol: true
+          certificate: cluster
+          allow-http: true
+          hsts: true
+          sticky: visitor
+          auth: staff
+          allow: [192.0.2.0/24]
+          rate-limit: 600
+          max-body: 10M
+          timeout: 5m
+          compress: true
+          maintenance-page: text
+        - {host: canary.every.lan, port: 8000, path: /one, exact: true, certificate: none}
+  canary:
+    image: release/hold:1
+    deploy: {placement: {constraints: *nowhere}}
+    x-wherry: {ingress: {host: canary.every.lan, port: 8000, path: /one, exact: true, certificate: none, weight: 5}}
+  traefik:
+    image: release/hold:1
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.r.rule=Host(`traefik.every.lan`) && PathPrefix(`/app`)
+      - traefik.http.routers.r.entrypoints=web
+      - traefik.http.routers.r.middlewares=strip,allow,zip
+      - traefik.http.middlewares.strip.stripprefix.prefixes=/app
+      - traefik.http.middlewares.allow.ipallowlist.sourcerange=192.0.2.0/24
+      - traefik.http.middlewares.zip.compress=true
+      - traefik.http.services.s.loadbalancer.server.port=8000
+    deploy: {placement: {constraints: *nowhere}}
+  uncloud:
+    image: release/hold:1
+    x-ports: ["uncloud.every.lan:8000/http"]
+    deploy: {placement: {constraints: *nowhere}}
 
 networks:
   front:
@@ -185,3 +278,4 @@ configs:
   elsewhere: {external: true, name: site}
 secrets:
   password: {environment: EVERY_TEXT}
+  staff: {file: every.users}

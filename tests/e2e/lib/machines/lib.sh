@@ -5,6 +5,7 @@
 # so whatever is installed or removed there never touches this machine.
 #
 #   machines_begin NAME        a lab, with a laptop as host 9, whose home is $home
+#   laptop_up                  that laptop, in a lab that is up already
 #   machine_up N NAME [BASE]   host N with Debian's sshd, on the files of BASE (default: this machine's)
 #   on N COMMAND...            as root there
 #   laptop ARGUMENT...         wherry on the laptop
@@ -38,8 +39,12 @@ machine_up() {
 }
 
 machines_begin() {
-    unpack_sshd "$top/build/sshd" || { echo "FAIL $1: openssh-server cannot be downloaded"; exit 1; }
     begin "$1" 0
+    laptop_up
+}
+
+laptop_up() {
+    unpack_sshd "$top/build/sshd" || { echo "FAIL $name: openssh-server cannot be downloaded"; failed=$((failed + 1)); finish; }
     home=$LAB_DATA/home/laptop
     mkdir -p "$home/.ssh"
     ssh-keygen -q -t ed25519 -N '' -f "$home/.ssh/id_ed25519"
