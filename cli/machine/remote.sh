@@ -331,7 +331,7 @@ step_configure() { # SECONDS OPTIONS
     write_options "$before"
     stop
     start "$1"
-    fail "it is back on its old options, because $why"
+    fail "restored the previous options: $why"
 }
 
 step_call() { call "$@"; }

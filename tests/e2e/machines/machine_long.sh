@@ -99,7 +99,7 @@ on 5 wherry lock on >/dev/null
 test_case "another runtime, in a locked cluster" prints 'oci-runtime runc' laptop machine apply
 test_case "the member has it, and is open again" prints '^on runc' on 5 wherry status --format '{lock} {oci_runtime}'
 sed -i s/runc/none/ "$home/cluster.yaml"
-test_case "options that do not work are taken back" says 'back on its old options' laptop machine apply
+test_case "options that do not work are taken back" says 'restored the previous options' laptop machine apply
 test_case "both are removed" laptop machine rm --yes walled n2
 test_case "and the firewall is closed again" not prints 740 on 5 ufw status
 finish
