@@ -171,6 +171,7 @@ format:
 
 layers:
 	tests/layers.sh
+	tests/message_matching.sh
 
 clean:
 	rm -rf build wherry wherry-shim wherry-image wherry-vm

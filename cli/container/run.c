@@ -5,7 +5,6 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/legacy_errors.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -178,14 +177,11 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
         *ret_detached = false;
         if (await_task(r, &task, &failed, err) < 0)
             return err->code;
-        int rv = 0, reason = legacy_task_reason(task.reason, task.message);
+        int rv = 0;
         if (failed) {
             tell(r, task.message);
             r->withdrawn = true;
             r->cli->exit_status = STATUS_NOT_RUN;
-        } else if (str_equal(task.state, "failed") && reason_is_failed_start(reason)) {
-            cli_warn("%s: %s", r->title, task.message);
-            r->cli->exit_status = container_not_started(reason);
         } else {
             cleanup_free char *id = str_printf("t%lld", (long long)task.id);
             struct attended a = {.cli = r->cli,

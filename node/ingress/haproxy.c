@@ -165,7 +165,7 @@ pid_t haproxy_pid(const struct runtime *rt, struct err *err)
     struct err why;
     int rv = haproxy_ask(rt, "show info", &info, &why);
     if (rv < 0)
-        return rv == ERR_NOTFOUND ? 0 : err_set(err, rv, "%s", why.msg);
+        return rv == ERR_NOTFOUND ? 0 : err_set_from(err, &why, rv, "%s", why.msg);
     const char *line = strstr(str_or_empty(info.data), "\nPid: ");
     pid_t pid = line ? atoi(line + strlen("\nPid: ")) : 0;
     if (pid <= 0 || !cgroup_contains(group, pid)) /* root is going to signal it */
