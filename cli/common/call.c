@@ -22,8 +22,8 @@ struct verb {
 };
 
 static const struct verb verbs[] = {
-#define X(verb, request, reply) {verb, &request##_type, &reply##_type},
-    API_VERBS(X)
+#define X(verb, request, reply, ...) {verb, &request##_type, &reply##_type},
+    API_METHODS(X)
 #undef X
 };
 

@@ -2,10 +2,10 @@
 /*
  * api - the verbs of a member: what each is asked and what it answers.
  *
- * One table serves every carrier. A verb is a name, the record of its request and the record of its
- * reply. Any member takes any verb: what changes the state goes on to the leader and is answered
- * once this member has applied it too; what belongs to another machine (logs, commands) goes on to
- * that one.
+ * One table (methods.h) serves every carrier. A verb is a name, the record of its request and the
+ * record of its reply. Any member takes any verb: what changes the state goes on to the leader and
+ * is answered once this member has applied it too; what belongs to another machine (logs, commands)
+ * goes on to that one.
  *
  * To follow something, ask again: cluster.wait answers when the state has moved past an index,
  * logs.read and image.progress when there is more or wait_ms is over.
@@ -33,112 +33,8 @@
 #include "cluster/api/api_site.h"
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_ui.h"
+#include "cluster/api/methods.h"
 #include "store/model.h"
-
-/* name, request, reply */
-#define API_VERBS(X)                                                                               \
-    X("cluster.init", init_request, init_reply)                                                    \
-    X("cluster.join", join_request, join_reply)                                                    \
-    X("cluster.status", empty, status_reply)                                                       \
-    X("cluster.health", empty, health_reply)                                                       \
-    X("cluster.wait", wait_request, wait_reply)                                                    \
-    X("cluster.session", empty, session_reply)                                                     \
-    X("cluster.connect", connect_request, connect_reply)                                           \
-    X("cluster.leave", leave_request, node_change_reply)                                           \
-    X("cluster.inspect", empty, cluster_info)                                                      \
-    X("cluster.set", cluster_set_request, empty)                                                   \
-    X("token.create", token_request, token_reply)                                                  \
-    X("token.list", empty, token_list_reply)                                                       \
-    X("token.remove", name_request, empty)                                                         \
-    X("token.rotate", name_request, token_reply)                                                   \
-    X("key.rotate", empty, empty)                                                                  \
-    X("lock.set", lock_set_request, lock_reply)                                                    \
-    X("lock.key", empty, lock_reply)                                                               \
-    X("lock.open", lock_open_request, empty)                                                       \
-    X("ca.inspect", empty, ca_info)                                                                \
-    X("ca.rotate", empty, empty)                                                                   \
-    X("ca.finish", empty, empty)                                                                   \
-    X("node.list", empty, node_list_reply)                                                         \
-    X("node.inspect", name_request, node_info)                                                     \
-    X("node.set", node_set_request, node_change_reply)                                             \
-    X("node.repair", empty, empty)                                                                 \
-    X("node.remove", node_remove_request, node_change_reply)                                       \
-    X("stack.deploy", deploy_request, deploy_reply)                                                \
-    X("stack.plan", deploy_request, plan_reply)                                                    \
-    X("stack.remove", name_request, empty)                                                         \
-    X("service.list", filter_request, service_list_reply)                                          \
-    X("service.inspect", name_request, service_info)                                               \
-    X("service.scale", scale_request, empty)                                                       \
-    X("service.act", service_act_request, empty)                                                   \
-    X("service.halt", halt_request, halt_reply)                                                    \
-    X("service.history", name_request, history_reply)                                              \
-    X("service.why", filter_request, why_reply)                                                    \
-    X("service.foresee", dry_run_request, plan_reply)                                              \
-    X("job.list", filter_request, job_list_reply)                                                  \
-    X("task.move", task_move_request, empty)                                                       \
-    X("notify.add", notify_add_request, empty)                                                     \
-    X("notify.list", empty, notify_list_reply)                                                     \
-    X("notify.test", name_request, empty)                                                          \
-    X("notify.remove", name_request, empty)                                                        \
-    X("event.list", event_request, event_reply)                                                    \
-    X("task.list", filter_request, task_list_reply)                                                \
-    PAGE_VERBS(X)                                                                                  \
-    X("logs.read", logs_request, logs_reply)                                                       \
-    X("logs.kept", kept_logs_request, task_list_reply)                                             \
-    X("exec.start", exec_request, session_started)                                                 \
-    X("attach.start", attach_request, session_started)                                             \
-    X("session.read", session_read_request, session_read_reply)                                    \
-    X("session.write", session_write_request, session_write_reply)                                 \
-    X("session.end", session_request, empty)                                                       \
-    X("port.connect", port_connect_request, port_connect_reply)                                    \
-    X("port.read", port_read_request, port_read_reply)                                             \
-    X("port.write", port_write_request, port_write_reply)                                          \
-    X("port.end", port_request, empty)                                                             \
-    X("image.upload", upload_request, upload_reply)                                                \
-    X("image.load", image_load_request, job_reply)                                                 \
-    X("image.pull", image_pull_request, job_reply)                                                 \
-    X("image.push", image_push_request, job_reply)                                                 \
-    X("image.progress", job_request, job_progress)                                                 \
-    X("image.list", image_list_request, image_list_reply)                                          \
-    X("image.remove", image_request, image_names_reply)                                            \
-    X("image.tag", image_tag_request, image_names_reply)                                           \
-    X("image.inspect", image_request, image_record)                                                \
-    X("image.save", image_save_request, image_save_reply)                                          \
-    X("image.prune", image_prune_request, job_reply)                                               \
-    X("image.outdated", outdated_request, outdated_reply)                                          \
-    X("image.check", image_check_request, job_reply)                                               \
-    X("issuer.inspect", empty, issuer_reply)                                                       \
-    X("issuer.set", issuer_request, empty)                                                         \
-    X("issuer.key", empty, site_key_reply)                                                         \
-    X("issuer.rotate", empty, empty)                                                               \
-    X("ingress.address", addresses_request, empty)                                                 \
-    X("site.inspect", name_request, site_reply)                                                    \
-    X("site.renew", name_request, empty)                                                           \
-    PUSH_VERBS(X)                                                                                  \
-    FILES_VERBS(X)                                                                                 \
-    BUILD_VERBS(X)                                                                                 \
-    X("registry.set", registry_set_request, empty)                                                 \
-    X("registry.list", empty, registry_list_reply)                                                 \
-    X("registry.remove", name_request, empty)                                                      \
-    X("content.set", content_set_request, content_set_reply)                                       \
-    X("content.list", content_request, content_list_reply)                                         \
-    X("content.remove", content_request, empty)                                                    \
-    X("network.create", network_create_request, empty)                                             \
-    X("network.list", name_request, network_list_reply)                                            \
-    X("network.remove", name_request, empty)                                                       \
-    X("network.ports", network_ports_request, network_ports_reply)                                 \
-    X("network.status", network_status_request, network_status_reply)                              \
-    INGRESS_VERBS(X)                                                                               \
-    X("dns.set", dns_request, empty)                                                               \
-    X("dns.list", empty, dns_list_reply)                                                           \
-    X("dns.remove", dns_request, empty)                                                            \
-    X("cluster.restore", restore_request, restore_reply)                                           \
-    X("backup.read", backup_read_request, backup_read_reply)                                       \
-    X("backup.list", backup_list_request, backup_list_reply)                                       \
-    CONTAINER_VERBS(X)                                                                             \
-    DOCKER_VERBS(X)                                                                                \
-    STANDALONE_VERBS(X)                                                                            \
-    X("debug.stalls", empty, stalls_reply)
 
 struct empty {
     int64_t unused;

@@ -11,11 +11,6 @@
 
 #include "base/dockerfile/recipe.h"
 
-#define BUILD_VERBS(X)                                                                             \
-    X("build.find", build_find_request, build_find_reply)                                          \
-    X("build.start", build_start_request, build_start_reply)                                       \
-    X("build.read", build_read_request, build_read_reply)
-
 enum {
     BUILD_SILENT_MS = 60000,
     BUILD_FIND_MS = 180000, /* a registry may be silent for long */

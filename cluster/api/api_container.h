@@ -15,28 +15,6 @@
 
 #include "base/record/record.h"
 
-/* name, request, reply */
-#define CONTAINER_VERBS(X)                                                                         \
-    X("container.list", container_request, container_list_reply)                                   \
-    X("container.inspect", container_request, container_text_reply)                                \
-    X("container.signal", container_signal_request, empty)                                         \
-    X("container.pause", container_request, empty)                                                 \
-    X("container.resume", container_request, empty)                                                \
-    X("container.update", container_update_request, empty)                                         \
-    X("container.wait", container_wait_request, container_wait_reply)                              \
-    X("container.stats", container_request, container_stats_reply)                                 \
-    X("container.top", container_request, container_top_reply)                                     \
-    X("container.logs", container_logs_request, logs_reply)                                        \
-    X("container.diff", container_request, container_diff_reply)                                   \
-    X("container.look", container_path_request, container_path_reply)                              \
-    X("container.upload", container_upload_request, upload_reply)                                  \
-    X("container.read", container_read_request, container_read_reply)                              \
-    X("container.copy_out", container_path_request, job_reply)                                     \
-    X("container.copy_in", container_copy_in_request, job_reply)                                   \
-    X("container.commit", container_commit_request, job_reply)                                     \
-    X("container.checkpoint", container_checkpoint_request, job_reply)                             \
-    X("container.job", container_job_request, container_job_reply)
-
 struct container_request {
     char *node;
     char *container;

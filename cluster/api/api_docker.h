@@ -7,11 +7,6 @@
 
 #include "base/record/record.h"
 
-/* name, request, reply */
-#define DOCKER_VERBS(X)                                                                            \
-    X("docker.link", docker_link_request, empty)                                                   \
-    X("docker.inspect", empty, docker_access)
-
 struct docker_link_request {
     char *path; /* of a link to the socket, made again at each start; "": none */
 } RECORD(docker_link_request);

@@ -15,16 +15,6 @@
 
 #include "store/model.h"
 
-/* name, request, reply */
-#define FILES_VERBS(X)                                                                             \
-    X("files.look", files_look_request, files_look_reply)                                          \
-    X("files.path", files_path_request, files_path_reply)                                          \
-    X("files.offer", files_request, files_offer_reply)                                             \
-    X("files.upload", upload_request, upload_reply)                                                \
-    X("files.put", files_request, empty)                                                           \
-    X("files.fetch", files_request, empty)                                                         \
-    X("files.compare", files_compare_request, files_compare_reply)
-
 enum {
     FILES_KEEPERS = 3,    /* so many members keep every set, whether they run its tasks or not */
     FILES_NAMED_MAX = 10, /* paths in a reply; the rest is counted */

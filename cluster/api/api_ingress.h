@@ -7,14 +7,6 @@
 
 #include "store/model.h"
 
-#define INGRESS_VERBS(X)                                                                           \
-    X("ingress.list", name_request, ingress_list_reply)                                            \
-    X("ingress.inspect", empty, ingress_settings)                                                  \
-    X("ingress.set", ingress_set_request, empty)                                                   \
-    X("ingress.pause", ingress_pause_request, empty)                                               \
-    X("ingress.weight", ingress_weight_request, empty)                                             \
-    X("ingress.log", ingress_log_request, ingress_log_reply)
-
 /* One service at one address. */
 struct route_info {
     char *url;

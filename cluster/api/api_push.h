@@ -17,18 +17,6 @@
 
 #include "base/record/record.h"
 
-/* name, request, reply */
-#define PUSH_VERBS(X)                                                                              \
-    X("push.login", push_login_request, empty)                                                     \
-    X("push.offer", push_offer, push_offer)                                                        \
-    X("push.similar", push_similar_request, push_similar_reply)                                    \
-    X("push.blob", push_blob_request, empty)                                                       \
-    X("push.manifest", push_manifest_request, push_manifest_reply)                                 \
-    X("push.list", empty, push_list_reply)                                                         \
-    X("push.remove", name_request, empty)                                                          \
-    X("push.keep", name_request, empty)                                                            \
-    X("push.rename", name_request, empty)
-
 enum {
     PUSH_STORE_MS = 3600 * 1000, /* for one member to fetch and unpack an image */
     PUSH_RUNS_MAX = 30000,

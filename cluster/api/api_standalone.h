@@ -12,27 +12,6 @@
 
 #include "store/docker_run.h"
 
-/* name, request, reply */
-#define STANDALONE_VERBS(X)                                                                        \
-    X("container.create", container_create_request, container_create_reply)                        \
-    X("container.start", container_request, empty)                                                 \
-    X("container.stop", container_stop_request, empty)                                             \
-    X("container.remove", container_remove_request, empty)                                         \
-    X("container.act", change_solo_act, container_create_reply)                                    \
-    X("container.idle", container_request, container_idle_reply)                                   \
-    X("volume.list", volume_request, volume_list_reply)                                            \
-    X("volume.inspect", volume_request, volume_list_reply)                                         \
-    X("volume.create", volume_request, empty)                                                      \
-    X("volume.pack", volume_copy_request, job_reply)                                               \
-    X("volume.unpack", volume_copy_request, job_reply)                                             \
-    X("volume.home", volume_home_request, empty)                                                   \
-    X("volume.remove", volume_remove_request, empty)                                               \
-    X("volume.prune", volume_prune_request, volume_list_reply)                                     \
-    X("snapshot.create", snapshot_request, snapshot_list_reply)                                    \
-    X("snapshot.list", snapshot_request, snapshot_list_reply)                                      \
-    X("snapshot.remove", snapshot_request, empty)                                                  \
-    X("snapshot.restore", snapshot_request, empty)
-
 /* The image is to be on the machine already: ERR_NOTFOUND says that it is not. Of the spec counts
  * what makes a container; with networks it becomes one of the cluster (store/docker_run.h). */
 struct container_create_request {

@@ -7,15 +7,6 @@
 
 #include "base/record/record.h"
 
-/* name, request, reply */
-#define PAGE_VERBS(X)                                                                              \
-    X("page.link", link_request, link_reply)                                                       \
-    X("page.rights", empty, rights_reply)                                                          \
-    X("usage.list", usage_request, usage_reply)                                                    \
-    X("compose.inspect", name_request, pasted_source)                                              \
-    X("compose.start", pasted_request, job_reply)                                                  \
-    X("compose.progress", pasted_progress_request, pasted_progress)
-
 struct link_request {
     char *token FIELD(.secret = true); /* that the link logs in with; "": the caller's own */
 } RECORD(link_request);

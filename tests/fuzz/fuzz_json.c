@@ -14,8 +14,8 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static const struct record_type *const types[] = {
-#define X(name, request, reply) &request##_type,
-    API_VERBS(X)
+#define X(name, request, reply, ...) &request##_type,
+    API_METHODS(X)
 #undef X
 };
 

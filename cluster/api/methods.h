@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * methods - the table of API methods, from which the client and the daemon both build theirs.
+ *
+ * A row is only a list of names, and each user expands the columns that it needs. The records of
+ * requests and replies are in api.h. Only the daemon expands the handler column, so nothing here
+ * depends on it.
+ */
+#ifndef WHERRY_CLUSTER_API_METHODS_H
+#define WHERRY_CLUSTER_API_METHODS_H
+
+/* A verb without VERB_VIEWER or VERB_DEPLOYER is for admins; one without VERB_SCOPED for tokens of
+ * all stacks: its handler does not look at caller_sees(). */
+enum verb_flags {
+    VERB_ANYTIME = 1,   /* also before this machine is a member */
+    VERB_LOCAL = 2,     /* on the local socket only */
+    VERB_MEMBERS = 4,   /* also for other members, who forward a caller's request */
+    VERB_READ = 8,      /* linearizable: after the read barrier, unless the call says stale */
+    VERB_FRESH = 16,    /* a change that is planned from the state: always after the barrier */
+    VERB_VIEWER = 32,   /* viewers, deployers and admins may call it */
+    VERB_DEPLOYER = 64, /* deployers and admins may */
+    VERB_SCOPED = 128,  /* also for tokens of some stacks: it shows and changes no others */
+    VERB_CATCH_UP =
+        256, /* works without a leader too, but waits briefly if this member is behind */
+    VERB_SEE = VERB_VIEWER | VERB_SCOPED,
+    VERB_DEPLOY = VERB_DEPLOYER | VERB_SCOPED,
+    /* About one node: needs no cluster, and other nodes may forward it. */
+    VERB_IMAGE = VERB_ANYTIME | VERB_MEMBERS,
+    VERB_CONTAINER = VERB_ANYTIME | VERB_MEMBERS,
+};
+
+/* name, request, reply, handler, flags. tests/unit/node/rights_test.c states independently who may
+ * call each method. */
+#define API_METHODS(X)                                                                             \
+    X("cluster.init", init_request, init_reply, api_init, VERB_ANYTIME | VERB_LOCAL)               \
+    X("cluster.join", join_request, join_reply, api_join, VERB_ANYTIME | VERB_LOCAL)               \
+    X("cluster.status", empty, status_reply, api_status, VERB_ANYTIME | VERB_MEMBERS | VERB_SEE)   \
+    X("cluster.health", empty, health_reply, api_health, VERB_ANYTIME | VERB_MEMBERS | VERB_SEE)   \
+    X("cluster.wait", wait_request, wait_reply, api_wait, VERB_SEE)                                \
+    X("cluster.session", empty, session_reply, api_session, VERB_SEE)                              \
+    X("cluster.connect", connect_request, connect_reply, api_connect, VERB_LOCAL)                  \
+    X("cluster.leave", leave_request, node_change_reply, api_leave, VERB_LOCAL)                    \
+    X("cluster.inspect", empty, cluster_info, api_cluster_inspect, VERB_READ | VERB_SEE)           \
+    X("cluster.set", cluster_set_request, empty, api_cluster_set, 0)                               \
+    X("token.create", token_request, token_reply, api_token, 0)                                    \
+    X("token.list", empty, token_list_reply, api_token_list, VERB_READ)                            \
+    X("token.remove", name_request, empty, api_token_remove, VERB_FRESH)                           \
+    X("token.rotate", name_request, token_reply, api_token_rotate, VERB_FRESH)                     \
+    X("key.rotate", empty, empty, api_key_rotate, VERB_FRESH)                                      \
+    X("lock.set", lock_set_request, lock_reply, api_lock_set, VERB_FRESH)                          \
+    X("lock.key", empty, lock_reply, api_lock_key, VERB_READ)                                      \
+    X("lock.open", lock_open_request, empty, api_lock_open, VERB_FRESH)                            \
+    X("ca.inspect", empty, ca_info, api_ca_inspect, VERB_READ | VERB_VIEWER)                       \
+    X("ca.rotate", empty, empty, api_ca_rotate, VERB_FRESH)                                        \
+    X("ca.finish", empty, empty, api_ca_finish, VERB_FRESH)                                        \
+    X("node.list", empty, node_list_reply, api_node_list, VERB_READ | VERB_SEE)                    \
+    X("node.inspect", name_request, node_info, api_node_inspect, VERB_READ | VERB_SEE)             \
+    X("node.set", node_set_request, node_change_reply, api_node_set, VERB_FRESH)                   \
+    X("node.repair", empty, empty, api_node_repair, VERB_ANYTIME | VERB_LOCAL | VERB_CATCH_UP)     \
+    X("node.remove", node_remove_request, node_change_reply, api_node_remove, VERB_FRESH)          \
+    X("stack.deploy", deploy_request, deploy_reply, api_deploy, VERB_FRESH | VERB_DEPLOY)          \
+    X("stack.plan", deploy_request, plan_reply, api_plan, VERB_READ | VERB_SEE)                    \
+    X("stack.remove", name_request, empty, api_stack_remove, VERB_DEPLOY)                          \
+    X("service.list", filter_request, service_list_reply, api_service_list, VERB_READ | VERB_SEE)  \
+    X("service.inspect", name_request, service_info, api_service_inspect, VERB_READ | VERB_SEE)    \
+    X("service.scale", scale_request, empty, api_scale, VERB_DEPLOY)                               \
+    X("service.act", service_act_request, empty, api_service_act, VERB_FRESH | VERB_DEPLOY)        \
+    X("service.halt", halt_request, halt_reply, api_service_halt, VERB_MEMBERS | VERB_DEPLOY)      \
+    X("service.history", name_request, history_reply, api_service_history, VERB_READ | VERB_SEE)   \
+    X("service.why", filter_request, why_reply, api_service_why, VERB_READ | VERB_SEE)             \
+    X("service.foresee", dry_run_request, plan_reply, api_service_foresee, VERB_READ | VERB_SEE)   \
+    X("job.list", filter_request, job_list_reply, api_job_list, VERB_READ | VERB_SEE)              \
+    X("task.move", task_move_request, empty, api_task_move, VERB_FRESH | VERB_DEPLOY)              \
+    X("task.list", filter_request, task_list_reply, api_task_list, VERB_READ | VERB_SEE)           \
+    X("notify.add", notify_add_request, empty, api_notify_add, VERB_FRESH)                         \
+    X("notify.list", empty, notify_list_reply, api_notify_list, VERB_READ)                         \
+    X("notify.test", name_request, empty, api_notify_test, VERB_FRESH)                             \
+    X("notify.remove", name_request, empty, api_notify_remove, 0)                                  \
+    X("event.list", event_request, event_reply, api_event_list, VERB_SEE)                          \
+    X("page.link", link_request, link_reply, api_page_link, VERB_SEE)                              \
+    X("page.rights", empty, rights_reply, api_page_rights, VERB_SEE)                               \
+    X("usage.list", usage_request, usage_reply, api_usage_list, VERB_MEMBERS | VERB_SEE)           \
+    X("compose.inspect", name_request, pasted_source, api_compose_inspect,                         \
+      VERB_READ | VERB_DEPLOY)                                                                     \
+    X("compose.start", pasted_request, job_reply, api_compose_start, VERB_DEPLOY)                  \
+    X("compose.progress", pasted_progress_request, pasted_progress, api_compose_progress,          \
+      VERB_DEPLOY)                                                                                 \
+    X("logs.read", logs_request, logs_reply, api_logs, VERB_MEMBERS | VERB_SEE)                    \
+    X("logs.kept", kept_logs_request, task_list_reply, api_logs_kept, VERB_MEMBERS | VERB_SEE)     \
+    X("exec.start", exec_request, session_started, api_exec, VERB_CONTAINER | VERB_DEPLOY)         \
+    X("attach.start", attach_request, session_started, api_attach, VERB_CONTAINER | VERB_DEPLOY)   \
+    X("session.read", session_read_request, session_read_reply, api_session_read,                  \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("session.write", session_write_request, session_write_reply, api_session_write,              \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("session.end", session_request, empty, api_session_end, VERB_CONTAINER | VERB_DEPLOY)        \
+    X("port.connect", port_connect_request, port_connect_reply, api_port_connect,                  \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("port.read", port_read_request, port_read_reply, api_port_read,                              \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("port.write", port_write_request, port_write_reply, api_port_write,                          \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("port.end", port_request, empty, api_port_end, VERB_CONTAINER | VERB_DEPLOY)                 \
+    X("files.look", files_look_request, files_look_reply, api_files_look, VERB_READ | VERB_SEE)    \
+    X("files.path", files_path_request, files_path_reply, api_files_path, VERB_MEMBERS)            \
+    X("files.offer", files_request, files_offer_reply, api_files_offer, VERB_SEE)                  \
+    X("files.upload", upload_request, upload_reply, api_upload, VERB_DEPLOY)                       \
+    X("files.put", files_request, empty, api_files_put, VERB_DEPLOY)                               \
+    X("files.fetch", files_request, empty, api_files_fetch, VERB_MEMBERS | VERB_DEPLOY)            \
+    X("files.compare", files_compare_request, files_compare_reply, api_files_compare,              \
+      VERB_READ | VERB_MEMBERS | VERB_DEPLOY)                                                      \
+    X("image.upload", upload_request, upload_reply, api_upload, VERB_ANYTIME | VERB_DEPLOYER)      \
+    X("image.load", image_load_request, job_reply, api_image_load, VERB_ANYTIME | VERB_DEPLOYER)   \
+    X("image.pull", image_pull_request, job_reply, api_image_pull, VERB_IMAGE | VERB_DEPLOYER)     \
+    X("image.push", image_push_request, job_reply, api_image_push, VERB_IMAGE | VERB_DEPLOYER)     \
+    X("image.progress", job_request, job_progress, api_image_progress, VERB_IMAGE | VERB_DEPLOYER) \
+    X("image.list", image_list_request, image_list_reply, api_image_list,                          \
+      VERB_IMAGE | VERB_VIEWER)                                                                    \
+    X("image.remove", image_request, image_names_reply, api_image_remove,                          \
+      VERB_IMAGE | VERB_DEPLOYER)                                                                  \
+    X("image.tag", image_tag_request, image_names_reply, api_image_tag,                            \
+      VERB_IMAGE | VERB_DEPLOYER)                                                                  \
+    X("image.inspect", image_request, image_record, api_image_inspect, VERB_IMAGE | VERB_VIEWER)   \
+    X("image.save", image_save_request, image_save_reply, api_image_save,                          \
+      VERB_IMAGE | VERB_DEPLOYER)                                                                  \
+    X("image.prune", image_prune_request, job_reply, api_image_prune, VERB_IMAGE | VERB_DEPLOYER)  \
+    X("image.outdated", outdated_request, outdated_reply, api_image_outdated,                      \
+      VERB_READ | VERB_SEE)                                                                        \
+    X("image.check", image_check_request, job_reply, api_image_check, VERB_IMAGE | VERB_DEPLOYER)  \
+    X("push.login", push_login_request, empty, push_login, VERB_READ | VERB_VIEWER)                \
+    X("push.offer", push_offer, push_offer, push_offer, VERB_MEMBERS | VERB_DEPLOYER)              \
+    X("push.similar", push_similar_request, push_similar_reply, push_similar, VERB_DEPLOYER)       \
+    X("push.blob", push_blob_request, empty, push_blob, VERB_DEPLOYER)                             \
+    X("push.manifest", push_manifest_request, push_manifest_reply, push_manifest,                  \
+      VERB_FRESH | VERB_DEPLOYER)                                                                  \
+    X("push.list", empty, push_list_reply, push_list, VERB_READ | VERB_VIEWER)                     \
+    X("push.remove", name_request, empty, push_remove, VERB_FRESH | VERB_DEPLOYER)                 \
+    X("push.keep", name_request, empty, push_keep, VERB_MEMBERS)                                   \
+    X("push.rename", name_request, empty, push_rename, VERB_FRESH | VERB_MEMBERS)                  \
+    X("issuer.inspect", empty, issuer_reply, api_issuer_inspect, VERB_READ | VERB_VIEWER)          \
+    X("issuer.set", issuer_request, empty, api_issuer_set, VERB_FRESH)                             \
+    X("issuer.key", empty, site_key_reply, api_issuer_key, VERB_READ)                              \
+    X("issuer.rotate", empty, empty, api_issuer_rotate, VERB_FRESH)                                \
+    X("ingress.address", addresses_request, empty, api_ingress_address, VERB_FRESH)                \
+    X("site.inspect", name_request, site_reply, api_site_inspect, VERB_READ | VERB_SEE)            \
+    X("site.renew", name_request, empty, api_site_renew, VERB_FRESH)                               \
+    X("build.find", build_find_request, build_find_reply, builds_find, VERB_MEMBERS | VERB_SEE)    \
+    X("build.start", build_start_request, build_start_reply, builds_start,                         \
+      VERB_MEMBERS | VERB_DEPLOY)                                                                  \
+    X("build.read", build_read_request, build_read_reply, builds_read, VERB_MEMBERS | VERB_DEPLOY) \
+    X("registry.set", registry_set_request, empty, api_registry_set, VERB_FRESH)                   \
+    X("registry.list", empty, registry_list_reply, api_registry_list, VERB_READ | VERB_VIEWER)     \
+    X("registry.remove", name_request, empty, api_registry_remove, VERB_FRESH)                     \
+    X("content.set", content_set_request, content_set_reply, api_content_set,                      \
+      VERB_FRESH | VERB_DEPLOYER)                                                                  \
+    X("content.list", content_request, content_list_reply, api_content_list, VERB_READ | VERB_SEE) \
+    X("content.remove", content_request, empty, api_content_remove, VERB_FRESH | VERB_DEPLOYER)    \
+    X("network.create", network_create_request, empty, api_network_create, VERB_DEPLOYER)          \
+    X("network.list", name_request, network_list_reply, api_network_list, VERB_READ | VERB_SEE)    \
+    X("network.remove", name_request, empty, api_network_remove, VERB_DEPLOYER)                    \
+    X("network.ports", network_ports_request, network_ports_reply, api_network_ports,              \
+      VERB_MEMBERS | VERB_DEPLOYER)                                                                \
+    X("network.status", network_status_request, network_status_reply, api_network_status,          \
+      VERB_MEMBERS | VERB_VIEWER)                                                                  \
+    X("ingress.list", name_request, ingress_list_reply, api_ingress_list, VERB_READ | VERB_SEE)    \
+    X("ingress.inspect", empty, ingress_settings, api_ingress_inspect, VERB_READ | VERB_VIEWER)    \
+    X("ingress.set", ingress_set_request, empty, api_ingress_set, 0)                               \
+    X("ingress.pause", ingress_pause_request, empty, api_ingress_pause, VERB_FRESH | VERB_DEPLOY)  \
+    X("ingress.weight", ingress_weight_request, empty, api_ingress_weight, VERB_DEPLOY)            \
+    X("ingress.log", ingress_log_request, ingress_log_reply, api_ingress_log,                      \
+      VERB_MEMBERS | VERB_SEE)                                                                     \
+    X("dns.set", dns_request, empty, api_dns_set, VERB_FRESH)                                      \
+    X("dns.list", empty, dns_list_reply, api_dns_list, VERB_READ | VERB_VIEWER)                    \
+    X("dns.remove", dns_request, empty, api_dns_remove, VERB_FRESH)                                \
+    X("cluster.restore", restore_request, restore_reply, api_restore, VERB_ANYTIME | VERB_LOCAL)   \
+    X("backup.read", backup_read_request, backup_read_reply, api_backup_read, VERB_READ)           \
+    X("backup.list", backup_list_request, backup_list_reply, api_backup_list, VERB_MEMBERS)        \
+    X("container.list", container_request, container_list_reply, api_container_list,               \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.inspect", container_request, container_text_reply, api_container_inspect,         \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.stats", container_request, container_stats_reply, api_container_stats,            \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.top", container_request, container_top_reply, api_container_top,                  \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.logs", container_logs_request, logs_reply, api_container_logs,                    \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.wait", container_wait_request, container_wait_reply, api_container_wait,          \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("container.diff", container_request, container_diff_reply, api_container_diff,               \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.look", container_path_request, container_path_reply, api_container_look,          \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.upload", container_upload_request, upload_reply, api_container_upload,            \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.read", container_read_request, container_read_reply, api_container_read,          \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.copy_out", container_path_request, job_reply, api_container_copy_out,             \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.copy_in", container_copy_in_request, job_reply, api_container_copy_in,            \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.commit", container_commit_request, job_reply, api_container_commit,               \
+      VERB_CONTAINER | VERB_DEPLOYER)                                                              \
+    X("container.checkpoint", container_checkpoint_request, job_reply, api_container_checkpoint,   \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.job", container_job_request, container_job_reply, api_container_job,              \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.signal", container_signal_request, empty, api_container_signal,                   \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.pause", container_request, empty, api_container_pause,                            \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.resume", container_request, empty, api_container_resume,                          \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.update", container_update_request, empty, api_container_update,                   \
+      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("container.create", container_create_request, container_create_reply, api_container_create,  \
+      VERB_CONTAINER)                                                                              \
+    X("container.start", container_request, empty, api_container_start, VERB_CONTAINER)            \
+    X("container.stop", container_stop_request, empty, api_container_stop, VERB_CONTAINER)         \
+    X("container.remove", container_remove_request, empty, api_container_remove, VERB_CONTAINER)   \
+    X("container.act", change_solo_act, container_create_reply, api_container_act, VERB_FRESH)     \
+    X("container.idle", container_request, container_idle_reply, api_container_idle,               \
+      VERB_CONTAINER)                                                                              \
+    X("docker.link", docker_link_request, empty, api_docker_link, VERB_ANYTIME | VERB_LOCAL)       \
+    X("docker.inspect", empty, docker_access, api_docker_inspect, 0)                               \
+    X("volume.list", volume_request, volume_list_reply, api_volume_list, VERB_CONTAINER)           \
+    X("volume.inspect", volume_request, volume_list_reply, api_volume_inspect, VERB_CONTAINER)     \
+    X("volume.create", volume_request, empty, api_volume_create, VERB_CONTAINER | VERB_CATCH_UP)   \
+    X("volume.remove", volume_remove_request, empty, api_volume_remove,                            \
+      VERB_CONTAINER | VERB_CATCH_UP)                                                              \
+    X("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER)              \
+    X("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER)          \
+    X("volume.home", volume_home_request, empty, api_volume_home, VERB_FRESH)                      \
+    X("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune,                   \
+      VERB_CONTAINER | VERB_CATCH_UP)                                                              \
+    X("snapshot.create", snapshot_request, snapshot_list_reply, api_snapshot_create,               \
+      VERB_CONTAINER)                                                                              \
+    X("snapshot.list", snapshot_request, snapshot_list_reply, api_snapshot_list, VERB_CONTAINER)   \
+    X("snapshot.remove", snapshot_request, empty, api_snapshot_remove, VERB_CONTAINER)             \
+    X("snapshot.restore", snapshot_request, empty, api_snapshot_restore, VERB_CONTAINER)           \
+    X("debug.stalls", empty, stalls_reply, api_stalls, VERB_ANYTIME)
+
+#endif
