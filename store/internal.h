@@ -94,7 +94,7 @@ char *joined(const char *first, char between, const char *second);
 /* Insert or replace @row. It must have its id; a name that another row has is a defect. */
 void row_put(struct store *store, enum table table, const void *row);
 
-/* The same, but what the row names (mentions.c) is known to be as before. */
+/* The same, but what the row names (references.c) is known to be as before. */
 void row_put_only(struct store *store, enum table table, const void *row);
 
 /* Insert a row that is not there yet. */

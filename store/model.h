@@ -263,7 +263,7 @@ struct built_image {
 
 #define SOLO_STACK "docker-run"
 
-/* Set when a service is a single container, as `docker run` makes it (solo.h). */
+/* Set when a service is a single container, as `docker run` makes it (docker_run.h). */
 struct solo_spec {
     char *name;
     char *id;                /* 64 hexadecimal digits */

@@ -10,7 +10,7 @@
  *
  *     store_new → (store_restore | store_apply)* , reads in between → store_free
  *
- * One thread: the loop's (but see aside.h). Reads copy; what they return is the caller's.
+ * One thread: the loop's (but see async_apply.h). Reads copy; what they return is the caller's.
  */
 #ifndef WHERRY_STORE_STORE_H
 #define WHERRY_STORE_STORE_H

@@ -77,7 +77,7 @@ DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fau
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
   e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
-.PHONY: check check-scripts check-computed check-san check-rooms check-tidy check-e2e check-fault check-vm
+.PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
 .PHONY: check-listed check-warnings check-unsanitized check-tidy-quick test-images
 
 # The web UI and the images wait for downloads, so they start first, while the compilers run.
@@ -100,12 +100,15 @@ check-scripts: all $(DRIVERS)
 	tests/run_scripts.sh $(SCRIPTS)
 
 # What keeps the processors busy.
-COMPUTED = check-rooms check-lint check-listed check-warnings check-unsanitized check-tidy-quick check-san
+COMPUTED = check-layers check-symbols check-lint check-listed check-warnings check-unsanitized check-tidy-quick check-san
 check-computed:
 	@status=0; for target in $(COMPUTED); do tests/cpu_time.py $$target $(MAKE) $$target || status=1; done; exit $$status
 
-check-rooms:
-	@tests/layers.sh && tests/message_matching.sh && tests/docs.sh && echo "ok     rooms, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+check-layers:
+	@tests/layers.sh && tests/message_matching.sh && tests/docs.sh && echo "ok     layers, no message matching, links between pages" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
+
+check-symbols: all
+	@tests/layers.sh $(O) && echo "ok     no symbol is used upwards" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
 check-tidy:
 	tests/tidy.sh

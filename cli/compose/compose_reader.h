@@ -423,7 +423,7 @@ void compose_settle_deploy(struct reader *r, struct compose_draft *draft);
 /* compose_profiles.c: true when the service of @service is in an active profile or in none */
 bool compose_profile_is_active(struct reader *r, const struct yaml *service);
 
-/* compose_choice.c: for each of r->services, whether options->services asks for it; NULL when that
+/* compose_select.c: for each of r->services, whether options->services asks for it; NULL when that
  * is empty. The caller frees. */
 bool *compose_select_services(struct reader *r);
 

@@ -4,7 +4,7 @@
  *
  *     format         "wherry bundle 1"
  *     SHA256SUMS     of all other files
- *     programs/      as programs.h gathers them
+ *     programs/      as binaries.h gathers them
  *     packages.tar   an apt repository with crun and the programs' libraries; may be missing
  *     images/N.tar   from 0 on
  *     stack          the struct compose_project as it was read, with variables and secrets
@@ -23,7 +23,7 @@ struct err;
 #define BUNDLE_SINCE_HELP "the base of a bundle of changes, unless it lies beside that"
 
 /* Unpack the bundle at @path into the folder @root, and check it. If it is a difference
- * (bundle_difference.h), @since is its base, or NULL. */
+ * (bundle_delta.h), @since is its base, or NULL. */
 int bundle_unpack(const char *path, const char *since, const char *root, struct err *err);
 
 /* Load the images of an unpacked bundle, deploy its stack, and wait until that runs. */

@@ -3,8 +3,8 @@
  * local_mounts - the files and folders beside a Compose file that its services mount.
  *
  * The reader leaves them as MOUNT_FILES without a digest. Here each path is looked at and given its
- * fate (beside_sources.c), compared with what the cluster has (local_mounts_compare.c) and sent,
- * and the project's mounts are rewritten to match (beside_mounts.c).
+ * fate (local_mounts_sources.c), compared with what the cluster has (local_mounts_compare.c) and
+ * sent, and the project's mounts are rewritten to match (local_mounts_rewrite.c).
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * local_mounts_internal - what the files of beside.h share.
+ * local_mounts_internal - what the files of local_mounts.h share.
  */
 #ifndef WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
 #define WHERRY_CLI_MOUNTS_LOCAL_MOUNTS_INTERNAL_H
@@ -59,14 +59,15 @@ struct local_mounts {
     struct buf warnings;  /* lines */
 };
 
-/* beside_absolute.c: turn bind mounts of paths that no member has into MOUNT_FILES. A source whose
- * name stays absolute is a folder of a member, and is never looked for on this machine. */
+/* local_mounts_absolute.c: turn bind mounts of paths that no member has into MOUNT_FILES. A source
+ * whose name stays absolute is a folder of a member, and is never looked for on this machine. */
 void local_mounts_claim(struct local_mounts *b);
 
 /* True for a mount that local_mounts_claim() looks at. */
 bool local_mounts_may_claim(const struct mount_spec *mount);
 
-/* beside_sources.c: fill b->sources with their fates, from the project, the disk and b->look. */
+/* local_mounts_sources.c: fill b->sources with their fates, from the project, the disk and b->look.
+ */
 int local_mounts_find(struct local_mounts *b, struct err *err);
 
 /* The source of that name, or NULL. */
@@ -96,8 +97,8 @@ int local_mounts_scan(struct local_mounts *b, struct err *err);
 /* local_mounts_compare.c: ask members what @s would change and cost; fills b->questions. */
 int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *err);
 
-/* beside_mounts.c: turn the project's MOUNT_FILES into what their sources became, and add the
- * volumes. */
+/* local_mounts_rewrite.c: turn the project's MOUNT_FILES into what their sources became, and add
+ * the volumes. */
 int local_mounts_rewrite(struct local_mounts *b, struct err *err);
 
 /* The folder of this machine that is the volume of @s, which is in place. The caller frees it. */

@@ -10,10 +10,10 @@
  *     shim_promise.c   the record of what was acknowledged
  *     shim_send.c, shim_receive.c   the same for messages
  *     fsm.c         apply, snapshot, restore
- *     backlog.c     slow entries are applied on a thread, and later ones wait
+ *     apply_queue.c     slow entries are applied on a thread, and later ones wait
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
- *     rest.c        no timer and no heartbeats while nothing changes
+ *     quiesce.c        no timer and no heartbeats while nothing changes
  *     read.c        reads: confirmed by a majority, answered once applied
  *
  * libraft is entered from four places: its own disk callbacks and timer, consensus_receive(), and
@@ -361,7 +361,7 @@ void shim_release(struct consensus *consensus);
 /* Once per turn of the loop: tell raft that its disk is closed, when it is time. */
 void shim_pass_on_close(struct consensus *consensus);
 
-/* rest.c */
+/* quiesce.c */
 
 /* Give libraft its timer back. Fine when we do not rest. */
 void quiesce_end(struct consensus *consensus);
@@ -460,7 +460,7 @@ void fsm_advance(struct consensus *consensus);
 /* Free what the fsm holds. */
 void fsm_release(struct consensus *consensus);
 
-/* backlog.c */
+/* apply_queue.c */
 
 /* libraft applies entry @index. True: a copy waits. False: the caller applies it now. */
 bool apply_queue_take(struct consensus *consensus, int64_t index, const void *batch, size_t len);

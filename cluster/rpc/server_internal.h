@@ -3,7 +3,7 @@
  * server_internal - what the files of the server share.
  *
  *     server.c        calls and replies, starting and stopping
- *     server_rest.c   answers that go in parts
+ *     server_long_reply.c   answers that go in parts
  *     server_local.c  the local socket
  *     server_remote.c remote callers
  *
@@ -70,7 +70,7 @@ void server_call_gone(struct server_call *call);
 /* One handle less on the loop. */
 void server_handle_closed(struct server *server);
 
-/* --- server_rest.c: of the answer that a connection has kept, the last long one --- */
+/* --- server_long_reply.c: of the answer that a connection has kept, the last long one --- */
 
 /* Keep a copy of @body in @rest, in the place of what is there. ERR_TOOBIG, ERR_BUSY. */
 int long_reply_keep(struct server *server, struct bytes *rest, const struct bytes *body,

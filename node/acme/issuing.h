@@ -2,9 +2,9 @@
 /*
  * issuing - the leader's loop that keeps a valid certificate in the state for every https host.
  *
- * It compares routes with rows (wants.h), does one chore for each host, stores the result and looks
- * again. A failure only adds a problem to the row: what is served stays. There are threads only
- * while a CA is spoken to, and no timer without sites. Loop thread.
+ * It compares routes with rows (wanted_certs.h), does one chore for each host, stores the result
+ * and looks again. A failure only adds a problem to the row: what is served stays. There are
+ * threads only while a CA is spoken to, and no timer without sites. Loop thread.
  */
 #ifndef WHERRY_NODE_ACME_ISSUING_H
 #define WHERRY_NODE_ACME_ISSUING_H

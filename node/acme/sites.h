@@ -47,7 +47,7 @@ int sites_read_secret(struct daemon *d, const struct content *secret, const char
 /* Why this member does not answer for the zone of DNS-01; NULL: all is well. Borrowed. */
 const char *sites_zone_problem(const struct sites *sites);
 
-/* --- sites_judge.c ---------------------------------------------------------------------------- */
+/* --- sites_status.c --------------------------------------------------------------------------- */
 
 /* The certificate of @host in a few words: "until 2027-03-01", or what is missing. Free it. */
 char *sites_state(struct daemon *d, const char *host);

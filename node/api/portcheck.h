@@ -15,7 +15,8 @@ struct deploy_request;
 struct err;
 struct network_ports_reply;
 
-/* Pick the numbers that @request lacks (portpick.h) and ask all members; @request must last until
+/* Pick the numbers that @request lacks (port_allocation.h) and ask all members; @request must last
+ * until
  * @cb. That comes exactly once: ERR_CONFLICT names who holds which port where; @warning, borrowed
  * or NULL, names an address that no member has. */
 void portcheck(struct daemon *d, struct deploy_request *request,

@@ -32,7 +32,7 @@ struct api_call {
     int64_t id;
     bool has_request_id;
     unsigned char request_id[16];
-    uint32_t number;  /* for logs (callnote.h) */
+    uint32_t number;  /* for logs (audit_log.h) */
     int64_t begun_ms; /* … by clock_boot_ms() */
     int64_t begin;    /* index of the state before the request's first try; 0: this is it */
     const struct verb *verb;

@@ -48,7 +48,8 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
 /* A member that waits for a new log asks at once. False: this one does not. */
 bool repair_again(struct daemon *d);
 
-/* --- repair_hand.c ------------------------------------------------------------------------------
+/* --- repair_manual.c
+ * ------------------------------------------------------------------------------
  */
 
 /* Have the log replaced although it is not damaged (`wherry node repair`). The leader is asked

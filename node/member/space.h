@@ -10,7 +10,7 @@
  * and made again later. Nothing of this is in the log: members say it in their heartbeats.
  *
  * A second file (DATA/spare) holds enough room to take changes again. It is only released after
- * the tasks that filled the disk were ended (api_halt.c), since they would use it up.
+ * the tasks that filled the disk were ended (api_stop_on_full_disk.c), since they would use it up.
  *
  * Loop thread.
  */

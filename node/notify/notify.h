@@ -3,7 +3,7 @@
  * notify - watches what `wherry status` would show, and tells the notifiers.
  *
  * The leader watches. While a message cannot be delivered, the first few other members watch too:
- * the leader may be locked, or have no way out. The state says what was sent (courier.h).
+ * the leader may be locked, or have no way out. The state says what was sent (delivery.h).
  *
  * Without a leader nothing can be agreed on. Then the first of the members that still reach each
  * other says so, keeps a file as its note, and says when it is over.

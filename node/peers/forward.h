@@ -6,7 +6,7 @@
  * (ERR_BUSY when too much waits for that member, or FORWARD_CALLS_MAX calls wait, ERR_TOOBIG). When
  * the connection breaks it ends with ERR_UNKNOWN, when no reply comes in time with ERR_TIMEOUT:
  * whether it was done is then not known, and the caller's request id makes a retry safe. So does a
- * call that may take long and whose member says nothing at all (silence.h), within seconds.
+ * call that may take long and whose member says nothing at all (unresponsive.h), within seconds.
  */
 #ifndef WHERRY_NODE_PEERS_FORWARD_H
 #define WHERRY_NODE_PEERS_FORWARD_H

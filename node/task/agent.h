@@ -156,7 +156,7 @@ void agent_cancel_fetch(struct agent *a);
 void agent_run_create(struct agent *a);
 /* Begin run a->run of it, with a->deadline_ms as its end if that is not 0. */
 void agent_run_start(struct agent *a);
-/* Ask the runtime how it is (looks.c). */
+/* Ask the runtime how it is (container_poll.c). */
 void agent_run_look(struct agent *a);
 /* Send the stop signal, and note that it is killed at a->due_ms. */
 void agent_run_signal(struct agent *a);
@@ -183,7 +183,7 @@ void agent_on_removed(struct agent *a, const struct err *err);
 void agent_on_limited(struct agent *a, const struct err *err);
 void agent_on_filed(struct agent *a, const struct err *err);
 
-/* --- agent_solo.c: a single container (store/docker_run.h), which rests in START
+/* --- agent_docker_run.c: a single container (store/docker_run.h), which rests in START
  * ----------------------
  */
 

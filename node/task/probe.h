@@ -22,7 +22,7 @@ struct err;
 struct probe {
     enum probe_kind kind; /* not PROBE_COMMAND */
     char *netns;          /* path of the namespace; NULL: the one we are in */
-    char *guest;          /* the folder of its virtual machine (guest.h), or NULL */
+    char *guest;          /* the folder of its virtual machine (vm_guest.h), or NULL */
     char *address;        /* numeric, of IPv4 */
     int64_t port;
     char *path;    /* HTTP; "": "/" */

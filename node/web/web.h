@@ -36,7 +36,7 @@ void web_free(struct web *web);
 /* Answer with an error as JSON: its name, and what it says. */
 void web_refuse(struct http_request *r, const struct err *err);
 
-/* Answer @r if it asks for the web page or logs in to it (page.c). False: it does not. */
+/* Answer @r if it asks for the web page or logs in to it (ui_files.c). False: it does not. */
 bool web_ui_files(struct daemon *d, struct http_request *r);
 
 /* What is at /metrics (metrics.c), and at /v1/openapi.json (openapi.c). */

@@ -42,7 +42,7 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
 /* Free an array as container_processes() gives it. */
 void container_processes_free(struct container_process *processes, size_t n);
 
-/* --- for guest.c, and tests ------------------------------------------------------------------- */
+/* --- for vm_guest.c, and tests ---------------------------------------------------------------- */
 
 /* Fill @p from the texts of /proc/PID/stat and /proc/PID/status. False when they make no sense. */
 int processes_parse(const char *stat, const char *status, int64_t boot_ms,

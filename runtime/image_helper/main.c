@@ -6,7 +6,7 @@
  *     wherry-image push FOLDER MAX-BYTES NAME        the blobs of FOLDER to a registry
  *     wherry-image resolve FOLDER MAX-BYTES NAME     what the name stands for
  *     wherry-image archs   FOLDER MAX-BYTES NAME     the architectures that it is for
- *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer.h
+ *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer_tags.h
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
  *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER

@@ -18,7 +18,7 @@
  * rule priority 8700, marks and tables 0x5748nnnn) and nothing else is touched but ip_forward,
  * which is turned on (where a network has IPv6 also forwarding of that; accept_ra of 1 becomes 2,
  * so that routers' advertisements count as before), how long the kernel remembers half-closed
- * connections, and firewalls that would drop what is ours (foreign.h).
+ * connections, and firewalls that would drop what is ours (other_firewalls.h).
  *
  * A server at the gateway address (DNS) must bind to it: what answers from 0.0.0.0 would answer
  * with another source.

@@ -165,7 +165,7 @@ int vm_relay(const struct vm_relay *relay, enum vm_kind kind, const char *reques
 /* The same for the request at VM_REQUEST_FD. */
 int vm_relay_exec(struct err *err);
 
-/* --- in the guest: agent.c, agent_run.c, agent_look.c ----------------------------------------- */
+/* --- in the guest: agent.c, agent_run.c, agent_inspect.c -------------------------------------- */
 
 /* Be the guest's init. Returns only on failure. */
 int vm_agent(struct err *err);

@@ -241,7 +241,7 @@ void contents_collect(struct apply *apply, const char *stack);
 void contents_collect_later(struct apply *apply, const char *stack);
 void contents_collect_now(struct apply *apply);
 
-/* --- apply_solo.c -------------------------------------------------------------------------- */
+/* --- apply_docker_run.c ----------------------------------------------------------------------- */
 
 /* @task says that it is ready. If that ends the run of a single container, its ports are free. */
 void docker_run_on_ready(struct apply *apply, const struct task *task);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Single containers (solo.h). */
+/* Single containers (docker_run.h). */
 #include "store/apply/address.h"
 #include "store/apply/apply.h"
 

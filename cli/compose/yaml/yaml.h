@@ -69,7 +69,8 @@ struct yaml_error {
     char msg[240];
 };
 
-/* Parse @len bytes, saved as saved_text.h allows. Returns 0, or ERR_INVALID with @error filled and
+/* Parse @len bytes, saved as text_encoding.h allows. Returns 0, or ERR_INVALID with @error filled
+ * and
  * *@ret untouched. */
 int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error);
 

@@ -185,7 +185,7 @@ int index_users_of_layer(struct index *index, const char *chain_id, char ***ret_
 /* ERR_CORRUPT when the file itself is damaged (PRAGMA quick_check). */
 int index_integrity(struct index *index, struct err *err);
 
-/* --- what was pushed (index_holding.c) -------------------------------------------------------- */
+/* --- what was pushed (index_pushed.c) -------------------------------------------------------- */
 
 struct index_holding {
     const char *digest; /* of an unpacked manifest; any other gets a row without a config */

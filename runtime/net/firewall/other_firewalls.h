@@ -12,7 +12,8 @@
  *
  * Seen are chains on the hooks input and forward that drop by their policy, or by a rule without a
  * condition, unless a rule or a set of their table names our devices: then somebody has dealt with
- * it. For tables of the old iptables there is legacy.h. The calling thread's network namespace.
+ * it. For tables of the old iptables there is iptables_legacy.h. The calling thread's network
+ * namespace.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_OTHER_FIREWALLS_H
 #define WHERRY_RUNTIME_NET_FIREWALL_OTHER_FIREWALLS_H

@@ -5,7 +5,7 @@
  *
  * The expected digests are that release's. A changed generator needs new ones: copy this file into
  * a tree of commit 22d5497 with world.h, where level 8 is no LEVEL_FIRST and neither store_copy()
- * nor aside.h is there, and run it with PRINT=1.
+ * nor async_apply.h is there, and run it with PRINT=1.
  */
 #include "world.h"
 
