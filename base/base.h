@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/err.h"
+#include "base/list.h"
 #include "base/mem.h"
 
 #include <inttypes.h>

@@ -263,8 +263,7 @@ static struct segment *find_segments(int fd, int64_t size, size_t *ret_n, int64_
         end = end < size ? end : size;
         if (begin >= end)
             break;
-        list = mem_resize(list, n + 1, sizeof(*list));
-        list[n++] = (struct segment){begin, end - begin};
+        ARRAY_ADD(list, n) = (struct segment){begin, end - begin};
         data += end - begin;
         at = end;
     }
@@ -272,8 +271,7 @@ static struct segment *find_segments(int fd, int64_t size, size_t *ret_n, int64_
         free(list);
         return NULL;
     }
-    list = mem_resize(list, n + 1, sizeof(*list));
-    list[n++] = (struct segment){size, 0}; /* the end, as GNU tar has it */
+    ARRAY_ADD(list, n) = (struct segment){size, 0}; /* the end, as GNU tar has it */
     *ret_n = n;
     *ret_data = data;
     return list;

@@ -87,8 +87,7 @@ static int take_value(const struct reader *r, const char *key, const char *value
     for (size_t i = 0; i < COMMAND_TABLES; i++)
         sets[i] = (struct arg_set){tables[i], mine ? r->globals : &other_globals};
     sets[0].into = mine && r->section ? r->options : other;
-    kept->texts = mem_resize(kept->texts, kept->n + 1, sizeof(char *));
-    char *argument = kept->texts[kept->n++] = str_printf("--%s=%s", key, value);
+    char *argument = ARRAY_ADD(kept->texts, kept->n) = str_printf("--%s=%s", key, value);
     int rv = args_parse(sets, COMMAND_TABLES, 1, &argument, &reason);
     if (sets[0].into == other)
         args_release(&sets[0]);

@@ -85,8 +85,7 @@ static void unmount_all(struct undoing *u)
     for (struct mntent *m; (m = getmntent(mounts));) {
         if (!is_below(m->mnt_dir, u->data_dir) && !is_below(m->mnt_dir, u->run_dir))
             continue;
-        points = mem_resize(points, n + 1, sizeof(*points));
-        points[n++] = str_copy(m->mnt_dir);
+        ARRAY_ADD(points, n) = str_copy(m->mnt_dir);
     }
     endmntent(mounts);
     while (n > 0) {

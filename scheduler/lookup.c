@@ -105,9 +105,7 @@ void lookup_init(struct lookup *lookup, const struct view *view)
         lookup->services[i].service = &view->services[i];
         lookup->by_name[i] = &lookup->services[i];
         if (*str_or_empty(view->services[i].spec.network_of)) {
-            lookup->companions = mem_resize(lookup->companions, lookup->companions_n + 1,
-                                            sizeof(*lookup->companions));
-            lookup->companions[lookup->companions_n++] = &view->services[i];
+            LIST_ADD(lookup->companions) = &view->services[i];
         }
     }
     qsort(lookup->by_name, view->services_n, sizeof(*lookup->by_name), compare_names);

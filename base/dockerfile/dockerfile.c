@@ -116,8 +116,7 @@ static int read_heredocs(struct parser *p, struct instruction *step, struct err 
             continue; /* a shift: $((1 << 4)) */
         if (step->heredocs_n == DOCKERFILE_PARTS_MAX)
             return dockerfile_error(&p->file, step->line, err, "too many here-documents");
-        step->heredocs = mem_resize(step->heredocs, step->heredocs_n + 1, sizeof(struct heredoc));
-        struct heredoc *doc = &step->heredocs[step->heredocs_n++];
+        struct heredoc *doc = &LIST_ADD(step->heredocs);
         *doc = (struct heredoc){.name = dockerfile_expand(name, &(struct build_scope){0}, true),
                                 .quoted = strpbrk(name, "'\"\\") != NULL,
                                 .strip = strip};
@@ -139,8 +138,7 @@ static int read_instruction(struct parser *p, const char *text, struct instructi
     while (str_starts(text, "--")) {
         if (step->flags_n == DOCKERFILE_PARTS_MAX)
             return dockerfile_error(&p->file, step->line, err, "too many options");
-        step->flags = mem_resize(step->flags, step->flags_n + 1, sizeof(char *));
-        step->flags[step->flags_n++] = dockerfile_word(&text);
+        LIST_ADD(step->flags) = dockerfile_word(&text);
     }
     step->rest = str_copy(text);
     if (!*text && !str_equal(step->keyword, "CMD") && !str_equal(step->keyword, "ENTRYPOINT"))
@@ -161,8 +159,7 @@ static int read_all(struct parser *p, struct err *err)
         if (file->steps_n == DOCKERFILE_STEPS_MAX)
             return dockerfile_error(file, line, err, "more than %d instructions",
                                     DOCKERFILE_STEPS_MAX);
-        file->steps = mem_resize(file->steps, file->steps_n + 1, sizeof(*file->steps));
-        struct instruction *step = &file->steps[file->steps_n++];
+        struct instruction *step = &LIST_ADD(file->steps);
         *step = (struct instruction){.line = line};
         if (read_instruction(p, str_or_empty(text.data), step, err) < 0)
             return ERR_INVALID;

@@ -56,8 +56,7 @@ static int add_stage(struct dockerfile *file, size_t first, struct err *err)
                                 DOCKERFILE_STAGES_MAX);
     cleanup_free char *base = dockerfile_word(&rest);
     cleanup_free char *as = dockerfile_word(&rest);
-    file->stages = mem_resize(file->stages, file->stages_n + 1, sizeof(*file->stages));
-    struct build_stage *stage = &file->stages[file->stages_n++];
+    struct build_stage *stage = &LIST_ADD(file->stages);
     *stage = (struct build_stage){.name = dockerfile_word(&rest),
                                   .base = dockerfile_expand(base, &file->globals, true),
                                   .first = (int64_t)first,
@@ -91,8 +90,7 @@ static int need(struct dockerfile *file, size_t user, const char *name, int64_t 
             return 0;
     if (file->inputs_n == DOCKERFILE_PARTS_MAX)
         return dockerfile_error(file, line, err, "more than %d images", DOCKERFILE_PARTS_MAX);
-    file->inputs = mem_resize(file->inputs, file->inputs_n + 1, sizeof(*file->inputs));
-    file->inputs[file->inputs_n++] = (struct build_input){.name = str_copy(name), .line = line};
+    LIST_ADD(file->inputs) = (struct build_input){.name = str_copy(name), .line = line};
     return 0;
 }
 

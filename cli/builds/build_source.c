@@ -232,8 +232,7 @@ static int add_secret(const char *id, const char *path, struct build_secret **li
         return err_wrap(err, "secret %.60s", id);
     struct build_secret secret = {.id = str_copy(id)};
     bytes_set(&secret.data, data.data, data.len);
-    *list = mem_resize(*list, *n + 1, sizeof(secret));
-    (*list)[(*n)++] = secret;
+    ARRAY_ADD(*list, *n) = secret;
     return 0;
 }
 

@@ -34,8 +34,7 @@ void dockerignore_add(struct dockerignore *ignore, const char *pattern, bool exc
     /* At the end it means all in the folder, but not the folder. */
     if (str_equal(rule.parts[rule.n - 1], "**"))
         rule.parts[rule.n - 1][1] = '\0';
-    ignore->rules = mem_resize(ignore->rules, ignore->n + 1, sizeof(rule));
-    ignore->rules[ignore->n++] = rule;
+    ARRAY_ADD(ignore->rules, ignore->n) = rule;
 }
 
 void dockerignore_parse(struct dockerignore *ignore, const char *text)

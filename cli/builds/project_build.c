@@ -54,8 +54,7 @@ static void report(struct run *run, const struct unit *u, bool builds, const cha
     struct plan_reply *plan = run->report;
     if (!plan)
         return;
-    plan->items = mem_resize(plan->items, plan->items_n + 1, sizeof(*plan->items));
-    plan->items[plan->items_n++] =
+    LIST_ADD(plan->items) =
         (struct plan_item){.action = str_copy(builds ? "build" : "reuse"),
                            .object = str_printf("%s.%s", run->project->name, u->service->name),
                            .node = builds ? str_copy(u->found->node) : NULL,

@@ -88,8 +88,7 @@ static void look(struct draining *d, const struct task_list_reply *tasks)
         const struct task_info *t = &tasks->tasks[i];
         struct mover *m = mover_of(d, t->name);
         if (is_here(d, t) && !m) {
-            d->movers = mem_resize(d->movers, d->n + 1, sizeof(*d->movers));
-            m = &d->movers[d->n++];
+            m = &ARRAY_ADD(d->movers, d->n);
             *m = (struct mover){.name = str_copy(t->name)};
         }
         if (!m)

@@ -162,8 +162,7 @@ static int store_text(const struct cursor *c, void *at)
         *(const char **)at = c->value;
         return 0;
     }
-    texts->items = mem_resize(texts->items, texts->n + 1, sizeof(*texts->items));
-    texts->items[texts->n++] = c->value;
+    ARRAY_ADD(texts->items, texts->n) = c->value;
     return 0;
 }
 

@@ -105,8 +105,7 @@ int contexts_put(struct contexts *contexts, const struct context *context, struc
     if (at) {
         context_release(at);
     } else {
-        contexts->items = mem_resize(contexts->items, contexts->n + 1, sizeof(*contexts->items));
-        at = &contexts->items[contexts->n++];
+        at = &ARRAY_ADD(contexts->items, contexts->n);
     }
     *at = copy;
     return 0;
@@ -173,8 +172,7 @@ static int take_address(struct parser *p, const char *value, struct err *err)
     struct context *c = &p->now;
     if (c->addresses_n >= CONTEXT_ADDRESSES_MAX)
         return corrupt(p, "too many addresses", err);
-    c->addresses = mem_resize(c->addresses, c->addresses_n + 1, sizeof(char *));
-    c->addresses[c->addresses_n++] = str_copy(value);
+    LIST_ADD(c->addresses) = str_copy(value);
     return 0;
 }
 

@@ -116,8 +116,7 @@ static void add_secret(struct reader *r, const struct yaml *at, struct compose_b
         if (!*text)
             compose_warn(r, at, "the variable %.100s is not set: the secret is empty",
                          def->variable);
-        order->secrets = mem_resize(order->secrets, order->secrets_n + 1, sizeof(secret));
-        order->secrets[order->secrets_n++] = secret;
+        LIST_ADD(order->secrets) = secret;
     } else {
         compose_error(r, at, "declare '%.64s' under secrets: with file: or environment:", source);
     }
@@ -299,8 +298,7 @@ static void read_named_build(struct reader *r, const struct compose_draft *draft
 static void add_build(struct reader *r, const struct compose_draft *draft, bool named)
 {
     struct compose_project *p = &r->project;
-    p->builds = mem_resize(p->builds, p->builds_n + 1, sizeof(*p->builds));
-    struct compose_build *build = &p->builds[p->builds_n++];
+    struct compose_build *build = &LIST_ADD(p->builds);
     *build = (struct compose_build){
         .service = (int64_t)draft->index,
         .named = named,

@@ -134,8 +134,7 @@ static int parse(struct reader *r, const struct buf *text, struct compose_file *
 
 static void keep(struct reader *r, struct compose_file *file)
 {
-    r->files = mem_resize(r->files, r->files_n + 1, sizeof(struct compose_file *));
-    r->files[r->files_n++] = file;
+    LIST_ADD(r->files) = file;
 }
 
 struct compose_file *compose_file_open(struct reader *r, const struct yaml *at, const char *path,

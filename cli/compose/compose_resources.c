@@ -64,9 +64,7 @@ static void settle_networks(struct reader *r)
         if (is_plain(def)) {
             compose_strings_add(&p->networks, &p->networks_n, str_copy(used[i]));
         } else if (!def->external) {
-            p->own_networks =
-                mem_resize(p->own_networks, p->own_networks_n + 1, sizeof(*p->own_networks));
-            record_copy(&deploy_network_type, &def->network, &p->own_networks[p->own_networks_n++]);
+            record_copy(&deploy_network_type, &def->network, &LIST_ADD(p->own_networks));
         }
         free(used[i]);
     }
@@ -120,9 +118,7 @@ static void settle_volumes(struct reader *r)
         if (plain && !(def && def->external)) {
             compose_strings_add(&p->volumes, &p->volumes_n, steal(&name));
         } else if (!plain && !def->external && !def->source) {
-            p->own_volumes =
-                mem_resize(p->own_volumes, p->own_volumes_n + 1, sizeof(*p->own_volumes));
-            struct deploy_volume *own = &p->own_volumes[p->own_volumes_n++];
+            struct deploy_volume *own = &LIST_ADD(p->own_volumes);
             record_copy(&deploy_volume_type, &def->volume, own);
             free(own->name);
             own->name = steal(&name);

@@ -222,8 +222,7 @@ static int take_devices(const char *name, const struct arg_texts *texts, int kin
         if (!ok)
             return err_set(err, ERR_INVALID, "--%s %.60s: not DEVICE:%s", name, texts->items[i],
                            bytes ? "SIZE, as in /dev/sda:10m" : "NUMBER");
-        r->io = mem_resize(r->io, r->io_n + 1, sizeof(*r->io));
-        r->io[r->io_n++] = (struct container_io_limit){
+        LIST_ADD(r->io) = (struct container_io_limit){
             .kind = kind,
             .path = str_printf("%.*s", (int)(colon - texts->items[i]), texts->items[i]),
             .value = value};

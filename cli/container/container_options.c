@@ -35,15 +35,13 @@ static struct yaml *scalar(const char *text)
 static void add_item(struct yaml *list, struct yaml *item)
 {
     list->kind = YAML_LIST;
-    list->items = mem_resize(list->items, list->n + 1, sizeof(*list->items));
-    list->items[list->n++] = item;
+    ARRAY_ADD(list->items, list->n) = item;
 }
 
 static void add_pair(struct yaml *map, const char *key, struct yaml *value)
 {
     map->kind = YAML_MAP;
-    map->pairs = mem_resize(map->pairs, map->n + 1, sizeof(*map->pairs));
-    map->pairs[map->n++] = (struct yaml_pair){.key = scalar(key), .value = value};
+    ARRAY_ADD(map->pairs, map->n) = (struct yaml_pair){.key = scalar(key), .value = value};
 }
 
 static void free_node(struct yaml *node)

@@ -122,8 +122,7 @@ static int start(struct follow *follow, struct log_source *source, struct err *e
         free_follower(f);
         return err->code;
     }
-    follow->known = mem_resize(follow->known, follow->known_n + 1, sizeof(int64_t));
-    follow->known[follow->known_n++] = f->source.task_id;
+    LIST_ADD(follow->known) = f->source.task_id;
     f->next = follow->followers;
     follow->followers = f;
     follow->followers_n++;

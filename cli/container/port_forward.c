@@ -60,8 +60,7 @@ static void carry_anew(struct forward *f)
     pthread_mutex_lock(&f->lock);
     if (f->carried_n > 0)
         relays_retire(f->carried[f->carried_n - 1]);
-    f->carried = mem_resize(f->carried, f->carried_n + 1, sizeof(struct relays *));
-    f->carried[f->carried_n++] = relays;
+    LIST_ADD(f->carried) = relays;
     pthread_mutex_unlock(&f->lock);
 }
 

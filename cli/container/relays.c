@@ -216,8 +216,7 @@ size_t relays_watch(struct relays *all, struct pollfd **fds, size_t n)
     all->watched = 0;
     for (const struct relay *r = all->list; r; r = r->next) {
         short events = relay_events(r);
-        *fds = mem_resize(*fds, n + 1, sizeof(**fds));
-        (*fds)[n++] = (struct pollfd){.fd = events ? r->fd : -1, .events = events};
+        ARRAY_ADD(*fds, n) = (struct pollfd){.fd = events ? r->fd : -1, .events = events};
         all->watched++;
     }
     pthread_mutex_unlock(&all->lock);

@@ -62,9 +62,7 @@ static int to_job(const struct run_options *o, struct spec *spec, struct err *er
     spec->replicas = 1;
     spec->restart.condition = RESTART_NONE;
     if (o->node) {
-        spec->constraints =
-            mem_resize(spec->constraints, spec->constraints_n + 1, sizeof(*spec->constraints));
-        spec->constraints[spec->constraints_n++] =
+        LIST_ADD(spec->constraints) =
             (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(o->node)};
     }
     if (!o->network && !spec->options.network_host) {

@@ -30,8 +30,7 @@ void import_remark(struct import *import, bool loss, const char *fmt, ...)
     for (size_t i = 0; i < *n; i++)
         if (str_equal((*list)[i], line.data))
             return;
-    *list = mem_resize(*list, *n + 1, sizeof(**list));
-    (*list)[(*n)++] = buf_take(&line);
+    ARRAY_ADD(*list, *n) = buf_take(&line);
 }
 
 /* The item of that kind and name, added if it is new. Valid until the next call. */

@@ -55,8 +55,7 @@ report(struct checking *c, bool ok, const char *step, const char *address, const
                address ? ": " : "", str_or_empty(text.data));
     if (!ok)
         c->cli->exit_status = 1;
-    c->steps = mem_resize(c->steps, c->steps_n + 1, sizeof(*c->steps));
-    c->steps[c->steps_n++] = (struct site_step){
+    LIST_ADD(c->steps) = (struct site_step){
         .step = str_copy(step), .address = str_copy(address), .ok = ok, .text = buf_take(&text)};
 }
 

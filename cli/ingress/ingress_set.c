@@ -21,8 +21,7 @@ static void read_ranges(const struct arg_texts *texts, char ***ranges, size_t *n
             const char *range = strsep(&rest, ", \r\n");
             if (!*range || strcmp(range, "none") == 0)
                 continue;
-            *ranges = mem_resize(*ranges, *n + 1, sizeof(**ranges));
-            (*ranges)[(*n)++] = str_copy(range);
+            ARRAY_ADD(*ranges, *n) = str_copy(range);
         }
     }
 }

@@ -14,10 +14,9 @@ bool apply_step(struct applying *p, const char *action, const char *kind, const 
     struct plan_reply *plan = &p->plan;
     if (p->acting)
         return true;
-    plan->items = mem_resize(plan->items, plan->items_n + 1, sizeof(*plan->items));
-    plan->items[plan->items_n++] = (struct plan_item){.action = str_copy(action),
-                                                      .object = str_printf("%s %s", kind, name),
-                                                      .detail = str_copy(detail)};
+    LIST_ADD(plan->items) = (struct plan_item){.action = str_copy(action),
+                                               .object = str_printf("%s %s", kind, name),
+                                               .detail = str_copy(detail)};
     plan->changes |= !str_equal(action, "keep");
     return false;
 }

@@ -25,8 +25,7 @@ void pairs_set(struct pair **pairs, size_t *n, const char *key, const char *valu
         }
     if (!value)
         return;
-    *pairs = mem_resize(*pairs, *n + 1, sizeof(**pairs));
-    (*pairs)[(*n)++] = (struct pair){str_copy(key), str_copy(value)};
+    ARRAY_ADD(*pairs, *n) = (struct pair){str_copy(key), str_copy(value)};
 }
 
 static int notebook_path(const struct cluster_access *a, char **ret, struct err *err)

@@ -150,8 +150,7 @@ static void describe(const struct machine *m, struct machine_result *ret)
                                    .state = str_copy(m->state),
                                    .error = str_copy(m->err.msg)};
     for (char *rest = notes; rest && *rest;) {
-        ret->notes = mem_resize(ret->notes, ret->notes_n + 1, sizeof(*ret->notes));
-        ret->notes[ret->notes_n++] = str_copy(strsep(&rest, "\n"));
+        LIST_ADD(ret->notes) = str_copy(strsep(&rest, "\n"));
     }
 }
 

@@ -165,14 +165,12 @@ int local_mounts_prepare(struct cli *cli, struct compose_project *project,
 
 static void add_item(struct plan_reply *plan, const struct plan_item *item)
 {
-    plan->items = mem_resize(plan->items, plan->items_n + 1, sizeof(*plan->items));
-    record_copy(&plan_item_type, item, &plan->items[plan->items_n++]);
+    record_copy(&plan_item_type, item, &LIST_ADD(plan->items));
 }
 
 static void add_warning(struct plan_reply *plan, const char *text)
 {
-    plan->warnings = mem_resize(plan->warnings, plan->warnings_n + 1, sizeof(char *));
-    plan->warnings[plan->warnings_n++] = str_copy(text);
+    LIST_ADD(plan->warnings) = str_copy(text);
 }
 
 static void note_mounts(const struct local_mounts *b, const struct compose_service *service,

@@ -98,12 +98,11 @@ static void add_inner_volumes(const struct local_mounts *b, struct spec *spec, s
         cleanup_free char *target = str_printf("%s/%s", outer.target, part);
         if (is_covered(spec, outer.target, target))
             continue;
-        spec->mounts = mem_resize(spec->mounts, spec->mounts_n + 1, sizeof(*spec->mounts));
-        spec->mounts[spec->mounts_n++] = (struct mount_spec){.kind = MOUNT_FILES,
-                                                             .source = str_copy(b->sources[i].name),
-                                                             .target = steal(&target),
-                                                             .read_only = outer.read_only,
-                                                             .no_copy = true};
+        LIST_ADD(spec->mounts) = (struct mount_spec){.kind = MOUNT_FILES,
+                                                     .source = str_copy(b->sources[i].name),
+                                                     .target = steal(&target),
+                                                     .read_only = outer.read_only,
+                                                     .no_copy = true};
     }
 }
 
@@ -116,8 +115,7 @@ static int add_volume(struct local_mounts *b, const struct source *s, struct err
             return err_set(err, ERR_INVALID,
                            "%.80s needs the name of volume %.100s: rename one of them", s->name,
                            s->volume);
-    p->own_volumes = mem_resize(p->own_volumes, p->own_volumes_n + 1, sizeof(*p->own_volumes));
-    p->own_volumes[p->own_volumes_n++] =
+    LIST_ADD(p->own_volumes) =
         (struct deploy_volume){.name = str_copy(s->volume),
                                .folder = s->in_place ? local_mounts_place(s) : NULL,
                                .home = s->in_place ? str_copy(b->look.node) : NULL,

@@ -123,8 +123,7 @@ static int add_source(struct local_mounts *b, const char *name, struct err *err)
     char *path = compose_source_path(b->folder, name);
     if (!path)
         return err_set(err, ERR_INVALID, "%.150s: the variable HOME is not set", name);
-    b->sources = mem_resize(b->sources, b->n + 1, sizeof(*b->sources));
-    struct source *s = &b->sources[b->n++];
+    struct source *s = &ARRAY_ADD(b->sources, b->n);
     bool ours = *name != '/';
     *s = (struct source){
         .name = str_copy(name), .path = path, .real = ours ? resolve(path) : str_copy(path)};

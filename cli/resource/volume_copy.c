@@ -281,8 +281,7 @@ static int note_running(struct cli *cli, char *name, struct names *running, stru
     if (rv < 0)
         return rv;
     if (!service.stopped) {
-        running->list = mem_resize(running->list, running->n + 1, sizeof(*running->list));
-        running->list[running->n++] = str_copy(name);
+        ARRAY_ADD(running->list, running->n) = str_copy(name);
     }
     const char *host = str_or_empty(service.spec.network_of);
     cleanup_free char *full = *host ? str_printf("%s.%s", service.stack, host) : NULL;

@@ -45,8 +45,7 @@ static void add_name(struct names *names, const char *name)
     for (size_t i = 0; i < names->n; i++)
         if (strcmp(names->items[i], name) == 0)
             return;
-    names->items = mem_resize(names->items, names->n + 1, sizeof(char *));
-    names->items[names->n++] = str_copy(name);
+    ARRAY_ADD(names->items, names->n) = str_copy(name);
 }
 
 /* A service, or all of a stack but jobs, which run once. */

@@ -88,8 +88,7 @@ struct lines {
 
 static void add_line(struct lines *lines, char *owned)
 {
-    lines->items = mem_resize(lines->items, lines->n + 1, sizeof(char *));
-    lines->items[lines->n++] = owned;
+    ARRAY_ADD(lines->items, lines->n) = owned;
 }
 
 static void lines_release(struct lines *lines)

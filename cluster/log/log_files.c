@@ -50,8 +50,7 @@ static void add_segment(struct log_segment **list, size_t *n, struct log_segment
                         const char *name)
 {
     str_fill(s->name, sizeof(s->name), name);
-    *list = mem_resize(*list, *n + 1, sizeof(**list));
-    (*list)[(*n)++] = *s;
+    ARRAY_ADD(*list, *n) = *s;
 }
 
 /* A snapshot is there when both its files are and the larger one has something in it: libraft

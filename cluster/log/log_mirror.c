@@ -2,6 +2,7 @@
 #include "cluster/log/log_mirror.h"
 #include "cluster/log/transport.h"
 
+#include "base/list.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -53,9 +54,7 @@ static void note_change(struct log_mirror *m, raft_index index, const struct raf
     struct raft_configuration configuration;
     if (transport_decode_configuration(buf->base, buf->len, &configuration, NULL) < 0)
         return;
-    m->changes = mem_resize(m->changes, m->changes_n + 1, sizeof(*m->changes));
-    m->changes[m->changes_n++] =
-        (struct log_change){.index = index, .configuration = configuration};
+    LIST_ADD(m->changes) = (struct log_change){.index = index, .configuration = configuration};
 }
 
 void log_mirror_append(struct log_mirror *m, const struct raft_entry *entries, size_t n)
@@ -63,8 +62,7 @@ void log_mirror_append(struct log_mirror *m, const struct raft_entry *entries, s
     for (size_t i = 0; i < n; i++) {
         raft_index index = ++m->last;
         if (m->spans_n == 0 || m->spans[m->spans_n - 1].term != entries[i].term) {
-            m->spans = mem_resize(m->spans, m->spans_n + 1, sizeof(*m->spans));
-            m->spans[m->spans_n++] = (struct log_span){.first = index, .term = entries[i].term};
+            LIST_ADD(m->spans) = (struct log_span){.first = index, .term = entries[i].term};
         }
         if (entries[i].type == RAFT_CHANGE)
             note_change(m, index, &entries[i].buf);

@@ -14,6 +14,7 @@
  */
 #include "cluster/raft/consensus_internal.h"
 
+#include "base/list.h"
 #include "base/mem.h"
 
 static void add(struct consensus *c, int64_t node_id, int64_t raft_id)
@@ -21,8 +22,7 @@ static void add(struct consensus *c, int64_t node_id, int64_t raft_id)
     for (size_t i = 0; i < c->ids_n; i++)
         if (c->ids[i].node_id == node_id)
             return;
-    c->ids = mem_resize(c->ids, c->ids_n + 1, sizeof(*c->ids));
-    c->ids[c->ids_n++] = (struct consensus_ids){.node_id = node_id, .raft_id = raft_id};
+    LIST_ADD(c->ids) = (struct consensus_ids){.node_id = node_id, .raft_id = raft_id};
 }
 
 void consensus_set_ids(struct consensus *c, const struct consensus_ids *ids, size_t n)

@@ -28,8 +28,7 @@ struct peer *shim_peer(struct consensus *c, int64_t id)
     for (size_t i = 0; i < c->peers_n; i++)
         if (c->peers[i].id == id)
             return &c->peers[i];
-    c->peers = mem_resize(c->peers, c->peers_n + 1, sizeof(*c->peers));
-    struct peer *peer = &c->peers[c->peers_n++];
+    struct peer *peer = &LIST_ADD(c->peers);
     *peer = (struct peer){.id = id};
     return peer;
 }

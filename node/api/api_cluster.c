@@ -158,8 +158,7 @@ static void add_warnings(struct status_reply *s, const struct buf *text)
 {
     for (const char *line = text->data; line && *line;) {
         const char *end = strchr(line, '\n');
-        s->warnings = mem_resize(s->warnings, s->warnings_n + 1, sizeof(char *));
-        s->warnings[s->warnings_n++] = str_printf("%.*s", (int)(end - line), line);
+        LIST_ADD(s->warnings) = str_printf("%.*s", (int)(end - line), line);
         line = end + 1;
     }
 }

@@ -35,9 +35,7 @@ static bool needs_this_member(struct daemon *d, const struct spec *spec)
 
 static void pin(struct spec *spec, const char *node)
 {
-    spec->constraints =
-        mem_resize(spec->constraints, spec->constraints_n + 1, sizeof(*spec->constraints));
-    spec->constraints[spec->constraints_n++] =
+    LIST_ADD(spec->constraints) =
         (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(node)};
 }
 

@@ -66,13 +66,11 @@ static void take(struct listing *l, size_t max)
             reply->last = events[i].id;
             if (!is_wanted(l, &events[i]))
                 continue;
-            reply->events = mem_resize(reply->events, reply->events_n + 1, sizeof(*reply->events));
-            reply->events[reply->events_n++] =
-                (struct event_info){.id = events[i].id,
-                                    .at_ms = events[i].at_ms,
-                                    .kind = steal(&events[i].kind),
-                                    .object = steal(&events[i].object),
-                                    .text = steal(&events[i].text)};
+            LIST_ADD(reply->events) = (struct event_info){.id = events[i].id,
+                                                          .at_ms = events[i].at_ms,
+                                                          .kind = steal(&events[i].kind),
+                                                          .object = steal(&events[i].object),
+                                                          .text = steal(&events[i].text)};
         }
         reply->more = i < n || n == EVENT_PAGE;
         record_free_list(&event_type, events, n);

@@ -271,15 +271,13 @@ static void on_change(void *arg, const char *path, enum files_change change)
                                 : change == FILES_DELETED ? &reply->deleted
                                                           : &reply->conflicts;
     if (paths->count++ < FILES_NAMED_MAX) {
-        paths->first = mem_resize(paths->first, paths->first_n + 1, sizeof(char *));
-        paths->first[paths->first_n++] = str_copy(path);
+        LIST_ADD(paths->first) = str_copy(path);
     }
     for (size_t i = 0; i < r->parts_n; i++) {
         if (w->touched[i] || !fileset_below(path, str_or_empty(r->parts[i])))
             continue;
         w->touched[i] = true;
-        reply->parts = mem_resize(reply->parts, reply->parts_n + 1, sizeof(char *));
-        reply->parts[reply->parts_n++] = str_copy(str_or_empty(r->parts[i]));
+        LIST_ADD(reply->parts) = str_copy(str_or_empty(r->parts[i]));
     }
 }
 

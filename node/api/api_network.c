@@ -75,8 +75,7 @@ static int64_t size_of(const struct network *network)
 static void add_member(struct network_info *info, char *owned_name,
                        const struct task_address *address, const char *node)
 {
-    info->members = mem_resize(info->members, info->members_n + 1, sizeof(*info->members));
-    info->members[info->members_n++] = (struct network_member){
+    LIST_ADD(info->members) = (struct network_member){
         .name = owned_name,
         .address = str_copy(address->address),
         .address6 = *str_or_empty(address->address6) ? str_copy(address->address6) : NULL,

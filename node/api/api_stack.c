@@ -119,8 +119,7 @@ static char **copy_strings(char *const *strings, size_t n)
 
 static void add_warning(struct deploy_reply *reply, const char *text)
 {
-    reply->warnings = mem_resize(reply->warnings, reply->warnings_n + 1, sizeof(char *));
-    reply->warnings[reply->warnings_n++] = str_copy(text);
+    LIST_ADD(reply->warnings) = str_copy(text);
 }
 
 /* --- deploy ----------------------------------------------------------------------------------- */

@@ -71,8 +71,7 @@ static void add_services(struct known *k, const struct service *services, size_t
             continue;
         if (!mounts(&services[i].spec, k->name))
             continue;
-        k->services = mem_resize(k->services, k->services_n + 1, sizeof(*k->services));
-        k->services[k->services_n++] = str_printf("%s.%s", services[i].stack, services[i].name);
+        LIST_ADD(k->services) = str_printf("%s.%s", services[i].stack, services[i].name);
     }
 }
 

@@ -71,13 +71,11 @@ static void add(struct work *w, const char *volume, const char *name, int64_t cr
                 int64_t frozen_ms)
 {
     struct snapshot_list_reply *reply = &w->reply;
-    reply->snapshots =
-        mem_resize(reply->snapshots, reply->snapshots_n + 1, sizeof(*reply->snapshots));
-    reply->snapshots[reply->snapshots_n++] = (struct snapshot_info){.volume = str_copy(volume),
-                                                                    .name = str_copy(name),
-                                                                    .node = str_copy(w->node),
-                                                                    .created_ms = created_ms,
-                                                                    .frozen_ms = frozen_ms};
+    LIST_ADD(reply->snapshots) = (struct snapshot_info){.volume = str_copy(volume),
+                                                        .name = str_copy(name),
+                                                        .node = str_copy(w->node),
+                                                        .created_ms = created_ms,
+                                                        .frozen_ms = frozen_ms};
 }
 
 static void work_create(struct work *w)

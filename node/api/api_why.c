@@ -34,13 +34,12 @@ static void add(struct asking *a, char *object, const char *node, const char *st
         free(cause);
         return;
     }
-    a->reply.items = mem_resize(a->reply.items, a->reply.items_n + 1, sizeof(*a->reply.items));
-    a->reply.items[a->reply.items_n++] = (struct why_item){.object = object,
-                                                           .node = str_copy(node),
-                                                           .state = str_copy(state),
-                                                           .cause = cause,
-                                                           .reason = str_copy(reason_name(reason)),
-                                                           .advice = str_copy(advice)};
+    LIST_ADD(a->reply.items) = (struct why_item){.object = object,
+                                                 .node = str_copy(node),
+                                                 .state = str_copy(state),
+                                                 .cause = cause,
+                                                 .reason = str_copy(reason_name(reason)),
+                                                 .advice = str_copy(advice)};
 }
 
 static const struct node *node_of(const struct asking *a, int64_t id)

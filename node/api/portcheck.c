@@ -160,9 +160,7 @@ static void add_held(struct check *check, const char *node, const struct network
     for (size_t i = 0; i < reply->held_n; i++) {
         const struct network_port *p = &reply->held[i];
         if (check->round < ROUNDS_MAX && was_picked(check->deploy, p)) {
-            check->avoided = mem_resize(check->avoided, check->avoided_n + 1, sizeof(*p));
-            check->avoided[check->avoided_n++] =
-                (struct network_port){.port = p->port, .udp = p->udp};
+            LIST_ADD(check->avoided) = (struct network_port){.port = p->port, .udp = p->udp};
             check->again = true;
             continue;
         }

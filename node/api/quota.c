@@ -15,8 +15,7 @@ bool quota_take(struct quota *quota, int64_t member)
 {
     struct quota_share *share = find(quota, member);
     if (!share) {
-        quota->shares = mem_resize(quota->shares, quota->shares_n + 1, sizeof(*quota->shares));
-        share = &quota->shares[quota->shares_n++];
+        share = &LIST_ADD(quota->shares);
         *share = (struct quota_share){.member = member};
     }
     if (share->n == QUOTA_CALLS_MAX)

@@ -33,8 +33,7 @@ int backup_folder_list(const char *folder, const char *node, struct backup_file 
             fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
             continue;
         file.size = st.st_size;
-        files = mem_resize(files, n + 1, sizeof(*files));
-        files[n++] = file;
+        ARRAY_ADD(files, n) = file;
     }
     if (dir)
         closedir(dir);

@@ -58,8 +58,7 @@ static bool has_image(struct runtime *rt, const char *name)
 
 static void add_result(struct build_found *found, const struct build_result *result)
 {
-    found->results = mem_resize(found->results, found->results_n + 1, sizeof(*result));
-    record_copy(&build_result_type, result, &found->results[found->results_n++]);
+    record_copy(&build_result_type, result, &LIST_ADD(found->results));
 }
 
 static void look_here(const struct search *s, const struct build_wish *wish,

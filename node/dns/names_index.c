@@ -189,8 +189,7 @@ static void take_aliases(struct names *names, const struct service *row, struct 
                 (struct alias_of){str_printf("%.12s", row->spec.solo.id), id, row->id};
         }
         for (size_t k = 0; k < a->aliases_n && id; k++) {
-            *list = mem_resize(*list, *n + 1, sizeof(**list));
-            (*list)[(*n)++] = (struct alias_of){lower(a->aliases[k]), id, row->id};
+            ARRAY_ADD(*list, *n) = (struct alias_of){lower(a->aliases[k]), id, row->id};
         }
     }
 }

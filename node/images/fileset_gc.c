@@ -15,8 +15,7 @@ static void add_digest(struct fileset_gc *care, const char *digest)
     for (size_t i = care->digests_n; i > 0; i--)
         if (strcmp(care->digests[i - 1], digest) == 0)
             return;
-    care->digests = mem_resize(care->digests, care->digests_n + 1, sizeof(char *));
-    care->digests[care->digests_n++] = str_copy(digest);
+    LIST_ADD(care->digests) = str_copy(digest);
 }
 
 void fileset_gc_add_spec(struct fileset_gc *care, const struct spec *spec)

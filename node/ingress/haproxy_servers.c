@@ -34,12 +34,11 @@ static size_t read_present(char *text, struct present **ret)
         char *f[FIELDS];
         if (haproxy_split(strsep(&text, "\n"), " ", f, FIELDS) < FIELDS || f[BACKEND][0] != 'r')
             continue;
-        *ret = mem_resize(*ret, n + 1, sizeof(**ret));
-        (*ret)[n++] = (struct present){.backend = strtoul(f[BACKEND] + 1, NULL, 10),
-                                       .name = f[NAME],
-                                       .address = f[ADDRESS],
-                                       .enabled = atoi(f[ADMIN_STATE]) == 0,
-                                       .weight = atoi(f[WEIGHT])};
+        ARRAY_ADD(*ret, n) = (struct present){.backend = strtoul(f[BACKEND] + 1, NULL, 10),
+                                              .name = f[NAME],
+                                              .address = f[ADDRESS],
+                                              .enabled = atoi(f[ADMIN_STATE]) == 0,
+                                              .weight = atoi(f[WEIGHT])};
     }
     return n;
 }

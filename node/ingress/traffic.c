@@ -35,8 +35,7 @@ static void add_request(char *line, struct ingress_log_reply *reply)
     if (*dot != '.' || seconds <= 0 || seconds > UINT32_MAX)
         return;
     f[SERVER][strcspn(f[SERVER], ":<")] = '\0'; /* or "<NOSRV>" */
-    reply->requests = mem_resize(reply->requests, reply->requests_n + 1, sizeof(*reply->requests));
-    reply->requests[reply->requests_n++] =
+    LIST_ADD(reply->requests) =
         (struct access_info){.at_ms = seconds * 1000 + atoi(dot + 1),
                              .client = str_copy(f[CLIENT]),
                              .method = str_copy(f[METHOD]),

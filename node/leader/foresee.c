@@ -204,8 +204,7 @@ static const struct task *in_slot(const struct view *view, const struct task *t)
 static void add(struct plan_reply *reply, const char *action, const struct task *t,
                 const char *node, char *detail)
 {
-    reply->items = mem_resize(reply->items, reply->items_n + 1, sizeof(*reply->items));
-    reply->items[reply->items_n++] = (struct plan_item){
+    LIST_ADD(reply->items) = (struct plan_item){
         .action = str_copy(action),
         .object = str_printf("%s.%s.%" PRId64, t->stack, t->service, t->slot),
         .node = str_copy(node),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/leader/outages.h"
 
+#include "base/list.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -48,8 +49,7 @@ static void note(struct outages *o, int64_t node_id, int64_t status_ms, int64_t 
         e->seen = true;
         return;
     }
-    o->entries = mem_resize(o->entries, o->n + 1, sizeof(*o->entries));
-    o->entries[o->n++] = (struct entry){
+    ARRAY_ADD(o->entries, o->n) = (struct entry){
         .node_id = node_id, .status_ms = status_ms, .since_ms = boot_ms, .seen = true};
 }
 

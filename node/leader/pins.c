@@ -250,8 +250,7 @@ static void add_warning(struct pins *p, char *warning)
         }
     if (!warning)
         return;
-    p->warnings = mem_resize(p->warnings, p->warnings_n + 1, sizeof(char *));
-    p->warnings[p->warnings_n++] = warning;
+    LIST_ADD(p->warnings) = warning;
 }
 
 static void take_found(struct lookup *l, struct pin_found *found, struct err *err)
@@ -385,8 +384,7 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
     else if (!may_ask && way != PIN_MEMBERS)
         err_set(&l->err, ERR_UNAVAILABLE,
                 "%.120s: no registry is asked for those who may not deploy", l->image);
-    p->lookups = mem_resize(p->lookups, p->lookups_n + 1, sizeof(struct lookup *));
-    p->lookups[p->lookups_n++] = l;
+    LIST_ADD(p->lookups) = l;
     return l;
 }
 

@@ -12,11 +12,10 @@
 static void add(struct plan_reply *reply, const char *action, char *object, const char *node,
                 const char *detail)
 {
-    reply->items = mem_resize(reply->items, reply->items_n + 1, sizeof(*reply->items));
-    reply->items[reply->items_n++] = (struct plan_item){.action = str_copy(action),
-                                                        .object = object,
-                                                        .node = str_copy(node),
-                                                        .detail = str_copy(detail)};
+    LIST_ADD(reply->items) = (struct plan_item){.action = str_copy(action),
+                                                .object = object,
+                                                .node = str_copy(node),
+                                                .detail = str_copy(detail)};
 }
 
 /* The name is the same, the bits are others. */

@@ -185,8 +185,7 @@ void clocks_on_peer(struct clocks *c, int64_t id, bool up)
         return;
     }
     if (!o) {
-        c->others = mem_resize(c->others, c->others_n + 1, sizeof(*c->others));
-        c->others[c->others_n++] = (struct other){.id = id};
+        LIST_ADD(c->others) = (struct other){.id = id};
     }
     ask(c, id);
 }

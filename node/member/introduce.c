@@ -94,8 +94,7 @@ void introduce_on_hello(struct daemon *d, int64_t id, const struct bytes *public
     if (!is_out_of_contact(d) || id <= store_last_node_id(d->store) || peers_find(all, id) ||
         all->members_n >= CALLERS_MAX)
         return;
-    all->members = mem_resize(all->members, all->members_n + 1, sizeof(*all->members));
-    struct known_peer *caller = &all->members[all->members_n++];
+    struct known_peer *caller = &LIST_ADD(all->members);
     *caller = (struct known_peer){.id = id};
     bytes_set(&caller->public_key, public_key->data, public_key->len);
     if (addresses_introduce(d->reach->addresses, all) > 0)

@@ -16,8 +16,7 @@ enum {
 
 void alerts_add(struct alert **list, size_t *n, const struct alert *alert)
 {
-    *list = mem_resize(*list, *n + 1, sizeof(**list));
-    record_copy(&alert_type, alert, &(*list)[(*n)++]);
+    record_copy(&alert_type, alert, &ARRAY_ADD(*list, *n));
 }
 
 /* Below feature level 10 an alert is stored without its reason, in the words of whichever release
@@ -78,8 +77,7 @@ static int64_t sight(struct sightings *s, const struct alert *a, int64_t now_ms)
 {
     struct sighting *found = find_sighting(s, a);
     if (!found) {
-        s->seen = mem_resize(s->seen, s->seen_n + 1, sizeof(*s->seen));
-        found = &s->seen[s->seen_n++];
+        found = &LIST_ADD(s->seen);
         *found = (struct sighting){.key = key_of(a), .first_ms = now_ms};
     }
     free(found->legacy_key);

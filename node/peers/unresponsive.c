@@ -15,8 +15,7 @@ void unresponsive_begin(struct unresponsive *s, int64_t id, int64_t now_ms)
 {
     struct silent_member *m = find(s, id);
     if (!m) {
-        s->members = mem_resize(s->members, s->n + 1, sizeof(*s->members));
-        m = &s->members[s->n++];
+        m = &ARRAY_ADD(s->members, s->n);
         *m = (struct silent_member){.id = id};
     }
     if (m->calls++ > 0)

@@ -105,8 +105,7 @@ void connection_start(struct tunnel *t, struct api_call *starter, int64_t number
     c->wanted = true; /* the call that reads cannot have named it */
     c->until_ms = clock_boot_ms() + TUNNEL_CONNECT_MS;
     c->fd = -1;
-    t->connections = mem_resize(t->connections, t->connections_n + 1, sizeof(*t->connections));
-    t->connections[t->connections_n++] = c;
+    LIST_ADD(t->connections) = c;
     t->all->connections_n++;
     struct dial_job *job = mem_alloc(1, sizeof(*job));
     job->connection = c;

@@ -30,14 +30,12 @@ void diagnose_add(struct health_reply *to, int reason, const char *level, const 
     va_start(args, text);
     buf_vprintf(&said, text, args);
     va_end(args);
-    to->findings = mem_resize(to->findings, to->findings_n + 1, sizeof(*to->findings));
-    to->findings[to->findings_n++] =
-        (struct health_finding){.level = str_copy(level),
-                                .kind = str_copy(kind),
-                                .about = str_copy(about),
-                                .text = buf_take(&said),
-                                .advice = str_copy(advice),
-                                .reason = str_copy(reason_name(reason))};
+    LIST_ADD(to->findings) = (struct health_finding){.level = str_copy(level),
+                                                     .kind = str_copy(kind),
+                                                     .about = str_copy(about),
+                                                     .text = buf_take(&said),
+                                                     .advice = str_copy(advice),
+                                                     .reason = str_copy(reason_name(reason))};
 }
 
 static const char *date(int64_t ms, char out[DATE_TEXT])

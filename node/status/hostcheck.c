@@ -50,12 +50,10 @@ static void say(struct host_checks *checks, const char *what, const char *result
     va_start(args, fmt);
     vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    checks->checks = mem_resize(checks->checks, checks->checks_n + 1, sizeof(*checks->checks));
-    checks->checks[checks->checks_n++] =
-        (struct host_check){.what = str_copy(what),
-                            .result = str_copy(result),
-                            .text = str_copy(text),
-                            .reason = str_copy(reason_name(reason))};
+    LIST_ADD(checks->checks) = (struct host_check){.what = str_copy(what),
+                                                   .result = str_copy(result),
+                                                   .text = str_copy(text),
+                                                   .reason = str_copy(reason_name(reason))};
 }
 
 static const char ok[] = "ok", warning[] = "warning", failed[] = "failed";

@@ -103,8 +103,7 @@ void agent_run_look(struct agent *a)
         *looks->waiting = (struct round){.looks = looks, .runtime = a->daemon->runtime};
     }
     struct round *round = looks->waiting;
-    round->list = mem_resize(round->list, round->n + 1, sizeof(*round->list));
-    struct look *look = &round->list[round->n++];
+    struct look *look = &ARRAY_ADD(round->list, round->n);
     *look = (struct look){.agent = a};
     memcpy(look->id, a->id, sizeof(look->id));
     if (!looks->gathering)

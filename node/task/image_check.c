@@ -19,8 +19,7 @@ bool image_check_is_wanted(const struct health_spec *health)
 
 static void add_word(struct health_spec *health, const char *word)
 {
-    health->test = mem_resize(health->test, health->test_n + 1, sizeof(char *));
-    health->test[health->test_n++] = str_copy(word);
+    LIST_ADD(health->test) = str_copy(word);
 }
 
 static void inherit(int64_t *own, int64_t given, int64_t min, int64_t max)

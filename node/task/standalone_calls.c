@@ -2,6 +2,7 @@
 #include "node/task/standalone.h"
 
 #include "base/clock.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
@@ -100,8 +101,7 @@ static void add_resting(struct daemon *d, bool anywhere, struct container_idle_r
     for (size_t i = 0; i < n; i++) {
         if (!standalone_task_rests(&tasks[i]) || (!anywhere && tasks[i].node_id != d->id))
             continue;
-        reply->ids = mem_resize(reply->ids, reply->ids_n + 1, sizeof(*reply->ids));
-        reply->ids[reply->ids_n++] = str_printf("t%lld", (long long)tasks[i].id);
+        LIST_ADD(reply->ids) = str_printf("t%lld", (long long)tasks[i].id);
     }
     record_free_list(&task_type, tasks, n);
 }
@@ -117,8 +117,7 @@ void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
     for (const struct standalone_item *it = all->items; it; it = it->next) {
         if (it->machine.phase != STANDALONE_IDLE || it->creating)
             continue;
-        reply.ids = mem_resize(reply.ids, reply.ids_n + 1, sizeof(*reply.ids));
-        reply.ids[reply.ids_n++] = str_copy(it->record.id);
+        LIST_ADD(reply.ids) = str_copy(it->record.id);
     }
     if (c->daemon->waiters)
         add_resting(c->daemon, anywhere, &reply);

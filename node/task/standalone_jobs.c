@@ -268,8 +268,7 @@ int standalone_load(struct runtime *rt, const char *data_dir, const char *run_di
         }
         if (damaged)
             f.record.wanted = f.state.status == CONTAINER_RUNNING;
-        found = mem_resize(found, n + 1, sizeof(*found));
-        found[n++] = f;
+        ARRAY_ADD(found, n) = f;
     }
     image_strings_free(ids);
     *ret = found;

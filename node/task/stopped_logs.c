@@ -49,8 +49,7 @@ bool stopped_log_of(struct daemon *d, const struct task *task, struct stopped_lo
 
 void stopped_logs_add(struct stopped_logs *logs, const struct stopped_log *log)
 {
-    logs->all = mem_resize(logs->all, logs->n + 1, sizeof(*logs->all));
-    logs->all[logs->n++] = *log;
+    ARRAY_ADD(logs->all, logs->n) = *log;
     logs->check_due = true;
 }
 

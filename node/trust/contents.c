@@ -210,8 +210,7 @@ static int version_of(struct daemon *d, const struct deploy_request *r, struct c
         if (rv < 0)
             return rv;
         if (!same) {
-            adds->changes = mem_resize(adds->changes, adds->n + 1, sizeof(*adds->changes));
-            adds->changes[adds->n++] = change;
+            ARRAY_ADD(adds->changes, adds->n) = change;
             add = &adds->changes[adds->n - 1].content;
         }
     }

@@ -17,8 +17,7 @@ static void add_type(struct types *types, const struct record_type *type)
     for (size_t i = 0; i < types->n; i++)
         if (types->list[i] == type)
             return;
-    types->list = mem_resize(types->list, types->n + 1, sizeof(*types->list));
-    types->list[types->n++] = type;
+    ARRAY_ADD(types->list, types->n) = type;
     for (size_t i = 0; i < type->fields_n; i++)
         if (type->fields[i].type)
             add_type(types, type->fields[i].type);

@@ -60,8 +60,7 @@ static bool add_name(struct site *site, const char *name)
     if ((n == 0 || n > NAME_LENGTH_MAX || name[n]) && !netip_parse(name, &address))
         return false;
     if (!is_listed(site, name)) {
-        site->names = mem_resize(site->names, site->names_n + 1, sizeof(*site->names));
-        site->names[site->names_n++] = str_copy(name);
+        LIST_ADD(site->names) = str_copy(name);
     }
     return true;
 }

@@ -121,8 +121,7 @@ static int put_parameter(const struct record_type *type, void *record, const cha
         case FIELD_KIND_STRINGS: {
             size_t *n = (void *)((char *)record + f->count_offset);
             char **list = *(char ***)at;
-            list = mem_resize(list, *n + 1, sizeof(char *));
-            list[(*n)++] = str_copy(value);
+            ARRAY_ADD(list, *n) = str_copy(value);
             *(char ***)at = list;
             return 0;
         }

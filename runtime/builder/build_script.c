@@ -38,8 +38,7 @@ static void add_step(struct script *s, const struct instruction *shown, const ch
                      const char *text)
 {
     struct build *b = s->build;
-    b->steps = mem_resize(b->steps, b->steps_n + 1, sizeof(*b->steps));
-    b->steps[b->steps_n++] = (struct build_step){.stage = s->written, .shown = shown};
+    LIST_ADD(b->steps) = (struct build_step){.stage = s->written, .shown = shown};
     buf_printf(&s->text, "%s %s\n", keyword, text);
 }
 

@@ -55,8 +55,7 @@ static int add(struct device_set *set, const struct stat *st, const char *path, 
 {
     if (set->n == DEVICES_MAX)
         return err_set(err, ERR_TOOBIG, "devices: more than %d", DEVICES_MAX);
-    set->devices = mem_resize(set->devices, set->n + 1, sizeof(*set->devices));
-    set->devices[set->n++] = describe(st, path, access);
+    ARRAY_ADD(set->devices, set->n) = describe(st, path, access);
     return 0;
 }
 

@@ -30,8 +30,7 @@ struct reader {
 static void *own(struct reader *r, void *part)
 {
     struct seccomp_profile *p = r->profile;
-    p->owned = mem_resize(p->owned, p->owned_n + 1, sizeof(*p->owned));
-    p->owned[p->owned_n++] = part;
+    LIST_ADD(p->owned) = part;
     return part;
 }
 

@@ -107,8 +107,7 @@ static int64_t *list_runs(int dir_fd, size_t *ret_n)
         int64_t run = strtoll(e->d_name, NULL, 10);
         if (run <= 0)
             continue;
-        runs = mem_resize(runs, n + 1, sizeof(*runs));
-        runs[n++] = run;
+        ARRAY_ADD(runs, n) = run;
     }
     if (dir)
         closedir(dir);

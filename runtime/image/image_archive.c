@@ -64,8 +64,7 @@ struct image_archive {
 
 static void add_part(struct image_archive *a, int64_t len, char *data, const char *digest)
 {
-    a->parts = mem_resize(a->parts, a->parts_n + 1, sizeof(*a->parts));
-    a->parts[a->parts_n++] =
+    LIST_ADD(a->parts) =
         (struct part){.offset = a->size, .len = len, .data = data, .digest = str_copy(digest)};
     a->size += len;
 }
@@ -203,8 +202,7 @@ static int add_member(struct image_archive *a, const char *ref, struct err *err)
     cleanup_free char *name = row.name;
     struct member *m = find_member(a, row.digest);
     if (!m) {
-        a->members = mem_resize(a->members, a->members_n + 1, sizeof(*a->members));
-        m = &a->members[a->members_n++];
+        m = &LIST_ADD(a->members);
         *m = (struct member){0};
         str_fill(m->digest, sizeof(m->digest), row.digest);
         if ((rv = open_member(a, m, err)) < 0)

@@ -84,12 +84,11 @@ static void add_finding(struct checking *c, const char *manifest, const char *pa
                         const char *problem, bool fatal)
 {
     struct image_check *r = c->result;
-    r->findings = mem_resize(r->findings, r->n + 1, sizeof(*r->findings));
-    r->findings[r->n++] = (struct image_finding){.image = name_of(c, manifest),
-                                                 .part = str_copy(part),
-                                                 .problem = str_copy(problem),
-                                                 .users = users_of(c, manifest),
-                                                 .fatal = fatal};
+    ARRAY_ADD(r->findings, r->n) = (struct image_finding){.image = name_of(c, manifest),
+                                                          .part = str_copy(part),
+                                                          .problem = str_copy(problem),
+                                                          .users = users_of(c, manifest),
+                                                          .fatal = fatal};
 }
 
 /* The same for each image that has it. */

@@ -54,8 +54,7 @@ static int take_image(struct image_fetch *f, char *digest, char *name, struct er
         return err_set(err, ERR_TOOBIG, "the archive has more than %d images", IMAGES_MAX);
     if (!image_helper_decode(name))
         return ERR_INTERNAL;
-    f->images = mem_resize(f->images, f->n + 1, sizeof(*f->images));
-    struct image_fetched *image = &f->images[f->n++];
+    struct image_fetched *image = &ARRAY_ADD(f->images, f->n);
     str_fill(image->digest, sizeof(image->digest), digest);
     image->name = strcmp(name, "-") == 0 ? NULL : str_copy(name);
     return 0;

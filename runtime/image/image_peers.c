@@ -68,8 +68,7 @@ static void note_here(struct image_supply *s, struct supply_blob *b)
 static struct supply_blob *add(struct image_supply *s, const char *digest, int64_t size)
 {
     const struct runtime_peers *peers = &s->rt->peers;
-    s->blobs = mem_resize(s->blobs, s->n + 1, sizeof(*s->blobs));
-    struct supply_blob *b = &s->blobs[s->n++];
+    struct supply_blob *b = &ARRAY_ADD(s->blobs, s->n);
     *b = (struct supply_blob){.source = SUPPLY_REGISTRY};
     str_fill(b->blob.digest, sizeof(b->blob.digest), digest);
     b->blob.size = size;

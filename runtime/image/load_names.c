@@ -131,8 +131,7 @@ static int give_name(struct image_fetch *f, const char *name, struct err *err)
     for (size_t i = 0; !tags && i < f->n; i++)
         free(f->images[i].name);
     f->n = tags ? f->n : 0;
-    f->images = mem_resize(f->images, f->n + 1, sizeof(*f->images));
-    f->images[f->n++] = given;
+    ARRAY_ADD(f->images, f->n) = given;
     return 0;
 }
 

@@ -47,8 +47,7 @@ static void add_user(struct volume_state *v, const struct container_spec *spec, 
     for (size_t i = 0; i < spec->mounts_n; i++) {
         if (!is_in(spec->mounts[i].source, v->path))
             continue;
-        v->users = mem_resize(v->users, v->users_n + 1, sizeof(*v->users));
-        v->users[v->users_n++] = str_copy(id);
+        LIST_ADD(v->users) = str_copy(id);
         return;
     }
 }
@@ -98,10 +97,10 @@ int volume_list(struct runtime *rt, const char *name, bool tolerant, struct volu
         if (!volume_name_ok(e->d_name) || (name && strcmp(name, e->d_name) != 0) ||
             fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISDIR(st.st_mode))
             continue;
-        volumes = mem_resize(volumes, n + 1, sizeof(*volumes));
-        volumes[n++] = (struct volume_state){.name = str_copy(e->d_name),
-                                             .path = str_printf("%s/%s", parent, e->d_name),
-                                             .created_ms = file_born_ms(dirfd(dir), e->d_name)};
+        ARRAY_ADD(volumes, n) =
+            (struct volume_state){.name = str_copy(e->d_name),
+                                  .path = str_printf("%s/%s", parent, e->d_name),
+                                  .created_ms = file_born_ms(dirfd(dir), e->d_name)};
     }
     if (dir)
         closedir(dir);

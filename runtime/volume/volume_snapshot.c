@@ -239,8 +239,7 @@ static void add_of(struct runtime *rt, const char *volume, struct volume_snapsho
     for (struct dirent *e; dir && (e = readdir(dir));) {
         if (!volume_name_ok(e->d_name))
             continue;
-        *list = mem_resize(*list, *n + 1, sizeof(**list));
-        (*list)[(*n)++] =
+        ARRAY_ADD(*list, *n) =
             (struct volume_snapshot){.volume = str_copy(volume),
                                      .name = str_copy(e->d_name),
                                      .created_ms = file_born_ms(dirfd(dir), e->d_name)};

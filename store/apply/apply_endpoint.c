@@ -16,8 +16,7 @@ static bool wants_address(const struct service *service)
 static void add(struct task_address **list, size_t *n, int64_t network_id, char *owned,
                 char *owned6)
 {
-    *list = mem_resize(*list, *n + 1, sizeof(**list));
-    (*list)[(*n)++] =
+    ARRAY_ADD(*list, *n) =
         (struct task_address){.network_id = network_id, .address = owned, .address6 = owned6};
 }
 

@@ -69,8 +69,7 @@ void compose_add_route(struct reader *r, const struct compose_draft *draft, cons
         compose_use(&r->secret_uses, draft, route.rules.auth, at);
     if (route.rules.page)
         compose_use(&r->config_uses, draft, route.rules.page, at);
-    spec->routes = mem_resize(spec->routes, spec->routes_n + 1, sizeof(*spec->routes));
-    spec->routes[spec->routes_n++] = route;
+    LIST_ADD(spec->routes) = route;
     route = (struct route_spec){0};
 }
 

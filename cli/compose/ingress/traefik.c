@@ -107,8 +107,7 @@ static void read_router(struct reader *r, struct traefik_label rule, const char 
         rv = ERR_TOOBIG;
     }
     for (size_t i = 0; i < matches.n && rv == 0; i++) {
-        all->items = mem_resize(all->items, all->n + 1, sizeof(*all->items));
-        struct entry *entry = &all->items[all->n++];
+        struct entry *entry = &ARRAY_ADD(all->items, all->n);
         *entry = common;
         entry->route = (struct route_spec){.host = str_copy(matches.items[i].host),
                                            .path = str_copy(matches.items[i].path),

@@ -43,8 +43,7 @@ static int add(struct parser *p, struct traefik_matches *to, const struct traefi
 {
     if (to->n == ROUTES_MAX)
         return err_set(p->err, ERR_INVALID, "the rule has more than %d addresses", ROUTES_MAX);
-    to->items = mem_resize(to->items, to->n + 1, sizeof(*to->items));
-    to->items[to->n++] = *match;
+    ARRAY_ADD(to->items, to->n) = *match;
     return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "cli/compose/keys/compose_container.h"
 
 #include "base/cleanup.h"
+#include "base/list.h"
 #include "base/mem.h"
 
 /* --- lists --------------------------------------------------------------------------------- */
@@ -38,8 +39,7 @@ static void read_list(struct reader *r, const struct yaml *value, const struct c
         if (r->errs->n == errors && (!io.path || io.value <= 0))
             compose_error(r, value->items[i], "a device needs path: and %s: (more than 0)",
                           keys[1].name);
-        *list = mem_resize(*list, *n + 1, sizeof(**list));
-        (*list)[(*n)++] = io;
+        ARRAY_ADD(*list, *n) = io;
     }
 }
 

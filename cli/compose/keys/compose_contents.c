@@ -43,8 +43,7 @@ static void add_reference(struct reader *r, struct compose_draft *draft, enum co
         record_release(&content_ref_type, ref);
         return;
     }
-    *list = mem_resize(*list, *n + 1, sizeof(**list));
-    (*list)[(*n)++] = *ref;
+    ARRAY_ADD(*list, *n) = *ref;
     *ref = (struct content_ref){0};
     compose_use(kind == CONTENT_CONFIG ? &r->config_uses : &r->secret_uses, draft,
                 (*list)[*n - 1].source, reference->at);
@@ -177,8 +176,7 @@ static const struct compose_key content_keys[] = {
 
 static void read_definition(struct reader *r, const struct yaml_pair *pair, enum content_kind kind)
 {
-    r->content_defs = mem_resize(r->content_defs, r->content_defs_n + 1, sizeof(*r->content_defs));
-    struct compose_content *def = &r->content_defs[r->content_defs_n++];
+    struct compose_content *def = &LIST_ADD(r->content_defs);
     *def = (struct compose_content){
         .key = str_copy(pair->key->text), .at = pair->key, .content = {.kind = kind}};
     compose_section(r, pair->value, content_keys, ARRAY_SIZE(content_keys), def);
@@ -255,8 +253,7 @@ static void take_content(struct reader *r, struct compose_content *def)
                       CONTENT_BYTES_MAX);
         return;
     }
-    p->contents = mem_resize(p->contents, p->contents_n + 1, sizeof(*p->contents));
-    struct content *content = &p->contents[p->contents_n++];
+    struct content *content = &LIST_ADD(p->contents);
     record_copy(&content_type, &def->content, content);
     content->base = str_copy(def->base);
     bytes_set(&content->data, read.data, read.len);

@@ -212,9 +212,7 @@ static void read_constraint(struct reader *r, const struct yaml *value, struct s
                       key);
         return;
     }
-    spec->constraints =
-        mem_resize(spec->constraints, spec->constraints_n + 1, sizeof(*spec->constraints));
-    spec->constraints[spec->constraints_n++] =
+    LIST_ADD(spec->constraints) =
         (struct constraint){.key = steal(&key), .negated = negated, .value = steal(&wanted)};
 }
 
@@ -241,8 +239,7 @@ static void read_spread(struct reader *r, const struct yaml *value, void *object
         free(text);
         return;
     }
-    spec->spread = mem_resize(spec->spread, spec->spread_n + 1, sizeof(char *));
-    spec->spread[spec->spread_n++] = text;
+    LIST_ADD(spec->spread) = text;
 }
 
 static const struct compose_key preference_keys[] = {

@@ -39,8 +39,7 @@ static void add_device(struct reader *r, const struct yaml *at, struct container
         device_release(d);
         return;
     }
-    o->devices = mem_resize(o->devices, o->devices_n + 1, sizeof(*o->devices));
-    o->devices[o->devices_n++] = *d;
+    LIST_ADD(o->devices) = *d;
 }
 
 /* SOURCE[:TARGET][:ACCESS] */

@@ -42,8 +42,7 @@ static void read_hooks(struct reader *r, const struct yaml *value, struct hook_s
         compose_section(r, value->items[i], hook_keys, ARRAY_SIZE(hook_keys), &hook);
         if (hook.command_n == 0)
             compose_error(r, value->items[i], "needs a command:");
-        *list = mem_resize(*list, *n + 1, sizeof(hook));
-        (*list)[(*n)++] = hook;
+        ARRAY_ADD(*list, *n) = hook;
     }
 }
 

@@ -174,8 +174,7 @@ static void read_ulimit(struct reader *r, const struct yaml_pair *pair, struct c
         compose_error(r, pair->key, "the soft limit is higher than the hard one");
     compose_leave(r, before);
     limit.name = str_copy(name);
-    o->ulimits = mem_resize(o->ulimits, o->ulimits_n + 1, sizeof(*o->ulimits));
-    o->ulimits[o->ulimits_n++] = limit;
+    LIST_ADD(o->ulimits) = limit;
 }
 
 void compose_read_ulimits(struct reader *r, const struct yaml *value, void *object)

@@ -23,9 +23,7 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
 
 static void add_option(struct logging_spec *logging, const char *key, int64_t value)
 {
-    logging->options =
-        mem_resize(logging->options, logging->options_n + 1, sizeof(*logging->options));
-    logging->options[logging->options_n++] =
+    LIST_ADD(logging->options) =
         (struct pair){.key = str_copy(key), .value = str_printf("%lld", (long long)value)};
 }
 

@@ -31,8 +31,7 @@ static void read_link(struct reader *r, const struct yaml *at, struct compose_dr
     if (!alias || str_equal(alias, name))
         return;
     compose_check_name(r, at, alias);
-    spec->links = mem_resize(spec->links, spec->links_n + 1, sizeof(*spec->links));
-    spec->links[spec->links_n++] = (struct pair){str_copy(alias), str_copy(name)};
+    LIST_ADD(spec->links) = (struct pair){str_copy(alias), str_copy(name)};
 }
 
 static void read_links(struct reader *r, const struct yaml *value, struct compose_draft *draft,

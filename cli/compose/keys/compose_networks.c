@@ -21,8 +21,7 @@ static struct attachment *attach(struct reader *r, struct compose_draft *draft, 
         compose_error(r, at, "more than %d networks", COMPOSE_NETWORKS_MAX);
         return NULL;
     }
-    spec->networks = mem_resize(spec->networks, spec->networks_n + 1, sizeof(*spec->networks));
-    struct attachment *attachment = &spec->networks[spec->networks_n++];
+    struct attachment *attachment = &LIST_ADD(spec->networks);
     *attachment = (struct attachment){.network = str_copy(name)};
     compose_use(&r->network_uses, draft, name, at);
     return attachment;
@@ -338,8 +337,7 @@ static const struct compose_key network_keys[] = {
 
 static void read_network(struct reader *r, const struct yaml_pair *pair)
 {
-    r->network_defs = mem_resize(r->network_defs, r->network_defs_n + 1, sizeof(*r->network_defs));
-    struct compose_network *def = &r->network_defs[r->network_defs_n++];
+    struct compose_network *def = &LIST_ADD(r->network_defs);
     *def = (struct compose_network){.key = str_copy(pair->key->text)};
     compose_section(r, pair->value, network_keys, ARRAY_SIZE(network_keys), def);
     if (def->external && !def->network.full)

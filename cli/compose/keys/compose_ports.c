@@ -148,8 +148,7 @@ static bool add_port(struct reader *r, struct compose_draft *draft, const struct
     *seen = port.published != 0;
     r->ports_n++;
     port.host_ip = str_copy(port.host_ip);
-    spec->ports = mem_resize(spec->ports, spec->ports_n + 1, sizeof(*spec->ports));
-    spec->ports[spec->ports_n++] = port;
+    LIST_ADD(spec->ports) = port;
     return true;
 }
 

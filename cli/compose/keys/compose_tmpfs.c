@@ -72,8 +72,7 @@ static void add(struct reader *r, struct compose_draft *draft, const struct yaml
         free(t->options);
         return;
     }
-    o->tmpfs = mem_resize(o->tmpfs, o->tmpfs_n + 1, sizeof(*o->tmpfs));
-    o->tmpfs[o->tmpfs_n++] = *t;
+    LIST_ADD(o->tmpfs) = *t;
 }
 
 /* --- short: TARGET[:OPTION,…] -------------------------------------------------------------- */

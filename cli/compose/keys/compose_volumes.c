@@ -60,8 +60,7 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
         compose_error(r, e->at, "more than %d mounts", COMPOSE_MOUNTS_MAX);
         return false;
     }
-    spec->mounts = mem_resize(spec->mounts, spec->mounts_n + 1, sizeof(*spec->mounts));
-    spec->mounts[spec->mounts_n++] = (struct mount_spec){
+    LIST_ADD(spec->mounts) = (struct mount_spec){
         .kind = kind,
         .source = e->source ? steal(&e->source) : str_copy(""),
         .target = steal(&e->target),
@@ -390,8 +389,7 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
             text = str_printf("%" PRId64, bytes);
         if (!text)
             continue;
-        volume->options = mem_resize(volume->options, volume->options_n + 1, sizeof(struct pair));
-        volume->options[volume->options_n++] = (struct pair){.key = str_copy(key), .value = text};
+        LIST_ADD(volume->options) = (struct pair){.key = str_copy(key), .value = text};
     }
     size_t empty = 0; /* as of variables that are not set */
     while (empty < volume->options_n && !*volume->options[empty].value)
@@ -415,8 +413,7 @@ static const struct compose_key volume_keys[] = {
 
 static void read_volume(struct reader *r, const struct yaml_pair *pair)
 {
-    r->volume_defs = mem_resize(r->volume_defs, r->volume_defs_n + 1, sizeof(*r->volume_defs));
-    struct compose_volume *def = &r->volume_defs[r->volume_defs_n++];
+    struct compose_volume *def = &LIST_ADD(r->volume_defs);
     *def = (struct compose_volume){.key = str_copy(pair->key->text)};
     compose_section(r, pair->value, volume_keys, ARRAY_SIZE(volume_keys), def);
     if (def->external && !*str_or_empty(def->volume.name)) {

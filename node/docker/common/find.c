@@ -2,6 +2,7 @@
 #include "node/docker/common/find.h"
 
 #include "base/digest.h"
+#include "base/list.h"
 #include "cluster/pki/identity.h"
 #include "node/docker/common/internal.h"
 #include "node/docker/common/swarm_id.h"
@@ -147,8 +148,7 @@ static void take_info(struct docker_request *q, const struct container_info *inf
         return;
     }
     cleanup_free char *kind = str_printf("%s/%s", str_or_empty(info->node), info->id);
-    s->all = mem_resize(s->all, s->n + 1, sizeof(*s->all));
-    struct docker_container *c = &s->all[s->n++];
+    struct docker_container *c = &ARRAY_ADD(s->all, s->n);
     *c = (struct docker_container){.spec.image = str_copy(info->image)};
     docker_id(q->daemon, kind, 0, c->id);
     str_fill(c->name, sizeof(c->name), str_or_empty(info->name));

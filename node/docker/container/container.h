@@ -10,10 +10,6 @@
 #include "node/docker/common/find.h"
 #include "node/docker/common/swarm_json.h"
 
-/* Add an element to a list of a record. Evaluates to it, which the caller must set. */
-#define LIST_ADD(list)                                                                             \
-    (*((list) = mem_resize(list, list##_n + 1, sizeof(*(list))), &(list)[list##_n++]))
-
 /* Go through a JSON list, which may be NULL. */
 #define JSON_EACH(item, list)                                                                      \
     for (size_t item##_at = 0; ((item) = json_array_get(list, item##_at)); item##_at++)

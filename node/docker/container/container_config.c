@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Config and HostConfig, except for mounts and networks. */
 #include "base/container/signals.h"
+#include "base/list.h"
 #include "node/api/api_docker_run.h"
 #include "node/docker/container/container.h"
 

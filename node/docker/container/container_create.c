@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /containers/create: find the image on some member, make a spec, have it placed. */
+#include "base/list.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
 #include "node/leader/pin_rules.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds, Mounts, Tmpfs, VolumesFrom and Volumes. Of two with one target, the earlier kind wins. */
 #include "base/digest.h"
+#include "base/list.h"
 #include "node/docker/container/container.h"
 
 enum {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The networks, links and published ports of a container. */
+#include "base/list.h"
 #include "base/netip.h"
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/container/container.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The options of a HostConfig that need more than copying. */
+#include "base/list.h"
 #include "node/docker/container/container.h"
 
 #include <ctype.h>

@@ -2,6 +2,7 @@
 #include "node/docker/image/catalog.h"
 
 #include "base/fileset.h"
+#include "base/list.h"
 #include "runtime/image/image.h"
 
 enum {
@@ -70,8 +71,7 @@ static void on_list(struct docker_request *q, const struct err *err, const void 
         struct image_copy copy = {.node = node, .info = *info};
         copy.info.name = str_copy(str_or_empty(info->name));
         copy.info.digest = str_copy(info->digest);
-        c->copies = mem_resize(c->copies, c->copies_n + 1, sizeof(copy));
-        c->copies[c->copies_n++] = copy;
+        LIST_ADD(c->copies) = copy;
     }
     if (--c->asked == 0)
         c->then(q);

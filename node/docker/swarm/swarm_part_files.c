@@ -84,8 +84,7 @@ static void need_volume(struct swarm_reading *r, const char *name, json_t *optio
     for (size_t i = 0; i < d->own_volumes_n; i++)
         if (str_equal(d->own_volumes[i].name, name))
             return;
-    d->own_volumes = mem_resize(d->own_volumes, d->own_volumes_n + 1, sizeof(*d->own_volumes));
-    struct deploy_volume *v = &d->own_volumes[d->own_volumes_n++];
+    struct deploy_volume *v = &LIST_ADD(d->own_volumes);
     *v = (struct deploy_volume){.name = str_copy(name)};
     swarm_pairs(options, "Labels", &v->labels, &v->labels_n, r->err);
     swarm_volume_options(options, "DriverConfig.Name", "DriverConfig.Options", &v->options,

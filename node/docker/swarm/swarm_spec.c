@@ -196,8 +196,7 @@ static void note_part(struct swarm_reading *r, const struct swarm_part *part, js
     json_auto_t *shown = show_field(r->scope, part, spec);
     if (is_same(part, shown, value))
         return;
-    spec->swarm = mem_resize(spec->swarm, spec->swarm_n + 1, sizeof(*spec->swarm));
-    spec->swarm[spec->swarm_n++] = (struct pair){
+    LIST_ADD(spec->swarm) = (struct pair){
         str_copy(part->path),
         json_dumps(value ? value : json_null(), JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY)};
 }

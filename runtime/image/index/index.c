@@ -202,8 +202,7 @@ static int read_images(struct index *index, sqlite3_stmt *st, struct index_image
     size_t n = 0;
     int rv;
     while ((rv = index_step(index, st, err)) == 1) {
-        images = mem_resize(images, n + 1, sizeof(*images));
-        read_image(st, &images[n++]);
+        read_image(st, &ARRAY_ADD(images, n));
     }
     if (rv < 0) {
         index_images_free(images, n);

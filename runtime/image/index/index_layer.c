@@ -103,8 +103,7 @@ static int read_layers(struct index *index, sqlite3_stmt *st, struct index_layer
     size_t n = 0;
     int rv;
     while ((rv = index_step(index, st, err)) == 1) {
-        layers = mem_resize(layers, n + 1, sizeof(*layers));
-        read_layer(st, &layers[n++]);
+        read_layer(st, &ARRAY_ADD(layers, n));
     }
     if (rv < 0)
         return rv;

@@ -201,8 +201,7 @@ static int collect_blobs(struct index *index, struct index_garbage *garbage, str
                            " (SELECT digest FROM blob WHERE manifest NOT IN (" UNUSED "))",
                            "");
     while (rv == 0 && (rv = index_step(index, st, err)) == 1) {
-        garbage->blobs = mem_resize(garbage->blobs, garbage->blobs_n + 1, sizeof(*garbage->blobs));
-        str_fill(garbage->blobs[garbage->blobs_n++], INDEX_DIGEST_SIZE, index_text(st, 0));
+        str_fill(LIST_ADD(garbage->blobs), INDEX_DIGEST_SIZE, index_text(st, 0));
         rv = 0;
     }
     return rv;

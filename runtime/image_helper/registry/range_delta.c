@@ -98,8 +98,7 @@ void range_delta_plan(struct range_delta *r, int64_t from, int64_t size)
             return;
         }
     }
-    plan->runs = mem_resize(plan->runs, plan->n + 1, sizeof(*plan->runs));
-    plan->runs[plan->n++] = (struct chunk_run){from, size};
+    ARRAY_ADD(plan->runs, plan->n) = (struct chunk_run){from, size};
 }
 
 /* Join the ranges that are less than @gap apart. Returns how many are left. */

@@ -50,8 +50,7 @@ static int add_image(struct load *load, const char *digest, const char *name, co
 {
     if (load->images_n >= NAMES_MAX)
         return err_set(err, ERR_TOOBIG, "the archive has more than %d images", NAMES_MAX);
-    load->images = mem_resize(load->images, load->images_n + 1, sizeof(*load->images));
-    struct found *image = &load->images[load->images_n++];
+    struct found *image = &LIST_ADD(load->images);
     str_fill(image->digest, sizeof(image->digest), digest);
     image->name = name ? normalize(name) : NULL;
     image->content = str_copy(content);
