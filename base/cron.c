@@ -30,9 +30,9 @@ static const char *const weekday_names[] = {"sun", "mon", "tue", "wed", "thu", "
 static const struct form forms[] = {
     {"minute", 0, 59, NULL},
     {"hour", 0, 23, NULL},
-    {"day of the month", 1, 31, NULL},
+    {"day of month", 1, 31, NULL},
     {"month", 1, 12, month_names},
-    {"day of the week", 0, 7, weekday_names},
+    {"day of week", 0, 7, weekday_names},
 };
 
 static int bad(const struct form *form, const char *text, size_t len, const char *why,
@@ -86,13 +86,13 @@ static int take_part(const struct form *form, const char *at, const char *end, u
         step = isdigit((unsigned char)*at) ? take_value(&forms[0], &at) : -1;
     }
     if (at != end || first < 0 || last < 0)
-        return bad(form, start, len, "is no number, range, list or step", err);
+        return bad(form, start, len, "expected a number, range, list or step", err);
     if (first < form->min || last > form->max)
-        return bad(form, start, len, "is out of range", err);
+        return bad(form, start, len, "out of range", err);
     if (first > last)
-        return bad(form, start, len, "ends before it begins", err);
+        return bad(form, start, len, "the range ends before it starts", err);
     if (step < 1)
-        return bad(form, start, len, "the step is no number above 0", err);
+        return bad(form, start, len, "the step must be a positive number", err);
     for (int i = first; i <= last; i += step)
         *ret |= 1ULL << i;
     return 0;
@@ -107,7 +107,7 @@ static int take_field(const struct form *form, const char *text, size_t len, uin
         const char *comma = memchr(at, ',', (size_t)(end - at));
         const char *stop = comma ? comma : end;
         if (stop == at)
-            return bad(form, text, len, "a part is empty", err);
+            return bad(form, text, len, "empty list item", err);
         int rv = take_part(form, at, stop, ret, err);
         if (rv < 0 || !comma)
             return rv;
@@ -127,16 +127,18 @@ static int take_every(const char *text, struct cron *cron, struct err *err)
             n = 10 * n + (*at++ - '0');
         int64_t unit = *at == 'h' ? 3600 : *at == 'm' ? 60 : *at == 's' ? 1 : 0;
         if (at == digits || unit == 0)
-            return err_set(err, ERR_INVALID,
-                           "'@every %.40s': a duration such as 90s, 10m or 1h30m must follow",
-                           text);
+            return err_set(
+                err, ERR_INVALID,
+                "invalid schedule '@every %.40s': expected a duration such as 90s, 10m or 1h30m",
+                text);
         total += n * unit;
         at++;
         if (total > EVERY_MAX_S)
             break;
     }
     if (total < 1 || total > EVERY_MAX_S)
-        return err_set(err, ERR_INVALID, "'@every %.40s' is not within 1s and 8784h", text);
+        return err_set(err, ERR_INVALID, "'@every %.40s' is out of range: expected 1s to 8784h",
+                       text);
     cron->every_ms = total * 1000;
     return 0;
 }
@@ -172,8 +174,8 @@ int cron_parse(const char *text, struct cron *ret_cron, struct err *err)
     }
     if (n != 5)
         return err_set(err, ERR_INVALID,
-                       "'%.60s' has %zu fields: minute, hour, day of the month, month and day of "
-                       "the week are five, as in \"0 3 * * *\"",
+                       "'%.60s' has %zu fields: expected 5 (minute, hour, day of month, month, day "
+                       "of week), as in \"0 3 * * *\"",
                        text, n);
     for (size_t i = 0; i < 5; i++) {
         int rv = take_field(&forms[i], starts[i], lens[i], &bits[i], err);

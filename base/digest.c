@@ -65,7 +65,7 @@ int digest_file_text(int fd, char out[DIGEST_TEXT], struct err *err)
     }
     digest_final(sum, digest);
     if (n < 0 || lseek(fd, 0, SEEK_SET) < 0)
-        return err_errno(err, errno, "read what is to be checked");
+        return err_errno(err, errno, "read file to compute its digest");
     hex_encode(digest, sizeof(digest), hex);
     snprintf(out, DIGEST_TEXT, "sha256:%s", hex);
     return 0;

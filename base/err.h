@@ -19,13 +19,13 @@
     X(ERR_INVALID, 1, 2, "invalid argument")                                                       \
     X(ERR_NOTFOUND, 2, 3, "not found")                                                             \
     X(ERR_EXISTS, 3, 4, "already exists")                                                          \
-    X(ERR_CONFLICT, 4, 5, "changed meanwhile")                                                     \
+    X(ERR_CONFLICT, 4, 5, "modified concurrently")                                                 \
     X(ERR_DENIED, 5, 6, "permission denied")                                                       \
     X(ERR_UNAVAILABLE, 6, 7, "unavailable")                                                        \
     X(ERR_TIMEOUT, 7, 8, "timed out")                                                              \
     X(ERR_UNKNOWN, 8, 9, "outcome unknown")                                                        \
-    X(ERR_TOOBIG, 9, 2, "too big")                                                                 \
-    X(ERR_CORRUPT, 10, 10, "damaged or hostile data")                                              \
+    X(ERR_TOOBIG, 9, 2, "too large")                                                               \
+    X(ERR_CORRUPT, 10, 10, "corrupt or unsafe data")                                               \
     X(ERR_UNSUPPORTED, 11, 2, "not supported")                                                     \
     X(ERR_IO, 12, 11, "input/output error")                                                        \
     X(ERR_NOSPACE, 13, 11, "no space left")                                                        \

@@ -27,7 +27,7 @@ int file_read(const char *path, size_t max, struct buf *out, struct err *err)
             break;
         got += (size_t)n;
         if (got > max)
-            return err_set(err, ERR_TOOBIG, "%s is larger than %zu bytes", path, max);
+            return err_set(err, ERR_TOOBIG, "%s is too large (limit %zu bytes)", path, max);
         out->len += (size_t)n;
     }
     buf_append(out, "", 0);
@@ -61,9 +61,9 @@ int file_sync_dir(const char *path, struct err *err)
 {
     cleanup_close int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "open folder %s", path);
+        return err_errno(err, errno, "open directory %s", path);
     if (fsync(fd) < 0)
-        return err_errno(err, errno, "sync folder %s", path);
+        return err_errno(err, errno, "sync directory %s", path);
     return 0;
 }
 
@@ -112,14 +112,14 @@ int file_mkdirs(const char *path, mode_t mode, struct err *err)
             continue;
         *p = '\0';
         if (mkdir(copy, 0755) < 0 && errno != EEXIST)
-            return err_errno(err, errno, "make folder %s", copy);
+            return err_errno(err, errno, "create directory %s", copy);
         *p = '/';
     }
     if (mkdir(copy, mode) < 0 && errno != EEXIST)
-        return err_errno(err, errno, "make folder %s", copy);
+        return err_errno(err, errno, "create directory %s", copy);
     struct stat st;
     if (stat(copy, &st) < 0 || !S_ISDIR(st.st_mode))
-        return err_set(err, ERR_EXISTS, "%s is not a folder", copy);
+        return err_set(err, ERR_EXISTS, "%s is not a directory", copy);
     return 0;
 }
 

@@ -24,7 +24,7 @@ json_t *json_path_get(const json_t *json, const char *path, unsigned flags, stru
     while (value && !json_is_null(value) && *path) {
         size_t len = strcspn(path, flags & JSON_PATH_SLASHES ? "/" : ".");
         if (!json_is_object(value) && err && !err->code)
-            err_set(err, ERR_INVALID, "expected an object that has %s", path);
+            err_set(err, ERR_INVALID, "expected an object containing %s", path);
         value = find_key(value, path, len, flags);
         path += len + (path[len] != '\0');
     }
@@ -35,9 +35,8 @@ json_t *json_path_expect(const json_t *json, const char *path, unsigned flags, j
                          struct err *err)
 {
     static const char *const names[] = {
-        [JSON_OBJECT] = "an object",   [JSON_ARRAY] = "a list",
-        [JSON_STRING] = "a string",    [JSON_INTEGER] = "a whole number",
-        [JSON_TRUE] = "true or false",
+        [JSON_OBJECT] = "an object",   [JSON_ARRAY] = "a list",       [JSON_STRING] = "a string",
+        [JSON_INTEGER] = "an integer", [JSON_TRUE] = "true or false",
     };
     check(type < ARRAY_SIZE(names) && names[type]);
     json_t *value = json_path_get(json, path, flags, err);

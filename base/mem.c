@@ -23,7 +23,7 @@ static atomic_bool reused;  /* mem_was_reused() */
 
 _Noreturn void check_failed(const char *expr, const char *file, int line)
 {
-    fprintf(stderr, "wherry: %s:%d: invariant broken: %s\n", file, line, expr);
+    fprintf(stderr, "wherry: %s:%d: assertion failed: %s\n", file, line, expr);
     abort();
 }
 

@@ -155,7 +155,7 @@ pid_t process_start(const struct process *p, int detached, struct err *err)
     found.program = program;
     int pipes[2];
     if (pipe2(pipes, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "start %s: make a pipe", p->argv[0]);
+        return err_errno(err, errno, "start %s: create pipe", p->argv[0]);
     cleanup_close int report = pipes[0];
     /* No handler of this process may run in the child before it has put them off. */
     sigset_t all, old;

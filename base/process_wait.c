@@ -87,7 +87,7 @@ static int enforce_limits(const struct process *p, pid_t pid, const struct proce
     stop_child(pid, left_ms > 0 && p->foreground ? SIGTERM : SIGKILL, limits->kill_group);
     if (left_ms > 0)
         return err_set(err, ERR_CANCELED, "canceled");
-    return err_set(err, ERR_TIMEOUT, "%s did not end within %lld ms", p->argv[0],
+    return err_set(err, ERR_TIMEOUT, "%s did not exit within %lld ms", p->argv[0],
                    (long long)limits->timeout_ms);
 }
 
@@ -160,7 +160,7 @@ static pid_t start_connected(const struct process *p, const struct process_io *i
     struct process connected = *p;
     connected.stdio = stdio;
     pid_t pid = opened ? process_start(&connected, 0, err)
-                       : err_errno(err, errno, "start %s: make a pipe", p->argv[0]);
+                       : err_errno(err, errno, "start %s: create pipe", p->argv[0]);
     close_streams(theirs);
     return pid;
 }

@@ -74,13 +74,11 @@ void tar_writer_free(struct tar_writer *w)
 static int put(struct tar_writer *w, const void *data, size_t len, struct err *err)
 {
     if (w->written > w->o.max_bytes - (int64_t)len)
-        return err_set(err, ERR_NOSPACE,
-                       "the archive is larger than the %lld bytes there are for "
-                       "it",
+        return err_set(err, ERR_NOSPACE, "the archive exceeds the %lld bytes available",
                        (long long)w->o.max_bytes);
     int rv = fd_write_all(w->o.fd, data, len);
     if (rv < 0)
-        return err_errno(err, -rv, "write the archive");
+        return err_errno(err, -rv, "write archive");
     w->written += (int64_t)len;
     if (w->o.on_progress && !w->o.on_progress(w->o.arg, w->written))
         return err_set(err, ERR_CANCELED, "canceled");
@@ -346,7 +344,7 @@ static int put_node(struct tar_writer *w, int parent_fd, const char *name, const
     if (S_ISLNK(st->st_mode)) {
         ssize_t n = readlinkat(parent_fd, name, link, sizeof(link) - 1);
         if (n < 0)
-            return err_errno(err, errno, "read the link %.100s", path);
+            return err_errno(err, errno, "read link %.100s", path);
         link[n] = '\0';
         return put_entry(w, path, st, '2', link, 0, &pax, err);
     }
@@ -404,7 +402,7 @@ static int put_folder(struct tar_writer *w, int fd, const char *path, const stru
     cleanup_free char *named = top ? str_copy("./") : str_printf("%s/", path);
     int rv = 0;
     if (depth > TAR_DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "%.100s... is too deep", path);
+        return err_set(err, ERR_TOOBIG, "%.100s... is nested too deeply", path);
     put_xattrs(fd, &pax);
     if ((rv = put_entry(w, named, st, '5', NULL, 0, &pax, err)) < 0)
         return rv;
@@ -434,7 +432,7 @@ static int walk(struct tar_writer *w, int parent_fd, const char *name, const cha
 {
     struct stat st, opened;
     if (fstatat(parent_fd, name, &st, follow ? 0 : AT_SYMLINK_NOFOLLOW) < 0)
-        return errno == ENOENT && depth > 0 ? 0 : err_errno(err, errno, "look at %.100s", path);
+        return errno == ENOENT && depth > 0 ? 0 : err_errno(err, errno, "stat %.100s", path);
     bool file = S_ISREG(st.st_mode);
     if (!file && !S_ISDIR(st.st_mode))
         return put_node(w, parent_fd, name, path, &st, err);

@@ -276,7 +276,7 @@ int zone_parse(const void *data, size_t len, struct zone *ret_zone, struct err *
     if (parse(data, len, ret_zone))
         return 0;
     zone_release(ret_zone);
-    return err_set(err, ERR_CORRUPT, "not the file of a time zone");
+    return err_set(err, ERR_CORRUPT, "not a time zone file");
 }
 
 bool zone_name_is_valid(const char *name)
@@ -294,12 +294,11 @@ int zone_load(const char *name, struct zone *ret_zone, struct err *err)
     if (!*name || strcmp(name, "UTC") == 0)
         return 0;
     if (!zone_name_is_valid(name))
-        return err_set(err, ERR_INVALID, "'%.64s' is not the name of a time zone", name);
+        return err_set(err, ERR_INVALID, "invalid time zone name '%.64s'", name);
     cleanup_free char *path = str_printf(ZONES_DIR "/%s", name);
     if (file_read(path, FILE_BYTES_MAX, &data, err) < 0)
         return err_set(err, ERR_NOTFOUND,
-                       "there is no time zone '%s' on this machine (zones are files under "
-                       "%s, from the package tzdata)",
+                       "time zone '%s' not found in %s (time zones come from the tzdata package)",
                        name, ZONES_DIR);
     if (zone_parse(data.data, data.len, ret_zone, err) < 0)
         return err_wrap(err, "time zone '%s'", name);

@@ -17,18 +17,18 @@ enum {
 
 const struct arg_option global_options[] = {
     ARG_OPTION(struct cli, ARG_TEXT, host, 'H', "host", "TARGET",
-               "the member to call: ADDRESS[:PORT] or unix:///PATH (also: WHERRY_HOST)"),
+               "node to connect to: ADDRESS[:PORT] or unix:///PATH (env: WHERRY_HOST)"),
     ARG_OPTION(struct cli, ARG_TEXT, token, 0, "token", "TOKEN",
-               "what lets you call a member of another machine (also: WHERRY_TOKEN)"),
+               "token for connecting to a remote node (env: WHERRY_TOKEN)"),
     ARG_OPTION(struct cli, ARG_TEXT, context, 0, "context", "NAME",
-               "call a cluster that 'wherry login' knows (also: WHERRY_CONTEXT)"),
-    ARG_OPTION(struct cli, ARG_FLAG, help, 'h', "help", NULL, "show help and end"),
+               "use this context from 'wherry login' (env: WHERRY_CONTEXT)"),
+    ARG_OPTION(struct cli, ARG_FLAG, help, 'h', "help", NULL, "show help and exit"),
     ARG_END,
 };
 
 /* Of commands that call no member. */
 static const struct arg_option help_options[] = {
-    ARG_OPTION(struct cli, ARG_FLAG, help, 'h', "help", NULL, "show help and end"),
+    ARG_OPTION(struct cli, ARG_FLAG, help, 'h', "help", NULL, "show help and exit"),
     ARG_END,
 };
 
@@ -42,25 +42,25 @@ static const struct arg_option program_options[] = {
 static const struct arg_option json_options[] = {
     ARG_OPTION(struct cli, ARG_FLAG, json, 0, "json", NULL, "print a JSON array of objects"),
     ARG_OPTION(struct cli, ARG_TEXT, format, 0, "format", "TEXT",
-               "print each object so: '{name} {node}', with fields of --json"),
+               "format output with a template of --json fields, such as '{name} {node}'"),
     ARG_END,
 };
 
 static const struct arg_option quiet_options[] = {
     ARG_OPTION(struct cli, ARG_FLAG, quiet, 'q', "quiet", NULL,
-               "print nothing but names, numbers, the token, or what needs attention"),
+               "only print names, IDs, the token or problems"),
     ARG_END,
 };
 
 static const struct arg_option stale_options[] = {
     ARG_OPTION(struct cli, ARG_FLAG, stale, 0, "stale", NULL,
-               "show what the called member has, without asking the leader: it may be late"),
+               "read this node's possibly outdated state instead of asking the leader"),
     ARG_END,
 };
 
 static const struct arg_option filter_options[] = {
     ARG_OPTION(struct cli, ARG_TEXTS, filters, 'f', "filter", "KEY=VALUE",
-               "only those with this in a field of --json, or with label=KEY[=VALUE]"),
+               "filter by a --json field, or by label=KEY[=VALUE]"),
     ARG_END,
 };
 
@@ -132,7 +132,7 @@ void command_describe(const struct command *command, const char *path, struct bu
 void program_describe(const struct program *program, struct buf *out)
 {
     buf_puts(out, "Usage: wherry [OPTIONS] COMMAND\n\n"
-                  "Wherry runs the services of Compose files on a cluster of machines.\n");
+                  "Wherry runs services from Compose files on a cluster of machines.\n");
     for (const struct help_line *line = program->help; line->heading || line->command; line++)
         if (line->heading)
             buf_printf(out, "\n%s:\n", line->heading);
@@ -142,10 +142,11 @@ void program_describe(const struct program *program, struct buf *out)
     args_describe(global_options, NULL, out);
     buf_puts(out, "\nTopics:\n");
     topics_list(out);
-    buf_puts(out, "\n'wherry help COMMAND' shows a command's options and examples, 'wherry help\n"
-                  "TOPIC' a text of one screen.\n"
-                  "To begin: 'wherry machine add root@HOST...' makes a cluster, then\n"
-                  "'wherry deploy'.\n");
+    buf_puts(out, "\n"
+                  "Run 'wherry help COMMAND' for a command's options and examples, or\n"
+                  "'wherry help TOPIC' for a short guide.\n"
+                  "To get started, create a cluster with 'wherry machine add root@HOST...', then\n"
+                  "run 'wherry deploy'.\n");
 }
 
 int command_unknown(const struct command *const *commands, const char *path, int n,
@@ -163,7 +164,7 @@ int command_unknown(const struct command *const *commands, const char *path, int
     else if (!habit_find(path, n - tool, words + tool, &use) && nearest)
         buf_printf(&use, "did you mean 'wherry %s%s%s'?", path, blank, nearest);
     if (use.len == 0)
-        buf_printf(&use, "'wherry help%s%s' lists them", blank, path);
+        buf_printf(&use, "see 'wherry help%s%s'", blank, path);
     return err_set(err, ERR_INVALID, "unknown command '%s%s%.60s' (%s)", path, blank, words[0],
                    use.data);
 }
@@ -216,7 +217,7 @@ static int check_words(const struct command *command, const char *path, int n, c
                        struct err *err)
 {
     if (!command->run)
-        return err_set(err, ERR_INVALID, "'%s' needs a command: 'wherry help %s' lists them", path,
+        return err_set(err, ERR_INVALID, "'%s' requires a subcommand; see 'wherry help %s'", path,
                        path);
     if (n < command->words_min)
         return err_set(err, ERR_INVALID, "too few arguments; usage: wherry %s %s", path,
@@ -224,7 +225,7 @@ static int check_words(const struct command *command, const char *path, int n, c
     if (command->words_max >= 0 && n > command->words_max) {
         if (command->subcommands)
             return command_unknown(command->subcommands, path, n, words, err);
-        return err_set(err, ERR_INVALID, "too many arguments, from '%.60s' on; usage: wherry %s %s",
+        return err_set(err, ERR_INVALID, "unexpected argument '%.60s'; usage: wherry %s %s",
                        words[command->words_max], path, command->usage);
     }
     return 0;
@@ -245,10 +246,10 @@ static void amend(const struct chosen *chosen, struct err *err)
 {
     struct err was = *err;
     if (was.reason == REASON_STATE_NOT_CURRENT && chosen->command->stale)
-        err_set_from(err, &was, was.code, "%.180s; --stale shows what this member has", was.msg);
+        err_set_from(err, &was, was.code, "%.180s; use --stale to read this node's local state",
+                     was.msg);
     if (was.reason == REASON_UNKNOWN_OPTION)
-        err_set_from(err, &was, was.code, "%.200s ('wherry help %s' lists them)", was.msg,
-                     chosen->path);
+        err_set_from(err, &was, was.code, "%.200s (see 'wherry help %s')", was.msg, chosen->path);
 }
 
 /* How many of the arguments are the command's own, and not of the program that it runs. */

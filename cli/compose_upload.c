@@ -38,11 +38,12 @@ static int read_order(struct pasted_order *ret, struct err *err)
 {
     off_t len = lseek(PASTED_ORDER_FD, 0, SEEK_END);
     if (len <= 0 || len > ORDER_MAX)
-        return err_set(err, ERR_INVALID, "this command is for the daemon: use 'wherry deploy'");
+        return err_set(err, ERR_INVALID,
+                       "this command is internal to the daemon: use 'wherry deploy'");
     cleanup_close int fd = PASTED_ORDER_FD;
     cleanup_free char *data = mem_alloc((size_t)len, 1);
     if (pread(fd, data, (size_t)len, 0) != len)
-        return err_errno(err, errno, "read the daemon's order");
+        return err_errno(err, errno, "read the daemon's request");
     return record_decode(&pasted_order_type, data, (size_t)len, true, ret, err);
 }
 
@@ -58,12 +59,12 @@ static int lock_in(struct err *err)
         mount("pasted", "/proc", "tmpfs", MS_NODEV | MS_NOSUID | MS_NOEXEC,
               "size=32m,nr_inodes=4096") < 0 ||
         chroot("/proc") < 0 || chdir("/") < 0 || sethostname(HOST, strlen(HOST)) < 0)
-        return err_errno(err, errno, "make an empty root for the Compose file");
+        return err_errno(err, errno, "create an empty root directory for the Compose file");
     if (setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_S, CPU_S}) < 0 ||
         setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_MAX, FILE_MAX}) < 0 ||
         setgroups(0, NULL) < 0 || setgid(NOBODY) < 0 || setuid(NOBODY) < 0 ||
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
-        return err_errno(err, errno, "give up root for the Compose file");
+        return err_errno(err, errno, "drop root privileges for the Compose file");
     if (file_mkdirs("/tmp", 0700, err) < 0 || file_mkdirs("/" FOLDER, 0755, err) < 0)
         return err->code;
     return chdir("/" FOLDER) < 0 ? err_errno(err, errno, "enter /" FOLDER) : 0;
@@ -73,7 +74,8 @@ static int put_file(const char *name, const void *data, size_t len, struct err *
 {
     cleanup_free char *path = str_printf("./%s", name);
     if (strstr(path, "/../") || strstr(path, "//") || str_ends(path, "/"))
-        return err_set(err, ERR_INVALID, "'%.100s' must be a file beside or below the Compose file",
+        return err_set(err, ERR_INVALID,
+                       "'%.100s' must be a file in the Compose file's directory or a subdirectory",
                        name);
     cleanup_free char *folder = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
     if (file_mkdirs(folder, 0755, err) < 0)
@@ -112,7 +114,7 @@ static int tell_project(const char *stack, struct err *err)
         return err_set(err, ERR_INVALID,
                        "the stack needs a name: enter one, or add name: to the file");
     rv = fd_write_all(PASTED_PROJECT_FD, json.data, json.len);
-    return rv < 0 ? err_errno(err, -rv, "answer the daemon") : 0;
+    return rv < 0 ? err_errno(err, -rv, "reply to the daemon") : 0;
 }
 
 /* As much as the stack has room for. */
@@ -130,7 +132,7 @@ static void encode_source(const struct pasted_request *r, struct buf *out)
     record_encode(&pasted_source_type, &bare, out);
     if (out->len > STACK_SOURCE_MAX)
         buf_reset(out);
-    cli_warn("the cluster stores %d KiB for the next update: keep your own copy of %s",
+    cli_warn("the cluster stores at most %d KiB for the next update: keep your own copy of %s",
              STACK_SOURCE_MAX >> 10, out->len ? "the added files" : "the Compose file");
 }
 
@@ -173,7 +175,7 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
     if (put_files(r, err) < 0 || tell_project(stack, err) < 0)
         return err->code;
     if (!r->deploy && dup2(PASTED_PLAN_FD, STDOUT_FILENO) < 0)
-        return err_errno(err, errno, "answer the daemon");
+        return err_errno(err, errno, "reply to the daemon");
     setvbuf(stdout, NULL, _IOLBF, 0);
     cleanup_buf struct buf source = BUF_INIT;
     struct program program = *cli->program;
@@ -186,7 +188,7 @@ static int run_pasted(struct cli *cli, const void *options, int words_n, char **
 const struct command command_pasted = {
     .name = "pasted",
     .usage = "",
-    .details = "The daemon runs this for a Compose file that was pasted into the web page.",
+    .details = "The daemon runs this for a Compose file that was pasted into the web UI.",
     .local = true,
     .run = run_pasted,
 };

@@ -81,7 +81,7 @@ void manual_write(const struct program *program, struct buf *out)
     buf_printf(out,
                ".TH WHERRY 1 \"\" \"wherry %s\" \"User Commands\"\n"
                ".SH NAME\n"
-               "wherry \\- run the services of Compose files on a cluster of machines\n"
+               "wherry \\- run services from Compose files on a cluster of machines\n"
                ".SH SYNOPSIS\n"
                ".B wherry\n"
                "[OPTIONS] COMMAND [ARGUMENTS]\n"
@@ -98,5 +98,5 @@ void manual_write(const struct program *program, struct buf *out)
     for (const struct topic *t = topics; t->name; t++)
         put_topic(t, out);
     buf_puts(out, ".SH SEE ALSO\n"
-                  "The guide and the reference, in the folder of the package's documents.\n");
+                  "The guide and the reference in the package's documentation directory.\n");
 }

@@ -21,7 +21,7 @@ static int run_version(struct cli *cli, const void *options, int words_n, char *
 const struct command command_version = {
     .name = "version",
     .usage = "",
-    .summary = "print the version of this program",
+    .summary = "print the Wherry version",
     .local = true,
     .run = run_version,
 };
@@ -35,7 +35,7 @@ static int describe_command(const struct program *program, int words_n, char **w
     for (int i = 0; i < words_n; i++) {
         command = commands ? command_find(commands, words[i]) : NULL;
         if (!command && !commands)
-            return err_set(err, ERR_INVALID, "'%s' has no commands of its own", path.data);
+            return err_set(err, ERR_INVALID, "'%s' has no subcommands", path.data);
         if (!command)
             return command_unknown(commands, path.data ? path.data : "", words_n - i, words + i,
                                    err);
@@ -87,7 +87,8 @@ static int run_completion(struct cli *cli, const void *options, int words_n, cha
     (void)options;
     (void)words_n;
     if (!completion_write(cli->program->commands, words[0], &out))
-        return err_set(err, ERR_INVALID, "no completion for '%.40s': bash, zsh or fish", words[0]);
+        return err_set(err, ERR_INVALID, "unsupported shell '%.40s': expected bash, zsh or fish",
+                       words[0]);
     fputs(out.data, stdout);
     return 0;
 }
@@ -95,7 +96,7 @@ static int run_completion(struct cli *cli, const void *options, int words_n, cha
 const struct command command_completion = {
     .name = "completion",
     .usage = "bash|zsh|fish",
-    .summary = "print a script with which the shell completes commands and options",
+    .summary = "print a shell completion script",
     .examples = "  wherry completion bash > /etc/bash_completion.d/wherry\n"
                 "  wherry completion zsh > /usr/local/share/zsh/site-functions/_wherry\n"
                 "  wherry completion fish > ~/.config/fish/completions/wherry.fish\n",
@@ -122,7 +123,7 @@ const struct command command_manual = {
     .name = "manual",
     .usage = "",
     .summary = "print the manual page wherry(1)",
-    .details = "Print the manual page wherry(1): the help of every command.",
+    .details = "Print the manual page wherry(1), which contains the help for every command.",
     .examples = "  wherry manual | man -l -\n"
                 "  wherry manual > /usr/local/share/man/man1/wherry.1\n",
     .local = true,
@@ -142,8 +143,8 @@ static int run_stalls(struct cli *cli, const void *options, int words_n, char **
         cli_print_json_one(cli, &stalls_reply_type, &reply);
     else
         printf("longest %" PRId64 ".%03d ms; %" PRId64 " over 20 ms, %" PRId64
-               " over 100 ms, of %" PRId64 " turns since the last time this was asked\n"
-               "its start took %" PRId64 " ms\n",
+               " over 100 ms, out of %" PRId64 " iterations since the last query\n"
+               "startup took %" PRId64 " ms\n",
                reply.longest_us / 1000, (int)(reply.longest_us % 1000), reply.over_20ms,
                reply.over_100ms, reply.turns, reply.start_us / 1000);
     return 0;
@@ -152,7 +153,7 @@ static int run_stalls(struct cli *cli, const void *options, int words_n, char **
 static const struct command debug_stalls = {
     .name = "stalls",
     .usage = "[--json]",
-    .summary = "show how long the member's loop was away at the longest, and forget it",
+    .summary = "show and reset the node's event loop stall statistics",
     .json = true,
     .run = run_stalls,
 };
@@ -160,6 +161,6 @@ static const struct command debug_stalls = {
 const struct command command_debug = {
     .name = "debug",
     .usage = "",
-    .details = "Commands for those who work on Wherry.",
+    .details = "Commands for Wherry developers.",
     .subcommands = (const struct command *const[]){&debug_stalls, NULL},
 };

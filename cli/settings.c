@@ -62,12 +62,11 @@ static int check_key(const struct reader *r, const char *key, size_t column, str
             return 0;
     const char *nearest = args_nearest(key, names);
     cleanup_free char *what =
-        nearest ? str_printf("unknown key '%.40s' (did you mean '%s'?)", key, nearest)
-        : r->section
-            ? str_printf("unknown key '%.40s': the keys are the command's options", key)
-            : str_printf("unknown key '%.40s': host and context are of all commands, others "
-                         "stand below the [COMMAND] that they are of",
-                         key);
+        nearest      ? str_printf("unknown key '%.40s' (did you mean '%s'?)", key, nearest)
+        : r->section ? str_printf("unknown key '%.40s': expected one of the command's options", key)
+                     : str_printf("unknown key '%.40s': only host and context are global; put "
+                                  "other keys in a [COMMAND] section",
+                                  key);
     return wrong(r, column, what, err);
 }
 
@@ -119,7 +118,7 @@ static int take_section(struct reader *r, char *name, size_t column, struct err 
     size_t len = strlen(name);
     struct err reason;
     if (name[len - 1] != ']')
-        return wrong(r, column, "a section is [COMMAND]", err);
+        return wrong(r, column, "invalid section header: expected [COMMAND]", err);
     name[len - 1] = '\0';
     for (char *word = strtok(name + 1, blanks); word && n < WORDS_MAX; word = strtok(NULL, blanks))
         words[n++] = word;
@@ -134,13 +133,12 @@ static int take_section(struct reader *r, char *name, size_t column, struct err 
         commands = r->section ? r->section->subcommands : NULL;
     }
     if (!r->section || !r->section->run)
-        return wrong(r, column, "there is no such command", err);
+        return wrong(r, column, "unknown command", err);
     if (r->section->local)
-        return wrong(
-            r, column,
-            "this command calls no member and has no settings (the daemon's options are in "
-            "/etc/default/wherry)",
-            err);
+        return wrong(r, column,
+                     "this command runs locally and has no settings (daemon options are in "
+                     "/etc/default/wherry)",
+                     err);
     return 0;
 }
 
@@ -155,14 +153,14 @@ static int take_line(struct reader *r, char *line, struct err *err)
         return take_section(r, key, column, err);
     char *equals = strchr(key, '=');
     if (!equals)
-        return wrong(r, column, "this is no KEY = VALUE", err);
+        return wrong(r, column, "expected KEY = VALUE", err);
     char *value = equals + 1 + strspn(equals + 1, blanks);
     *equals = '\0';
     cut_blanks(key);
     if (check_key(r, key, column, err) < 0)
         return err->code;
     if (!*value)
-        return wrong(r, (size_t)(value - line), "a value is missing", err);
+        return wrong(r, (size_t)(value - line), "missing value", err);
     return take_value(r, key, value, (size_t)(value - line), err);
 }
 
@@ -176,7 +174,7 @@ static int read_file(struct reader *r, const char *file, struct err *err)
     if (rv < 0)
         return rv;
     if (text.len > 0 && memchr(text.data, '\0', text.len))
-        return err_set(err, ERR_INVALID, "%s: this is no text", file);
+        return err_set(err, ERR_INVALID, "%s: not a text file", file);
     char *rest = text.data;
     for (char *line = strsep(&rest, "\n"); line && rv == 0; line = strsep(&rest, "\n")) {
         r->line++;

@@ -30,12 +30,12 @@ int address_split(const char *text, const char *default_port, struct address *re
     size_t len = strlen(text);
     const char *colon = strrchr(text, ':');
     if (strstr(text, "://"))
-        return err_set(err, ERR_INVALID, "'%.60s' is not an address: write %.60s", text,
+        return err_set(err, ERR_INVALID, "invalid address '%.60s': use %.60s", text,
                        strstr(text, "://") + 3);
     if (*text == '[') {
         const char *end = strchr(text, ']');
         if (!end || (end[1] != '\0' && end[1] != ':'))
-            return err_set(err, ERR_INVALID, "'%.60s' is not an address: [IPv6]:PORT", text);
+            return err_set(err, ERR_INVALID, "invalid address '%.60s': expected [IPv6]:PORT", text);
         host = text + 1;
         len = (size_t)(end - host);
         port = end[1] == ':' ? end + 2 : NULL;
@@ -46,14 +46,14 @@ int address_split(const char *text, const char *default_port, struct address *re
     if (!port)
         port = default_port;
     if (!port)
-        return err_set(err, ERR_INVALID, "'%.60s' lacks a port", text);
+        return err_set(err, ERR_INVALID, "missing port in address '%.60s'", text);
     if (!is_port(port))
-        return err_set(err, ERR_INVALID, "'%.60s': '%.20s' is not a port", text, port);
+        return err_set(err, ERR_INVALID, "address '%.60s': invalid port '%.20s'", text, port);
     if (len >= sizeof(a.host))
-        return err_set(err, ERR_INVALID, "'%.60s…' is too long for an address", text);
+        return err_set(err, ERR_INVALID, "address '%.60s…' is too long", text);
     memcpy(a.host, host, len);
     if (!is_host(a.host))
-        return err_set(err, ERR_INVALID, "'%.60s' is not an address: HOST:PORT", text);
+        return err_set(err, ERR_INVALID, "invalid address '%.60s': expected HOST:PORT", text);
     str_fill(a.port, sizeof(a.port), port);
     *ret = a;
     return 0;
@@ -70,7 +70,7 @@ int address_numeric(const struct address *address, union socket_address *ret, st
         sa.v6.sin6_family = AF_INET6;
         sa.v6.sin6_port = port;
     } else {
-        return err_set(err, ERR_INVALID, "'%s' is not a numeric address", address->host);
+        return err_set(err, ERR_INVALID, "'%s' is not an IP address", address->host);
     }
     *ret = sa;
     return 0;

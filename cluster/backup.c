@@ -72,18 +72,18 @@ static int read_prefix(struct backup_scan *scan, struct err *err)
 {
     const unsigned char *p = scan->prefix;
     if (number_at(p, 4) != BACKUP_MAGIC)
-        return err_set(err, ERR_CORRUPT, "this is not a backup of wherry");
+        return err_set(err, ERR_CORRUPT, "not a Wherry backup");
     uint64_t version = number_at(p + 4, 4);
     if (version != BACKUP_VERSION)
         return err_set(err, ERR_UNSUPPORTED,
-                       "the backup has format version %" PRIu64 " and this build knows %d: use a "
-                       "newer wherry",
+                       "unsupported backup format version %" PRIu64
+                       " (this build supports %d); upgrade wherry",
                        version, BACKUP_VERSION);
     scan->header_len = number_at(p + 8, 8);
     scan->state_len = number_at(p + 16, 8);
     if (scan->header_len == 0 || scan->header_len > BACKUP_HEADER_MAX || scan->state_len == 0 ||
         scan->state_len > BACKUP_STATE_MAX || number_at(p + 24, 8) != 0)
-        return err_set(err, ERR_CORRUPT, "the backup is damaged: impossible lengths");
+        return err_set(err, ERR_CORRUPT, "the backup is corrupt: invalid lengths");
     digest_update(scan->digest, p, HASHED_BYTES);
     return 0;
 }
@@ -124,7 +124,7 @@ int backup_scan_feed(struct backup_scan *scan, const void *data, size_t len, str
         scan->seen += n;
         len -= n;
     }
-    return len == 0 ? 0 : err_set(err, ERR_CORRUPT, "the backup has bytes after its end");
+    return len == 0 ? 0 : err_set(err, ERR_CORRUPT, "the backup has unexpected trailing data");
 }
 
 int64_t backup_scan_size(const struct backup_scan *scan)
@@ -139,18 +139,18 @@ int backup_scan_end(struct backup_scan *scan, struct backup_header *ret_header, 
     unsigned char sum[DIGEST_BYTES];
     int64_t size = backup_scan_size(scan);
     if (size == 0)
-        return err_set(err, ERR_CORRUPT,
-                       "this is not a backup of wherry: it has only %" PRIu64 " bytes", scan->seen);
+        return err_set(err, ERR_CORRUPT, "not a Wherry backup: only %" PRIu64 " bytes long",
+                       scan->seen);
     if ((int64_t)scan->seen != size)
         return err_set(err, ERR_CORRUPT,
-                       "the backup is cut short: %" PRIu64 " of %" PRId64 " bytes", scan->seen,
+                       "the backup is truncated: %" PRIu64 " of %" PRId64 " bytes", scan->seen,
                        size);
     digest_final(steal(&scan->digest), sum);
     if (memcmp(sum, scan->prefix + HASHED_BYTES, sizeof(sum)) != 0)
-        return err_set(err, ERR_CORRUPT, "the backup is damaged: it does not match its checksum");
+        return err_set(err, ERR_CORRUPT, "the backup is corrupt: checksum mismatch");
     int rv = record_decode(&backup_header_type, scan->header.data, scan->header.len, false,
                            ret_header, err);
-    return rv < 0 ? err_wrap(err, "the backup's header") : 0;
+    return rv < 0 ? err_wrap(err, "backup header") : 0;
 }
 
 int backup_open(const void *data, size_t len, struct backup_header *ret_header,

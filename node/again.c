@@ -26,13 +26,13 @@ int again_run(struct err *err)
         arguments[n++] = line.data + at;
     }
     if (n == 0)
-        return err_set(err, ERR_FAILED, "/proc/self/cmdline is empty: start the daemon again");
+        return err_set(err, ERR_FAILED, "/proc/self/cmdline is empty: restart the daemon");
     arguments[n] = NULL;
-    log_info("node", "starting anew");
+    log_info("node", "restarting");
     /* The loop's thread, which this is, was given more than what it starts is to have (daemon.c).
      */
     setpriority(PRIO_PROCESS, 0, 0);
     sd_notify_give_back();
     execv("/proc/self/exe", arguments);
-    return err_errno(err, errno, "start anew");
+    return err_errno(err, errno, "restart");
 }

@@ -50,8 +50,8 @@ static bool is_ready(struct await *a, struct err *err)
     if (d->options.address || !a->last || str_equal(a->last, d->address) ||
         network_routed_address(&routed) || clock_boot_ms() - a->begin_ms > SETTLE_MS)
         return true;
-    err_set(err, ERR_UNAVAILABLE, "there is no default route yet, and %s was at %s", d->name,
-            a->last);
+    err_set(err, ERR_UNAVAILABLE, "no default route yet, and the last address of %s was %s",
+            d->name, a->last);
     return false;
 }
 
@@ -78,7 +78,7 @@ static void on_timer(uv_timer_t *timer)
     if (!is_ready(a, &err))
         return;
     int (*start)(struct daemon *, struct err *) = a->start;
-    log_info("node", "this machine has its address: %s", d->address);
+    log_info("node", "this node's address is now available: %s", d->address);
     await_stop(d);
     if (start(d, &err) < 0)
         daemon_stop(d, err.code, &err);
@@ -95,7 +95,7 @@ int await_address(struct daemon *d, int (*start)(struct daemon *d, struct err *e
         free(a);
         return start(d, err);
     }
-    snprintf(a->text, sizeof(a->text), "this member waits for its address: %s", err->msg);
+    snprintf(a->text, sizeof(a->text), "this node is waiting for its address: %s", err->msg);
     log_warn("node", "%s", a->text);
     uv_timer_init(&d->loop, &a->timer);
     a->timer.data = a;

@@ -84,9 +84,10 @@ void core_on_leader(struct daemon *d, int64_t leader_id, bool ready)
     if (leader_id == 0)
         log_info("raft", "no leader");
     else if (leader_id != d->id)
-        log_info("raft", "%s leads", node_label(d, leader_id).text);
+        log_info("raft", "%s is the leader", node_label(d, leader_id).text);
     else if (ready)
-        log_info("raft", "we lead (term %lld)", (long long)consensus_term(d->consensus));
+        log_info("raft", "this node is the leader (term %lld)",
+                 (long long)consensus_term(d->consensus));
     members_wake(d->member->members);
     heartbeat_on_leader(d->member->heartbeat, ready);
     leader_on_leader(d->leader, ready && !d->witness);

@@ -342,7 +342,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     keys_on_change(d->trust->keys);
     certs_on_change(d->trust->certs);
     on_leader(d, consensus_leader(d->consensus), consensus_is_ready(d->consensus));
-    log_info("node", "%s is member n%lld of cluster %.8s at %s, state index %lld", d->name,
+    log_info("node", "%s is node n%lld of cluster %.8s at %s, state index %lld", d->name,
              (long long)d->id, identity_cluster(d->identity), d->address,
              (long long)store_index(d->store));
     farewell_resume(d);
@@ -466,7 +466,7 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
     d->exit_code = code;
     if (err)
         d->fatal = *err;
-    log_info("node", "stopping; containers run on");
+    log_info("node", "shutting down; containers keep running");
     if (code == 0)
         handover(d, stop_parts);
     else
@@ -476,7 +476,7 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
 static void on_signal(uv_signal_t *signal, int number)
 {
     struct daemon *d = signal->data;
-    log_info("node", "got signal %d", number);
+    log_info("node", "received signal %d", number);
     if (!farewell_begin(d))
         daemon_stop(d, 0, NULL);
 }
@@ -564,7 +564,7 @@ static int open_parts(struct daemon *d, struct err *err)
     }
     if (!identity_is_member(d->identity)) {
         restore_clean(d);
-        log_info("node", "%s is not a member of a cluster yet: 'wherry init' or 'wherry join'",
+        log_info("node", "%s is not part of a cluster yet: run 'wherry init' or 'wherry join'",
                  d->name);
         return 0;
     }
@@ -623,7 +623,7 @@ int node_run(const struct node_options *options, struct err *err)
     mem_tune();
     log_open(options->log_json ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT);
     sd_notify_take();
-    sd_notify_send("STATUS=Starting: reading what is stored\n");
+    sd_notify_send("STATUS=Starting: loading stored state\n");
     struct daemon *d = core_new();
     d->ops = &ops;
     d->options = *options;
@@ -655,7 +655,7 @@ int node_run(const struct node_options *options, struct err *err)
         uv_close((uv_handle_t *)&signals[i], NULL);
     uv_run(&d->loop, UV_RUN_DEFAULT);
     if (uv_loop_close(&d->loop) < 0)
-        log_warn("node", "something was left on the loop");
+        log_warn("node", "the event loop still has open handles");
     if (code < 0)
         *err = d->fatal;
     struct err failed;

@@ -36,12 +36,13 @@ static int parse_endpoint(const char *option, const char *text, struct in_addr *
     char *end = NULL;
     long port = colon ? strtol(colon + 1, &end, 10) : BUS_PORT;
     if (len >= sizeof(ip) || (colon && (*end || port < 1 || port > 65534)))
-        return err_set(err, ERR_INVALID, "%s %s: not IP or IP:PORT", option, text);
+        return err_set(err, ERR_INVALID, "invalid %s '%s': expected IP or IP:PORT", option, text);
     memcpy(ip, text, len);
     ip[len] = '\0';
     if (inet_pton(AF_INET, ip, ret_ip) != 1 || ret_ip->s_addr == 0)
-        return err_set(err, ERR_INVALID, "%s %s: not an IPv4 address that others can reach", option,
-                       text);
+        return err_set(err, ERR_INVALID,
+                       "invalid %s '%s': expected an IPv4 address that other nodes can reach",
+                       option, text);
     *ret_port = (int)port;
     return 0;
 }
@@ -84,7 +85,7 @@ int describe_address(struct daemon *d, struct err *err)
         return err->code;
     if (d->options.address && !is_here(d->ip))
         return err_set(err, ERR_UNAVAILABLE,
-                       "no link of this machine has the address %s (--address)",
+                       "no network interface on this node has the address %s (--address)",
                        inet_ntop(AF_INET, &d->ip, text, sizeof(text)));
     struct in_addr there = d->ip;
     d->advertised_port = d->port;
@@ -111,7 +112,7 @@ static int parse_labels(struct daemon *d, struct err *err)
         const char *text = d->options.labels[i];
         const char *equals = strchr(text, '=');
         if (!equals || equals == text)
-            return err_set(err, ERR_INVALID, "--label %s: not KEY=VALUE", text);
+            return err_set(err, ERR_INVALID, "invalid --label '%s': expected KEY=VALUE", text);
         d->labels[i].key = str_printf("%.*s", (int)(equals - text), text);
         d->labels[i].value = str_copy(equals + 1);
     }
@@ -134,15 +135,15 @@ static int parse_resources(struct daemon *d, struct err *err)
         char *end = NULL;
         long long count = equals ? strtoll(equals + 1, &end, 10) : 0;
         if (!equals || equals == text || end == equals + 1 || *end || count < 1)
-            return err_set(err, ERR_INVALID, "--resource %s: not NAME=COUNT", text);
+            return err_set(err, ERR_INVALID, "invalid --resource '%s': expected NAME=COUNT", text);
         d->resources[i].name = str_printf("%.*s", (int)(equals - text), text);
         d->resources[i].count = count;
     }
     qsort(d->resources, d->resources_n, sizeof(*d->resources), compare_resources);
     if (!resources_are_valid(d->resources, d->resources_n))
         return err_set(err, ERR_INVALID,
-                       "--resource: at most %d kinds, once each, of letters, digits, '_', '.' and "
-                       "'-', and of 1 to %d",
+                       "invalid --resource: expected at most %d unique names (letters, digits, "
+                       "'_', '.' and '-'), each with a count from 1 to %d",
                        RESOURCES_MAX, RESOURCE_COUNT_MAX);
     return 0;
 }
@@ -157,11 +158,10 @@ static int parse_name(struct daemon *d, struct err *err)
         d->name = str_copy(str_or_empty(d->options.name));
     }
     if (!node_name_is_valid(d->name))
-        return err_set(
-            err, ERR_INVALID,
-            "'%s' cannot be a node's name: letters, digits, '.', '-' and '_', at most 63 "
-            "(--name gives another)",
-            d->name);
+        return err_set(err, ERR_INVALID,
+                       "invalid node name '%s': use at most 63 letters, digits, '.', '-' and '_' "
+                       "(set one with --name)",
+                       d->name);
     return 0;
 }
 

@@ -136,8 +136,8 @@ static int check_folder(const char *data_dir, struct err *err)
     if (stat(identity, &st) == 0)
         return 0;
     return err_set(err, ERR_NOTFOUND,
-                   "%s is no data folder of wherry: it has no 'identity'; name the right one with "
-                   "--data",
+                   "%s is not a Wherry data directory: it has no 'identity'; specify the correct "
+                   "one with --data",
                    data_dir);
 }
 
@@ -163,8 +163,8 @@ static int open_runtime(const struct undoing *u, struct runtime **ret, struct er
     int rc = is_answered(u->run_dir) ? ERR_BUSY : runtime_open(&config, ret, err);
     if (rc == ERR_BUSY)
         return err_set(err, ERR_BUSY,
-                       "a daemon runs on %s: stop it first ('systemctl stop wherry', or SIGTERM to "
-                       "the process 'wherry node')",
+                       "a daemon is running on %s: stop it first ('systemctl stop wherry', or send "
+                       "SIGTERM to the 'wherry node' process)",
                        u->data_dir);
     return rc;
 }
@@ -176,7 +176,7 @@ int uninstall(const struct uninstall_options *options, struct err *err)
     cleanup_free char *data_dir = realpath(data, NULL);
     cleanup_free char *run_dir = realpath(run, NULL);
     if (!data_dir)
-        return err_set(err, ERR_NOTFOUND, "there is no folder %s", data);
+        return err_set(err, ERR_NOTFOUND, "no such directory: %s", data);
     struct undoing u = {
         .options = options, .data_dir = data_dir, .run_dir = run_dir ? run_dir : run};
     struct runtime *rt;

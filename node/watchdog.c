@@ -41,13 +41,13 @@ static void describe(const struct daemon *d, char *out, size_t size)
         return;
     }
     if (!d->waiters || !d->consensus) {
-        str_fill(out, size, "In no cluster yet: 'wherry init' founds one, 'wherry join' joins one");
+        str_fill(out, size, "Not in a cluster yet: run 'wherry init' or 'wherry join'");
         return;
     }
     int64_t id = consensus_leader(d->consensus);
     if (id)
         daemon_node_name(d, id, leader, sizeof(leader));
-    snprintf(out, size, "%s at %s, one of %" PRId64 " members; %s%s; %zu tasks run here", d->name,
+    snprintf(out, size, "%s at %s, one of %" PRId64 " nodes; %s%s; %zu tasks running here", d->name,
              d->address, store_count(d->store, TABLE_NODE), id ? "leader: " : "no leader", leader,
              count_running(d));
 }

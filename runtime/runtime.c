@@ -31,9 +31,10 @@ static int check_path(const char *what, const char *path, struct err *err)
         return err_set(err, ERR_INVALID, "%s %s is not an absolute path", what,
                        path ? path : "(none)");
     if (strlen(path) > 512 || strpbrk(path, ",:\\\n\"") || strstr(path, ".."))
-        return err_set(err, ERR_INVALID,
-                       "%s %s: use a path of at most 512 bytes without , : \\ \" or ..", what,
-                       path);
+        return err_set(
+            err, ERR_INVALID,
+            "%s %s: the path must be at most 512 bytes and cannot contain , : \\ \" or ..", what,
+            path);
     return 0;
 }
 
@@ -53,7 +54,7 @@ static int make_dirs(struct runtime *rt, struct err *err)
         rv = file_mkdirs(path, i == 0 ? 0755 : 0700, err);
         /* The root of a user namespace comes through to its own container's folder. */
         if (rv == 0 && strcmp(run_dirs[i], "/containers") == 0 && chmod(path, 0711) < 0)
-            rv = err_errno(err, errno, "set the mode of %s", path);
+            rv = err_errno(err, errno, "chmod %s", path);
     }
     return rv;
 }
@@ -136,14 +137,14 @@ static char **copy_strings(const char *const *strings)
 int runtime_open(const struct runtime_config *config, struct runtime **ret_rt, struct err *err)
 {
     int rv;
-    if ((rv = check_path("data folder", config->data_dir, err)) < 0 ||
-        (rv = check_path("run folder", config->run_dir, err)) < 0 ||
+    if ((rv = check_path("data directory", config->data_dir, err)) < 0 ||
+        (rv = check_path("run directory", config->run_dir, err)) < 0 ||
         (rv = check_path("cgroup parent", config->cgroup_parent, err)) < 0 ||
-        (rv = check_path("program folder", config->program_dir, err)) < 0)
+        (rv = check_path("binary directory", config->program_dir, err)) < 0)
         return rv;
     if (config->userns_base != 0 &&
         (config->userns_base < IDMAP_SIZE || config->userns_base > UINT32_MAX / 2))
-        return err_set(err, ERR_INVALID, "userns_base: %lld is not in %d..%u",
+        return err_set(err, ERR_INVALID, "userns_base: %lld is out of range: expected %d to %u",
                        (long long)config->userns_base, (int)IDMAP_SIZE, UINT32_MAX / 2);
     struct runtime *rt = mem_alloc(1, sizeof(*rt));
     rt->data_dir = str_copy(config->data_dir);

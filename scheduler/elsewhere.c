@@ -78,7 +78,7 @@ void elsewhere(struct planner *planner)
         demand_init(&demand, &planner->lookup, service);
         const struct node_ledger *to = find(planner, &demand, task->node_id);
         if (to)
-            planner_move(planner, service, task, to->node->id, "failed %" PRId64 " times here",
-                         task->attempts);
+            planner_move(planner, service, task, to->node->id,
+                         "failed %" PRId64 " times on this node", task->attempts);
     }
 }

@@ -24,13 +24,13 @@ const char *refusal_text(enum refusal refusal)
     case REFUSED_CONSTRAINT:
         return "do not meet the constraints";
     case REFUSED_VOLUME:
-        return "are not the home of its volume";
+        return "do not have its volume";
     case REFUSED_CPU:
-        return "short of CPU";
+        return "with insufficient CPU";
     case REFUSED_MEMORY:
-        return "short of memory";
+        return "with insufficient memory";
     case REFUSED_RESOURCE:
-        return "short of a resource";
+        return "with too few of a resource";
     case REFUSED_MAX_PER_NODE:
         return "at max replicas per node";
     case REFUSED_MAX:
@@ -43,7 +43,7 @@ const char *refusal_text_of_one(enum refusal refusal)
 {
     switch (refusal) {
     case REFUSED_WITNESS:
-        return "is a witness and runs nothing";
+        return "is a witness and runs no tasks";
     case REFUSED_DOWN:
         return "is down";
     case REFUSED_PAUSED:
@@ -51,21 +51,21 @@ const char *refusal_text_of_one(enum refusal refusal)
     case REFUSED_DRAINING:
         return "is draining";
     case REFUSED_PLATFORM:
-        return "is another platform";
+        return "has a different platform";
     case REFUSED_RUNTIME:
-        return "lacks its OCI runtime";
+        return "lacks the required OCI runtime";
     case REFUSED_CONSTRAINT:
         return "does not meet the constraints";
     case REFUSED_VOLUME:
-        return "is not the home of its volume";
+        return "does not have its volume";
     case REFUSED_CPU:
-        return "is short of CPU";
+        return "has insufficient CPU";
     case REFUSED_MEMORY:
-        return "is short of memory";
+        return "has insufficient memory";
     case REFUSED_RESOURCE:
-        return "is short of a resource";
+        return "has too few of a required resource";
     case REFUSED_MAX_PER_NODE:
-        return "has as many of its tasks as it may";
+        return "is at max replicas per node";
     case REFUSED_MAX:
         break;
     }
@@ -82,6 +82,7 @@ int unplaced_reason(const struct unplaced *unplaced)
 void unplaced_explain(const struct unplaced *unplaced, struct buf *out)
 {
     if (unplaced->waits_for[0]) {
+        /* The command lines of 0.8.0 and 0.9.0 match the first two words. */
         buf_printf(out, "waits for %s", unplaced->waits_for);
         return;
     }
@@ -89,7 +90,7 @@ void unplaced_explain(const struct unplaced *unplaced, struct buf *out)
         buf_puts(out, "no nodes");
         return;
     }
-    buf_printf(out, "0 of %" PRId64 " nodes fit", unplaced->nodes);
+    buf_printf(out, "0 of %" PRId64 " nodes are suitable", unplaced->nodes);
     const char *separator = ": ";
     for (int i = 0; i < REFUSED_MAX; i++) {
         if (unplaced->refused[i] == 0)

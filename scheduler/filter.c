@@ -63,7 +63,7 @@ bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, c
         const struct volume_home *volume = volume_affinity_volume(lookup, &spec->mounts[i]);
         if (!volume || volume->node_id != 0 || *volume->away == '\0')
             continue;
-        snprintf(out, size, "%.40s, the home of volume %.30s, to join", volume->away, volume->name);
+        snprintf(out, size, "%.40s, which has volume %.30s, to join", volume->away, volume->name);
         return true;
     }
     return false;

@@ -115,7 +115,7 @@ static void seat_task(struct round *r, const struct task *task, const struct nod
         r->failed = task;
         seat->task = task;
     } else if (over) {
-        planner_end(planner, service, task, "it ended");
+        planner_end(planner, service, task, "it exited");
     } else {
         seat_live(r, seat, task, node);
     }
@@ -147,9 +147,10 @@ static void sort_task(struct round *r, const struct task *task)
     } else if (under_way) {
         seat_task(r, task, node);
     } else if (!r->run) {
-        planner_end(planner, service, task, "its run is forgotten");
+        planner_end(planner, service, task, "its run no longer exists");
     } else if (!over) {
-        planner_end(planner, service, task, "its run is over: %s", job_state_names[r->run->state]);
+        planner_end(planner, service, task, "its run has finished: %s",
+                    job_state_names[r->run->state]);
     }
 }
 
@@ -172,14 +173,13 @@ static bool ends(struct round *r)
         snprintf(reason, sizeof(reason), "service stopped");
     } else if (r->failed) {
         const char *message = str_or_empty(r->failed->message);
-        snprintf(reason, sizeof(reason), "%.40s.%.40s.%" PRId64 " gave up: %.60s",
+        snprintf(reason, sizeof(reason), "%.40s.%.40s.%" PRId64 " failed: %.60s",
                  str_or_empty(service->stack), str_or_empty(service->name), r->failed->slot,
-                 *message ? message : "it failed");
+                 *message ? message : "no details");
     } else if (all) {
         state = JOB_SUCCEEDED;
     } else if (deadline_ms > 0 && now_ms - r->run->started_ms >= deadline_ms) {
-        snprintf(reason, sizeof(reason), "it took longer than its deadline of %" PRId64 " s",
-                 deadline_ms / 1000);
+        snprintf(reason, sizeof(reason), "deadline of %" PRId64 " s exceeded", deadline_ms / 1000);
     } else {
         if (deadline_ms > 0)
             planner_wake(planner, r->run->started_ms + deadline_ms);
@@ -294,18 +294,19 @@ static void begin_due(struct planner *planner, const struct service *service, co
     char reason[sizeof(((struct step *)0)->reason)];
     if (late_ms > limit_ms) {
         snprintf(reason, sizeof(reason),
-                 "nobody was there to begin it, and it is %" PRId64 " s late", late_ms / 1000);
+                 "missed its start time by %" PRId64 " s: no leader was available to start it",
+                 late_ms / 1000);
         planner_job_skip(planner, service, due->at_ms, reason);
         return;
     }
     if (active > 0 && job->concurrency == CONCURRENCY_FORBID) {
-        planner_job_skip(planner, service, due->at_ms, "the run before is still under way");
+        planner_job_skip(planner, service, due->at_ms, "the previous run is still in progress");
         return;
     }
     if (active > 0 && job->concurrency == CONCURRENCY_REPLACE)
         cancel_all(planner, service, "the next run is due");
     else if (active >= JOB_ACTIVE_MAX) {
-        planner_job_skip(planner, service, due->at_ms, "too many runs are under way");
+        planner_job_skip(planner, service, due->at_ms, "too many runs are in progress");
         return;
     }
     planner_job_start(planner, service, due->at_ms, "schedule");
@@ -329,7 +330,7 @@ static void begin_next(struct planner *planner, const struct service *service, i
     const struct job_run *last = lookup_last_run(&planner->lookup, service);
     if (last && last->revision == service->revision)
         return;
-    cancel_all(planner, service, "a new revision runs");
+    cancel_all(planner, service, "replaced by a new revision");
     planner_job_start(planner, service, 0, last ? "updated" : "deployed");
 }
 

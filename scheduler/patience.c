@@ -21,7 +21,7 @@ bool patience_holds(struct planner *planner, const struct service *service, cons
                  str_or_empty(node->name));
     } else {
         snprintf(unplaced->waits_for, sizeof(unplaced->waits_for),
-                 "node %.50s to come back (%" PRId64 " s more)", str_or_empty(node->name),
+                 "node %.50s to come back (%" PRId64 " s left)", str_or_empty(node->name),
                  (until_ms - now_ms + 999) / 1000);
         planner_wake(planner, until_ms);
     }

@@ -144,7 +144,7 @@ struct unplaced *planner_unplaced(struct planner *planner, const struct service 
     *unplaced = (struct unplaced){.service_id = service->id, .slot = slot};
     str_fill(unplaced->platform, sizeof(unplaced->platform), str_or_empty(service->spec.platform));
     if (!*unplaced->platform)
-        snprintf(unplaced->platform, sizeof(unplaced->platform), "%.26s, as its image is",
+        snprintf(unplaced->platform, sizeof(unplaced->platform), "%.26s (image platform)",
                  str_or_empty(service->spec.image_architectures));
     str_fill(unplaced->runtime, sizeof(unplaced->runtime),
              str_or_empty(service->spec.options.runtime));

@@ -132,7 +132,7 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
     const struct task *task = from ? pick(service, from->node->id) : NULL;
     if (!task)
         return false;
-    planner_move(planner, service->service, task, to->node->id, "%s has more room",
+    planner_move(planner, service->service, task, to->node->id, "%s has more free capacity",
                  str_or_empty(to->node->name));
     return true;
 }

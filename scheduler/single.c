@@ -51,10 +51,10 @@ void single_note(struct planner *planner, const struct service *service, const s
     if (lookup_node(&planner->lookup, task->node_id, &place))
         str_fill(name, sizeof(name), str_or_empty(view->nodes[place].name));
     else
-        snprintf(name, sizeof(name), "the removed member %" PRId64, task->node_id);
+        snprintf(name, sizeof(name), "removed node %" PRId64, task->node_id);
     if (outage && spec)
         snprintf(left, sizeof(left), " (%" PRId64 " s)",
                  (single_over_ms(outage->since_ms, spec_lease_ms(spec)) - view->now_ms) / 1000 + 1);
-    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "its lease on %.50s to run out%.20s",
+    snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "its lease on %.50s to expire%.20s",
              name, left);
 }

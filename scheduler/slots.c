@@ -245,9 +245,10 @@ static void seat_held(struct slots *slots, const struct task *task, const struct
     if (!slot)
         end_surplus(slots, task, node);
     else if (!is_settled(slots, task, node) || !companion_stays(&slots->planner->lookup, task))
-        planner_end(slots->planner, slots_service(slots), task, "it is not to follow any more");
+        planner_end(slots->planner, slots_service(slots), task,
+                    "no longer needed as a replacement");
     else if (slot->held)
-        planner_end(slots->planner, slots_service(slots), task, "its slot has another successor");
+        planner_end(slots->planner, slots_service(slots), task, "its slot has another replacement");
     else
         slot->held = task;
 }
@@ -339,9 +340,9 @@ static void judge(struct slots *slots, struct slot *slot, const struct node *nod
         bool closed = node && (node->status != NODE_UP || node->availability != AVAILABLE_ACTIVE);
         slot->state = closed ? SLOT_CLOSED : slot->blocked ? SLOT_ENDING : SLOT_MISSING;
     } else if (task->state == TASK_ENDED) {
-        vacate(slots, slot, "it ended");
+        vacate(slots, slot, "it exited");
     } else if (!companion_stays(&slots->planner->lookup, task)) {
-        vacate(slots, slot, "the task whose network it shares is to end");
+        vacate(slots, slot, "the task whose network it shares is stopping");
     } else if (slot->node->status != NODE_UP && node) {
         slot->state = SLOT_CLOSED;
     } else if (slot->node->status != NODE_UP && !task_is_terminal(task->state)) {
@@ -411,7 +412,7 @@ static bool take_told(struct slots *slots, const struct slot *slot, int64_t *ret
     const struct task *task = slot->task;
     size_t place;
     if (!lookup_node(&planner->lookup, task->move_to, &place)) {
-        planner_move(planner, slots_service(slots), task, 0, "its node is gone");
+        planner_move(planner, slots_service(slots), task, 0, "its node was removed");
         return false;
     }
     struct node_ledger *page = &planner->ledger.nodes[place];
@@ -441,7 +442,8 @@ bool slots_succeed(struct slots *slots, struct slot *slot, bool hold)
         found = placement_take_after(slots->placement, slot->node->id, hold,
                                      slot->task->move_to == 0, &node_id);
     if (!found && slot->task->move_to < 0)
-        planner_move(slots->planner, slots_service(slots), slot->task, 0, "no other node fits");
+        planner_move(slots->planner, slots_service(slots), slot->task, 0,
+                     "no other node is suitable");
     if (!found)
         return false;
     planner_create(slots->planner, slots_service(slots), slot->id, node_id, true, hold);

@@ -196,6 +196,7 @@ static void hand_over(struct slots *slots)
         if (!slot->held->ready && !over) {
             const char *why = slot->held->message;
             char waits_for[sizeof(((struct unplaced *)0)->waits_for)];
+            /* The command lines of 0.8.0 and 0.9.0 match this text. */
             snprintf(waits_for, sizeof(waits_for), "its successor to be ready%s%.60s",
                      *str_or_empty(why) ? ": " : "", str_or_empty(why));
             note_wait(slots, slot, waits_for)->waits_for_successor = !*str_or_empty(why);
@@ -226,7 +227,7 @@ void update_step(struct slots *slots)
     if (progress.todo_n > 0) {
         qsort(progress.todo, progress.todo_n, sizeof(*progress.todo), compare_urgency);
         if (rollout_is_paused(slots_service(slots)) && progress.tally.outdated)
-            note_wait(slots, progress.todo[0], "its rollout to go on: it is paused");
+            note_wait(slots, progress.todo[0], "its paused rollout to resume");
         replace(slots, &progress, goes_on);
     }
     free(progress.todo);

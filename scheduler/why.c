@@ -25,7 +25,7 @@ static void say_constraint(const struct spec *spec, const struct node *node, str
         const struct constraint *c = &spec->constraints[i];
         if (constraint_matches(c, node))
             continue;
-        buf_printf(out, "not %.100s %s %.100s", str_or_empty(c->key),
+        buf_printf(out, "does not meet constraint %.100s %s %.100s", str_or_empty(c->key),
                    c->negated ? "!=" : "==", str_or_empty(c->value));
         return;
     }
@@ -39,8 +39,8 @@ static void say_resource(const struct spec *spec, const struct node_ledger *page
         int64_t left = ledger_resource_left(page, name);
         if (left >= spec->resources[i].count)
             continue;
-        buf_printf(out, "%" PRId64 " of %.63s left, %" PRId64 " are asked for", left, name,
-                   spec->resources[i].count);
+        buf_printf(out, "%" PRId64 " of resource %.63s available, %" PRId64 " requested", left,
+                   name, spec->resources[i].count);
         return;
     }
 }
@@ -50,9 +50,9 @@ static void say_runtime(const struct spec *spec, const struct node *node, struct
     const char *reason = pair_get(node->labels, node->labels_n, NODE_LABEL_NO_VM);
     if (options_have_vm(&spec->options))
         buf_printf(out, "cannot run virtual machines: %s",
-                   reason ? reason : "run 'wherry-vm setup' there, then restart its daemon");
+                   reason ? reason : "run 'wherry-vm setup' on that node, then restart its daemon");
     else
-        buf_printf(out, "has no OCI runtime %s that works, only %s",
+        buf_printf(out, "has no working OCI runtime %s, only %s",
                    str_or_empty(spec->options.runtime),
                    str_or_empty(pair_get(node->labels, node->labels_n, NODE_LABEL_RUNTIMES)));
 }
@@ -89,30 +89,30 @@ static void say(const struct view *view, const struct demand *demand,
         break;
     case REFUSED_VOLUME:
         if (demand->home == HOME_NONE)
-            buf_puts(out, "its volumes have different homes");
+            buf_puts(out, "its volumes are on different nodes");
         else
-            buf_printf(out, "the home of its volume is %s", home_name(view, demand->home));
+            buf_printf(out, "its volume is on %s", home_name(view, demand->home));
         break;
     case REFUSED_CPU:
-        buf_printf(out, "%" PRId64 " thousandths of CPU unreserved, %" PRId64 " are asked for",
+        buf_printf(out, "%" PRId64 " millicores of CPU unreserved, %" PRId64 " requested",
                    at_least_zero(page->cpu_left), asked->cpu_milli);
         break;
     case REFUSED_MEMORY:
-        buf_printf(out, "%" PRId64 " MiB of memory unreserved, %" PRId64 " are asked for",
+        buf_printf(out, "%" PRId64 " MiB of memory unreserved, %" PRId64 " MiB requested",
                    at_least_zero(page->memory_left) / MIB,
                    (ledger_memory_of(demand->spec) + MIB - 1) / MIB);
         if (options_have_vm(&demand->spec->options))
-            buf_puts(out, ", its virtual machine included");
+            buf_puts(out, ", including its virtual machine");
         break;
     case REFUSED_RESOURCE:
         say_resource(demand->spec, page, out);
         break;
     case REFUSED_MAX_PER_NODE:
-        buf_printf(out, "has %" PRId64 " of at most %" PRId64 " of its tasks", page->own,
-                   demand->max_per_node);
+        buf_printf(out, "already has %" PRId64 " of its tasks (limit %" PRId64 " per node)",
+                   page->own, demand->max_per_node);
         break;
     case REFUSED_MAX:
-        buf_puts(out, "has room");
+        buf_puts(out, "has capacity");
         break;
     }
 }

@@ -98,7 +98,7 @@ static int read_request_id(struct scan *scan, struct change *change, struct err 
     if (scan_nil(scan))
         return 0;
     if (!scan_bytes(scan, &id, &len) || (len != REQUEST_ID_BYTES && len != REQUEST_BYTES))
-        return err_set(err, ERR_CORRUPT, "change: its request id is not of %d bytes",
+        return err_set(err, ERR_CORRUPT, "change: the request ID must be %d bytes",
                        REQUEST_ID_BYTES);
     change->has_request_id = true;
     memcpy(change->request_id, id, REQUEST_ID_BYTES);
@@ -106,7 +106,7 @@ static int read_request_id(struct scan *scan, struct change *change, struct err 
         return 0;
     uint64_t begin = little_endian(id + REQUEST_ID_BYTES, len - REQUEST_ID_BYTES);
     if (begin == 0 || begin > INT64_MAX)
-        return err_set(err, ERR_CORRUPT, "change: its request began at an impossible index");
+        return err_set(err, ERR_CORRUPT, "change: the request has an invalid start index");
     change->begin = (int64_t)begin;
     return 0;
 }
@@ -114,24 +114,24 @@ static int read_request_id(struct scan *scan, struct change *change, struct err 
 int change_too_big(enum change_kind kind, size_t len, struct err *err)
 {
     const char *way_out = kind == CHANGE_STACK_DEPLOY
-                              ? ": split the stack in several, or put long texts in configs"
+                              ? "; split the stack into several, or move long text into configs"
                               : "";
     return err_set(err, ERR_TOOBIG,
-                   "this change has %zu KiB, and at most %d KiB are written to the log at once%s",
+                   "this change is too large for one log entry (%zu KiB, limit %d KiB)%s",
                    (len + 1023) / 1024, BATCH_BYTES_MAX / 1024 - 1, way_out);
 }
 
 int change_unknown(uint64_t kind, struct err *err)
 {
     return err_set(err, ERR_UNSUPPORTED,
-                   "change: kind %" PRIu64 " is not known to this version of wherry; "
-                   "upgrade this member",
+                   "change: kind %" PRIu64
+                   " is not supported by this version of wherry; upgrade this node",
                    kind);
 }
 
 static int not_a_change(struct err *err)
 {
-    return err_set(err, ERR_CORRUPT, "change: not an array of kind, request id and body");
+    return err_set(err, ERR_CORRUPT, "change: expected an array of kind, request ID and body");
 }
 
 /* Of @len bytes that are one whole value. */
@@ -201,25 +201,25 @@ int batch_level(const void *data, size_t len)
 static int decode_header(struct scan *scan, int64_t *ret_now_ms, size_t *ret_n, struct err *err)
 {
     if (scan->len > BATCH_BYTES_MAX)
-        return err_set(err, ERR_CORRUPT, "batch: %zu bytes; at most %d are allowed", scan->len,
+        return err_set(err, ERR_CORRUPT, "batch: too large (%zu bytes, limit %d)", scan->len,
                        BATCH_BYTES_MAX);
     if (scan->len < BATCH_HEADER_BYTES)
-        return err_set(err, ERR_CORRUPT, "batch: %zu bytes are too few for its header", scan->len);
+        return err_set(err, ERR_CORRUPT, "batch: too short for its header (%zu bytes)", scan->len);
     if (little_endian(scan->data, 4) != BATCH_MAGIC)
-        return err_set(err, ERR_CORRUPT, "batch: does not start as one");
+        return err_set(err, ERR_CORRUPT, "batch: invalid header");
     uint64_t version = little_endian(scan->data + 4, 4);
     if (version != BATCH_VERSION && (version < BATCH_LEVEL_FIRST || version > LEVEL_KNOWN))
         return err_set(err, ERR_UNSUPPORTED,
-                       "batch: version %" PRIu64 " is not known to this version of wherry; "
-                       "upgrade this member",
+                       "batch: version %" PRIu64
+                       " is not supported by this version of wherry; upgrade this node",
                        version);
     uint64_t now_ms = little_endian(scan->data + 8, 8);
     if (now_ms > INT64_MAX)
-        return err_set(err, ERR_CORRUPT, "batch: its time is negative");
+        return err_set(err, ERR_CORRUPT, "batch: negative timestamp");
     scan->data += BATCH_HEADER_BYTES;
     scan->len -= BATCH_HEADER_BYTES;
     if (!scan_array(scan, ret_n) || *ret_n > BATCH_CHANGES_MAX)
-        return err_set(err, ERR_CORRUPT, "batch: not an array, or of too many changes");
+        return err_set(err, ERR_CORRUPT, "batch: not an array, or too many changes");
     *ret_now_ms = (int64_t)now_ms;
     return 0;
 }
@@ -247,14 +247,14 @@ static int decode_changes(struct scan *scan, struct change *changes, size_t n, s
     for (size_t i = 0; i < n; i++) {
         size_t len = scan_value(scan->data, scan->len);
         if (len == 0)
-            return err_set(err, ERR_CORRUPT, "batch: change %zu is malformed or cut short", i);
+            return err_set(err, ERR_CORRUPT, "batch: change %zu is malformed or truncated", i);
         int rv = decode(scan->data, len, &memory, &changes[i], err);
         if (rv < 0)
             return err_wrap(err, "batch: change %zu", i);
         scan->data += len;
         scan->len -= len;
     }
-    return scan->len == 0 ? 0 : err_set(err, ERR_CORRUPT, "batch: bytes after its end");
+    return scan->len == 0 ? 0 : err_set(err, ERR_CORRUPT, "batch: unexpected trailing data");
 }
 
 int batch_decode(const void *data, size_t len, int64_t *ret_now_ms, struct change **ret_changes,

@@ -76,13 +76,13 @@ int level_of(int64_t number)
 int level_check_state(int64_t level, struct err *err)
 {
     if (level > LEVEL_KNOWN)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "of level %d, and this version of wherry knows %d; upgrade this member",
-                       level_of(level), LEVEL_KNOWN);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "requires feature level %d, but this version of wherry supports %d; upgrade this node",
+            level_of(level), LEVEL_KNOWN);
     if (level < LEVEL_FIRST)
         return err_set(err, ERR_UNSUPPORTED,
-                       "of level %d, which only versions before the first release had: it cannot "
-                       "be read",
+                       "uses feature level %d, which predates the first release and cannot be read",
                        level_of(level));
     return 0;
 }

@@ -14,11 +14,12 @@ static int check_mounts(const struct spec *spec, struct err *err)
         const struct mount_spec *m = &spec->mounts[i];
         const char *propagation = str_or_empty(m->propagation);
         if (m->kind == MOUNT_VOLUME && !m->in_place && (*propagation || m->create_source))
-            return err_set(err, ERR_INVALID, "volumes: %.100s is no bind mount, but has bind:",
+            return err_set(err, ERR_INVALID,
+                           "volumes: %.100s has bind: options but is not a bind mount",
                            str_or_empty(m->target));
         if (*propagation && !option_ok(OPTION_PROPAGATION, propagation))
-            return err_set(err, ERR_INVALID, "volumes: \"%.60s\" is not %s", propagation,
-                           option_meant(OPTION_PROPAGATION));
+            return err_set(err, ERR_INVALID, "volumes: invalid propagation \"%.60s\": expected %s",
+                           propagation, option_meant(OPTION_PROPAGATION));
         for (size_t k = 0; k < spec->options.tmpfs_n; k++)
             if (str_equal(spec->options.tmpfs[k].target, m->target))
                 return err_set(err, ERR_INVALID, "tmpfs: %.100s is mounted twice", m->target);
@@ -31,11 +32,11 @@ static int check_network(const struct spec *spec, struct err *err)
     if (!spec->options.network_host)
         return 0;
     if (spec->networks_n > 0)
-        return err_set(err, ERR_INVALID, "network_mode: host and networks exclude each other");
+        return err_set(err, ERR_INVALID, "network_mode: host cannot be combined with networks");
     if (spec->ports_n > 0)
         return err_set(err, ERR_INVALID,
-                       "ports: with network_mode host the program's ports are "
-                       "its machine's anyway; leave ports: out");
+                       "ports: with network_mode host, the container already uses the host's "
+                       "ports; remove ports:");
     return 0;
 }
 
@@ -54,14 +55,16 @@ static int check_network_of(const struct spec *spec, struct err *err)
                                                  : NULL;
     for (size_t i = 0; i < o->sysctls_n && !other; i++)
         if (str_starts(o->sysctls[i].key, "net."))
-            other = "sysctls of net.";
+            other = "net.* sysctls";
     if (other)
-        return err_set(err, ERR_INVALID,
-                       "network_mode: service:%.63s and %s exclude each other: give it to %.63s",
-                       spec->network_of, other, spec->network_of);
+        return err_set(
+            err, ERR_INVALID,
+            "network_mode: service:%.63s cannot be combined with %s; set that on %.63s instead",
+            spec->network_of, other, spec->network_of);
     if (mode_is_job(spec->mode))
         return err_set(err, ERR_INVALID,
-                       "network_mode: service:%.63s is not for jobs: let it be in a network",
+                       "network_mode: service:%.63s is not supported for jobs; attach the job to a "
+                       "network instead",
                        spec->network_of);
     return 0;
 }
@@ -70,7 +73,7 @@ int options_validate(const struct spec *spec, struct err *err)
 {
     const char *platform = str_or_empty(spec->platform);
     if (*platform && !option_ok(OPTION_PLATFORM, platform))
-        return err_set(err, ERR_INVALID, "platform: \"%.60s\" is not %s", platform,
+        return err_set(err, ERR_INVALID, "platform: invalid value \"%.60s\": expected %s", platform,
                        option_meant(OPTION_PLATFORM));
     int rv =
         container_options_check(&spec->options, spec->hostname, spec->limits.memory_bytes, err);
@@ -121,28 +124,34 @@ int volume_options_check(const struct pair *options, size_t n, struct err *err)
         const char *key = str_or_empty(options[i].key), *value = str_or_empty(options[i].value);
         if (!is_volume_key(key))
             return err_set(err, ERR_INVALID,
-                           "driver_opts: '%.40s' is none of type, device, o and size", key);
+                           "driver_opts: unknown option '%.40s': expected type, device, o or size",
+                           key);
         for (size_t k = 0; k < i; k++)
             if (str_equal(options[k].key, key))
-                return err_set(err, ERR_INVALID, "driver_opts: %s is given twice", key);
+                return err_set(err, ERR_INVALID, "driver_opts: %s is specified more than once",
+                               key);
         bool plain = strlen(value) <= VALUE_MAX;
         for (const char *c = value; *c && plain; c++)
             plain = (unsigned char)*c >= ' ' && *c != 0x7f;
         if (!plain)
-            return err_set(err, ERR_INVALID, "driver_opts: %s is longer than %d bytes or not plain",
-                           key, VALUE_MAX);
+            return err_set(
+                err, ERR_INVALID,
+                "driver_opts: %s is too long (limit %d bytes) or contains invalid characters", key,
+                VALUE_MAX);
     }
     const char *type = pair_get(options, n, "type"), *device = pair_get(options, n, "device");
     const char *o = pair_get(options, n, "o");
     if (pair_get(options, n, "size") && volume_size(options, n) == 0)
-        return err_set(err, ERR_INVALID, "driver_opts: size is a number of bytes, from 1 MiB on");
+        return err_set(err, ERR_INVALID,
+                       "driver_opts: size must be a number of bytes, at least 1 MiB");
     if (pair_get(options, n, "size") && type)
         return err_set(err, ERR_INVALID,
-                       "driver_opts: size limits a folder of the machine, not what is mounted; a "
-                       "tmpfs has it in o: size=64m");
+                       "driver_opts: size only limits a local directory, not a mount; for a tmpfs, "
+                       "use o: size=64m");
     if ((device || o) && !type)
-        return err_set(err, ERR_INVALID, "driver_opts: %s without a type", device ? "device" : "o");
+        return err_set(err, ERR_INVALID, "driver_opts: %s requires a type",
+                       device ? "device" : "o");
     if (type && strcmp(type, "tmpfs") != 0 && !*str_or_empty(device))
-        return err_set(err, ERR_INVALID, "driver_opts: type %.40s needs a device", type);
+        return err_set(err, ERR_INVALID, "driver_opts: type %.40s requires a device", type);
     return 0;
 }

@@ -38,10 +38,11 @@ static int check_host(const char *host, bool wildcard, struct err *err)
 {
     if (is_host(wildcard && str_starts(host, "*.") ? host + 2 : host))
         return 0;
-    return err_set(err, ERR_INVALID, "'%.100s' is not a host name; %s", host,
-                   strchr(host, ',') ? "write several as a list"
-                                     : "write one such as shop.example.com, and an international "
-                                       "name in its xn-- form");
+    return err_set(
+        err, ERR_INVALID, "invalid host name '%.100s'; %s", host,
+        strchr(host, ',')
+            ? "use a list for multiple names"
+            : "use a name such as shop.example.com, and the xn-- form for international names");
 }
 
 static int check_path(const char *path, struct err *err)
@@ -51,23 +52,25 @@ static int check_path(const char *path, struct err *err)
                    !strstr(path, "./")))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "'%.100s' is not a path such as /api: it starts with '/' and has up to %d "
-                   "letters, digits and - . _ ~ @ : + =",
+                   "invalid path '%.100s': expected '/' and up to %d letters, digits or - . _ ~ @ "
+                   ": + =, such as /api",
                    path, ROUTE_PATH_MAX);
 }
 
 int route_ranges_validate(char *const *ranges, size_t n, struct err *err)
 {
     if (n > ROUTE_LIST_MAX)
-        return err_set(err, ERR_INVALID, "more than %d ranges", ROUTE_LIST_MAX);
+        return err_set(err, ERR_INVALID, "too many ranges (limit %d)", ROUTE_LIST_MAX);
     for (size_t i = 0; i < n; i++) {
         const char *text = str_or_empty(ranges[i]);
         struct network_prefix range;
         if (!consists_of(text, LETTERS ".:/", WORD_MAX) ||
             !(netip_parse(text, &range.address) || netprefix_parse(text, &range) ||
               str_equal(text, "::/0")))
-            return err_set(err, ERR_INVALID,
-                           "'%.64s' is not an address or a range such as 192.0.2.0/24", text);
+            return err_set(
+                err, ERR_INVALID,
+                "invalid address '%.64s': expected an IP address or a range such as 192.0.2.0/24",
+                text);
     }
     return 0;
 }
@@ -90,7 +93,8 @@ int route_user_validate(const char *line, struct err *err)
 {
     int name = (int)strspn(line, LETTERS "-._@+");
     if (name == 0 || name > LABEL_MAX || line[name] != ':')
-        return err_set(err, ERR_INVALID, "a user is USER:HASH, as 'htpasswd -nB USER' prints it");
+        return err_set(err, ERR_INVALID,
+                       "invalid user: expected USER:HASH, as printed by 'htpasswd -nB USER'");
     const char *hash = line + name + 1;
     size_t tail = hash_tail(hash);
     const char *salt = tail ? strchr(hash + 1, '$') + 1 : "";
@@ -98,15 +102,15 @@ int route_user_validate(const char *line, struct err *err)
     if (!last || last == salt || !consists_of(hash, LETTERS "$./", WORD_MAX) ||
         strlen(last + 1) != tail || strchr(last + 1, '$'))
         return err_set(err, ERR_INVALID,
-                       "user %.*s has no valid password hash; make one with 'htpasswd -nB USER', "
-                       "and write each $ as $$ in a Compose file",
+                       "user %.*s has an invalid password hash; create one with 'htpasswd -nB "
+                       "USER', and write each $ as $$ in a Compose file",
                        name, line);
     long cost = strtol(salt, NULL, 10);
     if (hash[1] == '2' &&
         (strspn(salt, "0123456789") != 2 || last != salt + 2 || cost < 4 || cost > BCRYPT_COST_MAX))
         return err_set(err, ERR_INVALID,
-                       "user %.*s: the cost of bcrypt must be 4 to %d, since other requests wait "
-                       "for the check; use 'htpasswd -nB USER'",
+                       "user %.*s: the bcrypt cost must be 4 to %d, because the check blocks other "
+                       "requests; use 'htpasswd -nB USER'",
                        name, line, BCRYPT_COST_MAX);
     return 0;
 }
@@ -114,17 +118,17 @@ int route_user_validate(const char *line, struct err *err)
 static int check_rules(const struct route_rules *rules, struct err *err)
 {
     if (!consists_of(rules->sticky, LETTERS "-._", WORD_MAX))
-        return err_set(err, ERR_INVALID, "'%.64s' is not a name for a cookie", rules->sticky);
+        return err_set(err, ERR_INVALID, "invalid cookie name '%.64s'", rules->sticky);
     if (*str_or_empty(rules->hsts) && (!str_starts(rules->hsts, "max-age=") ||
                                        !consists_of(rules->hsts, LETTERS "-=; ", WORD_MAX)))
         return err_set(err, ERR_INVALID,
                        "hsts must be true, or a value such as 'max-age=86400; includeSubDomains'");
     if (rules->timeout_ms < 0 || rules->timeout_ms > TIMEOUT_MAX_MS)
-        return err_set(err, ERR_INVALID, "timeout must be 168h at most");
+        return err_set(err, ERR_INVALID, "timeout must be at most 168h");
     if (rules->max_body_bytes < 0 || rules->rate_limit < 0 || rules->rate_limit > ROUTE_RATE_MAX)
         return err_set(err, ERR_INVALID, "max-body or rate-limit is out of range");
     if (rules->users_n > ROUTE_LIST_MAX)
-        return err_set(err, ERR_INVALID, "more than %d users", ROUTE_LIST_MAX);
+        return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
     for (size_t i = 0; i < rules->users_n; i++)
         if (route_user_validate(str_or_empty(rules->users[i]), err) < 0)
             return err->code;
@@ -141,11 +145,11 @@ int route_validate(const struct route_spec *route, struct err *err)
     if (str_equal(redirect, route->host))
         return err_set(err, ERR_INVALID, "%.100s would redirect to itself", redirect);
     if (!*redirect && (route->port < 1 || route->port > UINT16_MAX))
-        return err_set(err, ERR_INVALID, "%.100s needs a port from 1 to 65535", route->host);
+        return err_set(err, ERR_INVALID, "%.100s requires a port from 1 to 65535", route->host);
     if (route->weight < -1 || route->weight > 100)
-        return err_set(err, ERR_INVALID, "a weight is a percentage, from 0 to 100");
+        return err_set(err, ERR_INVALID, "a weight must be a percentage from 0 to 100");
     if ((route->tls == ROUTE_TLS_SECRET) != (*str_or_empty(route->certificate) != '\0'))
-        return err_set(err, ERR_INVALID, "a certificate of your own needs the name of a secret");
+        return err_set(err, ERR_INVALID, "a custom certificate requires the name of a secret");
     return check_rules(&route->rules, err);
 }
 
@@ -154,16 +158,17 @@ int routes_validate(const struct spec *spec, const char *object, struct err *err
     if (spec->routes_n == 0)
         return 0;
     if (spec->routes_n > ROUTES_MAX)
-        return err_set(err, ERR_INVALID, "%s has more than %d addresses", object, ROUTES_MAX);
+        return err_set(err, ERR_INVALID, "%s has too many addresses (limit %d)", object,
+                       ROUTES_MAX);
     if (spec->networks_n == 0 && !spec->options.network_host && !*str_or_empty(spec->network_of))
-        return err_set(err, ERR_INVALID, "%s has no network, so no request can reach it", object);
+        return err_set(err, ERR_INVALID, "%s has no network, so requests cannot reach it", object);
     for (size_t i = 0; i < spec->routes_n; i++) {
         const struct route_spec *route = &spec->routes[i];
         if (route_validate(route, err) < 0)
             return err_wrap(err, "%s: ingress", object);
         for (size_t k = 0; k < i; k++)
             if (route_compare(route, &spec->routes[k]) == 0)
-                return err_set(err, ERR_INVALID, "%s has the address %s%s twice", object,
+                return err_set(err, ERR_INVALID, "%s lists the address %s%s more than once", object,
                                route->host, str_or_empty(route->path));
     }
     return 0;

@@ -409,7 +409,7 @@ static int table_verify(struct sql *sql, enum table table, struct err *err)
         sound = row_is_true(table, stmt);
     sqlite3_finalize(stmt);
     if (!sound || rc != SQLITE_DONE)
-        return err_set(err, ERR_CORRUPT, "snapshot: a %s in it is damaged", info->name);
+        return err_set(err, ERR_CORRUPT, "snapshot: contains a corrupt %s", info->name);
     return 0;
 }
 

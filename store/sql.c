@@ -109,7 +109,7 @@ static sqlite3 *open_database(void)
     sqlite3 *db = NULL;
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     if (sqlite3_open_v2("state", &db, flags, "memdb") != SQLITE_OK)
-        broken(db, "open the state");
+        broken(db, "open the state database");
     sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
     sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
@@ -235,16 +235,16 @@ static int inspect(sqlite3 *db, bool trusted, struct err *err)
             return err_set(err, ERR_CORRUPT, "snapshot: not a database: %s", sqlite3_errmsg(db));
     int64_t version = ask(db, "PRAGMA user_version");
     if (ask(db, "PRAGMA application_id") != APPLICATION_ID)
-        return err_set(err, ERR_CORRUPT, "snapshot: not a state of wherry");
+        return err_set(err, ERR_CORRUPT, "snapshot: not a Wherry state database");
     if (version != SCHEMA_VERSION)
         return err_set(err, version > SCHEMA_VERSION ? ERR_UNSUPPORTED : ERR_CORRUPT,
-                       "snapshot: schema version %lld, and this build knows %d", (long long)version,
-                       SCHEMA_VERSION);
+                       "snapshot: unsupported schema version %lld (this build supports %d)",
+                       (long long)version, SCHEMA_VERSION);
     if (!schema_is_ours(db, &statements))
-        return err_set(err, ERR_CORRUPT, "snapshot: its tables are not those of version %d",
+        return err_set(err, ERR_CORRUPT, "snapshot: tables do not match schema version %d",
                        SCHEMA_VERSION);
     if (!trusted && !pages_are_sound(db))
-        return err_set(err, ERR_CORRUPT, "snapshot: its pages are damaged");
+        return err_set(err, ERR_CORRUPT, "snapshot: corrupt database pages");
     for (; statements < schema_size(LEVEL_KNOWN); statements++)
         execute(db, schema_statement(statements));
     return 0;
@@ -255,10 +255,11 @@ int sql_open_image(struct sql *sql, const void *image, size_t len, bool trusted,
     /* The first 16 bytes, the page size and the rollback format (not WAL) of a database file. */
     const unsigned char *bytes = image;
     if (len < 512 || memcmp(bytes, "SQLite format 3", 16) != 0 || bytes[18] != 1 || bytes[19] != 1)
-        return err_set(err, ERR_CORRUPT, "snapshot: does not start as a database");
+        return err_set(err, ERR_CORRUPT, "snapshot: invalid database header");
     size_t page = (size_t)bytes[16] << 8 | bytes[17];
     if (page < 512 || len % page != 0)
-        return err_set(err, ERR_CORRUPT, "snapshot: %zu bytes are not whole pages", len);
+        return err_set(err, ERR_CORRUPT,
+                       "snapshot: size (%zu bytes) is not a multiple of the page size", len);
     sqlite3 *db = open_database();
     unsigned char *copy = sqlite3_malloc64(len);
     check(copy); /* out of memory */
@@ -291,7 +292,7 @@ static void copy_temp(sqlite3 *to, sqlite3 *from)
     sqlite3_backup *backup = sqlite3_backup_init(to, "temp", from, "temp");
     if (!backup || sqlite3_backup_step(backup, -1) != SQLITE_DONE ||
         sqlite3_backup_finish(backup) != SQLITE_OK)
-        broken(to, "copy the tables of the connection");
+        broken(to, "copy the connection's tables");
 }
 
 void sql_open_view(struct sql *view, struct sql *of)

@@ -81,13 +81,13 @@ int meta_load(struct sql *sql_, struct store_meta *ret_meta, struct err *err)
         if (!number || sqlite3_column_int64(stmt, 0) != (int64_t)n ||
             sqlite3_column_int64(stmt, 1) < 0) {
             sql_reset(stmt);
-            return err_set(err, ERR_CORRUPT, "snapshot: its numbers are damaged");
+            return err_set(err, ERR_CORRUPT, "snapshot: corrupt metadata");
         }
         *number = sqlite3_column_int64(stmt, 1);
         n++;
     }
     if (meta_at(&meta, n))
-        return err_set(err, ERR_CORRUPT, "snapshot: numbers are missing");
+        return err_set(err, ERR_CORRUPT, "snapshot: incomplete metadata");
     *ret_meta = meta;
     return 0;
 }

@@ -24,7 +24,7 @@ LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh
 AFTER_release = tests/release/rebuild.sh build/download-test || status=1; \
-  RELEASE=0.8.0 tests/e2e/machines/upgrade.sh
+  RELEASE=0.8.0 tests/run_scripts.sh $(call scripts,e2e/machines/upgrade e2e/cluster/level e2e/images/layer_delta)
 
 LONG_PARTS = unit lint sim fuzz $(SCRIPT_PARTS) debian13
 

@@ -17,22 +17,24 @@ static int check_form(const char *key, enum option_form form, const char *text, 
     text = str_or_empty(text);
     if (option_ok(form, text))
         return 0;
-    return err_set(err, ERR_INVALID, "%s: \"%.60s\" is not %s", key, text, option_meant(form));
+    return err_set(err, ERR_INVALID, "%s: invalid value \"%.60s\": expected %s", key, text,
+                   option_meant(form));
 }
 
 static int check_amount(const char *key, int64_t value, int64_t min, int64_t max, struct err *err)
 {
     if (value >= min && value <= max)
         return 0;
-    return err_set(err, ERR_INVALID, "%s is %" PRId64 ", not within %" PRId64 " to %" PRId64, key,
-                   value, min, max);
+    return err_set(err, ERR_INVALID,
+                   "%s: %" PRId64 " is out of range: expected %" PRId64 " to %" PRId64, key, value,
+                   min, max);
 }
 
 static int check_count(const char *key, size_t n, size_t max, struct err *err)
 {
     if (n <= max)
         return 0;
-    return err_set(err, ERR_INVALID, "%s: %zu are more than %zu", key, n, max);
+    return err_set(err, ERR_INVALID, "%s: too many entries (%zu, limit %zu)", key, n, max);
 }
 
 static int check_texts(const struct container_options *o, struct err *err)
@@ -98,9 +100,9 @@ static int check_choices(const struct container_options *o, struct err *err)
         for (const char *const *choice = texts[i].choices; *choice && !known; choice++)
             known = strcmp(*choice, text) == 0;
         if (!known)
-            return err_set(err, ERR_INVALID, "%s: \"%.60s\" is not %s%s%s", texts[i].key, text,
-                           texts[i].choices[0], texts[i].choices[1] ? " or " : "",
-                           str_or_empty(texts[i].choices[1]));
+            return err_set(err, ERR_INVALID, "%s: invalid value \"%.60s\": expected %s%s%s",
+                           texts[i].key, text, texts[i].choices[0],
+                           texts[i].choices[1] ? " or " : "", str_or_empty(texts[i].choices[1]));
     }
     return 0;
 }
@@ -178,12 +180,12 @@ static int check_ulimits(const struct container_options *o, struct err *err)
         rv = check_form("ulimits", OPTION_ULIMIT, u->name, err);
         for (size_t k = 0; k < i && rv == 0; k++)
             if (str_equal(o->ulimits[k].name, u->name))
-                rv = err_set(err, ERR_INVALID, "ulimits: %s is given twice", u->name);
+                rv = err_set(err, ERR_INVALID, "ulimits: %s is specified more than once", u->name);
         /* -1 is the highest: as an unsigned number, as the kernel has it. */
         if (rv == 0 && (u->soft < -1 || u->hard < -1 || (uint64_t)u->soft > (uint64_t)u->hard))
             rv = err_set(err, ERR_INVALID,
-                         "ulimits: %s: %" PRId64 " is more than the hard limit %" PRId64
-                         ", or one is below -1",
+                         "ulimits: %s: soft limit %" PRId64 " exceeds hard limit %" PRId64
+                         ", or one of them is below -1",
                          u->name, u->soft, u->hard);
     }
     return rv;
@@ -202,7 +204,7 @@ static int check_pairs(const struct container_options *o, struct err *err)
     for (size_t i = 0; i < o->annotations_n && rv == 0; i++) {
         rv = check_form("annotations", OPTION_ANNOTATION, o->annotations[i].key, err);
         if (rv == 0 && strlen(str_or_empty(o->annotations[i].value)) > OPTIONS_ANNOTATION_BYTES_MAX)
-            rv = err_set(err, ERR_INVALID, "annotations: %.60s is longer than %d bytes",
+            rv = err_set(err, ERR_INVALID, "annotations: %.60s is too long (limit %d bytes)",
                          o->annotations[i].key, OPTIONS_ANNOTATION_BYTES_MAX);
     }
     return rv;
@@ -267,18 +269,16 @@ static int check_logging(const struct container_options *o, struct err *err)
 {
     const struct logging_spec *l = &o->logging;
     if (l->options_n > 0 && str_equal(l->driver, "none"))
-        return err_set(err, ERR_INVALID,
-                       "logging: driver none keeps nothing, so it has no options");
+        return err_set(err, ERR_INVALID, "logging: driver none does not accept options");
     for (size_t i = 0; i < l->options_n; i++) {
         const char *key = str_or_empty(l->options[i].key);
         bool size = strcmp(key, "max-size") == 0;
         if (!size && strcmp(key, "max-file") != 0)
             return err_set(err, ERR_INVALID,
-                           "logging: \"%.60s\" is no option of a log; max-size and max-file are",
-                           key);
+                           "logging: unknown option \"%.60s\": expected max-size or max-file", key);
         for (size_t k = 0; k < i; k++)
             if (str_equal(l->options[k].key, key))
-                return err_set(err, ERR_INVALID, "logging: %s is given twice", key);
+                return err_set(err, ERR_INVALID, "logging: %s is specified more than once", key);
         int rv = check_amount(size ? "logging: max-size" : "logging: max-file",
                               logging_number(l, key), size ? OPTIONS_LOG_BYTES_MIN : 1,
                               size ? BYTES_MAX : OPTIONS_LOG_FILES_MAX, err);
@@ -295,9 +295,10 @@ static int check_seccomp(const struct container_options *o, struct err *err)
         return 0;
     if (*profile == '{' && strlen(profile) <= OPTIONS_SECCOMP_BYTES_MAX)
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "security_opt.seccomp: not \"unconfined\" and no profile of up to %d KiB",
-                   OPTIONS_SECCOMP_BYTES_MAX / 1024);
+    return err_set(
+        err, ERR_INVALID,
+        "security_opt.seccomp: expected \"unconfined\" or a JSON profile of up to %d KiB",
+        OPTIONS_SECCOMP_BYTES_MAX / 1024);
 }
 
 /* A sysctl of a namespace that is the host's would be the machine's own setting. */
@@ -311,7 +312,7 @@ static int check_sysctls(const struct container_options *o, struct err *err)
         else
             host = str_equal(o->ipc, "host") ? "ipc: host" : NULL;
         if (host)
-            return err_set(err, ERR_INVALID, "sysctls: with %s, %s is the machine's own setting",
+            return err_set(err, ERR_INVALID, "sysctls: with %s, setting %s would change the host",
                            host, key);
     }
     return 0;
@@ -321,10 +322,10 @@ static int check_namespaces(const struct container_options *o, struct err *err)
 {
     if (o->network_host && o->dns_n == 0 && o->dns_search_n + o->dns_opt_n > 0)
         return err_set(err, ERR_INVALID,
-                       "dns_search, dns_opt: with network_mode host the machine's "
-                       "resolv.conf is used as it is, unless dns: is given too");
+                       "dns_search, dns_opt: network_mode host uses the host's resolv.conf "
+                       "unchanged unless dns is also set");
     if (strlen(str_or_empty(o->domainname)) > DOMAINNAME_BYTES_MAX || str_equal(o->domainname, "."))
-        return err_set(err, ERR_INVALID, "domainname: not a domain of up to %d bytes",
+        return err_set(err, ERR_INVALID, "domainname: expected a domain name of up to %d bytes",
                        DOMAINNAME_BYTES_MAX);
     if (!str_equal(o->userns, "auto"))
         return 0;
@@ -335,7 +336,7 @@ static int check_namespaces(const struct container_options *o, struct err *err)
                         : o->network_host           ? "network_mode: host"
                         : o->devices_n > 0          ? "devices"
                                                     : NULL;
-    return other ? err_set(err, ERR_INVALID, "userns_mode: auto and %s exclude each other", other)
+    return other ? err_set(err, ERR_INVALID, "userns_mode: auto cannot be combined with %s", other)
                  : 0;
 }
 
@@ -353,17 +354,16 @@ int container_options_check(const struct container_options *o, const char *hostn
     }
     if (str_equal(o->uts, "host") && (*str_or_empty(hostname) || *str_or_empty(o->domainname)))
         return err_set(err, ERR_INVALID,
-                       "uts: with the machine's names a container has no "
-                       "hostname or domainname of its own");
+                       "uts: host cannot be combined with hostname or domainname");
     if (o->memswap_bytes != 0 && memory_bytes == 0)
         return err_set(err, ERR_INVALID,
-                       "memswap_limit: is memory and swap together, so it takes "
-                       "a limit of memory too: mem_limit");
+                       "memswap_limit: requires mem_limit, because it limits memory plus swap");
     if (o->memswap_bytes > 0 && o->memswap_bytes < memory_bytes)
-        return err_set(err, ERR_INVALID,
-                       "memswap_limit: is memory and swap together, so not less than mem_limit");
+        return err_set(
+            err, ERR_INVALID,
+            "memswap_limit: must be at least mem_limit, because it limits memory plus swap");
     if (o->privileged && *str_or_empty(o->seccomp) == '{')
         return err_set(err, ERR_INVALID,
-                       "security_opt: a privileged container has no seccomp profile");
+                       "security_opt: a privileged container cannot have a seccomp profile");
     return 0;
 }

@@ -318,29 +318,30 @@ static const struct {
     bool (*ok)(const char *text);
     const char *meant;
 } forms[OPTION_FORMS] = {
-    [OPTION_CAPABILITY] = {capability_ok, "a capability of Linux, such as NET_ADMIN, or ALL"},
-    [OPTION_GROUP] = {group_ok, "a group's name or number"},
+    [OPTION_CAPABILITY] = {capability_ok, "a Linux capability such as NET_ADMIN, or ALL"},
+    [OPTION_GROUP] = {group_ok, "a group name or ID"},
     [OPTION_NAMESERVER] = {nameserver_ok,
-                           "the IPv4 address of a server in the network, such as 10.0.0.53"},
+                           "the IPv4 address of a DNS server on the network, such as 10.0.0.53"},
     [OPTION_DOMAIN] = {domain_ok, "a domain, such as corp.example"},
-    [OPTION_RESOLVER] = {resolver_ok, "an option of resolv.conf, such as ndots:2"},
+    [OPTION_RESOLVER] = {resolver_ok, "a resolv.conf option, such as ndots:2"},
     [OPTION_EXTRA_HOST] = {extra_host_ok,
-                           "a name with an address, such as db.example:10.0.0.1, or host-gateway"},
-    [OPTION_PATH] = {path_ok, "an absolute path without '.' and '..'"},
-    [OPTION_ACCESS] = {access_ok, "of the letters r, w and m, each once"},
+                           "NAME:ADDRESS, such as db.example:10.0.0.1, or NAME:host-gateway"},
+    [OPTION_PATH] = {path_ok, "an absolute path without '.' or '..'"},
+    [OPTION_ACCESS] = {access_ok, "a combination of r, w and m, each at most once"},
     [OPTION_DEVICE_RULE] = {device_rule_ok, "a rule such as \"c 1:3 rwm\""},
-    [OPTION_SYSCTL] = {sysctl_ok, "a setting that a container has of its own: net.*, fs.mqueue.*, "
-                                  "kernel.msg*, kernel.shm*, kernel.sem"},
-    [OPTION_SYSCTL_VALUE] = {sysctl_value_ok, "a value of one line"},
+    [OPTION_SYSCTL] =
+        {sysctl_ok,
+         "a namespaced sysctl: net.*, fs.mqueue.*, kernel.msg*, kernel.shm*, kernel.sem"},
+    [OPTION_SYSCTL_VALUE] = {sysctl_value_ok, "a single-line value"},
     [OPTION_ULIMIT] = {ulimit_ok, "a limit such as nofile, nproc, core, memlock or stack"},
     [OPTION_CPUSET] = {cpuset_ok, "a list of CPUs, such as 0-3,7"},
-    [OPTION_TMPFS] = {tmpfs_ok, "an option of a tmpfs, such as noexec, ro, uid=1000, size=64m or "
-                                "mode=1777"},
+    [OPTION_TMPFS] = {tmpfs_ok,
+                      "a tmpfs option, such as noexec, ro, uid=1000, size=64m or mode=1777"},
     [OPTION_PROPAGATION] = {propagation_ok, "private, rprivate, shared, rshared, slave or rslave"},
     [OPTION_PLATFORM] = {platform_ok, "a platform such as linux/amd64 or linux/arm/v7"},
     [OPTION_RUNTIME] = {runtime_ok, "the name of an OCI runtime, such as crun or runc"},
-    [OPTION_PROFILE] = {profile_ok, "the name of a profile"},
-    [OPTION_ANNOTATION] = {annotation_ok, "a key of one line without '='"},
+    [OPTION_PROFILE] = {profile_ok, "a profile name"},
+    [OPTION_ANNOTATION] = {annotation_ok, "a single-line key without '='"},
 };
 
 bool option_ok(enum option_form form, const char *text)

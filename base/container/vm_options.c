@@ -59,18 +59,18 @@ bool vm_refuses_propagation(const char *propagation)
 int vm_refuse(const char *key, struct err *err)
 {
     static const char *const reasons[][2] = {
-        {"privileged", "has no access to its host; name what it needs in cap_add"},
-        {"device", "has none of its host's devices"},
+        {"privileged", "has no access to its host; list the capabilities it needs in cap_add"},
+        {"device", "cannot use host devices"},
         {"network_mode", "cannot share a network stack; use ports and networks"},
-        {"userns_mode", "has its own users already"},
-        {"security_opt", "has none of its host's AppArmor profiles"},
-        {"oom_kill_disable", "would hang when its memory runs out"},
+        {"userns_mode", "already has its own user IDs"},
+        {"security_opt", "cannot use the host's AppArmor profiles"},
+        {"oom_kill_disable", "would hang when it runs out of memory"},
         {"volumes", "cannot propagate mounts"},
     };
-    const char *reason = "shares no namespace with its host";
+    const char *reason = "cannot share namespaces with its host";
     for (size_t i = 0; i < ARRAY_SIZE(reasons); i++)
         if (str_starts(key, reasons[i][0]))
             reason = reasons[i][1];
-    return err_set(err, ERR_UNSUPPORTED, "%s does not work with runtime vm: a virtual machine %s",
-                   key, reason);
+    return err_set(err, ERR_UNSUPPORTED,
+                   "%s is not supported with runtime vm: a virtual machine %s", key, reason);
 }

@@ -122,7 +122,7 @@ static int read_heredocs(struct parser *p, struct instruction *step, struct err 
                                 .strip = strip};
         if (!read_heredoc(p, doc))
             return dockerfile_error(&p->file, step->line, err,
-                                    "no line '%.40s' ends this here-document", doc->name);
+                                    "unterminated here-document: missing '%.40s'", doc->name);
     }
 }
 
@@ -142,7 +142,8 @@ static int read_instruction(struct parser *p, const char *text, struct instructi
     }
     step->rest = str_copy(text);
     if (!*text && !str_equal(step->keyword, "CMD") && !str_equal(step->keyword, "ENTRYPOINT"))
-        return dockerfile_error(&p->file, step->line, err, "%s needs an argument", step->keyword);
+        return dockerfile_error(&p->file, step->line, err, "%s requires an argument",
+                                step->keyword);
     bool may_have_heredocs = str_equal(step->keyword, "RUN") || str_equal(step->keyword, "COPY") ||
                              str_equal(step->keyword, "ADD");
     return may_have_heredocs ? read_heredocs(p, step, err) : 0;
@@ -157,7 +158,7 @@ static int read_all(struct parser *p, struct err *err)
         if (line == 0)
             return 0;
         if (file->steps_n == DOCKERFILE_STEPS_MAX)
-            return dockerfile_error(file, line, err, "more than %d instructions",
+            return dockerfile_error(file, line, err, "too many instructions (limit %d)",
                                     DOCKERFILE_STEPS_MAX);
         struct instruction *step = &LIST_ADD(file->steps);
         *step = (struct instruction){.line = line};
@@ -172,7 +173,8 @@ int dockerfile_parse(const char *name, const char *text, struct dockerfile *ret,
     if (str_starts(text, "\xef\xbb\xbf"))
         p.at += 3;
     int rv = strlen(text) > DOCKERFILE_BYTES_MAX
-                 ? dockerfile_error(&p.file, 1, err, "more than %d bytes", DOCKERFILE_BYTES_MAX)
+                 ? dockerfile_error(&p.file, 1, err, "file is too large (limit %d bytes)",
+                                    DOCKERFILE_BYTES_MAX)
                  : read_all(&p, err);
     if (rv < 0)
         dockerfile_cleanup(&p.file);

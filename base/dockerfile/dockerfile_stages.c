@@ -52,7 +52,7 @@ static int add_stage(struct dockerfile *file, size_t first, struct err *err)
     const struct instruction *from = &file->steps[first];
     const char *rest = from->rest;
     if (file->stages_n == DOCKERFILE_STAGES_MAX)
-        return dockerfile_error(file, from->line, err, "more than %d stages",
+        return dockerfile_error(file, from->line, err, "too many stages (limit %d)",
                                 DOCKERFILE_STAGES_MAX);
     cleanup_free char *base = dockerfile_word(&rest);
     cleanup_free char *as = dockerfile_word(&rest);
@@ -69,7 +69,7 @@ static int add_stage(struct dockerfile *file, size_t first, struct err *err)
     if (*rest || (as && (strcasecmp(as, "as") != 0 || !stage->name)) ||
         (from->flags_n > 0 && !stage->platform))
         return dockerfile_error(file, from->line, err,
-                                "write FROM [--platform=PLATFORM] IMAGE [AS NAME]");
+                                "expected FROM [--platform=PLATFORM] IMAGE [AS NAME]");
     return 0;
 }
 
@@ -80,7 +80,7 @@ static int need(struct dockerfile *file, size_t user, const char *name, int64_t 
     int stage = dockerfile_stage(file, name, user);
     if (!*name)
         return dockerfile_error(file, line, err,
-                                "the image's name is empty; set its variable under build.args");
+                                "the image name is empty; set its variable in build.args");
     if (stage >= 0)
         file->stages[stage].needed = true;
     if (stage >= 0 || str_equal(name, "scratch"))
@@ -89,7 +89,8 @@ static int need(struct dockerfile *file, size_t user, const char *name, int64_t 
         if (str_equal(file->inputs[i].name, name))
             return 0;
     if (file->inputs_n == DOCKERFILE_PARTS_MAX)
-        return dockerfile_error(file, line, err, "more than %d images", DOCKERFILE_PARTS_MAX);
+        return dockerfile_error(file, line, err, "too many images (limit %d)",
+                                DOCKERFILE_PARTS_MAX);
     LIST_ADD(file->inputs) = (struct build_input){.name = str_copy(name), .line = line};
     return 0;
 }
@@ -107,7 +108,8 @@ static int need_flags(struct dockerfile *file, size_t user, const struct instruc
         if (dockerfile_stage(file, from, user) < 0 &&
             dockerfile_stage(file, from, file->stages_n) > (int)user)
             return dockerfile_error(file, step->line, err,
-                                    "stage '%.60s' comes later; move it before this one", from);
+                                    "stage '%.60s' is defined later; move it before this stage",
+                                    from);
         if (need(file, user, from, step->line, err) < 0)
             return ERR_INVALID;
     }
@@ -128,7 +130,8 @@ static int find_stages(struct dockerfile *file, const struct recipe *recipe, str
         else
             rv = dockerfile_error(file, step->line, err, "only ARG may come before FROM");
     }
-    return rv == 0 && file->stages_n == 0 ? dockerfile_error(file, 1, err, "there is no FROM") : rv;
+    return rv == 0 && file->stages_n == 0 ? dockerfile_error(file, 1, err, "no FROM instruction")
+                                          : rv;
 }
 
 int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, const char *platform,
@@ -142,7 +145,7 @@ int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, con
                      ? dockerfile_stage(file, recipe->target, file->stages_n)
                      : (int)file->stages_n - 1;
     if (target < 0)
-        return err_set(err, ERR_INVALID, "%s has no stage '%.60s', which build.target names",
+        return err_set(err, ERR_INVALID, "%s has no stage '%.60s' (set in build.target)",
                        file->name, recipe->target);
     file->stages[target].needed = true;
     for (size_t i = file->stages_n; i-- > 0 && rv == 0;) {

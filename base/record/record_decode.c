@@ -139,7 +139,7 @@ static int unpack_list(struct decoder *d, const struct record_type *type, const 
 {
     struct scan_head head = take_head(d);
     if (head.kind != SCAN_ARRAY || head.value > RECORD_LIST_MAX)
-        return bad(d, type, f->name, "is not a list, or too long");
+        return bad(d, type, f->name, "not a list, or too long");
     if (!may_allocate(d, head.value, f->type->size))
         return bad(d, type, f->name, "needs too much memory");
     size_t n = (size_t)head.value;
@@ -184,7 +184,7 @@ static int unpack_field(struct decoder *d, const struct record_type *type, const
         ok = unpack_strings(d, f, record);
         break;
     }
-    return ok ? 0 : bad(d, type, f->name, "has a value of the wrong kind");
+    return ok ? 0 : bad(d, type, f->name, "value has the wrong type");
 }
 
 /* @key may have 0 bytes in it. */
@@ -215,7 +215,7 @@ static int unpack_record(struct decoder *d, const struct record_type *type, void
     if (map.kind != SCAN_MAP)
         return err_set(d->err, ERR_CORRUPT, "%s: not a map", type->name);
     if (++d->depth > RECORD_DEPTH_MAX)
-        return err_set(d->err, ERR_CORRUPT, "%s: nested too deep", type->name);
+        return err_set(d->err, ERR_CORRUPT, "%s: nested too deeply", type->name);
     for (uint64_t n = 0; n < map.value; n++) {
         struct scan_head key = take_head(d);
         if (key.kind != SCAN_STRING)
@@ -233,7 +233,7 @@ static int unpack_record(struct decoder *d, const struct record_type *type, void
         if (i >= next)
             next = i + 1;
         else if (!record_field_is_empty(f, record))
-            return bad(d, type, f->name, "given twice");
+            return bad(d, type, f->name, "duplicate field");
         int rv = unpack_field(d, type, f, record);
         if (rv < 0)
             return rv;
@@ -248,9 +248,9 @@ int record_decode_within(const struct record_type *type, const void *data, size_
     memset(ret_record, 0, type->size);
     size_t value_len = scan_value(data, len);
     if (value_len == 0)
-        return err_set(err, ERR_CORRUPT, "%s: not msgpack, or cut short", type->name);
+        return err_set(err, ERR_CORRUPT, "%s: invalid or truncated msgpack", type->name);
     if (value_len != len)
-        return err_set(err, ERR_CORRUPT, "%s: bytes after its end", type->name);
+        return err_set(err, ERR_CORRUPT, "%s: unexpected trailing data", type->name);
     struct decoder d = {.scan = {data, len}, .strict = strict, .memory = *memory, .err = err};
     int rv = unpack_record(&d, type, ret_record);
     *memory = d.memory;

@@ -38,8 +38,7 @@ static size_t enter_at(struct place *at, size_t index)
 
 static int refuse(const struct place *at, const char *wanted, struct err *err)
 {
-    return err_set(err, ERR_INVALID, "%s: %s is wanted", *at->path ? at->path : "the request",
-                   wanted);
+    return err_set(err, ERR_INVALID, "%s: expected %s", *at->path ? at->path : "request", wanted);
 }
 
 static int read_string(const struct place *at, const json_t *json, char **ret, struct err *err)
@@ -47,7 +46,7 @@ static int read_string(const struct place *at, const json_t *json, char **ret, s
     if (!json_is_string(json))
         return refuse(at, "a string", err);
     if (strlen(json_string_value(json)) != json_string_length(json))
-        return refuse(at, "a string without a 0 byte", err);
+        return refuse(at, "a string without NUL bytes", err);
     *ret = str_copy(json_string_value(json));
     return 0;
 }
@@ -75,7 +74,7 @@ static int read_bytes(const struct place *at, const json_t *json, struct bytes *
     unsigned char *data = n % 2 == 0 ? mem_alloc(n / 2 + 1, 1) : NULL;
     if (!data || !hex_decode(json_string_value(json), data, n / 2)) {
         free(data);
-        return refuse(at, "a string of hexadecimal digits, two for each byte,", err);
+        return refuse(at, "a hexadecimal string with two digits per byte", err);
     }
     *ret = (struct bytes){data, n / 2};
     return 0;
@@ -115,7 +114,7 @@ static int read_field(struct place *at, const struct field *f, const json_t *jso
         return read_string(at, json, value, err);
     case FIELD_KIND_INT:
         if (!json_is_integer(json))
-            return refuse(at, "a whole number", err);
+            return refuse(at, "an integer", err);
         *(int64_t *)value = json_integer_value(json);
         return 0;
     case FIELD_KIND_BOOL:
@@ -153,14 +152,13 @@ static int read_record(struct place *at, const struct record_type *type, const j
     if (!json_is_object(json))
         return refuse(at, "an object", err);
     if (at->depth == RECORD_DEPTH_MAX)
-        return refuse(at, "less depth", err);
+        return refuse(at, "fewer levels of nesting", err);
     at->depth++;
     json_object_foreach ((json_t *)(uintptr_t)json, name, value) {
         const struct field *f = find_field(type, name);
         size_t before = enter(at, name);
         if (!f && !at->lenient)
-            rv =
-                err_set(err, ERR_INVALID, "%s: there is no such field in %s", at->path, type->name);
+            rv = err_set(err, ERR_INVALID, "%s: unknown field in %s", at->path, type->name);
         else if (f && !json_is_null(value))
             rv = read_field(at, f, value, record, err);
         at->path[before] = '\0';
@@ -189,7 +187,7 @@ int record_from_json(const struct record_type *type, const char *text, size_t le
     memset(ret_record, 0, type->size);
     json_t *json = json_loadb(text, len, JSON_REJECT_DUPLICATES, &why);
     if (!json)
-        return err_set(err, ERR_INVALID, "no JSON: line %d, column %d: %.100s", why.line,
+        return err_set(err, ERR_INVALID, "invalid JSON: line %d, column %d: %.100s", why.line,
                        why.column, why.text);
     int rv = read_all(&at, type, json, ret_record, err);
     json_decref(json);

@@ -38,7 +38,7 @@ static char *check_out(struct build_source *source, const char *context, struct 
     if (!source->checkouts) {
         cleanup_free char *name = str_copy("/var/tmp/wherry-build.XXXXXX");
         if (!mkdtemp(name)) {
-            err_errno(err, errno, "make a folder in /var/tmp");
+            err_errno(err, errno, "create a directory in /var/tmp");
             return NULL;
         }
         source->checkouts = steal(&name);
@@ -54,7 +54,8 @@ static char *check_out(struct build_source *source, const char *context, struct 
                        NULL}))
         return file_remove_tree(history, err) < 0 ? NULL
                                                   : str_printf("%s/%s", to, str_or_empty(below));
-    err_set(err, ERR_FAILED, "git is not installed, or cannot fetch the context %.150s", context);
+    err_set(err, ERR_FAILED, "cannot fetch build context %.150s: git failed or is not installed",
+            context);
     return NULL;
 }
 
@@ -65,7 +66,7 @@ static char *locate(struct build_source *source, const char *context, struct err
     cleanup_free char *inside = str_printf("%s/.", str_or_empty(path));
     char *real = path ? realpath(inside, NULL) : NULL;
     if (path && !real)
-        err_errno(err, errno, "the context %.150s", context);
+        err_errno(err, errno, "build context %.150s", context);
     return real;
 }
 
@@ -97,7 +98,7 @@ static int read_text(const char *path, char **ret, struct err *err)
         return rv;
     text_encoding_decode(bytes.data, bytes.len, &text);
     if (strlen(str_or_empty(text.data)) != text.len)
-        return err_set(err, ERR_INVALID, "%.150s is no text; save it as UTF-8", path);
+        return err_set(err, ERR_INVALID, "%.150s is not a text file; save it as UTF-8", path);
     free(*ret);
     *ret = buf_take(&text);
     return 0;
@@ -125,7 +126,7 @@ int build_source_open(struct build_source *source, const char *platform, struct 
     order->dockerfile_name = name_of(source);
     int rv = source->path ? read_text(source->path, &recipe->dockerfile, err) : 0;
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "there is no %.150s; build.dockerfile names another file",
+        return err_set(err, rv, "%.150s not found; set build.dockerfile to use another file",
                        order->dockerfile_name);
     if (rv == 0)
         rv = dockerfile_parse(order->dockerfile_name, recipe->dockerfile, &source->file, err);
@@ -163,7 +164,8 @@ static int finish_scan(const char *image, struct files_scan *scan, struct err *e
     if (rv < 0 || str_equal(expected, scan->digest))
         return rv;
     digest_cache_put(image, scan);
-    return err_set(err, ERR_CONFLICT, "%.150s changed while it was read; try again", scan->folder);
+    return err_set(err, ERR_CONFLICT, "%.150s changed while it was being read; try again",
+                   scan->folder);
 }
 
 /* Add a scan of @folder. The first is of the main context. */
@@ -188,7 +190,7 @@ static int scan(struct build_source *source, const char *folder, struct err *err
         rv = find_digest(source->build->order.image, &source->scans[source->scans_n++], err);
     dockerignore_release(&filter.ignored);
     dockerignore_release(&filter.unused);
-    return rv < 0 ? err_wrap(err, "read the context (.dockerignore can leave files out)") : 0;
+    return rv < 0 ? err_wrap(err, "read build context (use .dockerignore to exclude files)") : 0;
 }
 
 static void forget_scans(struct build_source *source)
@@ -244,9 +246,10 @@ static int add_ssh(struct build_source *source, const struct pair *ssh, struct e
     bool agent = stat(path, &st) == 0 && S_ISSOCK(st.st_mode);
     if (!agent && !*ssh->value)
         return err_set(err, ERR_INVALID,
-                       "build.ssh needs an agent at SSH_AUTH_SOCK, or a key: %.40s=PATH", ssh->key);
+                       "build.ssh requires an agent at SSH_AUTH_SOCK, or a key: %.40s=PATH",
+                       ssh->key);
     if (agent && source->agent && !str_equal(source->agent, path))
-        return err_set(err, ERR_UNSUPPORTED, "build.ssh can use only one agent");
+        return err_set(err, ERR_UNSUPPORTED, "build.ssh supports only one agent");
     if (agent)
         source->agent = path;
     return add_secret(ssh->key, agent ? NULL : path, &order->ssh, &order->ssh_n, err);
@@ -273,7 +276,7 @@ int build_source_send(struct cli *cli, struct build_source *source, const char *
         all += source->scans[i].bytes;
     }
     if (rv == 0 && all > 0)
-        fprintf(stderr, "%s | context of %s, sent %s\n", label, units_size(all, all_text),
+        fprintf(stderr, "%s | build context %s, sent %s\n", label, units_size(all, all_text),
                 units_size(sent, sent_text));
     return rv;
 }

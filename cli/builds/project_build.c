@@ -122,19 +122,20 @@ static int build_if_changed(struct run *run, struct unit *u, struct build_source
     bool again = o->pull || (is_asked_for(run, u->build) && (order->pull || order->no_cache));
     if (same && !again) {
         take(u, same);
-        report(run, u, false, "its source has not changed");
+        report(run, u, false, "source unchanged");
         return 0;
     }
     if (!u->found->node)
-        return err_set(err, ERR_UNAVAILABLE, "no member can build it: %s",
-                       u->found->problem ? u->found->problem : "that one is unknown or down");
+        return err_set(err, ERR_UNAVAILABLE, "no node can build it: %s",
+                       u->found->problem ? u->found->problem
+                                         : "the requested node is unknown or down");
     for (size_t i = 0; i < u->build->warnings_n; i++)
         cli_warn("%s", u->build->warnings[i]);
-    const char *cause = order->no_cache ? "without the cache" : "on the newest base images";
+    const char *cause = order->no_cache ? "cache disabled" : "pulling the latest base images";
     if (!same)
-        cause = last ? "its source has changed" : "a new image";
+        cause = last ? "source changed" : "new image";
     cleanup_free char *why =
-        str_printf("%s; context of %s", cause, units_size(source->scans[0].bytes, size));
+        str_printf("%s; build context %s", cause, units_size(source->scans[0].bytes, size));
     report(run, u, true, why);
     if (!o->dry_run)
         return build(run, u, source, err);
@@ -157,7 +158,7 @@ static int settle_bases(struct run *run, struct unit *u, const struct dockerfile
             continue;
         if (base->begun && !base->done)
             return dockerfile_error(file, file->inputs[i].line, err,
-                                    "%s and %s are built from each other", u->service->name,
+                                    "circular build dependency between %s and %s", u->service->name,
                                     base->service->name);
         if (settle(run, base, err) < 0)
             return err->code;
@@ -196,22 +197,22 @@ static int decide(struct run *run, struct unit *u, struct err *err)
     bool optional = u->build->named && !is_asked_for(run, u->build);
     if (u->found->foreign) {
         if (build_source_exists(u->build) && !run->options->no_build)
-            report(run, u, false, "it exists already; --build builds it from source");
+            report(run, u, false, "image already exists; use --build to build it from source");
         return 0;
     }
     if (optional && !last && !u->found->node) {
         if (build_source_exists(u->build))
-            cli_warn("%s is not built: %s", u->build->order.image, str_or_empty(u->found->problem));
+            cli_warn("not building %s: %s", u->build->order.image, str_or_empty(u->found->problem));
         return 0;
     }
     if (!run->options->no_build && (!optional || build_source_exists(u->build)))
         return from_source(run, u, err);
     if (last) {
         take(u, last);
-        report(run, u, false, "its last build");
+        report(run, u, false, "using the last build");
     } else if (!optional) {
         return err_set(err, ERR_NOTFOUND,
-                       "%s has not been built; run 'wherry build', or leave --no-build out",
+                       "%s has not been built; run 'wherry build', or omit --no-build",
                        u->build->order.image);
     }
     return 0;
@@ -238,7 +239,7 @@ static void add_unit(struct run *run, struct compose_build *build)
              (!str_equal(first->build->context, build->context) ||
               !str_equal(first->build->dockerfile, build->dockerfile) ||
               !record_equal(&recipe_type, &first->build->order.recipe, &build->order.recipe)))
-        cli_warn("%s and %s build %s differently; the first counts", first->service->name,
+        cli_warn("%s and %s build %s differently; using the first", first->service->name,
                  service->name, build->order.image);
 }
 
@@ -281,11 +282,11 @@ static int find(struct run *run, struct build_find_reply *ret, struct err *err)
         return 0;
     }
     if (rv == ERR_UNSUPPORTED)
-        return err_set(err, rv, "builds need release 0.9 on all members; upgrade them first");
+        return err_set(err, rv, "builds require release 0.9 on all nodes; upgrade them first");
     if (rv < 0)
         return rv;
     if (ret->found_n != run->n)
-        return err_set(err, ERR_CORRUPT, "the member's answer about builds is incomplete");
+        return err_set(err, ERR_CORRUPT, "incomplete build information from the node");
     for (size_t i = 0; i < run->n; i++)
         run->units[i].found = &ret->found[i];
     return 0;
@@ -300,7 +301,7 @@ static int settle_service(struct run *run, const char *name, struct err *err)
             return settle(run, u, err);
     }
     return err_set(err, ERR_NOTFOUND,
-                   "the Compose file has no service '%.63s' with a build:", name);
+                   "the Compose file has no service '%.63s' with a build: section", name);
 }
 
 static void bind(struct spec *spec, const struct build_result *result)
@@ -321,7 +322,7 @@ int project_build(struct cli *cli, struct compose_project *project,
     cleanup_of(build_find_reply) struct build_find_reply reply = {0};
     struct run run = {cli, project, options, items, .units = units};
     if (options->build && options->no_build)
-        return err_set(err, ERR_INVALID, "give --build or --no-build, not both");
+        return err_set(err, ERR_INVALID, "--build and --no-build cannot be used together");
     for (size_t i = 0; i < project->builds_n; i++)
         add_unit(&run, &project->builds[i]);
     int rv = run.n > 0 ? find(&run, &reply, err) : 0;

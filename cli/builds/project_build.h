@@ -30,11 +30,11 @@ struct build_options {
 /* The options that deploy and plan share, for a struct with a member "builds". */
 #define BUILD_OPTIONS(type)                                                                        \
     ARG_OPTION(type, ARG_FLAG, builds.build, 0, "build", NULL,                                     \
-               "build from source even where image: names one that exists"),                       \
+               "build from source even if the image in image: exists"),                            \
         ARG_OPTION(type, ARG_FLAG, builds.no_build, 0, "no-build", NULL,                           \
-                   "build nothing: use the images that were built last"),                          \
+                   "do not build; use the most recently built images"),                            \
         ARG_OPTION(type, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",                     \
-                   "set an ARG of the Dockerfiles; several")
+                   "set a build argument (repeatable)")
 
 /* Build what @project needs, and bind its services to the images. @report, if not NULL, gets an
  * item for each image that is built ("build") or that needs no build ("reuse"). A project without a

@@ -75,12 +75,12 @@ static int fetch(struct cli *cli, int fd, struct progress *progress,
         id = str_copy(str_or_empty(piece.id));
         size = piece.size;
         if (piece.data.len == 0 && offset < size)
-            rv = err_set(err, ERR_CORRUPT, "the member sent an empty piece");
+            rv = err_set(err, ERR_CORRUPT, "the node sent an empty chunk");
         if (rv == 0)
             rv = backup_scan_feed(scan, piece.data.data, piece.data.len, err);
         int written = rv == 0 ? fd_write_all(fd, piece.data.data, piece.data.len) : 0;
         if (written < 0)
-            rv = err_errno(err, -written, "write the backup");
+            rv = err_errno(err, -written, "write backup");
         offset += (int64_t)piece.data.len;
         record_release(&backup_read_reply_type, &piece);
         if (rv == 0)
@@ -126,7 +126,7 @@ static int verify(struct cli *cli, const char *path, struct err *err)
     if (cli->json)
         cli_print_json_one(cli, &backup_header_type, &header);
     else
-        printf("%s is whole: cluster %s at index %" PRId64 ".\n", path, header.cluster,
+        printf("%s is valid: cluster %s at index %" PRId64 ".\n", path, header.cluster,
                header.index);
     record_release(&backup_header_type, &header);
     return 0;
@@ -144,7 +144,8 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
     if (o->verify)
         return verify(cli, words[0], err);
     if (standard && isatty(STDOUT_FILENO))
-        return err_set(err, ERR_INVALID, "a backup is not for a terminal: redirect it to a file");
+        return err_set(err, ERR_INVALID,
+                       "refusing to write a backup to a terminal: redirect it to a file");
     progress_init(&progress, stderr);
     int rv = standard ? fetch(cli, STDOUT_FILENO, &progress, &header, &size, err)
                       : backup_to_file(cli, words[0], o->force, &progress, &header, &size, err);
@@ -182,7 +183,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command backup_inspect = {
     .name = "inspect",
     .usage = "FILE",
-    .summary = "check a backup and show what is in it; needs no daemon",
+    .summary = "verify a backup and show its contents (no daemon needed)",
     .examples = "  wherry backup inspect cluster.backup\n",
     .words_min = 1,
     .words_max = 1,
@@ -194,24 +195,22 @@ static const struct command backup_inspect = {
 const struct command command_backup = {
     .name = "backup",
     .usage = "[--force] FILE|-",
-    .summary = "write the whole state of the cluster to a file",
-    .details =
-        "Write the whole state of the cluster, as it is at one moment and with everything that "
-        "was\n"
-        "acknowledged before, to FILE or standard output. Any member can be asked; nothing stops\n"
-        "meanwhile. The content of volumes and the keys of the cluster are not in it.\n"
-        "'wherry restore' makes a new cluster of it. With --verify, FILE is read and checked.\n"
-        "Members write backups by themselves too: 'wherry backup schedule' says when, 'wherry "
-        "backup\nls' which there are.",
+    .summary = "back up the cluster state to a file",
+    .details = "Write a consistent snapshot of the cluster state, including every acknowledged\n"
+               "change, to FILE or standard output. You can run this on any node, with no\n"
+               "downtime. The backup does not include volume data or the cluster's keys. Use\n"
+               "'wherry restore' to create a new cluster from it, and --verify to check FILE.\n\n"
+               "Nodes also write automatic backups: see 'wherry backup schedule' and\n"
+               "'wherry backup ls'.",
     .examples = "  wherry backup cluster.backup\n"
                 "  wherry backup - | ssh vault 'cat > cluster.backup'\n"
                 "  wherry backup --verify cluster.backup\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct backup_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "replace FILE when it exists"),
+                       "overwrite FILE if it exists"),
             ARG_OPTION(struct backup_options, ARG_FLAG, verify, 0, "verify", NULL,
-                       "check FILE instead; needs no daemon"),
+                       "verify FILE instead of writing it (no daemon needed)"),
             ARG_END,
         },
     .options_size = sizeof(struct backup_options),

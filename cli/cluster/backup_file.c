@@ -92,14 +92,14 @@ void backup_file_print(const struct backup_header *h)
     table_addf(&table, "%s by %s, wherry %s", when, str_or_empty(h->node),
                str_or_empty(h->version));
     table_add(&table, "state");
-    table_addf(&table, "index %" PRId64 ", term %" PRId64 ", level %" PRId64, h->index, h->term,
-               h->level);
+    table_addf(&table, "index %" PRId64 ", term %" PRId64 ", feature level %" PRId64, h->index,
+               h->term, h->level);
     table_add(&table, "holds");
     table_addf(&table,
                "%" PRId64 " services, %" PRId64 " tasks, %" PRId64 " networks, %" PRId64
                " tokens, %" PRId64 " events",
                h->services, h->tasks, h->networks, h->tokens, h->events);
-    add_names(&table, "members", h->members, h->members_n);
+    add_names(&table, "nodes", h->members, h->members_n);
     table_print(&table, &out);
     table_release(&table);
     fputs(out.data, stdout);

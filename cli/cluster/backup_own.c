@@ -113,7 +113,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
         print_backups(cli, &all);
     record_release(&backup_list_reply_type, &all);
     return silent == 0 ? 0
-                       : err_set(err, ERR_UNAVAILABLE, "%zu member%s did not answer", silent,
+                       : err_set(err, ERR_UNAVAILABLE, "%zu node%s did not respond", silent,
                                  silent == 1 ? "" : "s");
 }
 
@@ -121,16 +121,16 @@ const struct command command_backup_ls = {
     .name = "ls",
     .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q]",
     .filter = true,
-    .summary = "list the backups that members wrote by themselves",
-    .details = "List the backups in the members' folders, the newest first: when each was made, on "
-               "which\nmember it is, the index of the state in it, and its file there. 'wherry "
-               "restore FILE' makes\na new cluster of one.",
+    .summary = "list automatic backups",
+    .details = "List the automatic backups on all nodes, newest first, with the time, node,\n"
+               "state index and path of each. Run 'wherry restore FILE' to create a new cluster\n"
+               "from one.",
     .examples = "  wherry backup ls\n"
                 "  wherry backup ls --node n2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct ls_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "those of this member only"),
+                       "only list backups on this node"),
             ARG_END,
         },
     .options_size = sizeof(struct ls_options),
@@ -158,22 +158,23 @@ static void print_next(const struct backup_policy *policy)
     int64_t next = cron_next(&cron, &zone, clock_wall_ms());
     zone_release(&zone);
     if (next == INT64_MAX) {
-        printf("That time never comes.\n");
+        printf("This schedule never matches any date.\n");
         return;
     }
     clock_format(next, when, sizeof(when));
-    printf("The next time is %s. A state that is in the last backup is not written again.\n", when);
+    printf("The next backup is at %s. It is skipped if the state has not changed.\n", when);
 }
 
 static void print_policy(const struct backup_policy *policy)
 {
     if (str_equal(policy->schedule, "off")) {
-        printf("Members write no backups by themselves.\n");
+        printf("Automatic backups are off.\n");
         return;
     }
-    printf("Each member writes the state at \"%s\" (%s) and keeps its last %" PRId64 ", in %s.\n",
+    printf("Each node backs up the state at \"%s\" (%s) and keeps its last %" PRId64
+           " backups in %s.\n",
            policy->schedule, policy->zone, policy->keep,
-           *str_or_empty(policy->folder) ? policy->folder : "backups/ of its data folder");
+           *str_or_empty(policy->folder) ? policy->folder : "backups/ in its data directory");
     print_next(policy);
 }
 
@@ -201,9 +202,9 @@ static int run_schedule(struct cli *cli, const void *options, int words_n, char 
     struct empty reply;
     struct zone zone;
     if ((words_n > 0 && !*words[0]) || (o->zone && !*o->zone) || (o->folder && !*o->folder))
-        return err_set(err, ERR_INVALID, "an empty value sets nothing: see --help");
+        return err_set(err, ERR_INVALID, "the value must not be empty; see --help");
     if (o->keep.given && (o->keep.value < 1 || o->keep.value > BACKUP_KEEP_MAX))
-        return err_set(err, ERR_INVALID, "--keep: from 1 to %d", BACKUP_KEEP_MAX);
+        return err_set(err, ERR_INVALID, "--keep must be between 1 and %d", BACKUP_KEEP_MAX);
     if (o->zone) { /* what is spelt wrong is said here: each member looks it up by itself */
         if (zone_load(o->zone, &zone, err) < 0)
             return err_wrap(err, "--zone");
@@ -218,13 +219,13 @@ static int run_schedule(struct cli *cli, const void *options, int words_n, char 
 const struct command command_backup_schedule = {
     .name = "schedule",
     .usage = "[--zone ZONE] [--keep N] [--folder FOLDER] [SCHEDULE|off]",
-    .summary = "show or set when members write backups by themselves",
-    .details =
-        "Every member but witnesses writes the whole state to its own disk at these times, and "
-        "removes\nits oldest backups then: by default daily, the last 7, in backups/ of its data "
-        "folder. One\nthat was off makes up for it after its start; a state that is in the last "
-        "backup is not written\nagain. SCHEDULE is as crontab(5) writes it, or @hourly, @daily, "
-        "@weekly, @monthly, or\n\"@every 90m\". Only what is given changes.",
+    .summary = "show or set the schedule for automatic backups",
+    .details = "On this schedule, every node except witnesses writes the cluster state to its\n"
+               "own disk and removes its oldest backups. By default it does so daily and keeps\n"
+               "the last 7 in backups/ in its data directory. A node that was off catches up\n"
+               "when it starts. A backup is skipped if the state has not changed.\n\n"
+               "SCHEDULE is a crontab(5) expression, @hourly, @daily, @weekly, @monthly or\n"
+               "\"@every 90m\". Settings that you omit stay unchanged.",
     .examples = "  wherry backup schedule\n"
                 "  wherry backup schedule --zone Europe/Berlin --keep 14 \"30 3 * * *\"\n"
                 "  wherry backup schedule --folder /mnt/nas/wherry\n"
@@ -232,12 +233,11 @@ const struct command command_backup_schedule = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct schedule_options, ARG_TEXT, zone, 0, "zone", "ZONE",
-                       "time zone of the schedule (UTC)"),
+                       "time zone of the schedule (default UTC)"),
             ARG_OPTION(struct schedule_options, ARG_NUMBER, keep, 0, "keep", "N",
-                       "how many each member keeps (7)"),
-            ARG_OPTION(
-                struct schedule_options, ARG_TEXT, folder, 0, "folder", "FOLDER",
-                "write them there, which must exist on each member; \"default\": the data's"),
+                       "number of backups to keep on each node (default 7)"),
+            ARG_OPTION(struct schedule_options, ARG_TEXT, folder, 0, "folder", "FOLDER",
+                       "backup directory, which must exist on each node; \"default\" resets it"),
             ARG_END,
         },
     .options_size = sizeof(struct schedule_options),

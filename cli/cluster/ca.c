@@ -21,7 +21,7 @@ enum {
 static const char *date(int64_t ms, char out[DATE_TEXT])
 {
     if (ms == 0)
-        return "not known";
+        return "unknown";
     clock_format(ms, out, DATE_TEXT);
     out[strcspn(out, "T")] = '\0';
     return out;
@@ -32,7 +32,7 @@ static void print_members(const struct ca_info *info)
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
     char until[DATE_TEXT];
-    table_init(&table, (const char *[]){"MEMBER", "STATUS", "CERTIFICATE OF", "UNTIL", NULL});
+    table_init(&table, (const char *[]){"NODE", "STATUS", "CERTIFICATE OF", "UNTIL", NULL});
     for (size_t i = 0; i < info->members_n; i++) {
         const struct ca_member *m = &info->members[i];
         table_add(&table, m->name);
@@ -58,10 +58,10 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     if (cli->json) {
         cli_print_json_one(cli, &ca_info_type, &info);
     } else {
-        printf("CA %s, until %s\n", info.ca, date(info.until_ms, until));
+        printf("CA %s, valid until %s\n", info.ca, date(info.until_ms, until));
         if (*str_or_empty(info.before))
-            printf("It takes over from %s, which %" PRId64 " tokens name;\n"
-                   "'wherry ca rotate --finish' ends that.\n",
+            printf("It replaces CA %s, which %" PRId64 " tokens still use.\n"
+                   "Run 'wherry ca rotate --finish' to complete the rotation.\n",
                    info.before, info.tokens_before);
         printf("\n");
         print_members(&info);
@@ -73,7 +73,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command ca_inspect = {
     .name = "inspect",
     .usage = "[--json]",
-    .summary = "show the cluster's CA, and how long the members' certificates last",
+    .summary = "show the cluster CA and when node certificates expire",
     .examples = "  wherry ca inspect\n",
     .json = true,
     .run = run_inspect,
@@ -114,8 +114,8 @@ static int wait_for_members(struct cli *cli, struct err *err)
             return 0;
         if (clock_boot_ms() >= deadline)
             return err_set(err, ERR_TIMEOUT,
-                           "the new CA is there, but not all members that are up have certificates "
-                           "of it yet: 'wherry ca inspect' shows which");
+                           "the new CA was created, but some running nodes have no certificate "
+                           "from it yet; see 'wherry ca inspect'");
         rest();
     }
 }
@@ -126,9 +126,9 @@ static int begin(struct cli *cli, struct err *err)
     if (cli_call(cli, "ca.rotate", &(struct empty){0}, &reply, err) < 0 ||
         wait_for_members(cli, err) < 0)
         return err->code;
-    printf("There is a new CA, and the members that are up have certificates of it. Tokens made\n"
-           "before go on working, and those made from now on name the new CA.\n\n"
-           "When all that are in use have been replaced, forget the one before:\n\n"
+    printf("Created a new CA and issued new certificates to all running nodes. Existing\n"
+           "tokens keep working, and new tokens use the new CA.\n\n"
+           "Once you have replaced all tokens in use, remove the old CA:\n\n"
            "  wherry ca rotate --finish\n");
     return 0;
 }
@@ -141,17 +141,17 @@ static int ask_finish(struct cli *cli, struct err *err)
     cleanup_buf struct buf text = BUF_INIT;
     if (info.tokens_before > 0)
         buf_printf(&text,
-                   "%" PRId64 " tokens name the CA before and are good for nothing afterwards "
-                   "('wherry token ls').\n",
+                   "%" PRId64
+                   " tokens use the old CA and will stop working (see 'wherry token ls').\n",
                    info.tokens_before);
     if (info.members_before > 0)
         buf_printf(&text,
-                   "%" PRId64 " members have no certificate of the new CA yet; they get one by "
-                   "themselves when they are back.\n",
+                   "%" PRId64 " nodes have no certificate from the new CA yet; they get one "
+                   "automatically when they reconnect.\n",
                    info.members_before);
     bool changing = *str_or_empty(info.before) != '\0';
     record_release(&ca_info_type, &info);
-    return changing && text.len > 0 ? confirm(text.data, "forget the CA before", err) : 0;
+    return changing && text.len > 0 ? confirm(text.data, "remove the old CA", err) : 0;
 }
 
 static int finish(struct cli *cli, bool yes, struct err *err)
@@ -161,7 +161,7 @@ static int finish(struct cli *cli, bool yes, struct err *err)
         return err->code;
     if (cli_call(cli, "ca.finish", &(struct empty){0}, &reply, err) < 0)
         return err->code;
-    printf("The CA before is forgotten.\n");
+    printf("Removed the old CA.\n");
     return 0;
 }
 
@@ -177,20 +177,19 @@ static int run_rotate(struct cli *cli, const void *options, int words_n, char **
 static const struct command ca_rotate = {
     .name = "rotate",
     .usage = "[--finish [--yes]]",
-    .summary = "replace the cluster's CA, without a pause",
-    .details =
-        "Make a new CA. Members get certificates of it at once, and show beside them one by which\n"
-        "the CA before vouches for the new one: tokens and contexts that name either work. With\n"
-        "--finish the CA before is forgotten, and tokens that name it with it.",
+    .summary = "rotate the cluster CA without downtime",
+    .details = "Create a new CA. Nodes immediately get certificates from it, and also present a\n"
+               "certificate in which the old CA cross-signs the new one, so tokens and contexts\n"
+               "for either CA work. --finish removes the old CA and the tokens that use it.",
     .examples = "  wherry ca rotate\n"
                 "  wherry ca inspect\n"
                 "  wherry ca rotate --finish\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct rotate_options, ARG_FLAG, finish, 0, "finish", NULL,
-                       "forget the CA before"),
+                       "remove the old CA"),
             ARG_OPTION(struct rotate_options, ARG_FLAG, yes, 'y', "yes", NULL,
-                       "do not ask, however many tokens go with it"),
+                       "do not prompt, even if tokens will stop working"),
             ARG_END,
         },
     .options_size = sizeof(struct rotate_options),
@@ -200,7 +199,7 @@ static const struct command ca_rotate = {
 const struct command command_ca = {
     .name = "ca",
     .usage = "COMMAND",
-    .summary = "show or replace the cluster's CA",
+    .summary = "show or rotate the cluster CA",
     .examples = "  wherry ca inspect\n"
                 "  wherry ca rotate\n",
     .subcommands = (const struct command *const[]){&ca_inspect, &ca_rotate, NULL},

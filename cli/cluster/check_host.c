@@ -38,26 +38,26 @@ static int run_check_host(struct cli *cli, const void *options, int words_n, cha
     table_release(&table);
     record_release(&host_checks_type, &checks);
     if (failed > 0)
-        return err_set(err, ERR_FAILED, "this machine cannot be a member: %zu of what it takes %s",
-                       failed, failed == 1 ? "is missing" : "are missing");
+        return err_set(err, ERR_FAILED, "this machine cannot be a node: %zu required %s", failed,
+                       failed == 1 ? "check failed" : "checks failed");
     if (!cli->json)
-        printf("This machine can be a member%s.\n",
-               warnings > 0 ? "; the warnings say what to look at" : "");
+        printf("This machine can be a node%s.\n",
+               warnings > 0 ? ", but see the warnings above" : "");
     return 0;
 }
 
 const struct command command_check_host = {
     .name = "check-host",
     .usage = "[--data DIR] [--json]",
-    .summary = "see whether this machine has what a member needs",
-    .details = "Look at the kernel, control groups, network, OCI runtimes, disk, clock, name, "
-               "address,\nports and firewall, each with what to do where something is missing. "
-               "Nothing is changed.\nThe exit status is 1 when something is needed.",
+    .summary = "check whether this machine meets the requirements for a node",
+    .details = "Check the kernel, cgroups, network, OCI runtimes, disk, clock, host name,\n"
+               "address, ports and firewall, and suggest a fix for each problem. Nothing is\n"
+               "changed. The exit status is 1 if a requirement is not met.",
     .examples = "  sudo wherry check-host\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct check_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "where the daemon's data is to be (default /var/lib/wherry)"),
+                       "data directory of the daemon (default /var/lib/wherry)"),
             ARG_END,
         },
     .options_size = sizeof(struct check_options),

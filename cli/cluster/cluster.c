@@ -32,10 +32,10 @@ static int run_init(struct cli *cli, const void *options, int words_n, char **wo
     (void)words;
     if (cli_call_within(cli, "cluster.init", &request, &reply, FOUND_MS, err) < 0)
         return err->code;
-    printf("Cluster %s has its first member, at %s.\n\n", reply.cluster, reply.address);
-    printf("To add a machine, install Wherry on it, and run there within a day:\n\n");
+    printf("Created cluster %s with its first node at %s.\n\n", reply.cluster, reply.address);
+    printf("To add a node, install Wherry on it and run this there within 24 hours:\n\n");
     printf("  wherry join %s --token %s\n\n", reply.address, reply.join_token);
-    printf("'wherry token' makes another token.\n");
+    printf("Run 'wherry token' to create another join token.\n");
     record_release(&init_reply_type, &reply);
     return 0;
 }
@@ -43,16 +43,15 @@ static int run_init(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_init = {
     .name = "init",
     .usage = "[--pool PREFIX]",
-    .summary = "make this machine the first member of a new cluster",
-    .details =
-        "Make the machine of the called daemon the first member of a new cluster, and print\n"
-        "how others join it.",
+    .summary = "create a new cluster with this machine as its first node",
+    .details = "Create a new cluster with the daemon's machine as its first node, and print the\n"
+               "command that joins other nodes to it.",
     .examples = "  wherry init\n"
                 "  wherry init --pool 10.64.0.0/12\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct init_options, ARG_TEXT, pool, 0, "pool", "PREFIX",
-                       "range for the addresses of all containers (default 10.192.0.0/10)"),
+                       "address range for all containers (default 10.192.0.0/10)"),
             ARG_END,
         },
     .options_size = sizeof(struct init_options),
@@ -75,10 +74,10 @@ static int explain_join(const char *address, struct err *err)
     bool other = port && port == strchr(address, ':') && strcmp(port, ":7400") != 0;
     if (port && strcmp(port, ":7401") == 0)
         err_set_from(err, &was, was.code,
-                     "%.150s (port 7401 is for command lines: machines join at 7400)", was.msg);
+                     "%.150s (port 7401 is for the CLI; nodes join on port 7400)", was.msg);
     else if (was.reason == REASON_CONNECTION_REFUSED)
-        err_set_from(err, &was, was.code, "%.150s; does 'wherry node' run there%s?", was.msg,
-                     other ? ", and with that port? It is 7400 if not given" : "");
+        err_set_from(err, &was, was.code, "%.150s; is 'wherry node' running there%s?", was.msg,
+                     other ? " on that port (the default is 7400)" : "");
     return err->code;
 }
 
@@ -105,10 +104,9 @@ static void print_joined(struct cli *cli, const struct join_reply *reply)
     snprintf(id, sizeof(id), "n%" PRId64, reply->node_id);
     bool named = wait_for_state(cli, &s) && *str_or_empty(s.node) && strcmp(s.node, id) != 0;
     if (named)
-        printf("This machine is member %s, with id %s, of cluster %s.\n", s.node, id,
-               reply->cluster);
+        printf("This machine is now node %s (ID %s) in cluster %s.\n", s.node, id, reply->cluster);
     else
-        printf("This machine is member %s of cluster %s.\n", id, reply->cluster);
+        printf("This machine is now node %s in cluster %s.\n", id, reply->cluster);
     record_release(&status_reply_type, &s);
 }
 
@@ -120,15 +118,14 @@ static int run_join(struct cli *cli, const void *options, int words_n, char **wo
     struct join_reply reply;
     if (words_n > 1)
         return err_set(err, ERR_INVALID,
-                       "too many arguments, from '%.20s' on: a token is given by --token, as in "
-                       "wherry join %.60s --token TOKEN",
+                       "unexpected argument '%.20s': pass the token with --token, as in wherry "
+                       "join %.60s --token TOKEN",
                        words[1], words[0]);
     if (!o->token || !*o->token)
-        return err_set(
-            err, ERR_INVALID,
-            "a token is needed: 'wherry token' on any member makes one; then wherry join "
-            "%.60s --token TOKEN",
-            words[0]);
+        return err_set(err, ERR_INVALID,
+                       "a join token is required: run 'wherry token' on any node, then wherry join "
+                       "%.60s --token TOKEN",
+                       words[0]);
     if (str_equal(o->token, "-") && token_read(&line, err) < 0)
         return err->code;
     struct join_request request = {.address = words[0],
@@ -144,19 +141,18 @@ static int run_join(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_join = {
     .name = "join",
     .usage = "ADDRESS --token TOKEN [--replace]",
-    .summary = "make this machine a member of a cluster",
-    .details =
-        "Make the machine of the called daemon a member of the cluster that ADDRESS (any\n"
-        "member, ADDRESS[:PORT]) belongs to. 'wherry token' on a member prints the command.\n"
-        "With --token - the token is read from standard input.",
+    .summary = "join this machine to a cluster",
+    .details = "Join the daemon's machine to a cluster. ADDRESS[:PORT] is the address of any\n"
+               "node in it. Run 'wherry token' on a node to print the full command. With --token\n"
+               "-, the token is read from standard input.",
     .examples = "  wherry join 10.0.0.1:7400 --token wherry1-j-…\n"
                 "  wherry join --replace 10.0.0.1 --token - < token\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct join_options, ARG_TEXT, token, 0, "token", "TOKEN",
-                       "what 'wherry token' on a member printed"),
+                       "join token from 'wherry token'"),
             ARG_OPTION(struct join_options, ARG_FLAG, replace, 0, "replace", NULL,
-                       "take the place of a member of the same name that is down"),
+                       "replace a node of the same name that is down"),
             ARG_END,
         },
     .options_size = sizeof(struct join_options),

@@ -21,7 +21,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command cluster_inspect = {
     .name = "inspect",
     .usage = "[--stale]",
-    .summary = "show the settings of the cluster, as JSON",
+    .summary = "show the cluster settings as JSON",
     .examples = "  wherry cluster inspect\n",
     .json = true,
     .stale = true,
@@ -39,19 +39,22 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
     const char *equals = strchr(word, '=');
     size_t len = equals ? (size_t)(equals - word) : 0;
     if (!equals)
-        return err_set(err, ERR_INVALID, "'%.60s' is not SETTING=VALUE, such as spread=zone", word);
+        return err_set(err, ERR_INVALID,
+                       "invalid setting '%.60s': expected SETTING=VALUE, such as spread=zone",
+                       word);
     if (is_setting(word, len, "spread")) {
         request->set_spread = true;
         request->spread = (char *)(uintptr_t)(equals + 1);
         return 0;
     }
     if (!is_setting(word, len, "rebalance"))
-        return err_set(err, ERR_INVALID, "there is no setting '%.*s': spread and rebalance are",
+        return err_set(err, ERR_INVALID, "unknown setting '%.*s': expected spread or rebalance",
                        (int)len, word);
     request->set_rebalance = true;
     request->rebalance = strcmp(equals + 1, "on") == 0;
     if (!request->rebalance && strcmp(equals + 1, "off") != 0)
-        return err_set(err, ERR_INVALID, "rebalance is on or off, not '%.40s'", equals + 1);
+        return err_set(err, ERR_INVALID, "invalid rebalance value '%.40s': expected on or off",
+                       equals + 1);
     return 0;
 }
 
@@ -65,10 +68,9 @@ static int check_isolated(struct cli *cli, struct err *err)
     cleanup_of(cluster_info) struct cluster_info info = {0};
     if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
         return err->code;
-    return info.isolate_n > 0
-               ? 0
-               : err_set(err, ERR_UNSUPPORTED,
-                         "this cluster is too old for --isolate: upgrade all members");
+    return info.isolate_n > 0 ? 0
+                              : err_set(err, ERR_UNSUPPORTED,
+                                        "this cluster is too old for --isolate: upgrade all nodes");
 }
 
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -80,7 +82,8 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
                                           .isolate_n = none ? 0 : rules->n};
     struct empty reply;
     if (words_n == 0 && !request.set_isolate)
-        return err_set(err, ERR_INVALID, "give SETTING=VALUE, such as spread=zone, or --isolate");
+        return err_set(err, ERR_INVALID,
+                       "specify SETTING=VALUE, such as spread=zone, or --isolate");
     for (int i = 0; i < words_n; i++)
         if (parse(words[i], &request, err) < 0)
             return err->code;
@@ -92,35 +95,35 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     else if (request.set_spread)
         printf("Voters are not spread over any label.\n");
     if (request.set_rebalance)
-        printf(request.rebalance ? "Tasks move to where there is more room.\n"
-                                 : "Tasks stay where they are.\n");
+        printf(request.rebalance ? "Tasks are rebalanced to nodes with more free capacity.\n"
+                                 : "Tasks are not rebalanced.\n");
     for (size_t i = 0; i < request.isolate_n; i++)
-        printf("Services of %s run in virtual machines from their next deploy on.\n",
+        printf("Services of %s will run in virtual machines after their next deploy.\n",
                request.isolate[i]);
     if (request.set_isolate)
-        printf("%s get a virtual machine only with 'runtime: vm'.\n", none ? "Services" : "Others");
+        printf("%s run in a virtual machine only with 'runtime: vm'.\n",
+               none ? "Services" : "Others");
     return 0;
 }
 
 static const struct command cluster_set = {
     .name = "set",
     .usage = "[--isolate RULE]... [SETTING=VALUE...]",
-    .summary = "change a setting of the cluster",
-    .details =
-        "Change settings of the cluster:\n\n"
-        "  spread=LABEL  spread the members that vote over the values of this node label, so that\n"
-        "                the loss of a zone or rack costs as few votes as can be; 'spread=' ends "
-        "it\n"
-        "  rebalance=on|off  whether tasks move to members that joined or came back (on)\n\n"
-        "'wherry backup schedule' sets when members write backups.",
+    .summary = "change cluster settings",
+    .details = "Change cluster settings:\n\n"
+               "  spread=LABEL      spread voters over the values of this node label, so that\n"
+               "                    losing a zone or rack costs as few voters as possible;\n"
+               "                    'spread=' turns this off\n"
+               "  rebalance=on|off  move tasks to nodes that join or come back (default on)\n\n"
+               "To configure automatic backups, see 'wherry backup schedule'.",
     .examples = "  wherry cluster set spread=zone\n"
                 "  wherry cluster set rebalance=off\n"
                 "  wherry cluster set --isolate token:deployer --isolate stack:shop\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct set_options, ARG_TEXTS, isolate, 0, "isolate", "RULE",
-                       "deploy token:ROLE or stack:NAME into virtual machines, or none; may be "
-                       "given several times, and replaces the earlier rules"),
+                       "deploy token:ROLE or stack:NAME into virtual machines, or none; replaces "
+                       "the existing rules (repeatable)"),
             {0},
         },
     .options_size = sizeof(struct set_options),
@@ -131,6 +134,6 @@ static const struct command cluster_set = {
 const struct command command_cluster = {
     .name = "cluster",
     .usage = "",
-    .summary = "show or change the settings of the cluster",
+    .summary = "show or change cluster settings",
     .subcommands = (const struct command *const[]){&cluster_inspect, &cluster_set, NULL},
 };

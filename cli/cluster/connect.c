@@ -17,7 +17,7 @@ static int run_connect(struct cli *cli, const void *options, int words_n, char *
         struct connect_reply reply;
         if (cli_call(cli, "cluster.connect", &request, &reply, err) < 0)
             return err->code;
-        printf("%s (n%" PRId64 ") is connected, at %s.\n", reply.name, reply.node_id, words[i]);
+        printf("Connected to %s (n%" PRId64 ") at %s.\n", reply.name, reply.node_id, words[i]);
         record_release(&connect_reply_type, &reply);
     }
     return 0;
@@ -26,11 +26,11 @@ static int run_connect(struct cli *cli, const void *options, int words_n, char *
 const struct command command_connect = {
     .name = "connect",
     .usage = "ADDRESS...",
-    .summary = "tell this machine's member where others are now, after addresses changed",
-    .details =
-        "Have the member of this machine dial the member at ADDRESS[:PORT]. Whoever answers must\n"
-        "prove the key of a member. Both then tell each other, and all whom they reach, where\n"
-        "they are. Needed only when no two members know an address of each other that works.",
+    .summary = "reconnect this node to others after their addresses changed",
+    .details = "Connect this node to the node at ADDRESS[:PORT], which must authenticate with a\n"
+               "node's key. The two then share their addresses with each other and with every\n"
+               "node they can reach. You only need this when no node has a working address for\n"
+               "any other.",
     .examples = "  wherry connect 10.1.0.2\n"
                 "  wherry connect 10.1.0.2 10.1.0.3:7400\n",
     .words_min = 1,

@@ -75,7 +75,7 @@ static char *describe(const struct task_info *t)
 {
     const char *message = str_or_empty(t->message);
     if (t->id == 0)
-        return str_printf("%s waits: %s", t->name, message);
+        return str_printf("%s is waiting: %s", t->name, message);
     return str_printf("%s is %s on %s%s%s", t->name, t->state, t->node, *message ? ": " : "",
                       message);
 }
@@ -181,7 +181,7 @@ static int wait_until_empty(struct draining *d, int64_t timeout_ms, struct err *
         rv = turn(d, &looked, err);
         if (rv == 0 && !(looked && d->left == 0) && clock_boot_ms() >= end)
             rv = err_set(err, ERR_TIMEOUT,
-                         "%s is not empty after %s. It goes on draining: 'wherry ps' shows how",
+                         "%s still has tasks after %s; the drain continues, see 'wherry ps'",
                          d->node, units_duration(timeout_ms, after));
     }
     progress_end(&d->progress);

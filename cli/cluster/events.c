@@ -34,7 +34,8 @@ static int invalid_filter(const char *text, struct err *err)
     cleanup_buf struct buf list = BUF_INIT;
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         buf_printf(&list, "%s%s", i > 0 ? ", " : "", kinds[i]);
-    return err_set(err, ERR_INVALID, "--filter: '%.60s' is not name=NAME, or kind= one of %s", text,
+    return err_set(err, ERR_INVALID,
+                   "invalid --filter '%.60s': expected name=NAME, or kind= with one of %s", text,
                    list.data);
 }
 
@@ -158,7 +159,7 @@ static int follow(struct cli *cli, struct event_request *request, struct err *er
         }
         away_since = 0;
         if (reply.lost)
-            cli_warn("some events were not read in time, and are not kept any more");
+            cli_warn("some events were discarded before they could be read");
         for (size_t i = 0; i < reply.events_n; i++)
             print_event(cli, &reply.events[i]);
         fflush(stdout);
@@ -173,7 +174,7 @@ static int read_options(const struct events_options *o, int words_n, char **word
     int64_t now = clock_wall_ms();
     *ret_until_ms = INT64_MAX;
     if (o->follow && o->until)
-        return err_set(err, ERR_INVALID, "--until is of the past, and --follow of what is to come");
+        return err_set(err, ERR_INVALID, "--until and --follow cannot be used together");
     if (o->since && moment_parse("--since", o->since, now, &request->since_ms, err) < 0)
         return err->code;
     if (o->until && moment_parse("--until", o->until, now, ret_until_ms, err) < 0)
@@ -181,7 +182,7 @@ static int read_options(const struct events_options *o, int words_n, char **word
     if (read_filters(o, request, err) < 0)
         return err->code;
     if (words_n > 0 && request->name)
-        return err_set(err, ERR_INVALID, "two names are given: '%.60s' and '%.60s'", words[0],
+        return err_set(err, ERR_INVALID, "conflicting names: '%.60s' and '%.60s'", words[0],
                        request->name);
     if (words_n > 0)
         request->name = str_copy(words[0]);
@@ -218,30 +219,28 @@ static int run_events(struct cli *cli, const void *options, int words_n, char **
 const struct command command_events = {
     .name = "events",
     .usage = "[-f] [--since TIME] [--until TIME] [-n N] [--filter KEY=VALUE] [--json] [NAME]",
-    .summary = "show what happened in the cluster",
-    .details =
-        "Show events, the oldest first: what became of stacks, services, tasks, jobs and members, "
-        "and\n"
-        "what people did. NAME is a stack, service, task or member: it and what is below it. The "
-        "last\n"
-        "4096 events are kept, with the state, on every member.\n\n"
-        "With -f go on with what happens, from any member, each event once. A time is 10m (ago),\n"
-        "2026-11-27T10:00 or seconds since 1970. With --json an object a line.",
+    .summary = "show cluster events",
+    .details = "Show events, oldest first: changes to stacks, services, tasks, jobs and nodes,\n"
+               "and actions by users. NAME limits the output to a stack, service, task or node\n"
+               "and everything in it. Every node keeps the last 4096 events as part of the\n"
+               "cluster state.\n\n"
+               "With -f, follow new events from all nodes; each is shown once. TIME is 10m\n"
+               "(ago), 2026-11-27T10:00 or a Unix timestamp. --json prints one object per line.",
     .examples = "  wherry events shop\n"
                 "  wherry events -f --filter kind=task --filter kind=node\n"
                 "  wherry events --since 1h --json | jq -r .text\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct events_options, ARG_FLAG, follow, 'f', "follow", NULL,
-                       "go on with what happens from now on"),
+                       "follow new events"),
             ARG_OPTION(struct events_options, ARG_TEXT, since, 0, "since", "TIME",
-                       "only those from then on"),
+                       "only show events since this time"),
             ARG_OPTION(struct events_options, ARG_TEXT, until, 0, "until", "TIME",
-                       "only those until then"),
+                       "only show events until this time"),
             ARG_OPTION(struct events_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "only the last N (with -f: 10)"),
+                       "only show the last N events (default with -f: 10)"),
             ARG_OPTION(struct events_options, ARG_TEXTS, filters, 0, "filter", "KEY=VALUE",
-                       "kind=KIND, which may be given several times, or name=NAME"),
+                       "filter by kind=KIND (repeatable) or name=NAME"),
             ARG_END,
         },
     .options_size = sizeof(struct events_options),

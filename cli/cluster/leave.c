@@ -63,8 +63,8 @@ static int wait_until_anew(struct cli *cli, struct err *err)
         }
         if (clock_boot_ms() >= end)
             return err_set(err, ERR_TIMEOUT,
-                           "this machine is no member any more, but its daemon is not done "
-                           "removing its containers after %d s: its log says more",
+                           "this machine has left the cluster, but its daemon is still removing "
+                           "containers after %d s; see the daemon's log",
                            ANEW_MS / 1000);
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
     }
@@ -82,23 +82,23 @@ static int run_leave(struct cli *cli, const void *options, int words_n, char **w
     if (rv < 0)
         return rv;
     if (!*str_or_empty(s.cluster))
-        rv = err_set(err, ERR_NOTFOUND, "this machine is in no cluster: there is nothing to leave");
+        rv = err_set(err, ERR_NOTFOUND, "this machine is not in a cluster");
     if (rv == 0)
         rv = agree(cli, o, err);
     if (rv == 0)
         rv = drain_self(cli, o, s.node, err);
     if (rv == 0 && (rv = cli_call(cli, "cluster.leave", &(struct leave_request){.yes = true},
                                   &reply, err)) < 0)
-        cli_warn("if it is still a member it is drained: 'wherry node activate %s' lets it take "
-                 "tasks again",
+        cli_warn("if this node is still in the cluster, it is drained; run 'wherry node activate "
+                 "%s' to let it accept tasks again",
                  s.node);
     if (rv == 0) {
         record_release(&node_change_reply_type, &reply);
         rv = wait_until_anew(cli, err);
     }
     if (rv == 0)
-        printf("This machine left cluster %s. Its named volumes and images are where they were; "
-               "'wherry join' makes it a member again.\n",
+        printf("This machine left cluster %s. Its named volumes and images were kept. Run 'wherry "
+               "join' to rejoin.\n",
                s.cluster);
     record_release(&status_reply_type, &s);
     return rv;
@@ -107,19 +107,19 @@ static int run_leave(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_leave = {
     .name = "leave",
     .usage = "[--yes] [--timeout DURATION]",
-    .summary = "take this machine out of its cluster",
-    .details =
-        "Take the machine of the called daemon out of its cluster: its tasks are moved elsewhere,\n"
-        "leadership is handed on, it is removed, and forgets keys and state. Its daemon is then\n"
-        "one of a machine in no cluster, which may join again. Works on the machine itself only.\n"
-        "If the members that remain could not lose one more, it says so and asks.",
+    .summary = "remove this node from its cluster",
+    .details = "Remove this node from its cluster. The node moves its tasks to other nodes,\n"
+               "hands over leadership, leaves, and deletes its keys and state. Its daemon keeps\n"
+               "running and can join a cluster again. You must run this on the node itself.\n\n"
+               "Asks for confirmation if the remaining cluster could not survive the loss of\n"
+               "another node.",
     .examples = "  wherry leave\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct leave_options, ARG_FLAG, yes, 'y', "yes", NULL,
-                       "do not ask, whatever it costs"),
+                       "do not prompt for confirmation, regardless of the risk"),
             ARG_OPTION(struct leave_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait for its tasks to move (default 5m)"),
+                       "how long to wait for tasks to move (default 5m)"),
             ARG_END,
         },
     .options_size = sizeof(struct leave_options),

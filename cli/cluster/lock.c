@@ -29,9 +29,10 @@ static void print_key(const struct cli *cli, const struct lock_reply *reply, con
         return;
     }
     printf("%s\n\n    %s\n\n", before, reply->unlock_key);
-    printf("Keep it outside of the cluster, such as in a password manager. Without it a cluster\n"
-           "whose members have all started again cannot open its secrets: it cannot let machines\n"
-           "join or renew certificates. 'wherry lock key' shows it as long as a member is open.\n");
+    printf("Store this key outside the cluster, for example in a password manager. Without\n"
+           "it, once all nodes have restarted, the cluster cannot decrypt its secrets, add\n"
+           "nodes or renew certificates. 'wherry lock key' shows the key as long as one node\n"
+           "is unlocked.\n");
 }
 
 static int set_lock(struct cli *cli, const char *to, const char *before, struct err *err)
@@ -53,8 +54,8 @@ static int run_lock_on(struct cli *cli, const void *options, int words_n, char *
     (void)words_n;
     (void)words;
     return set_lock(cli, "on",
-                    "The cluster is locked. A member that starts again asks for the unlock key\n"
-                    "('wherry unlock'):",
+                    "The cluster is locked. After a node restarts, run 'wherry unlock' on it and\n"
+                    "enter this unlock key:",
                     err);
 }
 
@@ -64,7 +65,7 @@ static int run_lock_rotate(struct cli *cli, const void *options, int words_n, ch
     (void)options;
     (void)words_n;
     (void)words;
-    return set_lock(cli, "rotate", "The unlock key is another one now:", err);
+    return set_lock(cli, "rotate", "The new unlock key is:", err);
 }
 
 static int run_lock_off(struct cli *cli, const void *options, int words_n, char **words,
@@ -77,7 +78,7 @@ static int run_lock_off(struct cli *cli, const void *options, int words_n, char 
     (void)words;
     if (cli_call(cli, "lock.set", &request, &reply, err) < 0)
         return err->code;
-    printf("The lock is off. Each member keeps the cluster key on its disk.\n");
+    printf("The lock is off. Each node stores the cluster key on its disk.\n");
     record_release(&lock_reply_type, &reply);
     return 0;
 }
@@ -100,7 +101,7 @@ static int run_lock_key(struct cli *cli, const void *options, int words_n, char 
 static const struct command lock_on = {
     .name = "on",
     .usage = "[-q]",
-    .summary = "take the cluster key off the disks, and print the unlock key",
+    .summary = "remove the cluster key from all disks and print the unlock key",
     .examples = "  wherry lock on\n",
     .quiet = true,
     .run = run_lock_on,
@@ -109,7 +110,7 @@ static const struct command lock_on = {
 static const struct command lock_off = {
     .name = "off",
     .usage = "",
-    .summary = "keep the cluster key on the members' disks again",
+    .summary = "store the cluster key on the nodes' disks again",
     .examples = "  wherry lock off\n",
     .run = run_lock_off,
 };
@@ -117,7 +118,7 @@ static const struct command lock_off = {
 static const struct command lock_rotate = {
     .name = "rotate",
     .usage = "[-q]",
-    .summary = "make another unlock key; the one before is good for nothing then",
+    .summary = "replace the unlock key; the old one stops working",
     .examples = "  wherry lock rotate\n",
     .quiet = true,
     .run = run_lock_rotate,
@@ -126,7 +127,7 @@ static const struct command lock_rotate = {
 static const struct command lock_key = {
     .name = "key",
     .usage = "",
-    .summary = "show the unlock key, as long as the called member is open",
+    .summary = "show the unlock key (the node must be unlocked)",
     .examples = "  wherry lock key\n",
     .run = run_lock_key,
 };
@@ -134,11 +135,10 @@ static const struct command lock_key = {
 const struct command command_lock = {
     .name = "lock",
     .usage = "COMMAND",
-    .summary = "have members ask for an unlock key when they start again",
-    .details =
-        "While the lock is on, no member has the cluster key on its disk: who steals a disk gets\n"
-        "neither the CA's key nor secrets. A member that starts again votes and runs its tasks,\n"
-        "but opens nothing until 'wherry unlock' was run on it.",
+    .summary = "require an unlock key when a node restarts",
+    .details = "While the lock is on, no node stores the cluster key on disk, so a stolen disk\n"
+               "reveals neither the CA key nor any secret. A restarted node still votes and runs\n"
+               "its tasks, but cannot decrypt anything until you run 'wherry unlock' on it.",
     .examples = "  wherry lock on\n"
                 "  wherry lock key\n",
     .subcommands =
@@ -167,7 +167,7 @@ static int read_line(int fd, const char *name, char *out, struct err *err)
         len++;
     }
     out[len] = '\0';
-    return *out ? 0 : err_set(err, ERR_INVALID, "%s gives no unlock key", name);
+    return *out ? 0 : err_set(err, ERR_INVALID, "no unlock key was read from %s", name);
 }
 
 /* As read_line() without showing what is typed. */
@@ -176,7 +176,7 @@ static int ask_terminal(char *out, struct err *err)
     struct termios shown;
     struct termios hidden;
     if (tcgetattr(STDIN_FILENO, &shown) < 0)
-        return err_errno(err, errno, "ask the terminal");
+        return err_errno(err, errno, "read terminal settings");
     fprintf(stderr, "Unlock key: ");
     hidden = shown;
     hidden.c_lflag &= ~(tcflag_t)ECHO;
@@ -213,24 +213,24 @@ static int run_unlock(struct cli *cli, const void *options, int words_n, char **
                       err);
     explicit_bzero(text, sizeof(text));
     if (rv == 0)
-        printf("This member is open.\n");
+        printf("This node is unlocked.\n");
     return rv;
 }
 
 const struct command command_unlock = {
     .name = "unlock",
     .usage = "[--key-file FILE]",
-    .summary = "open a locked member with the unlock key",
-    .details = "Open the called member, which has started again while the cluster is locked. The\n"
-               "key is asked for on a terminal and not shown, or is the first line of standard\n"
-               "input or of FILE.",
+    .summary = "unlock a locked node",
+    .details = "Unlock a node that restarted while the cluster is locked. On a terminal, prompt\n"
+               "for the unlock key without echoing it. Otherwise read it from the first line of\n"
+               "standard input or FILE.",
     .examples = "  wherry unlock\n"
                 "  wherry unlock --key-file /media/stick/wherry\n"
                 "  pass wherry/unlock | wherry unlock\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct unlock_options, ARG_TEXT, key_file, 0, "key-file", "FILE",
-                       "read the key from FILE ('-': from standard input)"),
+                       "read the key from FILE ('-' for standard input)"),
             ARG_END,
         },
     .options_size = sizeof(struct unlock_options),
@@ -249,18 +249,18 @@ static int run_key_rotate(struct cli *cli, const void *options, int words_n, cha
     (void)words;
     if (cli_call(cli, "key.rotate", &(struct empty){0}, &reply, err) < 0)
         return err->code;
-    printf("There is a new cluster key, and what is sealed is sealed by it.\n");
+    printf("Rotated the cluster key and re-encrypted all secret data.\n");
     return 0;
 }
 
 static const struct command key_rotate = {
     .name = "rotate",
     .usage = "",
-    .summary = "replace the cluster key, and seal by the new one what is sealed",
-    .details =
-        "Replace the key that encrypts what is secret in the state, such as the CA's key. Do it\n"
-        "when a member was removed, or a disk or backup got into wrong hands together with it.\n"
-        "Most members that hold the key must be up. The unlock key stays as it is.",
+    .summary = "rotate the cluster key and re-encrypt all secret data",
+    .details = "Replace the key that encrypts secret data in the cluster state, such as the CA\n"
+               "key. Do this after you remove a node, or if the key has leaked along with a disk\n"
+               "or backup. A majority of the nodes that hold the key must be up. The unlock key\n"
+               "does not change.",
     .examples = "  wherry key rotate\n",
     .run = run_key_rotate,
 };
@@ -268,7 +268,7 @@ static const struct command key_rotate = {
 const struct command command_key = {
     .name = "key",
     .usage = "COMMAND",
-    .summary = "replace the key that encrypts what is secret in the state",
+    .summary = "manage the key that encrypts secret data in the cluster state",
     .examples = "  wherry key rotate\n",
     .subcommands = (const struct command *const[]){&key_rotate, NULL},
 };

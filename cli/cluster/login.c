@@ -39,8 +39,8 @@ static int edit_login(struct contexts *contexts, void *arg, struct err *err)
     const struct context *old = contexts_find(contexts, l->context.name);
     if (old && !str_equal(old->cluster, l->context.cluster))
         return err_set(err, ERR_EXISTS,
-                       "context '%.63s' is of another cluster: choose another name with --name, or "
-                       "'wherry logout %.63s' first",
+                       "context '%.63s' belongs to another cluster: choose another name with "
+                       "--name, or run 'wherry logout %.63s' first",
                        old->name, old->name);
     if (contexts_put(contexts, &l->context, err) < 0)
         return err->code;
@@ -80,10 +80,11 @@ static void print_login(const struct login *l, const struct session_reply *s, co
            *str_or_empty(s->name) ? ", token " : "", str_or_empty(s->name),
            s->stacks_n > 0 ? ", for" : "");
     for (size_t i = 0; i < s->stacks_n; i++)
-        printf("%s %s", i ? "," : s->stacks_n > 1 ? " the stacks" : " the stack", s->stacks[i]);
+        printf("%s %s", i ? "," : s->stacks_n > 1 ? " stacks" : " stack", s->stacks[i]);
     if (s->expires_ms)
-        printf(", for %s", units_duration(s->expires_ms - clock_wall_ms() + 500, text));
-    printf(".\nContext %s is the current one; it is kept, with the token, in %s.\n",
+        printf(", expires in %s", units_duration(s->expires_ms - clock_wall_ms() + 500, text));
+    printf(".\n"
+           "The current context is now %s. It is saved, with the token, in %s.\n",
            l->context.name, path);
 }
 
@@ -115,8 +116,8 @@ static int run_login(struct cli *cli, const void *options, int words_n, char **w
     (void)words_n;
     if (strchr(address, '/'))
         return err_set(err, ERR_INVALID,
-                       "'%.80s' is no member's address: ADDRESS[:PORT]; this "
-                       "machine's own socket needs no login",
+                       "invalid node address '%.80s': expected ADDRESS[:PORT]; the local socket "
+                       "needs no login",
                        address);
     int rv = take_token(cli, &token, err);
     if (rv < 0)
@@ -140,18 +141,17 @@ static int run_login(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_login = {
     .name = "login",
     .usage = "ADDRESS [--token TOKEN] [--name CONTEXT]",
-    .summary = "keep a cluster's addresses and a token, and call it from now on",
-    .details =
-        "Check the token with the member at ADDRESS (any member, ADDRESS[:PORT], port 7401), and\n"
-        "keep it with the addresses of all members as a context, the current one from now on. The\n"
-        "member is believed only if it belongs to the cluster that the token is of. Without\n"
-        "--token, or with '-', the token is read from standard input.",
+    .summary = "log in to a cluster and make it the current context",
+    .details = "Verify the token with any node at ADDRESS[:PORT] (default port 7401), save it\n"
+               "with the addresses of all nodes as a context, and make that context current. The\n"
+               "node is trusted only if it belongs to the cluster that issued the token. Without\n"
+               "--token, or with --token -, the token is read from standard input.",
     .examples = "  wherry login 10.0.0.1 --token wherry1-c-…\n"
                 "  wherry login 10.0.0.1 --name home < token\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct login_options, ARG_TEXT, name, 0, "name", "CONTEXT",
-                       "what to call the context (default: the address)"),
+                       "name of the context (default: the address)"),
             ARG_END,
         },
     .options_size = sizeof(struct login_options),
@@ -174,7 +174,7 @@ static int edit_leave(struct contexts *contexts, void *arg, struct err *err)
     const char *name = l->name ? l->name : contexts->current;
     if (!name)
         return err_set(err, ERR_NOTFOUND,
-                       "there is no current context: name one ('wherry context ls' lists them)");
+                       "no current context: specify one (see 'wherry context ls')");
     l->left = str_copy(name);
     return contexts_remove(contexts, l->left, err);
 }
@@ -187,8 +187,8 @@ static int run_logout(struct cli *cli, const void *options, int words_n, char **
     (void)options;
     int rv = contexts_change(edit_leave, &l, err);
     if (rv == 0)
-        printf("Context %s is forgotten. Its token is as good as before; an admin takes it back "
-               "with 'wherry token rm'.\n",
+        printf("Removed context %s. Its token is still valid; an admin can revoke it with 'wherry "
+               "token rm'.\n",
                l.left);
     free(l.left);
     return rv;
@@ -197,7 +197,7 @@ static int run_logout(struct cli *cli, const void *options, int words_n, char **
 const struct command command_logout = {
     .name = "logout",
     .usage = "[CONTEXT]",
-    .summary = "forget a context and its token",
+    .summary = "remove a context and its saved token",
     .examples = "  wherry logout\n"
                 "  wherry logout home\n",
     .words_max = 1,
@@ -221,7 +221,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command context_rm = {
     .name = "rm",
     .usage = "CONTEXT...",
-    .summary = "forget contexts and their tokens",
+    .summary = "remove contexts and their saved tokens",
     .examples = "  wherry context rm home\n",
     .words_min = 1,
     .words_max = -1,
@@ -264,7 +264,7 @@ static void print_list(const struct contexts *contexts)
 {
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
-    table_init(&table, (const char *[]){"", "NAME", "CLUSTER", "MEMBERS", "FIRST", NULL});
+    table_init(&table, (const char *[]){"", "NAME", "CLUSTER", "NODES", "FIRST", NULL});
     for (size_t i = 0; i < contexts->n; i++) {
         const struct context *c = &contexts->items[i];
         table_add(&table, str_equal(contexts->current, c->name) ? "*" : "");
@@ -304,7 +304,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command context_ls = {
     .name = "ls",
     .usage = "[--json] [-q]",
-    .summary = "list the clusters that were logged in to",
+    .summary = "list contexts (clusters that you are logged in to)",
     .examples = "  wherry context ls\n",
     .json = true,
     .quiet = true,
@@ -318,7 +318,7 @@ static int edit_use(struct contexts *contexts, void *arg, struct err *err)
     bool local = strcmp(name, CONTEXT_LOCAL) == 0;
     if (!local && !contexts_find(contexts, name))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
-                              "there is no context '%.80s' ('wherry context ls' lists them)", name);
+                              "no such context: %.80s (see 'wherry context ls')", name);
     free(contexts->current);
     contexts->current = local ? NULL : str_copy(name);
     return 0;
@@ -335,7 +335,7 @@ static int run_use(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command context_filter = {
     .name = "use",
     .usage = "CONTEXT",
-    .summary = "call that cluster from now on; 'local' is this machine's own socket",
+    .summary = "set the current context; 'local' is the local socket",
     .examples = "  wherry context use home\n"
                 "  wherry context use local\n",
     .words_min = 1,
@@ -356,11 +356,9 @@ static int run_show(struct cli *cli, const void *options, int words_n, char **wo
     int rv = 0;
     if (!c && name)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
-                            "there is no context '%.80s' ('wherry context ls' lists them)", name);
+                            "no such context: %.80s (see 'wherry context ls')", name);
     else if (!c)
-        rv = err_set(err, ERR_NOTFOUND,
-                     "there is no current context: commands call this machine's "
-                     "own socket");
+        rv = err_set(err, ERR_NOTFOUND, "no current context: commands use the local socket");
     if (c && cli->json) {
         struct context_info info = info_of(&contexts, c);
         cli_print_json_one(cli, &context_info_type, &info);
@@ -368,7 +366,7 @@ static int run_show(struct cli *cli, const void *options, int words_n, char **wo
         printf("context  %s%s\ncluster  %s\n", c->name,
                str_equal(contexts.current, c->name) ? " (current)" : "", c->cluster);
         for (size_t i = 0; i < c->addresses_n; i++)
-            printf("member   %s\n", c->addresses[i]);
+            printf("node     %s\n", c->addresses[i]);
     }
     contexts_release(&contexts);
     return rv;
@@ -377,7 +375,7 @@ static int run_show(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command context_show = {
     .name = "show",
     .usage = "[CONTEXT] [--json]",
-    .summary = "show a context, the current one unless named; never its token",
+    .summary = "show a context (default: the current one) without its token",
     .examples = "  wherry context show\n",
     .words_max = 1,
     .json = true,
@@ -388,7 +386,7 @@ static const struct command context_show = {
 const struct command command_context = {
     .name = "context",
     .usage = "",
-    .summary = "list and choose the clusters that were logged in to",
+    .summary = "manage contexts (clusters that you are logged in to)",
     .subcommands = (const struct command *const[]){&context_ls, &context_filter, &context_rm,
                                                    &context_show, NULL},
 };

@@ -18,13 +18,13 @@ static void add_node(struct table *table, const struct node_info *n)
     char since[UNITS_TEXT];
     table_addf(table, "n%" PRId64, n->id);
     table_add(table, n->name);
-    table_addf(table, "%s%s%s%s", n->status, n->clock_offset_ms ? ", wrong clock" : "",
+    table_addf(table, "%s%s%s%s", n->status, n->clock_offset_ms ? ", clock skew" : "",
                n->disk_full ? ", disk full" : "",
                str_equal(n->availability, "active")  ? ""
                : str_equal(n->availability, "pause") ? ", paused"
                                                      : ", draining");
     bool silent = str_equal(n->role, "witness") && !n->votes;
-    table_add(table, n->leader ? "leader" : silent ? "witness, no vote" : n->role);
+    table_add(table, n->leader ? "leader" : silent ? "witness, non-voter" : n->role);
     table_add(table, n->address);
     table_addf(table, "%" PRId64, n->tasks);
     table_addf(table, "%s/%s", units_cpu(n->cpu_reserved_milli, reserved),
@@ -73,9 +73,9 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command node_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale]",
-    .summary = "list the members",
-    .details =
-        "List the members. CPU and MEMORY are what services have reserved, and what there is.",
+    .summary = "list nodes",
+    .details = "List nodes. CPU and MEMORY show the amount reserved by services and the total\n"
+               "capacity.",
     .examples = "  wherry node ls\n",
     .json = true,
     .stale = true,
@@ -103,7 +103,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command node_inspect = {
     .name = "inspect",
     .usage = "[--stale] NODE",
-    .summary = "show all that is known of a member, as JSON",
+    .summary = "show details of a node as JSON",
     .examples = "  wherry node inspect n2\n",
     .words_min = 1,
     .words_max = 1,
@@ -122,20 +122,19 @@ static int run_node(struct cli *cli, const void *options, int words_n, char **wo
     (void)words_n;
     (void)words;
     if (cli->host || cli->token || cli->context)
-        return err_set(
-            err, ERR_INVALID,
-            "'wherry node' is the daemon and calls no member; 'wherry node ls' lists them "
-            "(--address is where it listens)");
+        return err_set(err, ERR_INVALID,
+                       "'wherry node' runs the daemon and does not connect to a node; use 'wherry "
+                       "node ls' to list nodes, or --address to set the listen address");
     for (size_t i = 0; i < o->labels.n; i++)
         if (!strchr(o->labels.items[i], '=') || o->labels.items[i][0] == '=')
-            return err_set(err, ERR_INVALID, "label '%.60s' is not KEY=VALUE", o->labels.items[i]);
+            return err_set(err, ERR_INVALID, "invalid label '%.60s': expected KEY=VALUE",
+                           o->labels.items[i]);
     if (o->name && !node_name_is_valid(o->name))
         return err_set(err, ERR_INVALID,
-                       "'%.60s' is no name for a node: letters, digits, '-', '_' and '.', at most "
-                       "63",
+                       "invalid node name '%.60s': use up to 63 letters, digits, '-', '_' and '.'",
                        o->name);
     if (o->log_format && !str_equal(o->log_format, "text") && !str_equal(o->log_format, "json"))
-        return err_set(err, ERR_INVALID, "--log-format %.40s: there are text and json",
+        return err_set(err, ERR_INVALID, "invalid --log-format '%.40s': expected text or json",
                        o->log_format);
     return cli->program->run_daemon(o, err);
 }
@@ -143,10 +142,9 @@ static int run_node(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_node = {
     .name = "node",
     .usage = "[--name NAME] [--data DIR] [--run DIR] [--address IP[:PORT]] [--label K=V]...",
-    .summary = "run the daemon of this machine; list, drain or remove members",
-    .details =
-        "Without a command: run the daemon of this machine in the foreground, as root, logging to\n"
-        "stderr. SIGTERM stops it and leaves the containers running.",
+    .summary = "run the daemon, or list, drain and remove nodes",
+    .details = "Without a command, run the daemon in the foreground, as root, logging to stderr.\n"
+               "SIGTERM stops the daemon and leaves containers running.",
     .examples = "  wherry node\n"
                 "  wherry node --name n1 --address 10.0.0.1 --label zone=a\n"
                 "  wherry node --witness\n"
@@ -154,49 +152,48 @@ const struct command command_node = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct daemon_options, ARG_TEXT, name, 0, "name", "NAME",
-                       "name of the member (default: the host's name)"),
+                       "node name (default: the host name)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "what has to last (default /var/lib/wherry)"),
+                       "directory for persistent data (default /var/lib/wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, run_dir, 0, "run", "DIR",
-                       "what a reboot may lose, and the socket (default /run/wherry)"),
+                       "directory for runtime state and the socket (default /run/wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, address, 0, "address", "IP[:PORT]",
-                       "where it listens for other members (default: the default route's, 7400)"),
+                       "address to listen on for other nodes (default: that of the default route, "
+                       "port 7400)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, advertise, 0, "advertise", "IP[:PORT]",
-                       "where others reach it, if that is another one: behind a NAT"),
+                       "address to advertise to other nodes, if different (behind NAT)"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, labels, 0, "label", "KEY=VALUE",
-                       "for placement constraints; may be given several times"),
+                       "set a node label for placement constraints (repeatable)"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, resources, 0, "resource", "NAME=COUNT",
-                       "so many of something that services may reserve: gpu=2; several"),
+                       "offer a countable resource, such as gpu=2 (repeatable)"),
             ARG_OPTION(struct daemon_options, ARG_FLAG, witness, 0, "witness", NULL,
-                       "be a member that votes and runs nothing"),
-            ARG_OPTION(
-                struct daemon_options, ARG_TEXTS, oci_runtimes, 0, "oci-runtime", "NAME[=PATH]",
-                "with a path: one more OCI runtime; without: the default (else the first that "
-                "works of crun and runc); may be given several times"),
+                       "run as a witness, which votes but runs no tasks"),
+            ARG_OPTION(struct daemon_options, ARG_TEXTS, oci_runtimes, 0, "oci-runtime",
+                       "NAME[=PATH]",
+                       "add an OCI runtime (with a path) or set the default (without); otherwise "
+                       "crun or runc, whichever works first (repeatable)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, seccomp_profile, 0, "seccomp-profile",
-                       "FILE", "the default for containers, in Docker's format (else built in)"),
-            ARG_OPTION(struct daemon_options, ARG_TEXT, http, 0, "http", "ADDRESS:PORT",
-                       "where the HTTP API and metrics are; or unix:PATH, or off (default "
-                       "127.0.0.1:7480)"),
+                       "FILE", "default seccomp profile, in Docker's format (default: built in)"),
             ARG_OPTION(
-                struct daemon_options, ARG_TEXTS, http_names, 0, "http-name", "NAME",
-                "another name or address that it is called by there; may be given several times"),
-            ARG_OPTION(
-                struct daemon_options, ARG_TEXT, http_cert, 0, "http-cert", "FILE",
-                "your own certificate for it, with its chain (PEM); read again when it changes"),
+                struct daemon_options, ARG_TEXT, http, 0, "http", "ADDRESS:PORT",
+                "address for the HTTP API and metrics, unix:PATH or off (default 127.0.0.1:7480)"),
+            ARG_OPTION(struct daemon_options, ARG_TEXTS, http_names, 0, "http-name", "NAME",
+                       "additional host name or address of the HTTP API (repeatable)"),
+            ARG_OPTION(struct daemon_options, ARG_TEXT, http_cert, 0, "http-cert", "FILE",
+                       "TLS certificate chain for the HTTP API (PEM); reloaded when it changes"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, http_key, 0, "http-key", "FILE",
-                       "the key of that certificate (default: in the same file)"),
+                       "private key for that certificate (default: in the same file)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, cgroup_parent, 0, "cgroup-parent", "GROUP",
-                       "the control group that all others are made below (default /wherry)"),
+                       "parent cgroup for all of Wherry's cgroups (default /wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, log_format, 0, "log-format", "text|json",
-                       "how the log is written: a sentence or a JSON object a line (default text)"),
+                       "log format: text, or json with one object per line (default text)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, docker_tls, 0, "docker-tls", "ADDRESS:PORT",
-                       "serve Docker's API there, to holders of a 'wherry docker cert'"),
+                       "serve the Docker API over TLS at this address (see 'wherry docker cert')"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
-                       "a registry that speaks HTTP without TLS; may be given several times"),
+                       "use plain HTTP for this registry (repeatable)"),
             ARG_OPTION(struct daemon_options, ARG_DURATION, drain_ms, 0, "drain-on-stop",
                        "DURATION",
-                       "at SIGTERM have the tasks go elsewhere first, within that time"),
+                       "on SIGTERM, first move tasks to other nodes, waiting up to this long"),
             ARG_OPTION(struct daemon_options, ARG_DURATION, certificate_ms, 0,
                        "certificate-lifetime", "DURATION", NULL),
             ARG_OPTION(struct daemon_options, ARG_NUMBER, snapshot_entries, 0, "snapshot-entries",

@@ -16,20 +16,20 @@ static int run_repair(struct cli *cli, const void *options, int words_n, char **
     (void)words;
     if (cli_call(cli, "node.repair", &(struct empty){0}, &reply, err) < 0)
         return err->code;
-    puts("The others are asked for a new log; 'wherry status' says how far it is.");
+    puts("Requested a new log from the other nodes. See 'wherry status' for progress.");
     return 0;
 }
 
 const struct command node_repair = {
     .name = "repair",
     .usage = "",
-    .summary = "replace this machine's copy of the log by one from the other members",
-    .details =
-        "Replace the log of this machine's member by one from the others. Its name, containers\n"
-        "and volumes stay as they are; the old log is set aside as raft.damaged-N below --data,\n"
-        "where the last two are kept. A member that finds its log damaged does this by itself;\n"
-        "the command is for one that waits for the others ('wherry status' says so), or whose\n"
-        "disk is not trusted any more. On the machine's own socket only.",
+    .summary = "replace this node's Raft log with a copy from the other nodes",
+    .details = "Replace this node's Raft log with a copy from the other nodes. The node keeps\n"
+               "its name, containers and volumes. The old log is moved to raft.damaged-N in the\n"
+               "data directory, which keeps the last two.\n\n"
+               "A node that finds its log corrupt does this automatically. Use this command if\n"
+               "'wherry status' shows that the node is waiting for the others, or if you no\n"
+               "longer trust its disk. It only works over the local socket.",
     .examples = "  wherry node repair\n",
     .run = run_repair,
 };

@@ -40,21 +40,21 @@ static int run_drain(struct cli *cli, const void *options, int words_n, char **w
 const struct command node_drain = {
     .name = "drain",
     .usage = "[--yes] [--detach | --dry-run [--json]] [--timeout DURATION] NODE",
-    .summary = "have a member's tasks moved elsewhere, and wait until it is empty",
-    .details =
-        "Have the tasks of a member moved to others, and wait until nothing is left on it. Of a\n"
-        "service, no more tasks move at once than an update may replace; where nothing speaks\n"
-        "against it, the new one runs before the old one is stopped. The member takes no new\n"
-        "tasks until 'wherry node activate'. If tasks have nowhere to go, it says why and asks.",
+    .summary = "move all tasks off a node and wait until it is empty",
+    .details = "Move a node's tasks to other nodes and wait until none are left. Each service\n"
+               "moves no more tasks at a time than an update may replace. Where possible, the\n"
+               "new task starts before the old one stops. The node accepts no new tasks until\n"
+               "you run 'wherry node activate'. If some tasks cannot be placed elsewhere, the\n"
+               "command explains why and asks for confirmation.",
     .examples = "  wherry node drain n2\n"
                 "  wherry node drain --yes --timeout 10m n2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct drain_options, ARG_FLAG, yes, 'y', "yes", NULL,
-                       "do not ask: tasks that have nowhere to go stop"),
+                       "do not prompt; stop tasks that cannot be placed elsewhere"),
             ARG_OPTION(struct drain_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
             ARG_OPTION(struct drain_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only show what would become of its tasks"),
+                       "only show what would happen to the node's tasks"),
             ARG_OPTION(struct drain_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                        "how long to wait (default 5m)"),
             ARG_END,
@@ -74,7 +74,7 @@ static int run_pause(struct cli *cli, const void *options, int words_n, char **w
     (void)words_n;
     if (set(cli, words[0], "pause", true, &reply, err) < 0)
         return err->code;
-    printf("%s keeps its tasks and takes no new ones.\n", words[0]);
+    printf("%s keeps its tasks and accepts no new ones.\n", words[0]);
     record_release(&node_change_reply_type, &reply);
     return 0;
 }
@@ -82,7 +82,7 @@ static int run_pause(struct cli *cli, const void *options, int words_n, char **w
 const struct command node_pause = {
     .name = "pause",
     .usage = "NODE",
-    .summary = "give a member no new tasks; it keeps those it has",
+    .summary = "stop scheduling new tasks on a node; existing tasks stay",
     .examples = "  wherry node pause n2\n",
     .words_min = 1,
     .words_max = 1,
@@ -97,7 +97,7 @@ static int run_activate(struct cli *cli, const void *options, int words_n, char 
     (void)words_n;
     if (set(cli, words[0], "active", true, &reply, err) < 0)
         return err->code;
-    printf("%s takes tasks.\n", words[0]);
+    printf("%s now accepts tasks.\n", words[0]);
     record_release(&node_change_reply_type, &reply);
     return 0;
 }
@@ -105,9 +105,9 @@ static int run_activate(struct cli *cli, const void *options, int words_n, char 
 const struct command node_activate = {
     .name = "activate",
     .usage = "NODE",
-    .summary = "let a member take tasks again, after drain or pause",
-    .details = "Let a member take tasks again, after drain or pause. What was moved does not come\n"
-               "back by itself.",
+    .summary = "let a drained or paused node accept tasks again",
+    .details = "Let a drained or paused node accept tasks again. Tasks that were moved away do\n"
+               "not move back automatically.",
     .examples = "  wherry node activate n2\n",
     .words_min = 1,
     .words_max = 1,
@@ -160,30 +160,31 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
     (void)words_n;
     if (remove_node(cli, words[0], o->force, o->yes, err) < 0)
         return err->code;
-    printf("%s is no member any more.\n", words[0]);
+    printf("Removed %s from the cluster.\n", words[0]);
     if (held)
-        printf(
-            "It knew the cluster key and the CA's key. Unless its disk is safe or wiped, replace\n"
-            "both:\n\n  wherry key rotate\n  wherry ca rotate\n");
+        printf("The node had the cluster key and the CA key. Unless its disk is secure or wiped,\n"
+               "rotate both:\n\n"
+               "  wherry key rotate\n"
+               "  wherry ca rotate\n");
     return 0;
 }
 
 const struct command node_rm = {
     .name = "rm",
     .usage = "[--force] [--yes] NODE",
-    .summary = "remove a member for good; its tasks go elsewhere",
-    .details =
-        "Remove a member for good. Its tasks are started elsewhere. The machine comes back only\n"
-        "as a new member: by 'wherry join', once the --data folder of its daemon was deleted.\n"
-        "'wherry leave' on the member itself is the gentle way. If the members that remain could\n"
-        "not lose one more, it says so and asks.",
+    .summary = "remove a node permanently and reschedule its tasks",
+    .details = "Remove a node permanently and start its tasks on other nodes. The machine can\n"
+               "only return as a new node: delete its data directory (--data), then run\n"
+               "'wherry join'. To remove a node gracefully, run 'wherry leave' on it instead.\n\n"
+               "Asks for confirmation if the remaining cluster could not survive the loss of\n"
+               "another node.",
     .examples = "  wherry node rm n3\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct rm_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "also when it is up"),
+                       "remove the node even if it is up"),
             ARG_OPTION(struct rm_options, ARG_FLAG, yes, 'y', "yes", NULL,
-                       "do not ask, whatever it costs"),
+                       "do not prompt for confirmation, regardless of the risk"),
             ARG_END,
         },
     .options_size = sizeof(struct rm_options),

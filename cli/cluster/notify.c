@@ -52,10 +52,10 @@ static int read_kind(const char *name, enum notifier_kind *ret, struct err *err)
             *ret = (enum notifier_kind)i;
             return 0;
         }
-    return err_set(
-        err, ERR_INVALID,
-        "--kind %.40s: must be webhook, ntfy, gotify, slack, discord, matrix, telegram or mail",
-        name);
+    return err_set(err, ERR_INVALID,
+                   "invalid --kind '%.40s': expected webhook, ntfy, gotify, slack, discord, "
+                   "matrix, telegram or mail",
+                   name);
 }
 
 /* Quiet hours are meant by the clock of whoever types them. */
@@ -118,10 +118,10 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
     r.name = str_copy(o->name ? o->name : notifier_kind_names[r.kind]);
     if (cli_call(cli, "notify.add", &r, &(struct empty){0}, err) < 0)
         return err->code;
-    printf("Added %s, of kind %s. 'wherry notify test %s' sends it a message.\n", r.name,
+    printf("Added notifier %s (%s). Run 'wherry notify test %s' to send a test message.\n", r.name,
            notifier_kind_names[r.kind], r.name);
     if (o->quiet)
-        printf("It is quiet %s (%s).\n", o->quiet, r.rules.time_zone);
+        printf("Quiet hours: %s (%s).\n", o->quiet, r.rules.time_zone);
     return 0;
 }
 
@@ -130,11 +130,11 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command notify_add = {
     .name = "add",
     .usage = "[OPTIONS] URL",
-    .summary = "send word of problems to a webhook, a chat or a mailbox",
-    .details =
-        "Whatever 'wherry status' shows as broken or needing attention is sent once, with what\n"
-        "to do, and once more when it is over. URL and secret are sealed by the cluster key.\n"
-        "A URL of - is read from standard input. Mail with a password needs TLS.",
+    .summary = "send alerts to a webhook, chat or email address",
+    .details = "Each problem that 'wherry status' shows as broken or needing attention is sent\n"
+               "once, with a suggested fix, and again when it is resolved. The URL and secret\n"
+               "are encrypted with the cluster key. If URL is -, it is read from standard input.\n"
+               "Email with a password requires TLS.",
     .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
                 "  wherry notify add --kind gotify --secret-stdin https://push.example.com\n"
                 "  wherry notify add --stack shop https://hooks.slack.com/services/KEY\n"
@@ -144,29 +144,32 @@ static const struct command notify_add = {
                 "  wherry notify add --to ops@example.com -u USER smtp://mail.example.com:587\n",
     .options =
         (const struct arg_option[]){
-            OPTION(ARG_TEXT, name, 0, "name", "NAME", "what to call it (default: its kind)"),
+            OPTION(ARG_TEXT, name, 0, "name", "NAME", "name of the notifier (default: its kind)"),
             OPTION(ARG_TEXT, kind, 0, "kind", "KIND",
-                   "webhook, ntfy, gotify, slack, discord, matrix, telegram or mail (default: by "
-                   "the URL)"),
+                   "webhook, ntfy, gotify, slack, discord, matrix, telegram or mail (default: "
+                   "detected from the URL)"),
             OPTION(ARG_TEXTS, to, 0, "to", "WHOM",
-                   "a Matrix room, a Telegram chat, or mail addresses, one each time"),
+                   "recipient: a Matrix room, Telegram chat or email address (repeat for more "
+                   "addresses)"),
             OPTION(ARG_TEXT, from, 0, "from", "ADDRESS",
-                   "the sender of mail (default: the user, or the first recipient)"),
+                   "email sender (default: the user, or the first recipient)"),
             OPTION(ARG_TEXT, user, 'u', "username", "USER",
-                   "log in; the password is read from standard input"),
+                   "log in as this user; the password is read from standard input"),
             OPTION(ARG_FLAG, secret_stdin, 0, "secret-stdin", NULL,
                    "read an access token from standard input"),
             OPTION(ARG_TEXT, ca, 0, "ca", "FILE", "also trust this CA (PEM)"),
             OPTION(ARG_TEXTS, stacks, 0, "stack", "STACK",
-                   "only about its services and certificates; may be given several times"),
+                   "only report this stack's services and certificates (repeatable)"),
             OPTION(ARG_DURATION, after_ms, 0, "after", "DURATION",
-                   "how long a problem must last, and be gone (default 1m)"),
+                   "how long to wait before reporting a problem or its resolution (default 1m)"),
             OPTION(ARG_TEXT, quiet, 0, "quiet-hours", "FROM-TO",
-                   "hold messages back then, as in 22:00-07:00"),
+                   "delay messages during these hours, such as 22:00-07:00"),
             OPTION(ARG_TEXT, time_zone, 0, "time-zone", "ZONE",
-                   "of those hours (default: this machine's)"),
-            OPTION(ARG_FLAG, wake, 0, "wake", NULL, "send what is broken in quiet hours too"),
-            OPTION(ARG_FLAG, replace, 0, "replace", NULL, "replace the notifier of that name"),
+                   "time zone of the quiet hours (default: local)"),
+            OPTION(ARG_FLAG, wake, 0, "wake", NULL,
+                   "report anything broken even during quiet hours"),
+            OPTION(ARG_FLAG, replace, 0, "replace", NULL,
+                   "replace an existing notifier of the same name"),
             ARG_END,
         },
     .options_size = sizeof(struct add_options),
@@ -222,7 +225,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command notify_ls = {
     .name = "ls",
     .usage = "[--json] [-q] [--stale]",
-    .summary = "list notifiers, their open problems, and how the last message went",
+    .summary = "list notifiers with their open problems and last delivery status",
     .examples = "  wherry notify ls\n",
     .json = true,
     .quiet = true,
@@ -239,7 +242,8 @@ static int run_test(struct cli *cli, const void *options, int words_n, char **wo
         return err->code;
     int n = words_n ? words_n : (int)all.notifiers_n;
     if (n == 0)
-        return err_set(err, ERR_NOTFOUND, "there is no notifier yet: 'wherry notify add URL'");
+        return err_set(err, ERR_NOTFOUND,
+                       "no notifiers are configured; run 'wherry notify add URL'");
     for (int i = 0; i < n; i++) {
         struct name_request request = {.name = words_n ? words[i] : all.notifiers[i].name};
         if (cli_call(cli, "notify.test", &request, &(struct empty){0}, err) == 0) {
@@ -256,7 +260,7 @@ static int run_test(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command notify_test = {
     .name = "test",
     .usage = "[NAME...]",
-    .summary = "send a test message now, to all notifiers or to some",
+    .summary = "send a test message to some or all notifiers",
     .examples = "  wherry notify test\n",
     .words_max = -1,
     .run = run_test,
@@ -287,7 +291,7 @@ static const struct command notify_rm = {
 const struct command command_notify = {
     .name = "notify",
     .usage = "COMMAND",
-    .summary = "get a message when something is wrong, and when it is over",
+    .summary = "get notified when problems occur and are resolved",
     .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
                 "  wherry notify test\n",
     .subcommands =

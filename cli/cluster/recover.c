@@ -20,16 +20,16 @@ static void add_facts(struct table *table, const struct recover_report *r)
     char heard[UNITS_TEXT];
     table_add(table, "cluster");
     table_add(table, r->cluster);
-    table_add(table, "this member");
-    table_addf(table, "%s (n%" PRId64 "), %s%s", *str_or_empty(r->node) ? r->node : "no name",
+    table_add(table, "this node");
+    table_addf(table, "%s (n%" PRId64 "), %s%s", *str_or_empty(r->node) ? r->node : "unnamed",
                r->node_id, r->role, r->witness ? ", a witness" : "");
     table_add(table, "log");
-    table_addf(table, "ends at index %" PRId64 " of term %" PRId64 "; its term is %" PRId64,
+    table_addf(table, "ends at index %" PRId64 ", term %" PRId64 "; current term %" PRId64,
                r->index, r->index_term, r->term);
     table_add(table, "committed");
-    table_addf(table, "up to index %" PRId64 " for sure", r->committed);
+    table_addf(table, "at least up to index %" PRId64 "", r->committed);
     table_add(table, "last contact");
-    table_add(table, r->heard_ms ? units_ago(r->heard_ms, clock_wall_ms(), heard) : "not known");
+    table_add(table, r->heard_ms ? units_ago(r->heard_ms, clock_wall_ms(), heard) : "unknown");
     table_add(table, "state");
     table_addf(table, "%" PRId64 " services, %" PRId64 " tasks", r->services, r->tasks);
 }
@@ -58,32 +58,33 @@ static void print_report(const struct recover_report *r)
 
 static void print_risk(const struct recover_report *r)
 {
-    printf("\nOf the log, entries after %" PRId64 " may be lost, if other members have them; ",
+    printf("\n"
+           "Log entries after %" PRId64 " that exist only on other nodes will be lost; ",
            r->index);
     if (r->index > r->committed)
-        printf("those from %" PRId64 " to %" PRId64
-               " may never have been acknowledged and become true.\n",
+        printf("entries %" PRId64 " to %" PRId64
+               " may never have been acknowledged, but will be committed.\n",
                r->committed + 1, r->index);
     else
-        printf("all it has was committed.\n");
-    printf("Compare with 'wherry recover --show' on the other members that are left: recover the "
-           "one whose\nlog has the highest term at its end, then the highest index.\n");
+        printf("all entries on this node are committed.\n");
+    printf("Run 'wherry recover --show' on the other surviving nodes and compare. Recover\n"
+           "the node whose last log entry has the highest term, then the highest index.\n");
 }
 
 static int check_sense(const struct recover_report *r, struct err *err)
 {
     if (r->cut_off)
-        return err_set(err, ERR_CONFLICT,
-                       "the cluster was recovered on another member already: this one must join it "
-                       "anew");
+        return err_set(
+            err, ERR_CONFLICT,
+            "the cluster was already recovered on another node; this node must rejoin it");
     if (r->witness)
         return err_set(err, ERR_INVALID,
-                       "this member is a witness: it holds no keys and cannot lead, so no cluster "
-                       "goes on from it; recover another member, or restore a backup");
+                       "cannot recover from a witness: it has no keys and cannot be the leader; "
+                       "recover another node, or restore a backup");
     if (r->voters == 1 && str_equal(r->role, "voter"))
-        return err_set(err, ERR_INVALID,
-                       "this member is the only voter: its cluster has not lost its quorum; start "
-                       "the daemon");
+        return err_set(
+            err, ERR_INVALID,
+            "this node is the only voter, so the cluster has not lost quorum; start the daemon");
     return 0;
 }
 
@@ -92,15 +93,16 @@ static int confirm(const struct recover_report *r, struct err *err)
 {
     char line[256];
     if (!isatty(STDIN_FILENO))
-        return err_set(err, ERR_INVALID, "nothing was done; --yes does it");
-    printf("\nThis cannot be undone: the other members are cut off. Type the name of this member "
-           "to go on: ");
+        return err_set(err, ERR_INVALID, "nothing was changed; add --yes to proceed");
+    printf(
+        "\n"
+        "This cuts off the other nodes and cannot be undone. Type this node's name to continue: ");
     fflush(stdout);
     if (!fgets(line, sizeof(line), stdin))
-        return err_set(err, ERR_CANCELED, "nothing was done");
+        return err_set(err, ERR_CANCELED, "aborted; nothing was changed");
     line[strcspn(line, "\n")] = '\0';
     if (!*str_or_empty(r->node) || strcmp(line, r->node) != 0)
-        return err_set(err, ERR_CANCELED, "that is not its name: nothing was done");
+        return err_set(err, ERR_CANCELED, "the name does not match; nothing was changed");
     return 0;
 }
 
@@ -112,10 +114,10 @@ static int act(struct cli *cli, const char *data_dir, struct err *err)
     if (cli->json)
         cli_print_json_one(cli, &recover_report_type, &after);
     else
-        printf("\nThis member is the only voter now, at index %" PRId64
-               ". Start its daemon. Members that come back "
-               "with\ntheir old logs stop taking part once they reach this one, set them aside and "
-               "get new ones.\n",
+        printf("\n"
+               "This node is now the only voter, at index %" PRId64 ". Start its daemon.\n"
+               "Nodes that return with old logs stop participating as soon as they reach this\n"
+               "node, set those logs aside and fetch new ones.\n",
                after.index);
     record_release(&recover_report_type, &after);
     return 0;
@@ -131,10 +133,10 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
     (void)words;
     if (cli->host || cli->context || cli->token)
         return err_set(err, ERR_INVALID,
-                       "recover calls no member: run it on the machine itself, with its daemon "
-                       "stopped; --data names the folder");
+                       "recover does not work remotely: run it on the node itself with the daemon "
+                       "stopped; --data sets the data directory");
     if (geteuid() != 0)
-        return err_set(err, ERR_DENIED, "only root may: try 'sudo wherry recover'");
+        return err_set(err, ERR_DENIED, "this command requires root: run 'sudo wherry recover'");
     if (cli->program->recover(data_dir, false, &report, err) < 0)
         return err->code;
     if (cli->json && o->show)
@@ -158,24 +160,24 @@ static int run_recover(struct cli *cli, const void *options, int words_n, char *
 const struct command command_recover = {
     .name = "recover",
     .usage = "[--data DIR] [--show] [--yes]",
-    .summary = "go on from this member alone after most voters were lost for good",
-    .details =
-        "For a cluster that lost its quorum for good. On a member that is left, whose daemon is\n"
-        "stopped: show what it has and what may be lost, then make it the only voter. The other\n"
-        "members stay listed as cut off; should they come back with their old logs they can "
-        "neither\n"
-        "disturb nor go on, and get new logs from it. Run it on one member only: on the one whose "
-        "log is\n"
-        "longest, which --show tells.",
+    .summary = "recover the cluster from this node after a permanent loss of quorum",
+    .details = "Recover a cluster that has permanently lost quorum. Run this on a surviving node\n"
+               "with its daemon stopped. It shows what the node has and what may be lost, then\n"
+               "makes the node the only voter.\n\n"
+               "The other nodes stay listed as cut off. If they return with their old logs, they\n"
+               "can neither disrupt the cluster nor continue on their own, and they fetch new\n"
+               "logs from this node. Recover only one node: the one with the longest log\n"
+               "(compare them with --show).",
     .examples = "  wherry recover --show\n"
                 "  wherry recover --data /var/lib/wherry --yes\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct recover_options, ARG_TEXT, data_dir, 0, "data", "DIR",
-                       "the data folder of the daemon (default /var/lib/wherry)"),
+                       "data directory of the daemon (default /var/lib/wherry)"),
             ARG_OPTION(struct recover_options, ARG_FLAG, show, 0, "show", NULL,
-                       "only show what this member has"),
-            ARG_OPTION(struct recover_options, ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
+                       "only show this node's log and state"),
+            ARG_OPTION(struct recover_options, ARG_FLAG, yes, 'y', "yes", NULL,
+                       "do not prompt for confirmation"),
             ARG_END,
         },
     .options_size = sizeof(struct recover_options),

@@ -26,13 +26,12 @@ static const char *plural(int64_t n)
 static void print_homes(const struct restore_reply *r)
 {
     if (r->homes_here)
-        printf("  %" PRId64 " volume%s whose home was a machine of this name\n", r->homes_here,
+        printf("  %" PRId64 " volume%s whose home node had this node's name\n", r->homes_here,
                plural(r->homes_here));
     if (r->homes_away)
         printf("  %" PRId64
-               " volume%s waiting until the machine with the content joins under its old "
-               "name;\n    'wherry backup inspect' shows which, --forget-homes starts them empty "
-               "instead\n",
+               " volume%s waiting for the node with the data to join under its old name\n"
+               "    (see 'wherry backup inspect', or use --forget-homes to start them empty)\n",
                r->homes_away, plural(r->homes_away));
     if (r->homes_forgot)
         printf("  %" PRId64 " volume%s starting empty\n", r->homes_forgot, plural(r->homes_forgot));
@@ -42,35 +41,35 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
 {
     char when[64];
     clock_format(r->from_ms, when, sizeof(when));
-    printf("%s %s, index %" PRId64 ", of %s:\n",
-           dry_run ? "This would restore the backup of cluster" : "Restored the backup of cluster",
+    printf("%s %s (index %" PRId64 ", taken %s):\n",
+           dry_run ? "Would restore the backup of cluster" : "Restored the backup of cluster",
            r->from, r->from_index, when);
     printf("  %" PRId64 " stack%s with %" PRId64 " service%s\n", r->stacks, plural(r->stacks),
            r->services, plural(r->services));
     print_homes(r);
     for (size_t i = 0; i < r->logins_n; i++)
-        printf("  the login to registry %s is lost with the old cluster's key: 'wherry registry "
+        printf("  the login for registry %s is lost with the old cluster key; run 'wherry registry "
                "login %s'\n",
                r->logins[i], r->logins[i]);
-    printf("  not carried over: %" PRId64 " member%s, %" PRId64 " task%s (placed anew), %" PRId64
+    printf("  not restored: %" PRId64 " node%s, %" PRId64 " task%s (rescheduled), %" PRId64
            " token%s\n",
            r->members, plural(r->members), r->tasks, plural(r->tasks), r->tokens,
            plural(r->tokens));
     if (r->secrets)
-        printf("  %" PRId64
-               " secret%s to be set again, by a deploy or 'wherry secret update': what needs "
-               "them waits\n",
+        printf("  %" PRId64 " secret%s to set again with a deploy or 'wherry secret update'; tasks "
+               "that need them will wait\n",
                r->secrets, plural(r->secrets));
     if (r->certificates)
-        printf("  %" PRId64 " certificate%s of sites %s\n", r->certificates,
-               plural(r->certificates),
+        printf("  %" PRId64 " site certificate%s %s\n", r->certificates, plural(r->certificates),
                has_site_key ? "kept"
-                            : "to be issued again, for lack of --site-key; an external account\n   "
-                              " or a DNS hook must be set again too");
+                            : "to be reissued (no --site-key given); also set up any external\n"
+                              "    account or DNS hook again");
     if (dry_run)
         return;
-    printf("\nCluster %s has its first member, at %s.\n\n", r->cluster, r->address);
-    printf("To add a machine, install Wherry on it, and run there within a day:\n\n");
+    printf("\n"
+           "Created cluster %s with its first node at %s.\n\n",
+           r->cluster, r->address);
+    printf("To add a node, install Wherry on it and run this there within 24 hours:\n\n");
     printf("  wherry join %s --token %s\n", r->address, r->join_token);
 }
 
@@ -112,26 +111,23 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
 const struct command command_restore = {
     .name = "restore",
     .usage = "[--dry-run] [--forget-homes] [--site-key FILE] FILE|-",
-    .summary = "make this machine the first member of a new cluster made from a backup",
-    .details =
-        "Make the machine of the called daemon, which must be in no cluster, the first member of "
-        "a\n"
-        "new cluster with the stacks, services, networks, volumes and settings of a backup. The "
-        "new\n"
-        "cluster has a CA and keys of its own; members join it anew, tokens are made anew. A "
-        "volume\n"
-        "whose home had this machine's name is here again; others wait for a machine of their\n"
-        "home's name to join.",
+    .summary = "create a new cluster from a backup, with this machine as its first node",
+    .details = "Create a new cluster with the stacks, services, networks, volumes and settings\n"
+               "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
+               "first node. The new cluster has its own CA and keys, so you must join the other\n"
+               "nodes and create tokens again.\n\n"
+               "Volumes whose home node had this node's name are available again. Other volumes\n"
+               "wait until a node with the name of their home node joins.",
     .examples = "  wherry restore --dry-run cluster.backup\n"
                 "  wherry restore cluster.backup\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct restore_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "check the backup and say what would be, do nothing"),
+                       "only verify the backup and show what would be restored"),
             ARG_OPTION(struct restore_options, ARG_FLAG, forget_homes, 0, "forget-homes", NULL,
-                       "volumes start empty wherever they are first needed"),
+                       "start volumes empty on whichever node first needs them"),
             ARG_OPTION(struct restore_options, ARG_TEXT, site_key, 0, "site-key", "FILE",
-                       "keep the certificates of sites: what 'wherry ingress key' printed"),
+                       "keep site certificates, using the key from 'wherry ingress key'"),
             ARG_END,
         },
     .options_size = sizeof(struct restore_options),

@@ -39,8 +39,8 @@ static int ask(struct cli *cli, struct answer *ret, struct err *err)
     if (cli_call_within(cli, "cluster.status", &nothing, &a.status, ANSWER_MS, err) < 0) {
         if (clock_boot_ms() - begun_ms >= ANSWER_MS)
             err_set(err, ERR_UNAVAILABLE,
-                    "the daemon does not answer: its log may say why ('journalctl -u wherry'); "
-                    "-H ADDRESS asks another member");
+                    "the daemon is not responding; see 'journalctl -u wherry', or query another "
+                    "node with -H ADDRESS");
         return err->code;
     }
     int rv = cli_call_within(cli, "cluster.health", &nothing, &a.health, ANSWER_MS, err);
@@ -98,7 +98,8 @@ static void redraw(const struct buf *text)
 static int watch(struct cli *cli, struct err *err)
 {
     if (cli->json || !progress_is_terminal(stdout))
-        return err_set(err, ERR_INVALID, "--watch is for a terminal, and not for JSON");
+        return err_set(err, ERR_INVALID,
+                       "--watch requires a terminal and cannot be used with --json");
     for (;;) {
         struct answer a;
         cleanup_buf struct buf text = BUF_INIT;
@@ -139,12 +140,13 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
 const struct command command_status = {
     .name = "status",
     .usage = "[-w] [-q] [--json]",
-    .summary = "show how the cluster is, and what needs attention",
-    .details = "What is broken and what needs attention come first, each with what to do; then the "
-               "cluster\nand its members. It needs no leader: it is what the called member knows, "
-               "and what the\nothers say of themselves within a moment.\n\n"
-               "The exit status is 1 when something is broken or needs attention, but with --json, "
-               "where\n'health' says it. With -q only that is printed: nothing when all is well.",
+    .summary = "show cluster health and anything that needs attention",
+    .details = "Show what is broken or needs attention, each with a suggested fix, followed by\n"
+               "the cluster and its nodes. This works without a leader: it shows what the\n"
+               "connected node knows and what the other nodes report within a short timeout.\n\n"
+               "The exit status is 1 if anything is broken or needs attention; with --json,\n"
+               "check the 'health' field instead. -q prints only the problems, and nothing when\n"
+               "all is well.",
     .examples = "  wherry status\n"
                 "  wherry status -w\n"
                 "  wherry status -q || mail -s 'the cluster' root\n"
@@ -152,7 +154,7 @@ const struct command command_status = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct status_options, ARG_FLAG, watch, 'w', "watch", NULL,
-                       "show it again every two seconds"),
+                       "refresh every two seconds"),
             ARG_END,
         },
     .options_size = sizeof(struct status_options),

@@ -99,7 +99,7 @@ static void put_level(const struct health_reply *h, const char *level, const cha
             shown++;
         }
     if (n > shown)
-        buf_printf(out, "  and %zu more: 'wherry why' says all of services\n", n - shown);
+        buf_printf(out, "  and %zu more; run 'wherry why' for all service problems\n", n - shown);
 }
 
 void status_text_findings(const struct health_reply *h, size_t width, struct buf *out)
@@ -113,7 +113,7 @@ static void put_findings(const struct health_reply *h, size_t width, struct buf 
     if (str_equal(h->health, "well"))
         buf_puts(out, "All is well.\n");
     status_text_findings(h, width, out);
-    put_level(h, "note", "To know:", width, out);
+    put_level(h, "note", "Notes:", width, out);
     buf_putc(out, '\n');
 }
 
@@ -123,8 +123,7 @@ void status_text_voters(const struct status_reply *s, struct buf *out)
 {
     bool all_up = s->voters_up == s->voters;
     if (!*str_or_empty(s->leader)) {
-        buf_printf(out, "%" PRId64 ", of which %" PRId64 " must be up for changes", s->voters,
-                   s->quorum);
+        buf_printf(out, "%" PRId64 " (quorum is %" PRId64 ")", s->voters, s->quorum);
         return;
     }
     if (all_up)
@@ -132,10 +131,9 @@ void status_text_voters(const struct status_reply *s, struct buf *out)
     else
         buf_printf(out, "%" PRId64 " of %" PRId64 " up: ", s->voters_up, s->voters);
     if (s->voters_up < s->quorum)
-        buf_printf(out, "no changes, %" PRId64 " must be up", s->quorum);
+        buf_printf(out, "no quorum, %" PRId64 " required", s->quorum);
     else if (s->losable == 0)
-        buf_puts(out,
-                 s->voters == 1 ? "its loss stops changes" : "the loss of one more stops changes");
+        buf_puts(out, s->voters == 1 ? "no fault tolerance" : "losing one more loses quorum");
     else if (all_up)
         buf_printf(out, "survives the loss of any %s", s->losable == 1 ? "one" : "two");
     else
@@ -149,9 +147,9 @@ static void add_services(const struct status_reply *s, const struct health_reply
     if (h->services_wanted == 0)
         buf_printf(&text, "%" PRId64, s->services);
     else if (h->services_well == h->services_wanted)
-        buf_printf(&text, "%" PRId64 " as wanted", h->services_well);
+        buf_printf(&text, "%" PRId64 " healthy", h->services_well);
     else
-        buf_printf(&text, "%" PRId64 " of %" PRId64 " as wanted", h->services_well,
+        buf_printf(&text, "%" PRId64 " of %" PRId64 " healthy", h->services_well,
                    h->services_wanted);
     if (s->tasks_running || s->tasks_waiting)
         buf_printf(&text, ", %" PRId64 " tasks running", s->tasks_running);
@@ -171,18 +169,18 @@ static void add_source(const struct status_reply *s, struct table *table)
     buf_printf(&text, "%s, version %s", s->node, s->version);
     if (*str_or_empty(s->oci_runtime))
         buf_printf(&text, ", %s, cgroups %s", s->oci_runtime, str_or_empty(s->cgroups));
-    table_add(table, "seen by");
+    table_add(table, "reported by");
     table_add(table, text.data);
     buf_reset(&text);
     if (*str_or_empty(s->cluster) && !led && s->nodes == 0)
-        buf_puts(&text, "none yet: it waits for the state");
+        buf_puts(&text, "none yet: waiting for the cluster state");
     else if (*str_or_empty(s->cluster) && (!led || s->contact_ms >= FRESH_MS))
-        buf_printf(&text, "no word from a leader for %s: it may lack all since then",
+        buf_printf(&text, "no contact with a leader for %s; may be out of date",
                    units_duration(s->contact_ms, ago));
     else if (s->behind > 0)
         buf_printf(&text, "%" PRId64 " entries behind the leader", s->behind);
     if (text.len > 0) {
-        table_add(table, "its copy");
+        table_add(table, "local state");
         table_add(table, text.data);
     }
     buf_release(&text);
@@ -195,12 +193,12 @@ static void put_facts(const struct status_reply *s, const struct health_reply *h
     table_init(&table, (const char *[]){"", "", NULL});
     if (*str_or_empty(s->cluster)) {
         table_add(&table, "cluster");
-        table_addf(&table, "%s, level %" PRId64, s->cluster, s->level);
+        table_addf(&table, "%s, feature level %" PRId64, s->cluster, s->level);
     }
     if (s->nodes > 0) {
         status_text_voters(s, &voters);
         table_add(&table, "leader");
-        table_add(&table, *str_or_empty(s->leader) ? s->leader : "none now");
+        table_add(&table, *str_or_empty(s->leader) ? s->leader : "none");
         table_add(&table, "voters");
         table_add(&table, voters.data);
         add_services(s, h, &table);
@@ -208,9 +206,8 @@ static void put_facts(const struct status_reply *s, const struct health_reply *h
     add_source(s, &table);
     if (str_equal(s->lock, "on") || str_equal(s->lock, "locked")) {
         table_add(&table, "lock");
-        table_add(&table, str_equal(s->lock, "on")
-                              ? "on"
-                              : "locked since it started: 'wherry unlock' opens it");
+        table_add(&table,
+                  str_equal(s->lock, "on") ? "on" : "locked since startup; run 'wherry unlock'");
     }
     table_print(&table, out);
     table_release(&table);
@@ -234,7 +231,7 @@ static void add_member(const struct health_member *m, int64_t now_ms, struct tab
                str_equal(m->availability, "drain")   ? ", drained"
                : str_equal(m->availability, "pause") ? ", paused"
                                                      : "",
-               m->clock_offset_ms ? ", wrong clock" : "");
+               m->clock_offset_ms ? ", clock skew" : "");
     table_add(table, m->leader ? "leader" : m->role);
     table_add(table, units_ago(m->since_ms, now_ms, text));
     if (str_equal(m->status, "up") && !silent)
@@ -250,7 +247,7 @@ static void put_members(const struct health_reply *h, int64_t now_ms, struct buf
     struct table table;
     size_t left = 0;
     table_init(&table,
-               (const char *[]){"MEMBER", "STATUS", "ROLE", "SINCE", "TASKS", "DISK FREE", NULL});
+               (const char *[]){"NODE", "STATUS", "ROLE", "SINCE", "TASKS", "DISK FREE", NULL});
     for (size_t i = 0; i < h->members_n; i++)
         if (h->members_n > MEMBERS_MAX && is_plain(&h->members[i]))
             left++;
@@ -260,15 +257,15 @@ static void put_members(const struct health_reply *h, int64_t now_ms, struct buf
     table_print(&table, out);
     table_release(&table);
     if (left > 0)
-        buf_printf(out, "and %zu more that are up: 'wherry node ls' lists all\n", left);
+        buf_printf(out, "and %zu more that are up; see 'wherry node ls'\n", left);
 }
 
 void status_text(const struct status_reply *s, const struct health_reply *h, int64_t now_ms,
                  size_t width, struct buf *out)
 {
     if (!*str_or_empty(s->cluster))
-        buf_puts(out, "This machine is in no cluster: 'wherry init' makes one, 'wherry join' goes "
-                      "into one.\n\n");
+        buf_puts(out, "This machine is not in a cluster. Run 'wherry init' to create one, or "
+                      "'wherry join' to join one.\n\n");
     else
         put_findings(h, width, out);
     put_facts(s, h, out);

@@ -228,7 +228,7 @@ static int run_support(struct cli *cli, const void *options, int words_n, char *
     cleanup_free char *path =
         words_n > 0 ? str_copy(words[0]) : str_printf("wherry-support-%s.tar", when);
     if (!mkdtemp(dir))
-        return err_set(err, ERR_IO, "make a folder in /tmp");
+        return err_set(err, ERR_IO, "create a directory in /tmp");
     struct support s = {.cli = cli, .dir = dir, .failures = BUF_INIT};
     cli->stale = true; /* also of a cluster without a leader */
     for (size_t i = 0; i < ARRAY_SIZE(asked); i++)
@@ -242,9 +242,10 @@ static int run_support(struct cli *cli, const void *options, int words_n, char *
     int rv = write_archive(&s, path, "wherry-support", o->force, err);
     file_remove_tree(dir, &ignored);
     if (rv == 0)
-        printf("%s: %zu files%s. Values of environments are left out; look at the rest before you "
-               "give it away.\n",
-               path, s.files, s.failures.len ? "; what could not be had is in failures.txt" : "");
+        printf("%s: %zu files%s. Environment variable values are omitted; review the rest before "
+               "sharing.\n",
+               path, s.files,
+               s.failures.len ? "; see failures.txt for what could not be collected" : "");
     buf_release(&s.failures);
     return rv;
 }
@@ -252,20 +253,18 @@ static int run_support(struct cli *cli, const void *options, int words_n, char *
 const struct command command_support = {
     .name = "support",
     .usage = "[-f] [FILE]",
-    .summary = "collect what helps somebody to help, in one archive",
-    .details =
-        "Write a tar archive (default: wherry-support-DATE.tar) with what members say: status,\n"
-        "nodes, services, tasks, what waits and why, networks, volumes, images, events; and of "
-        "this\n"
-        "machine its release, memory, mounts and the daemon's journal. Values of environments are\n"
-        "taken out; no secrets, keys or passwords are among it. Names, images, labels and "
-        "commands\n"
-        "are: look at it before you give it away.",
+    .summary = "collect diagnostic information into an archive",
+    .details = "Write a tar archive (default: wherry-support-DATE.tar) with the cluster's\n"
+               "status, nodes, services, tasks, reasons for pending work, networks, volumes,\n"
+               "images and events, plus this machine's OS release, memory, mounts and daemon\n"
+               "journal.\n\n"
+               "The archive contains no environment variable values, secrets, keys or passwords.\n"
+               "It does contain names, images, labels and commands, so review it before sharing.",
     .examples = "  wherry support\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct support_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "over an existing file"),
+                       "overwrite an existing file"),
             ARG_END,
         },
     .options_size = sizeof(struct support_options),

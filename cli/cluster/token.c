@@ -31,7 +31,7 @@ static const char *valid_for(const struct token_reply *reply, char out[UNITS_TEX
 static void print_join(const struct token_reply *reply)
 {
     char left[UNITS_TEXT];
-    printf("To add a machine, install Wherry on it, and run there within %s:\n\n",
+    printf("To add a node, install Wherry on it and run this there within %s:\n\n",
            valid_for(reply, left));
     printf("  wherry join %s --token %s\n", reply->address, reply->token);
 }
@@ -50,33 +50,37 @@ static const char *what_it_allows(enum token_role role)
 {
     switch (role) {
     case TOKEN_ADMIN:
-        return "is an administrator of the cluster";
+        return "has admin access to the cluster";
     case TOKEN_DEPLOYER:
-        return "may deploy, scale and remove stacks";
+        return "can deploy, scale and remove stacks";
     case TOKEN_VIEWER:
-        return "may look at everything but secrets";
+        return "can view everything except secrets";
     }
-    return "may call";
+    return "can use the API";
 }
 
 static void print_call(const struct token_reply *reply)
 {
     char left[UNITS_TEXT];
     cleanup_free char *address = call_address(str_or_empty(reply->address));
-    printf("Whoever has this token %s%s%s", what_it_allows(reply->role),
+    printf("Anyone with this token %s%s%s", what_it_allows(reply->role),
            reply->expires_ms ? " for " : "", reply->expires_ms ? valid_for(reply, left) : "");
     for (size_t i = 0; i < reply->stacks_n; i++)
         printf("%s%s",
                i                     ? ", "
-               : reply->stacks_n > 1 ? ", of the stacks "
-                                     : ", of the stack ",
+               : reply->stacks_n > 1 ? ", limited to stacks "
+                                     : ", limited to stack ",
                reply->stacks[i]);
     printf(".\nTo use it on another machine:\n\n  wherry login %s --token %s\n", address,
            reply->token);
     if (*str_or_empty(reply->name))
-        printf("\nIt is not shown again. 'wherry token rm %s' takes it back.\n", reply->name);
+        printf("\n"
+               "The token will not be shown again. To revoke it, run 'wherry token rm %s'.\n",
+               reply->name);
     else
-        printf("\nIt is not shown again. 'wherry token rm %" PRId64 "' takes it back.\n",
+        printf("\n"
+               "The token will not be shown again. To revoke it, run 'wherry token rm %" PRId64
+               "'.\n",
                reply->id);
 }
 
@@ -122,7 +126,8 @@ static int read_role(const char *text, enum token_role *ret, struct err *err)
             *ret = (enum token_role)i;
             return 0;
         }
-    return err_set(err, ERR_INVALID, "'%.40s' is no role: admin, deployer or viewer", text);
+    return err_set(err, ERR_INVALID, "invalid role '%.40s': expected admin, deployer or viewer",
+                   text);
 }
 
 static int run_create(struct cli *cli, const void *options, int words_n, char **words,
@@ -136,29 +141,27 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
                                     .stacks_n = o->stacks.n,
                                     .witness = o->witness};
     if (o->join && (o->role || o->stacks.n > 0))
-        return err_set(err, ERR_INVALID,
-                       "--role and --stack are for tokens to call with, not to "
-                       "join with");
+        return err_set(err, ERR_INVALID, "--role and --stack cannot be used with --join");
     if (o->witness && !o->join)
-        return err_set(err, ERR_INVALID, "--witness is for tokens to join with: give --join too");
+        return err_set(err, ERR_INVALID, "--witness requires --join");
     if (o->role && read_role(o->role, &request.role, err) < 0)
         return err->code;
     if (o->stacks.n > 0 && request.role == TOKEN_ADMIN)
-        return err_set(err, ERR_INVALID,
-                       "an admin may do everything: with --stack give --role deployer or --role "
-                       "viewer");
+        return err_set(
+            err, ERR_INVALID,
+            "--stack requires --role deployer or --role viewer: admins have access to everything");
     return make_token(cli, &request, err);
 }
 
 static const struct command token_create = {
     .name = "create",
     .usage = "[--role ROLE] [--stack STACK]... [--ttl DURATION] [NAME] | --join [--witness] [NAME]",
-    .summary = "make a token to call with from another machine, or to join with",
-    .details =
-        "Make a token with which the wherry of another machine may call this cluster, and print\n"
-        "it, once: the cluster keeps its hash only. A viewer reads; a deployer also deploys,\n"
-        "scales and removes stacks, and loads images, but no bind mounts; an admin may do all.\n"
-        "With --join: a token with which a machine becomes a member.",
+    .summary = "create an API token or a join token",
+    .details = "Create a token for using this cluster from another machine. The token is printed\n"
+               "only once; the cluster stores only its hash.\n\n"
+               "A viewer has read-only access. A deployer can also deploy, scale and remove\n"
+               "stacks and load images, but cannot use bind mounts. An admin has full access.\n"
+               "With --join, create a join token for adding a node instead.",
     .examples = "  wherry token create laptop\n"
                 "  wherry token create --role deployer --stack shop --ttl 30d ci\n"
                 "  wherry token create --role viewer dashboard\n"
@@ -168,13 +171,13 @@ static const struct command token_create = {
             ARG_OPTION(struct token_options, ARG_TEXT, role, 0, "role", "ROLE",
                        "admin (default), deployer or viewer"),
             ARG_OPTION(struct token_options, ARG_TEXTS, stacks, 0, "stack", "STACK",
-                       "it sees and changes this stack only; may be given several times"),
+                       "limit the token to this stack (repeatable)"),
             ARG_OPTION(struct token_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
-                       "how long it is good for (default: for ever; --join: 24h)"),
+                       "how long the token is valid (default: forever; 24h with --join)"),
             ARG_OPTION(struct token_options, ARG_FLAG, join, 0, "join", NULL,
-                       "for joining, not for calls"),
+                       "create a join token instead of an API token"),
             ARG_OPTION(struct token_options, ARG_FLAG, witness, 0, "witness", NULL,
-                       "with --join: for a witness"),
+                       "with --join, create a token for a witness"),
             ARG_END,
         },
     .options_size = sizeof(struct token_options),
@@ -241,7 +244,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command token_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the tokens there are, without their secrets",
+    .summary = "list tokens without their secrets",
     .examples = "  wherry token ls\n",
     .json = true,
     .filter = true,
@@ -267,9 +270,9 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command token_rm = {
     .name = "rm",
     .usage = "TOKEN...",
-    .summary = "take tokens back, at once",
-    .details =
-        "Take tokens back, named by id or name. Calls and connections with them end at once.",
+    .summary = "revoke tokens",
+    .details = "Revoke tokens by ID or name. Requests and connections that use them are closed\n"
+               "immediately.",
     .examples = "  wherry token rm ci\n"
                 "  wherry token rm 12\n",
     .words_min = 1,
@@ -293,10 +296,9 @@ static int run_rotate(struct cli *cli, const void *options, int words_n, char **
 static const struct command token_rotate = {
     .name = "rotate",
     .usage = "TOKEN",
-    .summary = "give a token another secret; the old one is no good from then on",
-    .details =
-        "Give a token, named by id or name, another secret and print it. Its rights and its end\n"
-        "stay as they are; the old secret is no good from then on.",
+    .summary = "replace a token's secret; the old one stops working",
+    .details = "Generate and print a new secret for a token, given by ID or name. Its\n"
+               "permissions and expiry do not change. The old secret stops working immediately.",
     .examples = "  wherry token rotate ci\n",
     .words_min = 1,
     .words_max = 1,
@@ -308,7 +310,7 @@ static const struct command token_rotate = {
 const struct command command_token = {
     .name = "token",
     .usage = "[--ttl DURATION]",
-    .summary = "make, list and take back tokens; alone: print how a machine joins",
+    .summary = "manage tokens; without a command, print the join command",
     .examples = "  wherry token\n"
                 "  wherry token --ttl 10m\n"
                 "  wherry token create --role deployer ci\n"
@@ -316,7 +318,7 @@ const struct command command_token = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct token_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
-                       "how long it is good for (default 24h)"),
+                       "how long the join token is valid (default 24h)"),
             ARG_END,
         },
     .options_size = sizeof(struct token_options),

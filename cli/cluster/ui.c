@@ -27,7 +27,8 @@ static int read_role(const char *name, enum token_role *ret, struct err *err)
             *ret = (enum token_role)i;
             return 0;
         }
-    return err_set(err, ERR_INVALID, "--role: '%.40s' must be admin, deployer or viewer", name);
+    return err_set(err, ERR_INVALID, "invalid --role '%.40s': expected admin, deployer or viewer",
+                   name);
 }
 
 static int get_link(struct cli *cli, const struct ui_options *o, struct link_reply *ret,
@@ -75,13 +76,15 @@ static void explain(const struct link_reply *reply)
 {
     const char *node = str_or_empty(reply->node), *colon = strrchr(str_or_empty(reply->url), ':');
     long port = colon ? strtol(colon + 1, NULL, 10) : 0;
-    printf("The page of %s is at %s\nThis link logs you in, once, within five minutes:\n\n  %s\n\n",
+    printf("The web UI of %s is at %s\n"
+           "Log in with this one-time link within five minutes:\n\n"
+           "  %s\n\n",
            node, str_or_empty(reply->url), str_or_empty(reply->link));
     if (reply->loopback)
-        printf(
-            "Only %s itself reaches it. From elsewhere, first run 'ssh -L %ld:localhost:%ld %s',\n"
-            "or start the daemon with --http 0.0.0.0:%ld.\n",
-            node, port, port, node, port);
+        printf("It is only reachable from %s. For remote access, first run 'ssh -L "
+               "%ld:localhost:%ld %s',\n"
+               "or start the daemon with --http 0.0.0.0:%ld.\n",
+               node, port, port, node, port);
 }
 
 static int run_ui(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -106,11 +109,11 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
 const struct command command_ui = {
     .name = "ui",
     .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [-q] [--json]",
-    .summary = "open the web page, and log in",
-    .details =
-        "Print a link that logs in to the member's web page once, and open it where there is a\n"
-        "browser. The page gets the token that you call with. On a member's own socket, or with\n"
-        "--role or --ttl, it gets a new one, which 'wherry token ls' shows as ui-….",
+    .summary = "open the web UI and log in",
+    .details = "Print a one-time login link for the node's web UI, and open it in a browser if\n"
+               "one is available. The web UI uses your current token. Over the local socket, or\n"
+               "with --role or --ttl, it gets a new token, which 'wherry token ls' lists as\n"
+               "ui-….",
     .examples = "  wherry ui\n"
                 "  wherry ui --role viewer --ttl 168h -q\n",
     .options =

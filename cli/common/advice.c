@@ -192,7 +192,7 @@ static bool add_node(struct cli *cli, const char *kind, const char *name, struct
     char *hint = strstr(was.msg, " ('wherry ");
     if (hint)
         *hint = '\0';
-    err_set_from(err, &was, was.code, "%s: it is on %s, so add --node %s", was.msg, node, node);
+    err_set_from(err, &was, was.code, "%s: it is on %s; add --node %s", was.msg, node, node);
     return true;
 }
 
@@ -212,11 +212,11 @@ static void add_name(struct cli *cli, struct err *err)
             break;
         }
     if (near && !differ_by_number(near, was.object))
-        err_set_from(err, &was, was.code, "%.*sthere is no %s '%s' (did you mean '%s'?)",
-                     was.prefix_len, was.msg, noun->word, was.object, near);
+        err_set_from(err, &was, was.code, "%.*sno such %s: %s (did you mean '%s'?)", was.prefix_len,
+                     was.msg, noun->word, was.object, near);
     else if (!names_a_command(&was))
-        err_set_from(err, &was, was.code, "%.*sthere is no %s '%s' ('wherry %s' lists them)",
-                     was.prefix_len, was.msg, noun->word, was.object, noun->list);
+        err_set_from(err, &was, was.code, "%.*sno such %s: %s (see 'wherry %s')", was.prefix_len,
+                     was.msg, noun->word, was.object, noun->list);
     names_release(&names);
 }
 
@@ -248,10 +248,9 @@ void advice_add(struct cli *cli, struct err *err)
         int reason;
         const char *next;
     } nexts[] = {
-        {REASON_NO_SUCH_IMAGE, " ('wherry image ls' lists what is)"},
-        {REASON_REVISION_IS_CURRENT, " ('wherry history' lists the others)"},
-        {REASON_LAST_NODE,
-         ": with it the cluster ends. To give it up, stop the daemon, then 'wherry uninstall'"},
+        {REASON_NO_SUCH_IMAGE, " (see 'wherry image ls')"},
+        {REASON_REVISION_IS_CURRENT, " (see 'wherry history' for other revisions)"},
+        {REASON_LAST_NODE, "; to delete the cluster, stop the daemon and run 'wherry uninstall'"},
     };
     add_valid_name(err);
     if (err->code == ERR_NOTFOUND && err->reason == REASON_NO_SUCH_IMAGE && err->prefix_len == 0 &&

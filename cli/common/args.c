@@ -180,19 +180,19 @@ static int store_value(const struct cursor *c, struct err *err)
 {
     char name[80];
     if (c->option->kind == ARG_NONE)
-        return err_set(err, ERR_INVALID, "there is no option %s here: %s", shown(c, name),
+        return err_set(err, ERR_INVALID, "option %s is not supported: %s", shown(c, name),
                        c->option->value);
     void *at = (char *)c->into + c->option->offset;
     struct arg_number *number = at;
     if (c->option->kind != ARG_FLAG && !c->value)
-        return err_set(err, ERR_INVALID, "option %s needs a value: %s", shown(c, name),
+        return err_set(err, ERR_INVALID, "option %s requires a value: %s", shown(c, name),
                        c->option->value);
     switch (c->option->kind) {
     case ARG_FLAG:
         *(bool *)at = !c->value || strcmp(c->value, "true") == 0;
         if (*(bool *)at || strcmp(c->value, "false") == 0)
             return 0;
-        return err_set(err, ERR_INVALID, "option %s takes no value but true or false, not '%.60s'",
+        return err_set(err, ERR_INVALID, "option %s accepts only true or false, not '%.60s'",
                        shown(c, name), c->value);
     case ARG_TEXT:
     case ARG_TEXTS:
@@ -201,13 +201,13 @@ static int store_value(const struct cursor *c, struct err *err)
         number->given = true;
         if (compose_number(c->value, 0, INT32_MAX, &number->value))
             return 0;
-        return err_set(err, ERR_INVALID, "option %s needs a number, not '%.60s'", shown(c, name),
+        return err_set(err, ERR_INVALID, "option %s requires a number, not '%.60s'", shown(c, name),
                        c->value);
     case ARG_DURATION:
         if (whole_days(c->value, at) || compose_duration(c->value, at))
             return 0;
         return err_set(err, ERR_INVALID,
-                       "option %s needs a duration such as 30s, 5m, 1h30m or 30d, not '%.60s'",
+                       "option %s requires a duration such as 30s, 5m, 1h30m or 30d, not '%.60s'",
                        shown(c, name), c->value);
     case ARG_NONE:
         break;
@@ -232,8 +232,7 @@ static int refuse(const struct cursor *c, enum found found, struct err *err)
     else if (strlen(given) > 2)
         nearest = args_nearest(given, names); /* "-json" */
     if (found == FOUND_AMBIGUOUS)
-        return err_set(err, ERR_INVALID, "option --%s may mean several options: write more of it",
-                       given + 1);
+        return err_set(err, ERR_INVALID, "option --%s is ambiguous: use the full name", given + 1);
     if (nearest)
         return err_set_reason(err, ERR_INVALID, REASON_MISSPELLED_OPTION,
                               c->letter ? c->word : shown(c, name),

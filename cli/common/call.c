@@ -156,17 +156,18 @@ static int choose(const struct service_list_reply *list, const char *name, bool 
     if (is_stack && stacks)
         *ret_name = str_copy(name);
     else if (other)
-        return err_set(err, ERR_INVALID, "'%.63s' may be %.64s or %.64s: write it as STACK.SERVICE",
+        return err_set(err, ERR_INVALID, "'%.63s' is ambiguous (%.64s or %.64s): use STACK.SERVICE",
                        name, other->name, found->name);
     else if (found)
         *ret_name = str_copy(found->name);
     else if (is_stack)
-        return err_set(err, ERR_INVALID, "'%.63s' is a stack: name a service of it, %.63s.SERVICE",
-                       name, name);
+        return err_set(err, ERR_INVALID,
+                       "'%.63s' is a stack: specify one of its services, as in %.63s.SERVICE", name,
+                       name);
     else
         return err_set_reason(err, ERR_NOTFOUND,
                               stacks ? REASON_NO_SUCH_STACK_OR_SERVICE : REASON_NO_SUCH_SERVICE,
-                              name, "there is no %s '%.63s' ('wherry ls' lists them)",
+                              name, "no such %s: %.63s (see 'wherry ls')",
                               stacks ? "stack or service" : "service", name);
     return 0;
 }
@@ -215,7 +216,7 @@ int cli_resolve(struct cli *cli, const char *name, bool stacks, char **ret_name,
         return 0;
     }
     if (!*name)
-        return err_set(err, ERR_INVALID, "a name is empty");
+        return err_set(err, ERR_INVALID, "the name must not be empty");
     if (stacks && is_stack(cli, name)) {
         *ret_name = str_copy(name);
         return 0;

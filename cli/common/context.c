@@ -65,17 +65,17 @@ static bool is_made_of(const char *text, const char *characters)
 static const char *mistake_in(const struct context *c)
 {
     if (!node_name_is_valid(str_or_empty(c->name)) || str_equal(c->name, CONTEXT_LOCAL))
-        return "no name for a context: at most 63 letters, digits, '_', '.' and '-', not "
-               "'" CONTEXT_LOCAL "'";
+        return "invalid name: use up to 63 letters, digits, '_', '.' and '-'; '" CONTEXT_LOCAL
+               "' is reserved";
     if (!is_made_of(c->cluster, HEX))
-        return "its cluster is missing or damaged";
+        return "missing or invalid cluster ID";
     if (c->addresses_n == 0 || c->addresses_n > CONTEXT_ADDRESSES_MAX)
-        return "it has no address, or too many";
+        return "no addresses, or too many";
     for (size_t i = 0; i < c->addresses_n; i++)
         if (!is_made_of(c->addresses[i], ADDRESS))
-            return "an address of it is damaged";
+            return "invalid address";
     if (!is_made_of(c->token, ALNUM "-"))
-        return "its token is missing or damaged";
+        return "missing or invalid token";
     return NULL;
 }
 
@@ -99,7 +99,7 @@ int contexts_put(struct contexts *contexts, const struct context *context, struc
     struct context *at = contexts_find(contexts, context->name);
     if (!at && contexts->n >= CONTEXTS_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "there are %d contexts already: remove some ('wherry context rm')",
+                       "too many contexts (limit %d); remove some with 'wherry context rm'",
                        CONTEXTS_MAX);
     context_copy(context, &copy);
     if (at) {
@@ -116,9 +116,7 @@ int contexts_remove(struct contexts *contexts, const char *name, struct err *err
     struct context *at = contexts_find(contexts, name);
     if (!at)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
-                              "there is no context '%.80s' ('wherry context ls' lists "
-                              "them)",
-                              name);
+                              "no such context: %.80s (see 'wherry context ls')", name);
     if (str_equal(contexts->current, name)) {
         free(contexts->current);
         contexts->current = NULL;
@@ -151,7 +149,7 @@ static int close_context(struct parser *p, struct err *err)
     if (!p->now.name)
         return 0;
     if (!mistake && contexts_find(&p->out, p->now.name))
-        mistake = "there are two contexts of one name";
+        mistake = "duplicate context name";
     if (mistake)
         return corrupt(p, mistake, err);
     int rv = contexts_put(&p->out, &p->now, err);
@@ -162,7 +160,7 @@ static int close_context(struct parser *p, struct err *err)
 static int take_once(struct parser *p, char **member, const char *value, struct err *err)
 {
     if (*member)
-        return corrupt(p, "it is there twice", err);
+        return corrupt(p, "duplicate key", err);
     *member = str_copy(value);
     return 0;
 }
@@ -185,14 +183,14 @@ static int take_line(struct parser *p, const char *key, const char *value, struc
     if (strcmp(key, "current") == 0 && !p->now.name)
         return take_once(p, &p->out.current, value, err);
     if (!p->now.name)
-        return corrupt(p, "it stands before any context", err);
+        return corrupt(p, "key appears before the first context", err);
     if (strcmp(key, "cluster") == 0)
         return take_once(p, &p->now.cluster, value, err);
     if (strcmp(key, "token") == 0)
         return take_once(p, &p->now.token, value, err);
     if (strcmp(key, "address") == 0)
         return take_address(p, value, err);
-    return corrupt(p, "not known to this version", err);
+    return corrupt(p, "unknown key for this version of wherry", err);
 }
 
 static int check_version(const char *line, struct err *err)
@@ -200,10 +198,10 @@ static int check_version(const char *line, struct err *err)
     static const char begin[] = "wherry contexts ";
     size_t len = strlen(begin);
     if (strncmp(line, begin, len) != 0)
-        return err_set(err, ERR_CORRUPT, "it does not begin as a file of contexts");
+        return err_set(err, ERR_CORRUPT, "not a contexts file");
     if (strcmp(line + len, "1") != 0)
         return err_set(err, ERR_UNSUPPORTED,
-                       "it has format %.20s, this version of wherry knows %d: use a newer one",
+                       "file format is %.20s, but this version supports only %d; upgrade wherry",
                        line + len, CONTEXTS_VERSION);
     return 0;
 }
@@ -214,11 +212,11 @@ static int parse_line(struct parser *p, char *line, struct err *err)
         return check_version(line, err);
     char *blank = strchr(line, ' ');
     if (!blank)
-        return *line ? corrupt(p, "not KEY VALUE", err) : 0;
+        return *line ? corrupt(p, "expected KEY VALUE", err) : 0;
     *blank = '\0';
     const char *value = blank + 1;
     if (strlen(value) > WORD_MAX || !*value)
-        return corrupt(p, "its value is empty or too long", err);
+        return corrupt(p, "value is empty or too long", err);
     return take_line(p, line, value, err);
 }
 
@@ -227,18 +225,18 @@ int contexts_parse(const char *text, size_t len, struct contexts *ret, struct er
     struct parser p = {0};
     int rv = 0;
     if (len > CONTEXTS_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "it has more than %d bytes", CONTEXTS_BYTES_MAX);
+        return err_set(err, ERR_TOOBIG, "file is too large (limit %d bytes)", CONTEXTS_BYTES_MAX);
     if (len == 0)
-        rv = err_set(err, ERR_CORRUPT, "it is empty");
+        rv = err_set(err, ERR_CORRUPT, "file is empty");
     else if (memchr(text, '\0', len))
-        rv = err_set(err, ERR_CORRUPT, "it has a zero byte");
+        rv = err_set(err, ERR_CORRUPT, "file contains a NUL byte");
     while (rv == 0 && len > 0) {
         const char *end = memchr(text, '\n', len);
         size_t line = end ? (size_t)(end - text) : len;
         char *copy = mem_alloc(line + 1, 1);
         memcpy(copy, text, line);
         p.line++;
-        rv = end ? parse_line(&p, copy, err) : corrupt(&p, "it is cut off", err);
+        rv = end ? parse_line(&p, copy, err) : corrupt(&p, "line is truncated", err);
         explicit_bzero(copy, line);
         free(copy);
         text += line + (end != NULL);
@@ -247,7 +245,8 @@ int contexts_parse(const char *text, size_t len, struct contexts *ret, struct er
     if (rv == 0)
         rv = close_context(&p, err);
     if (rv == 0 && p.out.current && !contexts_find(&p.out, p.out.current))
-        rv = err_set(err, ERR_CORRUPT, "the current context '%.63s' is not in it", p.out.current);
+        rv = err_set(err, ERR_CORRUPT, "current context '%.63s' not found in the file",
+                     p.out.current);
     context_release(&p.now);
     if (rv < 0)
         contexts_release(&p.out);
@@ -283,7 +282,7 @@ int context_folder(char **ret, struct err *err)
         *ret = str_printf("%s/.config/wherry", home);
     else
         return err_set(err, ERR_NOTFOUND,
-                       "neither XDG_CONFIG_HOME nor HOME says where contexts are kept: set one");
+                       "cannot locate the contexts file: set XDG_CONFIG_HOME or HOME");
     return 0;
 }
 
@@ -301,16 +300,16 @@ static int check_owner(const char *path, struct err *err)
 {
     struct stat st;
     if (stat(path, &st) < 0)
-        return err_errno(err, errno, "look at %s", path);
+        return err_errno(err, errno, "stat %s", path);
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_INVALID, "%s is not a file", path);
+        return err_set(err, ERR_INVALID, "%s is not a regular file", path);
     if (st.st_uid != geteuid())
-        return err_set(err, ERR_DENIED, "%s is not your own: its owner has the number %u", path,
+        return err_set(err, ERR_DENIED, "%s is owned by another user (UID %u)", path,
                        (unsigned)st.st_uid);
     if (st.st_mode & 077)
         return err_set(err, ERR_DENIED,
-                       "others may use %s (mode %03o), and it holds tokens: take them back if "
-                       "somebody may have read it, then 'chmod 600 %s'",
+                       "%s contains tokens but is accessible to other users (mode %03o); revoke "
+                       "them if they may have been read, then run 'chmod 600 %s'",
                        path, (unsigned)(st.st_mode & 0777), path);
     return 0;
 }
@@ -334,7 +333,7 @@ int contexts_load(struct contexts *ret, struct err *err)
     if (text.len > 0)
         explicit_bzero(text.data, text.len);
     if (rv < 0)
-        return err_wrap(err, "%s is not usable (repair it, or delete it and log in again)", path);
+        return err_wrap(err, "cannot use %s (fix it, or delete it and log in again)", path);
     *ret = contexts;
     return 0;
 }

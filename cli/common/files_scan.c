@@ -61,8 +61,8 @@ static int check_limits(const struct files_scan *scan, const struct files_scan_o
     char text[UNITS_TEXT];
     if (scan->bytes <= max && scan->set.n <= FILESET_ENTRIES_MAX)
         return 0;
-    return err_set(err, ERR_TOOBIG, "at most %s in %d files can be sent", units_memory(max, text),
-                   FILESET_ENTRIES_MAX);
+    return err_set(err, ERR_TOOBIG, "too much data to send (limit %s and %d files)",
+                   units_memory(max, text), FILESET_ENTRIES_MAX);
 }
 
 static int walk(struct files_scan *scan, const struct files_scan_options *o, const char *path,
@@ -94,7 +94,8 @@ static int walk(struct files_scan *scan, const struct files_scan_options *o, con
 {
     cleanup_free char *full = str_printf("%s/%s", scan->folder, path);
     if (depth > FILESET_DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "folders are nested more than %d deep", FILESET_DEPTH_MAX);
+        return err_set(err, ERR_TOOBIG, "directories are nested too deeply (limit %d)",
+                       FILESET_DEPTH_MAX);
     DIR *dir = opendir(full);
     int rv = 0;
     if (!dir)
@@ -129,7 +130,7 @@ static int list(struct files_scan *scan, const struct files_scan_options *o, con
         return walk(scan, o, "", 0, err);
     }
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_INVALID, "%.150s is neither a file nor a folder", path);
+        return err_set(err, ERR_INVALID, "%.150s is not a regular file or directory", path);
     const char *slash = strrchr(path, '/');
     scan->folder = slash ? str_printf("%.*s", (int)(slash - path), path) : str_copy(".");
     add(scan, o->owners, slash ? slash + 1 : path, &st, "");
@@ -151,7 +152,8 @@ int files_scan_read(const struct files_scan *scan, const struct fileset_entry *e
         if (n < 0)
             return err_errno(err, errno, "read %.150s", path);
         if (n == 0)
-            return err_set(err, ERR_CONFLICT, "%.150s changed while it was read; try again", path);
+            return err_set(err, ERR_CONFLICT, "%.150s changed while it was being read; try again",
+                           path);
         rv = cb(arg, piece, (size_t)n, err);
         left -= n;
     }
@@ -245,7 +247,7 @@ static int write_documents(struct files_scan *scan, struct err *err)
     buf_puts(&scan->documents[FILES_BLOB_CONFIG], FILESET_CONFIG);
     fileset_format(&scan->set, &scan->documents[FILES_BLOB_LIST]);
     if (scan->documents[FILES_BLOB_LIST].len > FILESET_LIST_MAX)
-        return err_set(err, ERR_TOOBIG, "the names of the files take more than %d MiB",
+        return err_set(err, ERR_TOOBIG, "the list of file names is too large (limit %d MiB)",
                        FILESET_LIST_MAX >> 20);
     hash_document(scan, FILES_BLOB_CONFIG);
     hash_document(scan, FILES_BLOB_LIST);

@@ -68,7 +68,7 @@ static int refuse(const struct record_type *type, const char *key, struct err *e
     for (size_t i = 0; i < type->fields_n; i++)
         if (field_named(type, type->fields[i].name))
             buf_printf(&known, "%s%s", known.len ? ", " : "", type->fields[i].name);
-    return err_set(err, ERR_INVALID, "--filter: there is no '%s' here, but %s%s", key,
+    return err_set(err, ERR_INVALID, "--filter: unknown field '%s'; valid fields: %s%s", key,
                    find_labels(type, NULL) ? "label, " : "", known.data);
 }
 
@@ -79,7 +79,7 @@ static int read_filter(const char *text, const struct record_type *type, struct 
     *ret = (struct filter){.inverse = len > 0 && text[len] && text[len - 1] == '!'};
     if (!text[len] || len - ret->inverse == 0 || len > KEY_MAX)
         return err_set(err, ERR_INVALID,
-                       "--filter: '%.60s' is not KEY=VALUE, such as state=running", text);
+                       "invalid --filter '%.60s': expected KEY=VALUE, such as state=running", text);
     snprintf(ret->key, sizeof(ret->key), "%.*s", (int)(len - ret->inverse), text);
     ret->value = text + len + 1;
     ret->label = strcmp(ret->key, "label") == 0;

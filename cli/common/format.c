@@ -81,15 +81,15 @@ static int refuse(const struct record_type *type, const char *path, size_t len, 
     cleanup_free char *given = str_printf("%.*s", (int)len, path);
     const char *last = strrchr(given, '.');
     if (*path == '{')
-        return err_set(err, ERR_INVALID, "--format: write a field as {name}, not {{.Name}}");
+        return err_set(err, ERR_INVALID, "--format: write fields as {name}, not {{.Name}}");
     for (size_t i = 0; i < type->fields_n && i < FIELDS_MAX; i++)
         names[i] = type->fields[i].name;
     const char *nearest = args_nearest(last ? last + 1 : given, names);
     if (nearest)
-        return err_set(err, ERR_INVALID, "--format: there is no field '%.60s' (did you mean '%s'?)",
+        return err_set(err, ERR_INVALID, "--format: unknown field '%.60s' (did you mean '%s'?)",
                        given, nearest);
-    return err_set(err, ERR_INVALID, "--format: there is no field '%.60s' (--json shows them)",
-                   given);
+    return err_set(err, ERR_INVALID,
+                   "--format: unknown field '%.60s' (use --json to see all fields)", given);
 }
 
 int format_check(const char *format, const struct record_type *type, struct err *err)
@@ -99,7 +99,7 @@ int format_check(const char *format, const struct record_type *type, struct err 
         const char *record = NULL;
         size_t len = strcspn(++p, "}");
         if (!p[len])
-            return err_set(err, ERR_INVALID, "--format: a '{' has no '}'");
+            return err_set(err, ERR_INVALID, "--format: missing closing '}'");
         if (!find(type, p, len, &record, &lacking))
             return refuse(lacking, p, len, err);
         p += len;

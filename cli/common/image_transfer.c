@@ -128,11 +128,12 @@ int image_upload(struct cli *cli, const char *path, char **ret_upload, struct er
         return err_errno(err, errno, "%.150s", path);
     if (S_ISDIR(st.st_mode))
         return err_set(err, ERR_INVALID,
-                       "%.100s is a folder: give an archive, as 'tar -C DIR -cf FILE .' makes of "
-                       "an OCI layout",
+                       "%.100s is a directory, not an archive; pack an OCI layout with 'tar -C DIR "
+                       "-cf FILE .'",
                        path);
     if (standard && isatty(fd))
-        return err_set(err, ERR_INVALID, "standard input is a terminal: redirect an archive to it");
+        return err_set(err, ERR_INVALID,
+                       "standard input is a terminal: pipe or redirect an archive to it");
     struct sending s = {.cli = cli, .fd = fd};
     if (send_all(&s, S_ISREG(st.st_mode) ? st.st_size : 0, err) < 0) {
         free(s.id);
@@ -245,9 +246,9 @@ static int fetch_all(struct cli *cli, struct image_save_request *request, int fd
         size = piece.size;
         int written = fd_write_all(fd, piece.data.data, piece.data.len);
         if (written < 0)
-            rv = err_errno(err, -written, "write the archive");
+            rv = err_errno(err, -written, "write archive");
         else if (piece.data.len == 0 && request->offset < size)
-            rv = err_set(err, ERR_CORRUPT, "the member sent an empty piece");
+            rv = err_set(err, ERR_CORRUPT, "the node sent an empty chunk");
         request->offset += (int64_t)piece.data.len;
         record_release(&image_save_reply_type, &piece);
         show_transfer(progress, "saving", request->offset, size, &shown_ms);
@@ -282,11 +283,12 @@ int image_download(struct cli *cli, char **names, int names_n, const char *node,
     if (strcmp(path, "-") == 0) {
         if (isatty(STDOUT_FILENO))
             return err_set(err, ERR_INVALID,
-                           "standard output is a terminal: give a file with -o, or redirect it");
+                           "standard output is a terminal: use -o FILE or redirect the output");
         return download(cli, names, names_n, node, STDOUT_FILENO, err);
     }
     if (!force && file_exists(path))
-        return err_set(err, ERR_EXISTS, "%.150s exists: give another name, or --force", path);
+        return err_set(err, ERR_EXISTS,
+                       "%.150s already exists: choose another name, or use --force", path);
     cleanup_free char *part = str_printf("%s.part", path);
     cleanup_close int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (fd < 0)

@@ -33,7 +33,7 @@ int labels_read(const struct arg_texts *texts, struct pair **ret, size_t *ret_n,
         if (!label_key_is_valid(key)) {
             free(key);
             record_free_list(&pair_type, list, n);
-            return err_set(err, ERR_INVALID, "'%.80s' is no label: KEY=VALUE is", text);
+            return err_set(err, ERR_INVALID, "invalid label '%.80s': expected KEY=VALUE", text);
         }
         put(list, &n, key, equals ? equals + 1 : "");
     }

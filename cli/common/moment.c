@@ -74,8 +74,8 @@ int moment_parse(const char *option, const char *text, int64_t now_ms, int64_t *
         *ret_ms = now_ms - ago;
         return 0;
     }
-    return err_set(err, ERR_INVALID,
-                   "option %s needs a time such as 10m (ago), 2026-11-27T10:00 or 1764200000, not "
-                   "'%.60s'",
-                   option, text);
+    return err_set(
+        err, ERR_INVALID,
+        "option %s requires a time such as 10m (ago), 2026-11-27T10:00 or 1764200000, not '%.60s'",
+        option, text);
 }

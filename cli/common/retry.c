@@ -133,8 +133,10 @@ int retry_call(struct cli *cli, const char *verb, const struct record_type *requ
         }
         if (a.kind == RETRY_READ) /* nothing was to be done */
             return err_set_from(err, &why, ERR_UNAVAILABLE, "%s", why.msg);
-        return err_set_from(
-            err, &why, ERR_UNKNOWN, "%s%s",
-            rv == ERR_UNKNOWN ? "" : "outcome unknown: it may have been done; then: ", why.msg);
+        return err_set_from(err, &why, ERR_UNKNOWN, "%s%s",
+                            rv == ERR_UNKNOWN
+                                ? ""
+                                : "outcome unknown: the request may have succeeded; last error: ",
+                            why.msg);
     }
 }

@@ -31,14 +31,13 @@ static int connect_host(const char *host, const char *token, struct client **ret
         return client_open(target, token, ret_client, err);
     }
     if (!str_starts(host, "unix://") && strstr(host, "://"))
-        return err_set(err, ERR_INVALID,
-                       "'%.80s' is no member's address: give ADDRESS, ADDRESS:PORT or a socket as "
-                       "unix:///PATH",
-                       host);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid node address '%.80s': expected ADDRESS, ADDRESS:PORT or unix:///PATH", host);
     if (!str_starts(host, "unix://") && !token)
         return err_set(err, ERR_DENIED,
-                       "%.80s needs a token: make one there with 'wherry token create', then "
-                       "'wherry login %.80s', or give it with --token or WHERRY_TOKEN",
+                       "%.80s requires a token: run 'wherry token create' there, then 'wherry "
+                       "login %.80s', or use --token or WHERRY_TOKEN",
                        host, host);
     return client_open(host, token, ret_client, err);
 }
@@ -84,9 +83,10 @@ static int connect_context(const struct context *c, const char *token, struct cl
     }
     *err = first;
     if (c->addresses_n > 1)
-        return err_set_from(err, &first, first.code,
-                            "none of the %zu members of context %.63s answers; the first: %.130s",
-                            c->addresses_n, c->name, first.msg);
+        return err_set_from(
+            err, &first, first.code,
+            "none of the %zu nodes in context %.63s is responding; first error: %.130s",
+            c->addresses_n, c->name, first.msg);
     return err_wrap(err, "context %.63s", c->name);
 }
 
@@ -100,11 +100,10 @@ static int choose(const struct cli *cli, const struct contexts *contexts, char *
     if (given(cli->host, "WHERRY_HOST") || !name || str_equal(name, CONTEXT_LOCAL))
         return 0;
     if (!contexts_find(contexts, name))
-        return err_set_reason(
-            err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
-            "there is no context '%.80s': 'wherry context ls' lists them, 'wherry login "
-            "ADDRESS --name %.80s' makes it",
-            name, name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
+                              "context '%.80s' not found; see 'wherry context ls', or create it "
+                              "with 'wherry login ADDRESS --name %.80s'",
+                              name, name);
     *ret_name = str_copy(name);
     return 0;
 }
@@ -134,7 +133,7 @@ static int edit_turn(struct contexts *contexts, void *arg, struct err *err)
 {
     struct context *c = contexts_find(contexts, arg);
     if (!c || c->addresses_n < 2)
-        return err_set(err, ERR_CONFLICT, "there is no other");
+        return err_set(err, ERR_CONFLICT, "no other node to try");
     char *first = c->addresses[0];
     memmove(c->addresses, c->addresses + 1, (c->addresses_n - 1) * sizeof(char *));
     c->addresses[c->addresses_n - 1] = first;

@@ -60,7 +60,7 @@ static int find_directory(struct reader *r)
     if (!r->project.file) {
         cleanup_free char *here = realpath(".", NULL);
         if (!here) {
-            compose_error_at(r->errs, r->file, 0, 0, "the working directory is gone");
+            compose_error_at(r->errs, r->file, 0, 0, "the working directory no longer exists");
             return ERR_IO;
         }
         const char *name = strrchr(r->file, '/');
@@ -137,8 +137,8 @@ static void read_stack_name(struct reader *r, const struct yaml *root)
     r->project.name = name;
     if (!name_is_valid(name))
         compose_error(r, at,
-                      "'%.64s' is no valid name for a stack; use a-z, 0-9, '_' and '-', 63 at "
-                      "most, and give it with name: or on the command line",
+                      "invalid stack name '%.64s': use up to 63 characters from a-z, 0-9, '_' and "
+                      "'-'; set it with name: or on the command line",
                       name);
 }
 
@@ -147,7 +147,7 @@ static void read_stack_name(struct reader *r, const struct yaml *root)
 static void read_version(struct reader *r, const struct yaml *value, void *object)
 {
     (void)object;
-    compose_warn(r, value, "is obsolete and means nothing; leave it out");
+    compose_warn(r, value, "is obsolete and ignored; remove it");
 }
 
 static void read_services(struct reader *r, const struct yaml *value, void *object)
@@ -156,7 +156,7 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
     if (!compose_is_map(r, value, "a mapping of services"))
         return;
     if (value->n == 0 || value->n > COMPOSE_SERVICES_MAX) {
-        compose_error(r, value, "must name 1 to %d services", COMPOSE_SERVICES_MAX);
+        compose_error(r, value, "must define 1 to %d services", COMPOSE_SERVICES_MAX);
         return;
     }
     struct compose_project *p = &r->project;
@@ -179,7 +179,7 @@ static void read_services(struct reader *r, const struct yaml *value, void *obje
         compose_leave(r, before);
     }
     if (p->services_n == 0 && !chosen)
-        compose_error(r, value, "no service is in an active profile; name one with --profile");
+        compose_error(r, value, "no service is in an active profile; enable one with --profile");
 }
 
 static void read_networks(struct reader *r, const struct yaml *value, void *object)
@@ -222,19 +222,21 @@ static const struct compose_key root_keys[] = {
 static void read_root(struct reader *r, const struct yaml *root)
 {
     if (!root || root->kind == YAML_NULL) {
-        compose_error(r, root, "the file is empty; it needs services:");
+        compose_error(r, root, "the file is empty; it must have a services: section");
         return;
     }
     if (!compose_is_map(r, root, "a mapping"))
         return;
     if (yaml_get(root, "apiVersion") && yaml_get(root, "kind")) {
-        compose_error(r, root, "this is a manifest of Kubernetes; a Compose file has services:");
+        compose_error(
+            r, root,
+            "this is a Kubernetes manifest; expected a Compose file with a services: section");
         return;
     }
     read_stack_name(r, root);
     compose_section(r, root, root_keys, ARRAY_SIZE(root_keys), NULL);
     if (!yaml_get(root, "services"))
-        compose_error(r, root, "no services: in this file");
+        compose_error(r, root, "the file has no services: section");
     compose_read_ingress(r, root);
     compose_settle_builds(r);
     compose_check(r);
@@ -347,8 +349,8 @@ static int load(const struct compose_options *options, const struct compose_env 
     }
     if (!found.file) {
         compose_error_at(errs, "compose.yaml", 0, 0,
-                         "there is none here, nor a compose.yml, docker-compose.yaml or "
-                         "docker-compose.yml; name the file with -f");
+                         "not found, nor is compose.yml, docker-compose.yaml or "
+                         "docker-compose.yml; specify the file with -f");
         return ERR_NOTFOUND;
     }
     int rc = compose_read_named(errs, found.file, &text);

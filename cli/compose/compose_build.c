@@ -56,7 +56,7 @@ static const char *image_of(struct reader *r, const struct yaml *at, const char 
     for (size_t i = 0; i < r->drafts_n; i++)
         if (str_equal(r->drafts[i].key->text, service))
             return r->drafts[i].service->spec.image;
-    compose_error(r, at, "there is no service '%.64s' in an active profile", service);
+    compose_error(r, at, "service '%.64s' not found in any active profile", service);
     return NULL;
 }
 
@@ -75,7 +75,8 @@ static void read_contexts(struct reader *r, const struct yaml *value, void *obje
             recipe_set(&recipe->images, &recipe->images_n, name,
                        image_of(r, value, text + strlen("service:")));
         else if (str_starts(text, "oci-layout://"))
-            compose_error(r, value, "use 'wherry image load', and write docker-image://NAME here");
+            compose_error(r, value,
+                          "load it with 'wherry image load', then use docker-image://NAME here");
         else
             recipe_set(&build->contexts, &build->contexts_n, name, path);
     }
@@ -114,7 +115,7 @@ static void add_secret(struct reader *r, const struct yaml *at, struct compose_b
         struct build_secret secret = {.id = str_copy(id)};
         bytes_set(&secret.data, text, strlen(text));
         if (!*text)
-            compose_warn(r, at, "the variable %.100s is not set: the secret is empty",
+            compose_warn(r, at, "variable %.100s is not set, so the secret is empty",
                          def->variable);
         LIST_ADD(order->secrets) = secret;
     } else {
@@ -189,7 +190,7 @@ static void read_cache_from(struct reader *r, const struct yaml *value, void *ob
             compose_strings_add(&order->cache_from, &order->cache_from_n,
                                 str_printf("%.*s", (int)strcspn(name, ","), name));
         else
-            compose_warn(r, value, "'%.64s' is ignored: only images serve as a cache", name);
+            compose_warn(r, value, "'%.64s' is ignored: only images can be used as a cache", name);
         free(all[i]);
     }
 }
@@ -203,7 +204,7 @@ static void read_extra_hosts(struct reader *r, const struct yaml *value, void *o
         char *host = service.spec.options.extra_hosts[i];
         host[strcspn(host, " ")] = ':';
         if (str_ends(host, ":host-gateway"))
-            compose_warn(r, value, "host-gateway is ignored: a build cannot reach its machine");
+            compose_warn(r, value, "host-gateway is ignored: builds cannot reach the host");
         else
             compose_strings_add(&recipe->extra_hosts, &recipe->extra_hosts_n, str_copy(host));
     }
@@ -215,7 +216,8 @@ static void read_network(struct reader *r, const struct yaml *value, void *objec
     if (str_equal(text, "none"))
         ((struct compose_build *)object)->order.recipe.no_network = true;
     else if (text && *text && !str_equal(text, "default"))
-        compose_warn(r, value, "is ignored: a build reaches the outside, but no member or service");
+        compose_warn(r, value,
+                     "is ignored: builds can reach external networks, but not nodes or services");
 }
 
 static void read_ignored(struct reader *r, const struct yaml *value, void *object)
@@ -273,7 +275,7 @@ static void read_build(struct reader *r, const struct compose_draft *draft,
     if (!build->context)
         build->context = compose_path(r, draft->build, ".");
     if (*str_or_empty(build->dockerfile) && *str_or_empty(recipe->dockerfile))
-        compose_error(r, draft->build, "has both dockerfile and dockerfile_inline; keep one");
+        compose_error(r, draft->build, "dockerfile and dockerfile_inline cannot be used together");
     if (!*platform)
         return;
     while (recipe->platforms_n > 0)

@@ -19,7 +19,7 @@ static void check_uses(struct reader *r, const struct compose_uses *uses, const 
         size_t services = compose_enter(r, "services");
         size_t service = compose_enter(r, r->project.services[use->service].name);
         size_t inner = compose_enter(r, section);
-        compose_error(r, use->at, "no %s '%.64s'; declare it under the file's own %s:", word,
+        compose_error(r, use->at, "undefined %s '%.64s'; declare it under the top-level %s:", word,
                       use->name, section);
         compose_leave(r, inner);
         compose_leave(r, service);
@@ -68,7 +68,7 @@ static void report_cycle(struct walk *w, size_t service, size_t k, size_t target
     while (w->way[first] != target)
         first++;
     cleanup_buf struct buf b = BUF_INIT;
-    buf_puts(&b, "services wait for each other in a circle: ");
+    buf_puts(&b, "dependency cycle between services: ");
     for (size_t i = first; i < w->way_n && i < first + CYCLE_SHOWN_MAX; i++)
         buf_printf(&b, "%s -> ", services[w->way[i]].name);
     buf_printf(&b, "%s%s", w->way_n - first > CYCLE_SHOWN_MAX ? "... -> " : "",
@@ -87,11 +87,11 @@ static void walk_service(struct walk *w, size_t service)
     for (size_t k = 0; k < spec->depends_on_n; k++) {
         size_t target = find_service(p, spec->depends_on[k].service);
         if (target == SIZE_MAX) {
-            cleanup_free char *text =
-                str_printf(r->services && yaml_get(r->services, spec->depends_on[k].service)
-                               ? "service '%.64s' is in no active profile; name one with --profile"
-                               : "no service '%.64s' in this file",
-                           spec->depends_on[k].service);
+            cleanup_free char *text = str_printf(
+                r->services && yaml_get(r->services, spec->depends_on[k].service)
+                    ? "service '%.64s' is not in an active profile; enable one with --profile"
+                    : "service '%.64s' is not defined in this file",
+                spec->depends_on[k].service);
             depends_error(w->reader, service, k, text);
         } else if (w->visits[target] == VISIT_OPEN) {
             report_cycle(w, service, k, target);
@@ -147,8 +147,8 @@ static void check_condition(struct reader *r, size_t service, size_t k)
     const struct compose_draft *draft = &r->drafts[target];
     if (depends->condition == DEPENDS_HEALTHY && draft->health_disabled)
         compose_warn(r, r->drafts[service].depends_at[k],
-                     "services.%s.depends_on: service '%s' has no healthcheck: running counts as "
-                     "healthy",
+                     "services.%s.depends_on: service '%s' has no healthcheck, so it counts as "
+                     "healthy once it is running",
                      p->services[service].name, depends->service);
     if (depends->condition != DEPENDS_COMPLETED || mode_is_job(spec->mode))
         return;
@@ -160,7 +160,7 @@ static void check_condition(struct reader *r, size_t service, size_t k)
         why = "always restarted";
     if (why) {
         cleanup_free char *text =
-            str_printf("service '%.64s' never completes, for it is %s", depends->service, why);
+            str_printf("service '%.64s' never completes because it is %s", depends->service, why);
         depends_error(r, service, k, text);
     } else if (!given) {
         spec->restart.condition = RESTART_NONE; /* once, as Docker Compose does it */
@@ -194,8 +194,8 @@ static void settle_container(struct reader *r, size_t i)
     size_t target = find_container(r, name);
     if (target == SIZE_MAX) {
         cleanup_free char *text =
-            str_printf("no service of this file has 'container_name: %.64s'; what shares a network "
-                       "is in one file, by service:NAME",
+            str_printf("no service in this file has 'container_name: %.64s'; to share a network, "
+                       "define both services in one file and use service:NAME",
                        name);
         network_mode_error(r, i, text);
         return;
@@ -212,18 +212,18 @@ static void check_network_of(struct reader *r, size_t i)
     const char *why = NULL;
     if (target == SIZE_MAX)
         why = r->services && yaml_get(r->services, spec->network_of)
-                  ? "is in no active profile; name one with --profile"
-                  : "is not in this file";
+                  ? "is not in an active profile; enable one with --profile"
+                  : "is not defined in this file";
     else if (target == i)
-        why = "is this one";
+        why = "cannot share its network with itself";
     else if (*str_or_empty(p->services[target].spec.network_of))
-        why = "shares the network of another one; name that";
+        why = "uses the network of another service; refer to that service instead";
     else if (p->services[target].spec.options.network_host)
-        why = "is in its machine's network; say 'host' here, too";
+        why = "uses the host network; use 'host' here too";
     else if (mode_is_job(p->services[target].spec.mode))
         why = "is a job";
     else if (p->services[target].spec.mode != spec->mode)
-        why = "is global and this is not, or the other way round";
+        why = "and this service must both be global, or neither";
     if (!why)
         return;
     cleanup_free char *text = str_printf("service '%.64s' %s", spec->network_of, why);

@@ -42,7 +42,7 @@ static void read_target(struct reader *r, const struct yaml *extends, struct tar
     else
         read_service(r, extends, ret);
     if (extends->kind == YAML_MAP && !yaml_get(extends, "service"))
-        compose_error(r, extends, "needs service:, the one that is extended");
+        compose_error(r, extends, "requires service:, the name of the service to extend");
 }
 
 static void put_name(struct buf *out, const struct yaml_pair *pair)
@@ -91,7 +91,7 @@ static struct yaml_pair *find(struct reader *r, const struct target *target,
     for (size_t i = 0; all && all->kind == YAML_MAP && i < all->n; i++)
         if (strcmp(all->pairs[i].key->text, target->service) == 0)
             return &all->pairs[i];
-    compose_error(r, target->service_at, "there is no service '%.64s'%s%s", target->service,
+    compose_error(r, target->service_at, "service '%.64s' not found%s%s", target->service,
                   file ? " in " : " in this file", file ? file->name : "");
     return NULL;
 }
@@ -122,14 +122,15 @@ static struct yaml *base_of(struct reader *r, const struct yaml *services,
     if (!base || is_circle(r, extends, chain, base))
         return NULL;
     if (chain->length == COMPOSE_CHAIN_MAX) {
-        compose_error(r, extends, "more than %d services extend each other", COMPOSE_CHAIN_MAX);
+        compose_error(r, extends, "the extends chain is too long (limit %d services)",
+                      COMPOSE_CHAIN_MAX);
         return NULL;
     }
     if (!extend(r, services, base, chain))
         return NULL;
     if (base->value->kind == YAML_MAP)
         return base->value;
-    compose_error(r, base->value, "must be a mapping, to be extended");
+    compose_error(r, base->value, "must be a mapping to be extended");
     return NULL;
 }
 

@@ -73,9 +73,10 @@ static int take_length(struct reader *r, size_t len, struct err *err)
 {
     if (len >= r->text_left) {
         r->text_left = 0;
-        return err_set(err, ERR_TOOBIG,
-                       "all files together are longer than %d MiB; deploy them as several stacks",
-                       COMPOSE_TEXTS_MAX >> 20);
+        return err_set(
+            err, ERR_TOOBIG,
+            "the files are too large in total (limit %d MiB); split them into several stacks",
+            COMPOSE_TEXTS_MAX >> 20);
     }
     r->text_left -= len;
     return 0;
@@ -86,7 +87,7 @@ static int read_text(struct reader *r, const struct yaml *at, const char *path, 
     struct stat st;
     struct err err;
     if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
-        compose_error(r, at, "'%.200s' is no regular file", path);
+        compose_error(r, at, "'%.200s' is not a regular file", path);
         return ERR_INVALID;
     }
     int rv = file_read(path, COMPOSE_FILE_MAX, text, &err);
@@ -141,7 +142,7 @@ struct compose_file *compose_file_open(struct reader *r, const struct yaml *at, 
                                        const char *directory, bool included)
 {
     if (strstr(path, "://") || str_starts(path, "git@")) {
-        compose_error(r, at, "'%.100s' is not on this machine; fetch it first, then name the file",
+        compose_error(r, at, "'%.100s' is not a local file; download it and use its local path",
                       path);
         return NULL;
     }
@@ -167,7 +168,7 @@ struct compose_file *compose_file_open(struct reader *r, const struct yaml *at, 
         directory ? str_copy(directory)
                   : str_printf("%.*s", (int)(strrchr(file->path, '/') - file->path), file->path);
     if (r->files_n == COMPOSE_FILES_MAX)
-        compose_error(r, at, "more than %d files", COMPOSE_FILES_MAX);
+        compose_error(r, at, "too many files (limit %d)", COMPOSE_FILES_MAX);
     cleanup_buf struct buf text = BUF_INIT;
     if (r->files_n == COMPOSE_FILES_MAX || read_text(r, at, file->path, &text) < 0 ||
         parse(r, &text, file) < 0) {
@@ -186,7 +187,7 @@ int compose_read_named(struct compose_errors *errs, const char *name, struct buf
     struct stat st;
     struct err err;
     if (stat(name, &st) == 0 && S_ISDIR(st.st_mode)) {
-        compose_error_at(errs, name, 0, 0, "it is a folder; name the file in it");
+        compose_error_at(errs, name, 0, 0, "is a directory; specify a file in it");
         return ERR_INVALID;
     }
     int rc = file_read(name, COMPOSE_FILE_MAX, text, &err);
@@ -203,7 +204,7 @@ static struct compose_file *open_named(struct reader *r, const char *name)
     if (compose_read_named(r->errs, name, &text) < 0)
         return NULL;
     if (r->files_n == COMPOSE_FILES_MAX)
-        err_set(&err, ERR_TOOBIG, "more than %d files", COMPOSE_FILES_MAX);
+        err_set(&err, ERR_TOOBIG, "too many files (limit %d)", COMPOSE_FILES_MAX);
     if (r->files_n == COMPOSE_FILES_MAX || take_length(r, text.len, &err) < 0) {
         compose_error_at(r->errs, name, 0, 0, "%s", err.msg);
         return NULL;
@@ -249,7 +250,7 @@ int compose_read_defaults(struct reader *r, const struct yaml *at, const char *p
     if (rc == ERR_NOTFOUND && !required)
         return 0;
     if (rc == 0 && memchr(str_or_empty(text.data), 0, text.len))
-        rc = err_set(&err, ERR_INVALID, "a 0 byte; is it a text file?");
+        rc = err_set(&err, ERR_INVALID, "contains a NUL byte; is it a text file?");
     if (rc == 0)
         rc = compose_env_parse(str_or_empty(text.data), &scope, env, &line, &err);
     if (rc < 0 && line == 0 && at)

@@ -34,7 +34,7 @@ static void read_texts(struct reader *r, const struct yaml *value, struct texts 
     for (size_t i = 0; i < (single ? 1 : value->n); i++) {
         char *text = compose_text(r, single ? value : value->items[i]);
         if (text && !*text)
-            compose_error(r, value, "a path is empty");
+            compose_error(r, value, "the path must not be empty");
         if (text)
             compose_strings_add(&ret->items, &ret->n, text);
     }
@@ -126,8 +126,7 @@ static void add_definitions(struct reader *r, const char *name, const struct yam
         else if (!is_same(r, name, other, pair))
             compose_error(
                 r, other->key,
-                "'%.64s' is defined in %s:%d:%d, too, which is included; give one of them "
-                "another name",
+                "'%.64s' is also defined in the included file %s:%d:%d; rename one of them",
                 pair->key->text, name_of(r, pair->key), pair->key->line, pair->key->column);
     }
 }
@@ -226,9 +225,10 @@ static void include(struct reader *r, const struct yaml *item, struct yaml *root
     else
         read_texts(r, item, &e.paths);
     if (e.paths.n == 0 && r->errs->n == errors)
-        compose_error(r, item, "needs path:, the file that is included");
+        compose_error(r, item, "requires path:, the file to include");
     if (depth == COMPOSE_CHAIN_MAX)
-        compose_error(r, item, "more than %d files include each other", COMPOSE_CHAIN_MAX);
+        compose_error(r, item, "includes are nested too deeply (limit %d files)",
+                      COMPOSE_CHAIN_MAX);
     struct yaml *all = r->errs->n == errors ? read_files(r, &e, depth) : NULL;
     if (all) {
         struct compose_trail before = compose_suspend(r);

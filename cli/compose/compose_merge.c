@@ -85,7 +85,7 @@ bool compose_may_merge(struct reader *r, const struct yaml *at, size_t work)
     if (r->merge_work <= COMPOSE_MERGE_WORK_MAX)
         return true;
     compose_error(r, at,
-                  "what is included and extended becomes too large; deploy it as several stacks");
+                  "too large after resolving include and extends; split it into several stacks");
     return false;
 }
 

@@ -55,14 +55,14 @@ bool compose_profile_is_active(struct reader *r, const struct yaml *service)
     if (!compose_is_list(r, profiles, "a list of profiles")) {
         active = true;
     } else if (profiles->n > PROFILES_MAX) {
-        compose_error(r, profiles, "more than %d profiles", PROFILES_MAX);
+        compose_error(r, profiles, "too many profiles (limit %d)", PROFILES_MAX);
     } else {
         active = profiles->n == 0;
         for (size_t i = 0; i < profiles->n; i++) {
             cleanup_free char *name = compose_text(r, profiles->items[i]);
             if (name && *name && !is_name(name))
                 compose_error(r, profiles->items[i],
-                              "'%.64s' is no name of a profile: letters, digits, '_', '.', '-'",
+                              "invalid profile name '%.64s': use letters, digits, '_', '.' and '-'",
                               name);
             active |= !name || !is_name(name) || is_active(r, name);
         }

@@ -75,7 +75,7 @@ void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...
     va_end(args);
     const char *odd = at && at->text ? text_encoding_lookalike(at->text) : NULL;
     if (odd)
-        buf_printf(&b, "; it has %s", odd);
+        buf_printf(&b, "; the value contains %s", odd);
     note_add(r->errs->items, &r->errs->n, &r->errs->more, line, column, &b);
 }
 
@@ -205,7 +205,7 @@ static void text_unset(void *data, const char *name)
     if (r->unset_n == UNSET_MAX)
         return;
     compose_strings_add(&r->unset, &r->unset_n, str_copy(name));
-    compose_warn(r, place->at, "variable '%.64s' is not set; it stands for nothing", name);
+    compose_warn(r, place->at, "variable '%.64s' is not set; using an empty string", name);
 }
 
 struct compose_scope compose_scope(struct reader *r)
@@ -221,7 +221,7 @@ struct compose_scope compose_scope_at(struct compose_place *place)
 char *compose_text(struct reader *r, const struct yaml *node)
 {
     if (node->kind != YAML_SCALAR) {
-        compose_error(r, node, "must be text, but is %s", compose_kind(node));
+        compose_error(r, node, "must be a string, but is %s", compose_kind(node));
         return NULL;
     }
     struct compose_place place = {r, node};
@@ -236,9 +236,10 @@ char *compose_text(struct reader *r, const struct yaml *node)
     }
     if (out.len >= r->text_left) {
         r->text_left = 0;
-        compose_error(
-            r, node, "variables and aliases make the file longer than %d MiB; deploy it as several",
-            COMPOSE_TEXTS_MAX >> 20);
+        compose_error(r, node,
+                      "the file is too large after expanding variables and aliases (limit %d MiB); "
+                      "split it into several stacks",
+                      COMPOSE_TEXTS_MAX >> 20);
         return NULL;
     }
     r->text_left -= out.len;
@@ -296,7 +297,7 @@ bool compose_read_number(struct reader *r, const struct yaml *node, int64_t min,
         return false;
     if (compose_number(text, min, max, ret) || yaml_number(text, min, max, ret))
         return true;
-    compose_error(r, node, "'%.64s' must be a whole number from %lld to %lld", text, (long long)min,
+    compose_error(r, node, "'%.64s' must be an integer from %lld to %lld", text, (long long)min,
                   (long long)max);
     return false;
 }
@@ -308,7 +309,7 @@ bool compose_read_duration(struct reader *r, const struct yaml *node, int64_t *r
         return false;
     if (compose_duration(text, ret_ms))
         return true;
-    compose_error(r, node, "'%.64s' must be a duration with its unit, such as 10s, 1m30s or 500ms",
+    compose_error(r, node, "'%.64s' must be a duration with a unit, such as 10s, 1m30s or 500ms",
                   text);
     return false;
 }
@@ -363,7 +364,7 @@ bool compose_is_map(struct reader *r, const struct yaml *node, const char *meant
     if (node->kind == YAML_MAP)
         return true;
     compose_error(r, node, "must be %s, but is %s%s", meant, compose_kind(node),
-                  node->kind == YAML_NULL ? "; indent below it what belongs to it" : "");
+                  node->kind == YAML_NULL ? "; indent its contents below it" : "");
     return false;
 }
 
@@ -373,8 +374,7 @@ void compose_check_name(struct reader *r, const struct yaml *at, const char *nam
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
     size_t len = strlen(name);
     if (len == 0 || len > DNS_NAME_MAX || strspn(name, letters) != len)
-        compose_error(r, at,
-                      "'%.64s' is no valid name; use letters, digits, '.', '_' and '-', %d at most",
+        compose_error(r, at, "invalid name '%.64s': use up to %d letters, digits, '.', '_' and '-'",
                       name, DNS_NAME_MAX);
 }
 

@@ -40,7 +40,7 @@ bool *compose_select_services(struct reader *r)
     bool *chosen = mem_alloc(r->services->n, sizeof(*chosen));
     for (size_t i = 0; i < r->options->services_n; i++)
         if (!choose(r, r->options->services[i], true, chosen))
-            compose_error(r, r->services, "no service '%.64s' in this file",
+            compose_error(r, r->services, "service '%.64s' is not defined in this file",
                           r->options->services[i]);
     return chosen;
 }

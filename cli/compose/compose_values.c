@@ -148,7 +148,7 @@ static int word(const char **s, struct buf *out, struct err *err)
             quote = *p;
         } else if (*p == '\\' && quote != '\'') {
             if (!p[1])
-                return err_set(err, ERR_INVALID, "a backslash ends the text");
+                return err_set(err, ERR_INVALID, "trailing backslash");
             p++;
             if (quote == '"' && !strchr("\"\\$`\n", *p))
                 buf_putc(out, '\\');
@@ -159,7 +159,7 @@ static int word(const char **s, struct buf *out, struct err *err)
         }
     }
     if (quote)
-        return err_set(err, ERR_INVALID, "no closing %c", quote);
+        return err_set(err, ERR_INVALID, "missing closing %c", quote);
     *s = p;
     return 0;
 }
@@ -175,7 +175,7 @@ int compose_split(const char *text, char ***words, size_t *n, struct err *err)
         if (rc < 0)
             return rc;
         if (*n == COMPOSE_WORDS_MAX)
-            return err_set(err, ERR_TOOBIG, "more than %d words", COMPOSE_WORDS_MAX);
+            return err_set(err, ERR_TOOBIG, "too many arguments (limit %d)", COMPOSE_WORDS_MAX);
         compose_strings_add(words, n, buf_take(&out));
     }
 }

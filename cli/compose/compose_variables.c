@@ -22,9 +22,10 @@ static size_t name_length(const char *s)
 static int put(struct buf *out, const char *text, size_t len, struct err *err)
 {
     if (len > COMPOSE_TEXT_MAX || out->len > COMPOSE_TEXT_MAX - len)
-        return err_set(err, ERR_TOOBIG,
-                       "with its variables this text is longer than %d KiB; use a config",
-                       COMPOSE_TEXT_MAX / 1024);
+        return err_set(
+            err, ERR_TOOBIG,
+            "the value is too long after variable substitution (limit %d KiB); use a config",
+            COMPOSE_TEXT_MAX / 1024);
     buf_append(out, text, len);
     return 0;
 }
@@ -69,8 +70,7 @@ static int put_operator(const char *name, const char *op, const char *end,
     const char *word = op + (colon ? 2 : 1);
     if (kind != '-' && kind != '?' && kind != '+')
         return err_set(err, ERR_INVALID,
-                       "'${%s' goes on with '%c'; only :- - :? ? :+ + may follow a name", name,
-                       *op);
+                       "'${%s' is followed by '%c'; expected one of :- - :? ? :+ +", name, *op);
     const char *value = scope->get(scope->data, name);
     bool there = value && (!colon || *value);
     if (kind == '+')
@@ -97,10 +97,10 @@ static int put_expression(const char **s, const char *end, const struct compose_
         return put(out, "$", 1, err);
     if (len == 0)
         return err_set(err, ERR_INVALID,
-                       "'${' starts no variable here; write '$$' for a dollar sign");
+                       "expected a variable name after '${'; write '$$' for a literal dollar sign");
     char name[NAME_MAX_BYTES + 1];
     if (len > NAME_MAX_BYTES)
-        return err_set(err, ERR_INVALID, "a variable's name is longer than %d bytes",
+        return err_set(err, ERR_INVALID, "variable name is too long (limit %d bytes)",
                        NAME_MAX_BYTES);
     memcpy(name, p + braces, len);
     name[len] = '\0';
@@ -123,7 +123,8 @@ static int expand(const char *s, const char *end, const struct compose_scope *sc
                   struct buf *out, struct err *err)
 {
     if (depth > NESTING_MAX)
-        return err_set(err, ERR_INVALID, "variables nested deeper than %d levels", NESTING_MAX);
+        return err_set(err, ERR_INVALID, "variables are nested too deeply (limit %d levels)",
+                       NESTING_MAX);
     while (s < end) {
         const char *dollar = memchr(s, '$', (size_t)(end - s));
         if (put(out, s, (size_t)((dollar ? dollar : end) - s), err) < 0)
@@ -149,7 +150,8 @@ int compose_interpolate(const char *text, const struct compose_scope *scope, str
 {
     size_t len = strlen(text);
     if (len > COMPOSE_TEXT_MAX)
-        return err_set(err, ERR_TOOBIG, "this text has %zu KiB, of at most %d; use a config",
+        return err_set(err, ERR_TOOBIG,
+                       "the value is too long (%zu KiB, limit %d KiB); use a config",
                        (len + 1023) / 1024, COMPOSE_TEXT_MAX / 1024);
     return expand(text, text + len, scope, 0, out, err);
 }
@@ -191,14 +193,14 @@ int compose_env_check(const char *name, const char *value, struct err *err)
 {
     for (size_t i = 0, n, len = strlen(value); i < len; i += n)
         if ((n = utf8_length(value + i, len - i)) == 0)
-            return err_set(err, ERR_INVALID,
-                           "variable '%.64s': byte 0x%02x is no UTF-8; save its file as UTF-8",
-                           name, (unsigned char)value[i]);
+            return err_set(
+                err, ERR_INVALID,
+                "variable '%.64s': byte 0x%02x is not valid UTF-8; save its file as UTF-8", name,
+                (unsigned char)value[i]);
     if (strlen(name) + strlen("=") + strlen(value) < VARIABLE_BYTES_MAX)
         return 0;
     return err_set(err, ERR_INVALID,
-                   "variable '%.64s' has %d KiB or more, and Linux starts no program with that; "
-                   "use a config",
+                   "variable '%.64s' is too long: Linux requires less than %d KiB; use a config",
                    name, VARIABLE_BYTES_MAX >> 10);
 }
 
@@ -293,7 +295,7 @@ static int quoted(struct env_file *f, char quote, struct buf *out, struct err *e
         char c = *f->s;
         if (c == '\0') {
             f->line = first;
-            return err_set(err, ERR_INVALID, "a value has no closing %c", quote);
+            return err_set(err, ERR_INVALID, "missing closing %c in a value", quote);
         }
         f->s++;
         if (quote == '"' && c == '\\' && *f->s) {
@@ -335,7 +337,8 @@ static int read_value(struct env_file *f, const char *name, struct err *err)
             return err->code;
         skip_blanks(f);
         if (!strchr("\r\n#", *f->s))
-            return err_set(err, ERR_INVALID, "text follows the closing %c of '%.60s'", quote, name);
+            return err_set(err, ERR_INVALID, "unexpected text after the closing %c of '%.60s'",
+                           quote, name);
     } else {
         unquoted(f, &raw);
     }
@@ -348,7 +351,8 @@ static int read_value(struct env_file *f, const char *name, struct err *err)
         return err_wrap(err, "%.60s", name);
     f->bytes += value.len;
     if (f->bytes > COMPOSE_TEXTS_MAX)
-        return err_set(err, ERR_TOOBIG, "with their variables the values have more than %d MiB",
+        return err_set(err, ERR_TOOBIG,
+                       "the values are too large after variable substitution (limit %d MiB)",
                        COMPOSE_TEXTS_MAX >> 20);
     compose_env_add(f->env, name, str_or_empty(value.data));
     return 0;
@@ -374,7 +378,7 @@ static int read_line(struct env_file *f, struct err *err)
     skip_blanks(f);
     size_t len = line_name_length(f->s);
     if (len == 0 || len > NAME_MAX_BYTES)
-        return err_set(err, ERR_INVALID, "a line must be NAME=VALUE");
+        return err_set(err, ERR_INVALID, "expected NAME=VALUE");
     char name[NAME_MAX_BYTES + 1];
     memcpy(name, f->s, len);
     name[len] = '\0';
@@ -401,7 +405,7 @@ int compose_env_parse(const char *text, const struct compose_scope *scope, struc
     while (*f.s) {
         int rc = read_line(&f, err);
         if (rc == 0 && env->n - before > COMPOSE_ENV_FILE_MAX)
-            rc = err_set(err, ERR_TOOBIG, "more than %d variables", COMPOSE_ENV_FILE_MAX);
+            rc = err_set(err, ERR_TOOBIG, "too many variables (limit %d)", COMPOSE_ENV_FILE_MAX);
         if (rc < 0) {
             *ret_line = f.line;
             return rc;

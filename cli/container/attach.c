@@ -55,26 +55,24 @@ static int run_attach(struct cli *cli, const void *options, int words_n, char **
 const struct command command_attach = {
     .name = "attach",
     .usage = "[--no-stdin] [--node NAME] TASK | SERVICE | CONTAINER",
-    .summary = "see what a task writes, and type into it",
-    .details =
-        "Show what a task writes from now on, wherever it is. If its service has stdin_open what\n"
-        "is typed goes to it; with tty also in a terminal. ctrl-p ctrl-q leaves, and the task "
-        "goes\n"
-        "on; so does it when this program is ended. Several may be attached at once. Exits with "
-        "the\n"
-        "container's exit status when that ends.",
+    .summary = "attach to a task's input and output",
+    .details = "Show the live output of a task on any node. If its service sets stdin_open, your\n"
+               "input is sent to the task; with tty, it runs in a terminal. Press ctrl-p ctrl-q\n"
+               "to detach. The task keeps running if you detach or stop this command. Several\n"
+               "clients can be attached at once. When the container exits, this command exits\n"
+               "with the same status.",
     .examples = "  wherry attach shop.console\n"
                 "  echo reload | wherry attach shop.game.1\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct attach_options, ARG_FLAG, no_stdin, 0, "no-stdin", NULL,
-                       "do not type into it"),
+                       "do not attach standard input"),
             ARG_OPTION(struct attach_options, ARG_FLAG, close_stdin, 0, "close-stdin", NULL,
-                       "the end of standard input is the end of its own"),
+                       "close the task's standard input when yours ends"),
             ARG_OPTION(struct attach_options, ARG_FLAG, kept, 0, "recent", NULL,
-                       "first what it wrote last, at most 64 KiB"),
+                       "show recent output first (up to 64 KiB)"),
             ARG_OPTION(struct attach_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "the member whose container it is"),
+                       "node that has the container"),
             ARG_END,
         },
     .options_size = sizeof(struct attach_options),

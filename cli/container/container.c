@@ -87,10 +87,10 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 const struct command command_container_ls = {
     .name = "ls",
     .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q] [CONTAINER]",
-    .summary = "list the containers of a machine",
-    .details = "List the containers of the called member, or of the one that --node names: those "
-               "of tasks\nby the task's name, those of no stack by their own. 'wherry ps' lists "
-               "the tasks of\nthe whole cluster.",
+    .summary = "list the containers on a node",
+    .details = "List the containers on this node, or on the one given by --node. Task containers\n"
+               "are listed by task name, standalone containers by their own name. Use\n"
+               "'wherry ps' to list the tasks of the whole cluster.",
     .examples = "  wherry container ls\n"
                 "  wherry container ls --node n2\n",
     .options = node_options,
@@ -125,10 +125,10 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 const struct command command_container_inspect = {
     .name = "inspect",
     .usage = "[--node NAME] CONTAINER...",
-    .summary = "show all that is known of a container, as JSON",
-    .details = "Print a JSON array with an object a container: its state, its record (image, "
-               "command,\nlimits, mounts...), control group, processes, what it has mounted, and "
-               "where its log is.\n\n" CONTAINER_NAMES,
+    .summary = "show details of containers as JSON",
+    .details = "Print a JSON array with one object per container: its state, configuration\n"
+               "(image, command, limits, mounts...), cgroup, processes, active mounts and log\n"
+               "path.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container inspect shop.web.2 | jq '.[0].state'\n",
     .options = node_options,
     .options_size = sizeof(struct node_options),
@@ -194,9 +194,9 @@ const struct command command_container_top = {
     .name = "top",
     .usage = "[--node NAME] [--json] CONTAINER",
     .summary = "list the processes in a container",
-    .details = "List the processes of a running container: their numbers on its machine and in\n"
-               "the container, user, state, processor time, memory and command. No program has to\n"
-               "be in the container for that.\n\n" CONTAINER_NAMES,
+    .details = "List the processes of a running container: PID on the host and in the container,\n"
+               "user, state, CPU time, memory and command. No tools are needed inside the\n"
+               "container.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container top shop.web.2\n",
     .options = node_options,
     .options_size = sizeof(struct node_options),
@@ -212,9 +212,9 @@ const struct command command_container_top = {
 const struct command command_container = {
     .name = "container",
     .usage = "",
-    .summary = "run containers of their own; look into all of a machine, limit, copy them",
-    .details = "Single containers, those of tasks and those of no stack, on the called member or "
-               "on another\none.\n\n" CONTAINER_NAMES,
+    .summary = "manage individual containers",
+    .details = "Manage individual containers, both task containers and standalone ones, on this\n"
+               "node or another.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container ls\n"
                 "  wherry container stats shop.web.2\n",
     .subcommands =

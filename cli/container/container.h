@@ -13,13 +13,13 @@ struct command;
 /* Every command's options struct begins so: "const char *node;". */
 #define CONTAINER_NODE(s)                                                                          \
     ARG_OPTION(s, ARG_TEXT, node, 0, "node", "NAME",                                               \
-               "the member whose container it is (a task's name needs none)")
+               "node that has the container (not needed for a task name)")
 
 /* What a command says of its containers. */
 #define CONTAINER_NAMES                                                                            \
-    "A container is a task's name ('shop.web.2', 'web.2', or 'shop.web' with one task), the "      \
-    "name\n"                                                                                       \
-    "of one of no stack ('cache'), an id ('t42', 'c-cache') or the beginning of one."
+    "CONTAINER is a task name ('shop.web.2', 'web.2', or 'shop.web' if it has one\n"               \
+    "task), the name of a standalone container ('cache'), an ID ('t42', 'c-cache') or\n"           \
+    "an ID prefix."
 
 /* The text of a request, which the records do not change. */
 #define TEXT(s) ((char *)(uintptr_t)(s))

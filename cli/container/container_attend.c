@@ -180,7 +180,7 @@ int container_attend(struct attended *run, bool *ret_detached, struct err *err)
     if (rv < 0 || detached)
         return rv;
     if (run->code < 0)
-        cli_warn("container %s ended, and how is not known", run->id);
+        cli_warn("container %s exited with an unknown status", run->id);
     run->cli->exit_status = run->code < 0 ? STATUS_LOST : run->code;
     return 0;
 }
@@ -194,6 +194,6 @@ int container_check_terminal(bool wanted, struct err *err)
 {
     if (wanted && !isatty(STDIN_FILENO))
         return err_set(err, ERR_INVALID,
-                       "standard input is no terminal: leave out -t, or run this in one");
+                       "standard input is not a terminal: omit -t, or run this in a terminal");
     return 0;
 }

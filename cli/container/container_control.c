@@ -42,11 +42,11 @@ static int run_pause(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_container_pause = {
     .name = "pause",
     .usage = "[--node NAME] CONTAINER...",
-    .summary = "stop all processes of a container where they are",
+    .summary = "pause all processes in containers",
     .details =
-        "Freeze the processes of running containers; they notice nothing, and keep their memory\n"
-        "and connections. A task whose container is paused counts as running; its health is not\n"
-        "checked meanwhile. Stopping or killing it works as ever.\n\n" CONTAINER_NAMES,
+        "Freeze the processes of running containers. They are not notified, and keep\n"
+        "their memory and connections. A task with a paused container counts as running,\n"
+        "but its health checks are suspended. You can still stop or kill it.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container pause shop.web.2\n",
     .options = node_options,
     .options_size = sizeof(struct control_options),
@@ -65,7 +65,7 @@ static int run_resume(struct cli *cli, const void *options, int words_n, char **
 const struct command command_container_resume = {
     .name = "resume",
     .usage = "[--node NAME] CONTAINER...",
-    .summary = "let the processes of a paused container go on",
+    .summary = "resume paused containers",
     .examples = "  wherry container resume shop.web.2\n",
     .options = node_options,
     .options_size = sizeof(struct control_options),
@@ -92,16 +92,16 @@ static int run_kill(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_container_kill = {
     .name = "kill",
     .usage = "[-s SIGNAL] [--node NAME] CONTAINER...",
-    .summary = "send a signal to the first process of a container",
-    .details = "Send SIGKILL, or the signal that is named, to the first process of containers. "
-               "What\nhappens when a task's container ends by it is up to the service's restart "
-               "policy.\n\n" CONTAINER_NAMES,
+    .summary = "send a signal to the main process of containers",
+    .details = "Send SIGKILL, or the given signal, to the main process of each container. If a\n"
+               "task's container exits as a result, the service's restart policy "
+               "applies.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container kill shop.web.2\n"
                 "  wherry container kill -s HUP shop.web.2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct control_options, ARG_TEXT, signal, 's', "signal", "SIGNAL",
-                       "its name or number: HUP, SIGHUP, 1 (KILL)"),
+                       "signal name or number, such as HUP, SIGHUP or 1 (default KILL)"),
             CONTAINER_NODE(struct control_options),
             ARG_END,
         },
@@ -132,8 +132,8 @@ static int wait_for(struct cli *cli, const char *node, char *container, struct e
             continue;
         if (reply.exit_unknown)
             return err_set(err, ERR_UNKNOWN,
-                           "run %lld of %.60s has ended, but the next began before its exit code "
-                           "was seen",
+                           "run %lld of %.60s exited, but the container restarted before its exit "
+                           "code could be read",
                            (long long)reply.run, container);
         printf("%lld\n", (long long)reply.exit_code);
         return 0;
@@ -153,10 +153,10 @@ static int run_wait(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_container_wait = {
     .name = "wait",
     .usage = "[--node NAME] CONTAINER...",
-    .summary = "wait for the end of a container and print its exit code",
-    .details =
-        "Wait until the run of now has ended and print its exit code (128 + signal for one\n"
-        "that was killed). One that has ended already is answered at once.\n\n" CONTAINER_NAMES,
+    .summary = "wait for a container to exit and print its exit code",
+    .details = "Wait for the container's current run to exit and print its exit code (128 + the\n"
+               "signal number if it was killed). Returns immediately if it has already "
+               "exited.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container wait shop.migrate.1\n",
     .options = node_options,
     .options_size = sizeof(struct control_options),
@@ -207,7 +207,9 @@ static int take_size(const char *name, const char *text, int64_t bit, int64_t *r
     *set |= bit;
     if (strcmp(text, "0") == 0 || compose_size(text, ret))
         return 0;
-    return err_set(err, ERR_INVALID, "--%s %.40s: not a size such as 512m (0: none)", name, text);
+    return err_set(err, ERR_INVALID,
+                   "invalid --%s '%.40s': expected a size such as 512m, or 0 for no limit", name,
+                   text);
 }
 
 /* "PATH:VALUE" of each, in bytes a second or a plain number. */
@@ -220,8 +222,8 @@ static int take_devices(const char *name, const struct arg_texts *texts, int kin
         bool ok = colon && (bytes ? compose_size(colon + 1, &value)
                                   : compose_number(colon + 1, 1, INT64_MAX, &value));
         if (!ok)
-            return err_set(err, ERR_INVALID, "--%s %.60s: not DEVICE:%s", name, texts->items[i],
-                           bytes ? "SIZE, as in /dev/sda:10m" : "NUMBER");
+            return err_set(err, ERR_INVALID, "invalid --%s '%.60s': expected DEVICE:%s", name,
+                           texts->items[i], bytes ? "SIZE, such as /dev/sda:10m" : "NUMBER");
         LIST_ADD(r->io) = (struct container_io_limit){
             .kind = kind,
             .path = str_printf("%.*s", (int)(colon - texts->items[i]), texts->items[i]),
@@ -238,8 +240,8 @@ static int fill_update(const struct update_options *o, struct container_update_r
     if (o->cpus) {
         r->set |= SET_CPU;
         if (!compose_milli(o->cpus, &r->cpu_milli))
-            return err_set(err, ERR_INVALID, "--cpus %.40s: not a number of cores such as 1.5",
-                           o->cpus);
+            return err_set(err, ERR_INVALID,
+                           "invalid --cpus '%.40s': expected a number such as 1.5", o->cpus);
     }
     if (o->cpuset) {
         r->set |= SET_CPUSET;
@@ -275,9 +277,7 @@ static int fill_update(const struct update_options *o, struct container_update_r
         (rv = take_devices("device-write-iops", &o->write_iops, 4, false, r, err)) < 0)
         return rv;
     if (r->set == 0)
-        return err_set(err, ERR_INVALID,
-                       "no limit was given: 'wherry help container update' lists "
-                       "them");
+        return err_set(err, ERR_INVALID, "no limits specified; see 'wherry help container update'");
     return 0;
 }
 
@@ -304,42 +304,41 @@ static int run_update(struct cli *cli, const void *options, int words_n, char **
 const struct command command_container_update = {
     .name = "update",
     .usage = "[LIMITS] [--node NAME] CONTAINER...",
-    .summary = "change the limits of a container without a restart",
-    .details =
-        "Change limits of containers at once; they hold for later runs of the same containers\n"
-        "too. A task that takes the place of this one has the limits of its service again: to\n"
-        "change those, deploy. Limits of devices take the place of all that were "
-        "there.\n\n" CONTAINER_NAMES,
+    .summary = "change the resource limits of containers without a restart",
+    .details = "Change the resource limits of containers. The new limits apply immediately and\n"
+               "persist when the container restarts. A replacement task gets its service's\n"
+               "limits again; to change those, deploy. Device limits replace all existing device\n"
+               "limits.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container update --cpus 0.5 --memory 256m shop.web.2\n"
                 "  wherry container update --device-write-bps /dev/sda:10m shop.db.1\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct update_options, ARG_TEXT, cpus, 0, "cpus", "N",
-                       "cores it may use, as in 1.5 (0: no limit)"),
+                       "number of CPUs, such as 1.5 (0 for no limit)"),
             ARG_OPTION(struct update_options, ARG_NUMBER, cpu_shares, 0, "cpu-shares", "N",
-                       "its weight beside others, 2 to 262144 (1024)"),
+                       "relative CPU weight, 2 to 262144 (default 1024)"),
             ARG_OPTION(struct update_options, ARG_TEXT, cpuset, 0, "cpuset-cpus", "LIST",
-                       "processors it may run on, as in 0-3,7 (\"\": all)"),
+                       "CPUs to run on, such as 0-3,7 (\"\" for all)"),
             ARG_OPTION(struct update_options, ARG_TEXT, memory, 'm', "memory", "SIZE",
-                       "memory it may use (0: no limit)"),
+                       "memory limit (0 for no limit)"),
             ARG_OPTION(struct update_options, ARG_TEXT, memory_swap, 0, "memory-swap", "SIZE",
-                       "memory and swap together (0: as the memory, -1: no limit)"),
+                       "limit for memory plus swap (0: same as memory, -1: no limit)"),
             ARG_OPTION(struct update_options, ARG_TEXT, memory_reservation, 0, "memory-reservation",
-                       "SIZE", "memory it keeps when memory is short"),
+                       "SIZE", "memory that the container keeps under memory pressure"),
             ARG_OPTION(struct update_options, ARG_NUMBER, pids, 0, "pids-limit", "N",
-                       "processes and threads (0: the default of 4096)"),
+                       "limit on processes and threads (0 for the default, 4096)"),
             ARG_OPTION(struct update_options, ARG_NUMBER, io_weight, 0, "blkio-weight", "N",
-                       "its weight on disks, 10 to 1000"),
+                       "relative block I/O weight, 10 to 1000"),
             ARG_OPTION(struct update_options, ARG_TEXTS, device_weight, 0, "blkio-weight-device",
-                       "DEVICE:N", "the same on one disk"),
+                       "DEVICE:N", "relative block I/O weight for one device"),
             ARG_OPTION(struct update_options, ARG_TEXTS, read_bps, 0, "device-read-bps",
-                       "DEVICE:SIZE", "bytes a second that it may read from a disk"),
+                       "DEVICE:SIZE", "limit the read rate of a device (bytes per second)"),
             ARG_OPTION(struct update_options, ARG_TEXTS, write_bps, 0, "device-write-bps",
-                       "DEVICE:SIZE", "… write to a disk"),
+                       "DEVICE:SIZE", "limit the write rate of a device (bytes per second)"),
             ARG_OPTION(struct update_options, ARG_TEXTS, read_iops, 0, "device-read-iops",
-                       "DEVICE:N", "reads a second"),
+                       "DEVICE:N", "limit the read rate of a device (operations per second)"),
             ARG_OPTION(struct update_options, ARG_TEXTS, write_iops, 0, "device-write-iops",
-                       "DEVICE:N", "writes a second"),
+                       "DEVICE:N", "limit the write rate of a device (operations per second)"),
             CONTAINER_NODE(struct update_options),
             ARG_END,
         },

@@ -113,7 +113,7 @@ static int look_through(const struct copy *c, const char *path, char **ret_path,
         record_release(&container_path_reply_type, ret);
     }
     *ret_path = at;
-    return err_set(err, ERR_INVALID, "%.150s: too many links", path);
+    return err_set(err, ERR_INVALID, "%.150s: too many levels of symbolic links", path);
 }
 
 /* --- in ----------------------------------------------------------------------------------------
@@ -153,15 +153,16 @@ static int place_in(const struct copy *c, const char *source, bool folder, const
         *ret_folder = str_copy(target);
         *ret_name = folder && means_content(source) ? str_copy(".") : name_of(source);
     } else if (exists && folder) {
-        rv = err_set(err, ERR_EXISTS, "%.120s is no folder in the container: %.80s cannot go there",
-                     path, source);
+        rv = err_set(err, ERR_EXISTS,
+                     "%.120s in the container is not a directory: cannot copy %.80s there", path,
+                     source);
     } else if (exists && ends_with_slash(path)) {
-        rv = err_set(err, ERR_INVALID, "%.150s is no folder in the container", path);
+        rv = err_set(err, ERR_INVALID, "%.150s in the container is not a directory", path);
     } else if (!there.parent) {
         rv = err_set(err, ERR_NOTFOUND,
-                     "the folder that %.150s would be in is not in the container", path);
+                     "the parent directory of %.150s does not exist in the container", path);
     } else if (!folder && ends_with_slash(path)) {
-        rv = err_set(err, ERR_NOTFOUND, "there is no folder %.150s in the container", path);
+        rv = err_set(err, ERR_NOTFOUND, "no such directory in the container: %.150s", path);
     } else {
         *ret_folder = folder_of(target);
         *ret_name = name_of(target);
@@ -192,7 +193,7 @@ static int run_in(const struct copy *c, const char *source, const char *path, st
         rv = tar_writer_end(w, err);
     tar_writer_free(w);
     if (rv == 0 && lseek(fd, 0, SEEK_SET) < 0)
-        rv = err_errno(err, errno, "read the archive");
+        rv = err_errno(err, errno, "read archive");
     return rv == 0 ? copy_in(c, fd, folder, err) : rv;
 }
 
@@ -224,9 +225,9 @@ static int place_out(const char *source, bool folder, const char *path, char **r
         return 0;
     }
     if (exists && folder)
-        return err_set(err, ERR_EXISTS, "%.150s is no folder", path);
+        return err_set(err, ERR_EXISTS, "%.150s is not a directory", path);
     if (!folder && ends_with_slash(path))
-        return err_set(err, ERR_NOTFOUND, "there is no folder %.150s", path);
+        return err_set(err, ERR_NOTFOUND, "no such directory: %.150s", path);
     *ret_folder = folder_of(path);
     *ret_name = name_of(path);
     return 0;
@@ -248,7 +249,7 @@ static int run_out(const struct copy *c, const char *path, const char *target, s
     }
     bool is_folder = str_equal(there.kind, "folder");
     if (rv == 0 && !*str_or_empty(there.kind))
-        rv = err_set(err, ERR_NOTFOUND, "there is no %.150s in the container", path);
+        rv = err_set(err, ERR_NOTFOUND, "no such file or directory in the container: %.150s", path);
     record_release(&container_path_reply_type, &there);
     if (rv < 0)
         return rv;
@@ -262,7 +263,7 @@ static int run_out(const struct copy *c, const char *path, const char *target, s
         (rv = pieces_temporary(&fd, err)) < 0 || (rv = fetch(c, source, fd, err)) < 0)
         return rv;
     if (lseek(fd, 0, SEEK_SET) < 0)
-        return err_errno(err, errno, "read the archive");
+        return err_errno(err, errno, "read archive");
     return untar(fd, folder, name, c->o->archive, err);
 }
 
@@ -276,10 +277,10 @@ static int run_cp(struct cli *cli, const void *options, int words_n, char **word
     const char *to = path_in_container(words[1]);
     (void)words_n;
     if (!from == !to)
-        return err_set(err, ERR_INVALID,
-                       from ? "copies from container to container are not supported: copy to a "
-                              "folder here first"
-                            : "one of the two is to be CONTAINER:PATH");
+        return err_set(
+            err, ERR_INVALID,
+            from ? "copying between containers is not supported: copy to a local directory first"
+                 : "either the source or the target must be CONTAINER:PATH");
     const char *word = from ? words[0] : words[1];
     cleanup_free char *container = str_printf("%.*s", (int)strcspn(word, ":"), word);
     c.container = container;
@@ -292,22 +293,22 @@ const struct command command_container_cp = {
     .name = "cp",
     .usage = "[-a] [-L] [--node NAME] SOURCE CONTAINER:PATH | CONTAINER:PATH TARGET",
     .summary = "copy files into or out of a container",
-    .details =
-        "Copy a file or folder into a container, or out of it; it may run or not. A target that\n"
-        "is a folder gets the source in it, with a source that ends in '/.' only what is in\n"
-        "that. '-' is a tar archive on standard input or output. Files that are copied in belong\n"
-        "to root, those that are copied out to you; with -a they keep their owners. Volumes are\n"
-        "seen as the container sees them; nothing outside it is reached by "
-        "links.\n\n" CONTAINER_NAMES,
+    .details = "Copy a file or directory into or out of a running or stopped container. If the\n"
+               "target is a directory, the source is copied into it; if the source ends in '/.',\n"
+               "only its contents are copied. Use '-' for a tar archive on standard input or\n"
+               "output.\n\n"
+               "Files copied in are owned by root, and files copied out are owned by you; -a\n"
+               "preserves their owners. Volumes appear as they do in the container. Symbolic\n"
+               "links cannot lead outside the container.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container cp nginx.conf shop.web.2:/etc/nginx/\n"
                 "  wherry container cp shop.web.2:/var/log/nginx logs\n"
                 "  wherry container cp shop.web.2:/etc - | tar tv\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct cp_options, ARG_FLAG, archive, 'a', "archive", NULL,
-                       "keep owners, by number"),
+                       "preserve numeric user and group IDs"),
             ARG_OPTION(struct cp_options, ARG_FLAG, follow, 'L', "follow-link", NULL,
-                       "follow the source where it is a link"),
+                       "follow the source if it is a symbolic link"),
             CONTAINER_NODE(struct cp_options),
             ARG_END,
         },

@@ -72,7 +72,7 @@ static int run_diff(struct cli *cli, const void *options, int words_n, char **wo
         printf("%s %s\n", reply.changes[i].kind, line.data);
     }
     if (reply.cut)
-        cli_warn("there are more changes than are shown");
+        cli_warn("the list of changes is truncated");
     record_release(&container_diff_reply_type, &reply);
     return 0;
 }
@@ -80,9 +80,9 @@ static int run_diff(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_container_diff = {
     .name = "diff",
     .usage = "[--node NAME] [--json] CONTAINER",
-    .summary = "list what a container changed of its image's files",
-    .details = "List the files that a container added (A), changed (C) or deleted (D), by its\n"
-               "writable layer; what is in its volumes is no part of it.\n\n" CONTAINER_NAMES,
+    .summary = "list changes to a container's file system",
+    .details = "List the files added (A), changed (C) or deleted (D) in a container's writable\n"
+               "layer. Volumes are not included.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container diff shop.web.2\n",
     .options =
         (const struct arg_option[]){
@@ -150,7 +150,8 @@ static int run_commit(struct cli *cli, const void *options, int words_n, char **
                         &request.command_n, err);
     for (size_t i = 0; rv == 0 && i < request.env_n; i++)
         if (!strchr(request.env[i], '='))
-            rv = err_set(err, ERR_INVALID, "--env %.60s: not NAME=VALUE", request.env[i]);
+            rv = err_set(err, ERR_INVALID, "invalid --env '%.60s': expected NAME=VALUE",
+                         request.env[i]);
     if (rv == 0)
         rv = container_job_run(cli, "container.commit", &request, &reply, err);
     if (rv == 0) {
@@ -164,33 +165,33 @@ static int run_commit(struct cli *cli, const void *options, int words_n, char **
 const struct command command_container_commit = {
     .name = "commit",
     .usage = "[OPTIONS] CONTAINER IMAGE",
-    .summary = "make an image of a container",
-    .details =
-        "Make an image on the container's member: its image, and on top what it changed. It is\n"
-        "paused meanwhile. What is in its volumes is no part of it. With -q the digest is\n"
-        "printed instead of the name.\n\n" CONTAINER_NAMES,
+    .summary = "create an image from a container",
+    .details = "Create an image on the container's node from its image and its changes. The\n"
+               "container is paused during the commit. Volumes are not included. With -q, print\n"
+               "the digest instead of the name.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container commit shop.web.2 web:fixed\n"
                 "  wherry container commit --env DEBUG=1 --cmd 'sh -x /run.sh' t42 web:debug\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct commit_options, ARG_TEXT, entrypoint, 0, "entrypoint", "WORDS",
-                       "its entrypoint, split as a shell does (without --cmd there is no command)"),
+                       "set the entrypoint, split as in a shell (clears the command unless --cmd "
+                       "is given)"),
             ARG_OPTION(struct commit_options, ARG_TEXT, command, 0, "cmd", "WORDS",
-                       "its command, likewise"),
+                       "set the command, split as in a shell"),
             ARG_OPTION(struct commit_options, ARG_TEXTS, env, 'e', "env", "NAME=VALUE",
-                       "an environment variable"),
+                       "set an environment variable"),
             ARG_OPTION(struct commit_options, ARG_TEXTS, labels, 'l', "label", "NAME=VALUE",
                        "a label"),
             ARG_OPTION(struct commit_options, ARG_TEXT, working_dir, 'w', "workdir", "PATH",
-                       "where it begins"),
+                       "set the working directory"),
             ARG_OPTION(struct commit_options, ARG_TEXT, user, 'u', "user", "USER",
-                       "whom it runs as"),
+                       "set the user to run as"),
             ARG_OPTION(struct commit_options, ARG_TEXT, author, 'a', "author", "TEXT",
-                       "who made it"),
+                       "author of the image"),
             ARG_OPTION(struct commit_options, ARG_TEXT, message, 'm', "message", "TEXT",
-                       "what it is, in the image's history"),
+                       "commit message for the image history"),
             ARG_OPTION(struct commit_options, ARG_FLAG, no_pause, 0, "no-pause", NULL,
-                       "do not pause it: files that change meanwhile may be torn"),
+                       "do not pause the container; files being written may be inconsistent"),
             CONTAINER_NODE(struct commit_options),
             ARG_END,
         },
@@ -230,17 +231,16 @@ static int run_checkpoint(struct cli *cli, const void *options, int words_n, cha
 const struct command command_container_checkpoint = {
     .name = "checkpoint",
     .usage = "[--leave-running] [--node NAME] CONTAINER NAME",
-    .summary = "write the processes of a container to disk, where CRIU can",
-    .details =
-        "Have the OCI runtime write a checkpoint of a running container. It takes CRIU, an OCI\n"
-        "runtime that is built for it and a kernel that lets it; where that is not so the reason\n"
-        "is said and the container runs on. A checkpoint is not started again by wherry "
-        "yet.\n\n" CONTAINER_NAMES,
+    .summary = "checkpoint a container's processes to disk with CRIU",
+    .details = "Checkpoint a running container with the OCI runtime. This requires CRIU, and an\n"
+               "OCI runtime and kernel that support it. If any is missing, the command reports\n"
+               "why and the container keeps running. Wherry cannot restore checkpoints "
+               "yet.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container checkpoint --leave-running shop.web.2 before\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct checkpoint_options, ARG_FLAG, leave_running, 0, "leave-running", NULL,
-                       "do not end it"),
+                       "leave the container running"),
             CONTAINER_NODE(struct checkpoint_options),
             ARG_END,
         },

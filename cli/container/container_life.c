@@ -10,8 +10,8 @@ enum {
 };
 
 #define OWN_NAMES                                                                                  \
-    "Containers of no stack only, by name or id ('web', 'c-web'); those of tasks are the "         \
-    "cluster's."
+    "Works only on standalone containers, by name or ID ('web', 'c-web'). Task\n"                  \
+    "containers are managed by the cluster."
 
 struct life_options {
     const char *node;
@@ -113,7 +113,7 @@ static const struct arg_option node_options[] = {
 
 static const struct arg_option stop_options[] = {
     ARG_OPTION(struct life_options, ARG_NUMBER, time_s, 't', "time", "SECONDS",
-               "then it is killed (its --stop-timeout, 10)"),
+               "seconds to wait before killing it (default: its --stop-timeout, or 10)"),
     CONTAINER_NODE(struct life_options),
     ARG_END,
 };
@@ -121,7 +121,7 @@ static const struct arg_option stop_options[] = {
 const struct command command_container_start = {
     .name = "start",
     .usage = "[--node NAME] CONTAINER...",
-    .summary = "start containers that do not run",
+    .summary = "start stopped containers",
     .details = OWN_NAMES,
     .examples = "  wherry container start job\n",
     .options = node_options,
@@ -134,10 +134,10 @@ const struct command command_container_start = {
 const struct command command_container_stop = {
     .name = "stop",
     .usage = "[-t SECONDS] [--node NAME] CONTAINER...",
-    .summary = "ask containers to end, and kill those that do not",
-    .details = "Send its stop signal, and SIGKILL when its time is over. A container that was\n"
-               "stopped is not started again by its restart policy, not after a restart of the\n"
-               "machine either, before 'wherry container start'.\n\n" OWN_NAMES,
+    .summary = "stop running containers",
+    .details = "Send the container's stop signal, then SIGKILL after the timeout. A stopped\n"
+               "container stays stopped until you run 'wherry container start', regardless of\n"
+               "its restart policy, even after a reboot.\n\n" OWN_NAMES,
     .examples = "  wherry container stop -t 30 cache\n",
     .options = stop_options,
     .options_size = sizeof(struct life_options),
@@ -149,10 +149,11 @@ const struct command command_container_stop = {
 const struct command command_container_restart = {
     .name = "restart",
     .usage = "[-t SECONDS] [--node NAME] CONTAINER...",
-    .summary = "stop containers and start them again",
-    .details = "Stop as 'wherry container stop' does, then start; what does not run is "
-               "started.\n\nA service's task ('shop.web.2') is replaced by a new one instead, in "
-               "the background.",
+    .summary = "restart containers",
+    .details = "Stop containers as 'wherry container stop' does, then start them. Containers\n"
+               "that are not running are just started.\n\n"
+               "A service's task ('shop.web.2') is instead replaced by a new task, in the\n"
+               "background.",
     .examples = "  wherry container restart cache\n",
     .options = stop_options,
     .options_size = sizeof(struct life_options),
@@ -165,14 +166,14 @@ const struct command command_container_rm = {
     .name = "rm",
     .usage = "[-f] [--node NAME] CONTAINER...",
     .summary = "remove containers with their files and logs",
-    .details = "Remove containers that do not run, with what they wrote, their logs and their\n"
-               "anonymous volumes; named volumes stay.\n\n" OWN_NAMES,
+    .details = "Remove stopped containers with their files, logs and anonymous volumes. Named\n"
+               "volumes are kept.\n\n" OWN_NAMES,
     .examples = "  wherry container rm job\n"
                 "  wherry container rm -f cache\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct life_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "also those that run: they are killed"),
+                       "kill and remove running containers too"),
             CONTAINER_NODE(struct life_options),
             ARG_END,
         },
@@ -185,15 +186,16 @@ const struct command command_container_rm = {
 const struct command command_container_prune = {
     .name = "prune",
     .usage = "[--dry-run] [--node NAME]",
-    .summary = "remove all containers of no stack that do not run",
-    .details = "Remove them as 'wherry container rm' does, and print their ids. Those that run, "
-               "or wait\nfor their next start, stay. Without --node this includes the cluster's "
-               "containers\n(docker run) on all members.",
+    .summary = "remove all stopped standalone containers",
+    .details = "Remove all stopped standalone containers as 'wherry container rm' does, and\n"
+               "print their IDs. Containers that are running or waiting to restart are kept.\n"
+               "Without --node, this includes cluster-managed containers (docker run) on all\n"
+               "nodes.",
     .examples = "  wherry container prune --dry-run\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct life_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only print which"),
+                       "only list what would be removed"),
             CONTAINER_NODE(struct life_options),
             ARG_END,
         },

@@ -63,19 +63,19 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_container_logs = {
     .name = "logs",
     .usage = "[-f] [--tail N] [-t] [--node NAME] CONTAINER",
-    .summary = "show what a container has written",
-    .details = "Show what one container has written, of the runs that are kept. With -f until its\n"
-               "run ends; 'wherry logs -f' follows a service over restarts and "
-               "machines.\n\n" CONTAINER_NAMES,
+    .summary = "show the logs of a container",
+    .details = "Show the logs of one container, for all runs that are still kept. With -f,\n"
+               "follow them until the container exits. Use 'wherry logs -f' to follow a service\n"
+               "across restarts and nodes.\n\n" CONTAINER_NAMES,
     .examples = "  wherry container logs --tail 20 t42\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct logs_options, ARG_FLAG, follow, 'f', "follow", NULL,
-                       "go on with what it writes from now on"),
+                       "follow log output"),
             ARG_OPTION(struct logs_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "only the last N lines"),
+                       "only show the last N lines"),
             ARG_OPTION(struct logs_options, ARG_FLAG, times, 't', "timestamps", NULL,
-                       "with the time of each line"),
+                       "show timestamps"),
             CONTAINER_NODE(struct logs_options),
             ARG_END,
         },

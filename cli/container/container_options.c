@@ -136,8 +136,7 @@ static void take_volumes(struct reader *r, const struct run_options *o)
         if (text[0] == '.' || text[0] == '~') {
             compose_error(
                 r, NULL,
-                "'%.100s': a path on the machine is absolute: \"$PWD/...\"; a volume is a "
-                "name",
+                "'%.100s': expected a volume name or an absolute host path, such as \"$PWD/...\"",
                 text);
             return;
         }
@@ -260,10 +259,12 @@ static int read_environment(const struct run_options *o, struct spec *spec, stru
         add_variable(&env, o->env.items[i]);
     compose_env_settle(&env);
     if (rv == 0 && env.n > COMPOSE_ENVIRONMENT_MAX)
-        rv = err_set(err, ERR_INVALID, "--env: more than %d variables", COMPOSE_ENVIRONMENT_MAX);
+        rv = err_set(err, ERR_INVALID, "--env: too many variables (limit %d)",
+                     COMPOSE_ENVIRONMENT_MAX);
     for (size_t i = 0; i < env.n && rv == 0; i++) {
         if (!*env.pairs[i].key)
-            rv = err_set(err, ERR_INVALID, "--env: '=%.60s' has no name", env.pairs[i].value);
+            rv = err_set(err, ERR_INVALID, "--env: missing variable name in '=%.60s'",
+                         env.pairs[i].value);
         else if (compose_env_check(env.pairs[i].key, env.pairs[i].value, err) < 0)
             rv = err->code;
         else
@@ -287,7 +288,8 @@ static int read_restart(const char *text, struct container_create_request *ret, 
     if (strcmp(ret->restart, "on-failure") == 0 &&
         compose_number(count, 0, INT32_MAX, &ret->retries_max))
         return 0;
-    return err_set(err, ERR_INVALID, "--restart: '%.60s' is not like on-failure:5", text);
+    return err_set(err, ERR_INVALID,
+                   "invalid --restart '%.60s': expected a policy such as on-failure:5", text);
 }
 
 static int read_network(const struct run_options *o, struct spec *spec, struct err *err)
@@ -295,12 +297,11 @@ static int read_network(const struct run_options *o, struct spec *spec, struct e
     const char *network = o->network ? o->network : o->publish.n > 0 ? SOLO_NETWORK : "none";
     spec->options.network_host = strcmp(network, "host") == 0;
     if (o->publish.n > 0 && (spec->options.network_host || strcmp(network, "none") == 0))
-        return err_set(err, ERR_INVALID,
-                       "--publish: with --network %s there are no ports to publish", network);
+        return err_set(err, ERR_INVALID, "--publish cannot be used with --network %s", network);
     if (spec->options.network_host || strcmp(network, "none") == 0)
         return 0;
     if (!content_name_is_valid(network))
-        return err_set(err, ERR_INVALID, "--network: '%.60s' is no name of a network", network);
+        return err_set(err, ERR_INVALID, "--network: invalid network name '%.60s'", network);
     spec->networks = mem_alloc(1, sizeof(*spec->networks));
     spec->networks[0] = (struct attachment){.network = str_copy(network), .full = true};
     spec->networks_n = 1;
@@ -324,7 +325,7 @@ static int read_process(const struct run_options *o, int words_n, char **words, 
     spec->hostname = str_copy(o->hostname);
     spec->stop_signal = container_signal_text(o->stop_signal);
     if (o->stop_s.given && (o->stop_s.value > STOP_MAX_S))
-        return err_set(err, ERR_INVALID, "--stop-timeout: more than a day");
+        return err_set(err, ERR_INVALID, "--stop-timeout is too long (limit 24 hours)");
     /* 0 is "not given" in a spec. */
     if (o->stop_s.given)
         spec->stop_grace_ms = o->stop_s.value ? o->stop_s.value * 1000 : 1;

@@ -29,98 +29,103 @@ struct run_options {
 
 /* For both commands; `run` has further ones before it. */
 #define RUN_OPTIONS                                                                                \
-    ARG_OPTION(struct run_options, ARG_TEXT, name, 0, "name", "NAME", "what it is called"),        \
+    ARG_OPTION(struct run_options, ARG_TEXT, name, 0, "name", "NAME", "name of the container"),    \
         ARG_OPTION(struct run_options, ARG_FLAG, remove, 0, "rm", NULL,                            \
-                   "remove it, with its anonymous volumes, when it ended"),                        \
+                   "remove the container and its anonymous volumes when it exits"),                \
         ARG_OPTION(struct run_options, ARG_FLAG, interactive, 'i', "interactive", NULL,            \
-                   "keep its standard input open"),                                                \
-        ARG_OPTION(struct run_options, ARG_FLAG, tty, 't', "tty", NULL, "in a terminal"),          \
+                   "keep standard input open"),                                                    \
+        ARG_OPTION(struct run_options, ARG_FLAG, tty, 't', "tty", NULL,                            \
+                   "allocate a pseudo-terminal"),                                                  \
         ARG_OPTION(struct run_options, ARG_TEXTS, env, 'e', "env", "KEY[=VALUE]",                  \
-                   "in its environment; without a value that of this program"),                    \
+                   "set an environment variable; without a value, copy it from your environment"), \
         ARG_OPTION(struct run_options, ARG_TEXTS, env_files, 0, "env-file", "FILE",                \
-                   "lines KEY=VALUE of a file"),                                                   \
+                   "read environment variables (KEY=VALUE) from a file"),                          \
         ARG_OPTION(struct run_options, ARG_TEXTS, volumes, 'v', "volume", "[SOURCE:]TARGET[:ro]",  \
-                   "a volume by name, or an absolute path on the machine"),                        \
+                   "mount a named volume or an absolute host path"),                               \
         ARG_OPTION(struct run_options, ARG_TEXTS, tmpfs, 0, "tmpfs", "TARGET[:OPTIONS]",           \
-                   "a file system in memory: /run:size=64m,mode=0700"),                            \
-        ARG_OPTION(struct run_options, ARG_TEXT, dir, 'w', "workdir", "PATH", "where it begins"),  \
+                   "mount a tmpfs, such as /run:size=64m,mode=0700"),                              \
+        ARG_OPTION(struct run_options, ARG_TEXT, dir, 'w', "workdir", "PATH",                      \
+                   "working directory in the container"),                                          \
         ARG_OPTION(struct run_options, ARG_TEXT, user, 'u', "user", "USER[:GROUP]",                \
-                   "whom it runs as"),                                                             \
+                   "user to run as"),                                                              \
         ARG_OPTION(struct run_options, ARG_TEXTS, groups, 0, "group-add", "GROUP",                 \
-                   "further groups"),                                                              \
+                   "add a supplementary group"),                                                   \
         ARG_OPTION(struct run_options, ARG_TEXT, entrypoint, 0, "entrypoint", "PROGRAM",           \
-                   "instead of the image's"),                                                      \
+                   "override the image's entrypoint"),                                             \
         ARG_OPTION(struct run_options, ARG_TEXT, hostname, 0, "hostname", "NAME",                  \
-                   "its host name (its own name)"),                                                \
+                   "host name (default: the container's name)"),                                   \
         ARG_OPTION(struct run_options, ARG_TEXTS, hosts, 0, "add-host", "NAME:ADDRESS",            \
-                   "a line of its /etc/hosts"),                                                    \
+                   "add an entry to /etc/hosts"),                                                  \
         ARG_OPTION(struct run_options, ARG_TEXT, network, 0, "network", "none|host|NAME",          \
-                   "no network, the machine's, or one of the cluster's"),                          \
+                   "use no network, the host network or a cluster network"),                       \
         ARG_OPTION(struct run_options, ARG_TEXT, memory, 'm', "memory", "SIZE",                    \
-                   "the most memory: 512m"),                                                       \
+                   "memory limit, such as 512m"),                                                  \
         ARG_OPTION(struct run_options, ARG_TEXT, memory_swap, 0, "memory-swap", "SIZE",            \
-                   "memory and swap together; -1: no limit"),                                      \
+                   "limit for memory plus swap (-1 for no limit)"),                                \
         ARG_OPTION(struct run_options, ARG_TEXT, cpus, 0, "cpus", "N",                             \
-                   "the most processors: 1.5"),                                                    \
+                   "number of CPUs, such as 1.5"),                                                 \
         ARG_OPTION(struct run_options, ARG_TEXT, cpuset, 0, "cpuset-cpus", "LIST",                 \
-                   "only these: 0-3,7"),                                                           \
+                   "CPUs to run on, such as 0-3,7"),                                               \
         ARG_OPTION(struct run_options, ARG_TEXT, cpu_shares, 'c', "cpu-shares", "N",               \
-                   "its weight against others"),                                                   \
+                   "relative CPU weight"),                                                         \
         ARG_OPTION(struct run_options, ARG_TEXT, pids, 0, "pids-limit", "N",                       \
-                   "the most processes (4096)"),                                                   \
-        ARG_OPTION(struct run_options, ARG_TEXT, shm, 0, "shm-size", "SIZE", "of /dev/shm (64m)"), \
+                   "limit on processes (default 4096)"),                                           \
+        ARG_OPTION(struct run_options, ARG_TEXT, shm, 0, "shm-size", "SIZE",                       \
+                   "size of /dev/shm (default 64m)"),                                              \
         ARG_OPTION(struct run_options, ARG_TEXTS, ulimits, 0, "ulimit", "NAME=SOFT[:HARD]",        \
-                   "a limit of setrlimit(2): nofile=1024:4096"),                                   \
+                   "set a ulimit, such as nofile=1024:4096"),                                      \
         ARG_OPTION(struct run_options, ARG_TEXTS, sysctls, 0, "sysctl", "NAME=VALUE",              \
-                   "a setting of the kernel"),                                                     \
+                   "set a kernel parameter"),                                                      \
         ARG_OPTION(struct run_options, ARG_TEXT, oom_score, 0, "oom-score-adj", "N",               \
-                   "-1000 to 1000: how soon it is killed for memory"),                             \
+                   "adjust the OOM killer score (-1000 to 1000)"),                                 \
         ARG_OPTION(struct run_options, ARG_FLAG, oom_kill_disable, 0, "oom-kill-disable", NULL,    \
-                   "never"),                                                                       \
+                   "do not kill the container when it runs out of memory"),                        \
         ARG_OPTION(struct run_options, ARG_TEXTS, cap_add, 0, "cap-add", "NAME",                   \
-                   "a further capability, or ALL"),                                                \
+                   "add a Linux capability, or ALL"),                                              \
         ARG_OPTION(struct run_options, ARG_TEXTS, cap_drop, 0, "cap-drop", "NAME",                 \
-                   "one less, or ALL"),                                                            \
+                   "drop a Linux capability, or ALL"),                                             \
         ARG_OPTION(struct run_options, ARG_FLAG, privileged, 0, "privileged", NULL,                \
-                   "all capabilities and devices, no filter of system calls"),                     \
+                   "grant all capabilities and devices, and disable seccomp"),                     \
         ARG_OPTION(struct run_options, ARG_TEXTS, devices, 0, "device", "PATH[:TARGET][:rwm]",     \
-                   "a device of the machine"),                                                     \
+                   "add a host device"),                                                           \
         ARG_OPTION(struct run_options, ARG_TEXTS, security, 0, "security-opt", "OPTION",           \
                    "no-new-privileges, seccomp=FILE|unconfined, apparmor=NAME"),                   \
         ARG_OPTION(struct run_options, ARG_FLAG, read_only, 0, "read-only", NULL,                  \
-                   "its root cannot be written to"),                                               \
+                   "mount the root file system read-only"),                                        \
         ARG_OPTION(struct run_options, ARG_FLAG, init, 0, "init", NULL,                            \
-                   "a small init is its process 1"),                                               \
+                   "run a minimal init as PID 1"),                                                 \
         ARG_OPTION(struct run_options, ARG_TEXT, pid, 0, "pid", "host",                            \
-                   "the machine's processes are its own"),                                         \
-        ARG_OPTION(struct run_options, ARG_TEXT, ipc, 0, "ipc", "private|host", "likewise"),       \
-        ARG_OPTION(struct run_options, ARG_TEXT, uts, 0, "uts", "host", "likewise"),               \
+                   "use the host's PID namespace"),                                                \
+        ARG_OPTION(struct run_options, ARG_TEXT, ipc, 0, "ipc", "private|host",                    \
+                   "IPC namespace to use"),                                                        \
+        ARG_OPTION(struct run_options, ARG_TEXT, uts, 0, "uts", "host",                            \
+                   "use the host's UTS namespace"),                                                \
         ARG_OPTION(struct run_options, ARG_TEXT, cgroupns, 0, "cgroupns", "private|host",          \
-                   "likewise"),                                                                    \
+                   "cgroup namespace to use"),                                                     \
         ARG_OPTION(struct run_options, ARG_TEXT, userns, 0, "userns", "auto|host",                 \
-                   "auto: its ids are others outside"),                                            \
+                   "user namespace; auto maps the container's IDs to different host IDs"),         \
         ARG_OPTION(struct run_options, ARG_TEXT, restart, 0, "restart", "POLICY",                  \
-                   "no (the default), on-failure[:N], always, unless-stopped"),                    \
+                   "restart policy: no (default), on-failure[:N], always or unless-stopped"),      \
         ARG_OPTION(struct run_options, ARG_TEXT, stop_signal, 0, "stop-signal", "SIGNAL",          \
-                   "what asks it to end (the image's, else TERM)"),                                \
+                   "signal to stop the container (default: the image's, or TERM)"),                \
         ARG_OPTION(struct run_options, ARG_NUMBER, stop_s, 0, "stop-timeout", "SECONDS",           \
-                   "for that (10)"),                                                               \
+                   "seconds to wait before killing the container (default 10)"),                   \
         ARG_OPTION(struct run_options, ARG_TEXT, log_driver, 0, "log-driver", "json-file|none",    \
-                   "none: what it writes is thrown away"),                                         \
+                   "log driver; none discards all output"),                                        \
         ARG_OPTION(struct run_options, ARG_TEXTS, log_opts, 0, "log-opt", "NAME=VALUE",            \
                    "max-size=10m, max-file=3"),                                                    \
         ARG_OPTION(struct run_options, ARG_TEXTS, labels, 'l', "label", "KEY=VALUE",               \
-                   "shown by 'wherry container inspect'"),                                         \
+                   "set a label, shown by 'wherry container inspect'"),                            \
         ARG_OPTION(struct run_options, ARG_TEXT, pull, 0, "pull", "missing|always|never",          \
-                   "when the image is fetched (missing)"),                                         \
+                   "when to pull the image (default missing)"),                                    \
         ARG_OPTION(struct run_options, ARG_TEXT, platform, 0, "platform", "OS/ARCH",               \
-                   "of the image: linux/arm64"),                                                   \
+                   "platform of the image, such as linux/arm64"),                                  \
         ARG_OPTION(struct run_options, ARG_TEXT, runtime, 0, "runtime", "NAME",                    \
                    "OCI runtime: crun, runc, vm..."),                                              \
         ARG_OPTION(struct run_options, ARG_TEXTS, publish, 'p', "publish", "[HOST:]PORT",          \
-                   "publish a port on every member (container run)"),                              \
+                   "publish a port on every node (container run only)"),                           \
         ARG_OPTION(struct run_options, ARG_TEXT, node, 0, "node", "NAME",                          \
-                   "the member to run it on")
+                   "node to run the container on")
 
 /* Fill *@ret, which the caller releases (container_create_request_type), from the options and from
  * IMAGE [COMMAND...]. ERR_INVALID names the option. */

@@ -160,20 +160,20 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 }
 
 #define ABOUT                                                                                      \
-    "A container of its own belongs to no stack: it stays on its machine, the called one or the\n" \
-    "one that --node names, which need not be a member of a cluster. Its restart policy brings\n"  \
-    "it back after the daemon's restart and the machine's; one that was stopped by hand stays\n"   \
-    "so. Its network is none, or with --network host the machine's. With -p or --network NAME\n"   \
-    "it belongs to the cluster, and lands on any member that fits. Only admins may."
+    "A standalone container belongs to no stack. It stays on this node, or on the one\n"           \
+    "given by --node, which need not be in a cluster. Its restart policy also applies\n"           \
+    "after a daemon restart or a reboot, unless you stopped it manually. It has no\n"              \
+    "network unless you pass --network host. With -p or --network NAME, the cluster\n"             \
+    "manages it and places it on any suitable node. Requires the admin role."
 
 const struct command command_container_run = {
     .name = "run",
     .usage = "[-d] [--rm] [-it] [--name NAME] [OPTION]... IMAGE [COMMAND...]",
-    .summary = "run a command in a new container of its own",
-    .details =
-        "Make a container and start it. Without -d show what it writes, hand signals on to it and\n"
-        "exit with its exit code (126, 127: its command could not be run; 125: not known); with\n"
-        "-i and a terminal ctrl-p ctrl-q leaves it running. With -d print its id.\n\n" ABOUT,
+    .summary = "run a command in a new standalone container",
+    .details = "Create and start a container. Without -d, show its output, forward signals to it\n"
+               "and exit with its exit code (126 or 127 if the command could not be run, 125 if\n"
+               "the code is unknown). With -i and a terminal, press ctrl-p ctrl-q to detach and\n"
+               "leave it running. With -d, print its ID.\n\n" ABOUT,
     .examples =
         "  wherry container run --rm -it busybox sh\n"
         "  wherry container run -d --name cache --restart always --network host redis:7\n"
@@ -181,7 +181,7 @@ const struct command command_container_run = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct run_options, ARG_FLAG, detach, 'd', "detach", NULL,
-                       "do not wait for its end: print its id"),
+                       "run in the background and print the container ID"),
             RUN_OPTIONS,
             ARG_END,
         },
@@ -195,9 +195,9 @@ const struct command command_container_run = {
 const struct command command_container_create = {
     .name = "create",
     .usage = "[--name NAME] [OPTION]... IMAGE [COMMAND...]",
-    .summary = "make a container of its own, to be started later",
-    .details =
-        "Make a container as 'wherry container run' does, print its id and leave it.\n\n" ABOUT,
+    .summary = "create a standalone container without starting it",
+    .details = "Create a container as 'wherry container run' does and print its ID, but do not\n"
+               "start it.\n\n" ABOUT,
     .examples = "  wherry container create --name job -e MODE=full app:1\n"
                 "  wherry container start job\n",
     .options = (const struct arg_option[]){RUN_OPTIONS, ARG_END},

@@ -191,20 +191,21 @@ static int run_stats(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_container_stats = {
     .name = "stats",
     .usage = "[--no-stream] [--node NAME] [--json] [CONTAINER...]",
-    .summary = "show what containers use of processors, memory, disks and network",
-    .details =
-        "Show what running containers use, every second, by the kernel's own count: those that\n"
-        "are named, or all of the machine. CPU is in percent of one core; MEMORY is without\n"
-        "cached files that were not used for long; THROTTLED is how often its limit of\n"
-        "processors held it up; OOM counts processes killed for want of memory; PRESSURE is how\n"
-        "much of the last ten seconds work stood still (cgroup version 2 only). --json has more.\n"
-        "\n" CONTAINER_NAMES,
+    .summary = "show CPU, memory, disk and network usage of containers",
+    .details = "Show the kernel's resource usage counters every second, for the given containers\n"
+               "or for all running containers on the node. --json has more fields.\n\n"
+               "  CPU        percentage of one core\n"
+               "  MEMORY     memory in use, excluding inactive file cache\n"
+               "  THROTTLED  how often the CPU limit throttled the container\n"
+               "  OOM        processes killed for running out of memory\n"
+               "  PRESSURE   share of the last ten seconds spent stalled (cgroup v2 "
+               "only)\n\n" CONTAINER_NAMES,
     .examples = "  wherry container stats\n"
                 "  wherry container stats --no-stream --json shop.web.2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct stats_options, ARG_FLAG, no_stream, 0, "no-stream", NULL,
-                       "once, not again and again"),
+                       "print one result and exit"),
             CONTAINER_NODE(struct stats_options),
             ARG_END,
         },

@@ -25,7 +25,7 @@ static int run_enable(struct cli *cli, const void *options, int words_n, char **
     if (cli_call(cli, "docker.link", &(struct docker_link_request){path}, &(struct empty){0}, err) <
         0)
         return err->code;
-    printf("Docker's tools reach the cluster at %s. Try 'docker ps'.\n", path);
+    printf("Docker tools can now reach the cluster at %s. Try 'docker ps'.\n", path);
     return 0;
 }
 
@@ -78,8 +78,8 @@ static int make_folder(const char *folder, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
         cleanup_free char *path = str_printf("%s/%s", folder, names[i]);
         if (file_exists(path))
-            return err_set(err, ERR_EXISTS, "%.150s exists: choose another folder with --out",
-                           path);
+            return err_set(err, ERR_EXISTS,
+                           "%.150s already exists: choose another directory with --out", path);
     }
     return file_mkdirs(folder, 0700, err);
 }
@@ -100,19 +100,20 @@ static int run_cert(struct cli *cli, const void *options, int words_n, char **wo
     while (token_role_names[request.role] && !str_equal(token_role_names[request.role], o->role))
         request.role++;
     if (!token_role_names[request.role])
-        return err_set(err, ERR_INVALID, "give --role admin, deployer or viewer");
+        return err_set(err, ERR_INVALID, "--role must be admin, deployer or viewer");
     if (cli_call(cli, "docker.inspect", &(struct empty){0}, &access, err) < 0 ||
         make_folder(folder, err) < 0 || cli_call(cli, "token.create", &request, &token, err) < 0)
         return err->code;
     if (write_pem(folder, "ca.pem", BIO_new_mem_buf(str_or_empty(access.ca), -1), err) < 0 ||
         write_identity(folder, str_or_empty(token.token), err) < 0)
-        return err_wrap(err, "the token %s was made, but not its files", words[0]);
+        return err_wrap(err, "created token %s, but could not write its files", words[0]);
     if (!*str_or_empty(access.address))
-        cli_warn("this member has no TLS port for Docker: start it with --docker-tls 0.0.0.0:2376");
+        cli_warn("this node does not serve the Docker API over TLS: start it with --docker-tls "
+                 "0.0.0.0:2376");
     cleanup_free char *whole = realpath(folder, NULL);
-    printf("Keep both cert.pem and key.pem secret. 'wherry token rm %s' revokes them.\n\n"
+    printf("Keep both cert.pem and key.pem secret. To revoke them, run 'wherry token rm %s'.\n\n"
            "  export DOCKER_HOST=tcp://%s DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH='%s'\n",
-           words[0], *str_or_empty(access.address) ? access.address : "MEMBER:2376",
+           words[0], *str_or_empty(access.address) ? access.address : "NODE:2376",
            whole ? whole : folder);
     return 0;
 }
@@ -120,14 +121,14 @@ static int run_cert(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command enable = {
     .name = "enable",
     .usage = "[--path PATH]",
-    .summary = "answer at " DOCKER_SOCKET " on this machine",
-    .details = "Link that path to this member's socket, now and after each reboot. A socket "
-               "that\nis there already is left alone.",
+    .summary = "serve the Docker API at " DOCKER_SOCKET " on this node",
+    .details = "Link Docker's socket path to this node's Docker API socket, now and after every\n"
+               "reboot. An existing socket is left untouched.",
     .examples = "  wherry docker enable\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct access_options, ARG_TEXT, path, 0, "path", "PATH",
-                       "another place for the link"),
+                       "create the link at this path instead"),
             ARG_END,
         },
     .options_size = sizeof(struct access_options),
@@ -137,7 +138,7 @@ static const struct command enable = {
 static const struct command disable = {
     .name = "disable",
     .usage = "",
-    .summary = "remove the link that 'enable' made",
+    .summary = "remove the link created by 'enable'",
     .examples = "  wherry docker disable\n",
     .run = run_disable,
 };
@@ -145,20 +146,21 @@ static const struct command disable = {
 static const struct command cert = {
     .name = "cert",
     .usage = "--role ROLE [--out FOLDER] NAME",
-    .summary = "write a certificate for Docker's tools on another machine",
-    .details = "Write ca.pem, cert.pem and key.pem, good at every member that has "
-               "--docker-tls.\nThe certificate holds a new token called NAME, and has its rights.",
+    .summary = "create a client certificate for remote Docker tools",
+    .details = "Write ca.pem, cert.pem and key.pem, which work with every node started with\n"
+               "--docker-tls. The certificate contains a new token called NAME and has that\n"
+               "token's permissions.",
     .examples = "  wherry docker cert --role admin laptop\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct access_options, ARG_TEXT, role, 0, "role", "ROLE",
                        "admin, deployer or viewer"),
             ARG_OPTION(struct access_options, ARG_TEXTS, stacks, 0, "stack", "STACK",
-                       "only for this stack; may be given several times"),
+                       "limit access to this stack (repeatable)"),
             ARG_OPTION(struct access_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
-                       "how long it is good (for ever)"),
+                       "how long the certificate is valid (default: forever)"),
             ARG_OPTION(struct access_options, ARG_TEXT, out, 0, "out", "FOLDER",
-                       "where the files go (./NAME)"),
+                       "output directory (default ./NAME)"),
             ARG_END,
         },
     .options_size = sizeof(struct access_options),
@@ -170,8 +172,8 @@ static const struct command cert = {
 const struct command command_docker = {
     .name = "docker",
     .usage = "",
-    .summary = "let Docker's tools work with the cluster",
-    .details = "Every member answers Docker's API at docker.sock in its run folder.",
+    .summary = "use Docker tools with the cluster",
+    .details = "Every node serves the Docker API at docker.sock in its runtime directory.",
     .examples = "  wherry docker enable\n",
     .subcommands = (const struct command *const[]){&enable, &disable, &cert, NULL},
 };

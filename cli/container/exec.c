@@ -92,7 +92,7 @@ static int run_exec(struct cli *cli, const void *options, int words_n, char **wo
     struct session_started started;
     if (o->tty && o->interactive && !isatty(STDIN_FILENO))
         return err_set(err, ERR_INVALID,
-                       "standard input is no terminal: leave out -t, or run this in one");
+                       "standard input is not a terminal: omit -t, or run this in a terminal");
     int rv = start(cli, o, words_n, words, &started, err);
     if (rv == ERR_FAILED)
         return not_started(cli, err);
@@ -107,7 +107,7 @@ static int run_exec(struct cli *cli, const void *options, int words_n, char **wo
     if (rv < 0)
         return rv;
     if (end == SESSION_OVER && code < 0)
-        return err_set(err, ERR_UNKNOWN, "the command ended, and how is not known");
+        return err_set(err, ERR_UNKNOWN, "the command exited with an unknown status");
     cli->exit_status = end == SESSION_SIGNAL ? 128 + code : code;
     return 0;
 }
@@ -116,28 +116,31 @@ const struct command command_exec = {
     .name = "exec",
     .usage = "[-it] [-u USER] [-w DIR] [-e KEY=VALUE] [--node NAME] CONTAINER COMMAND...",
     .summary = "run a command in a task's container",
-    .details =
-        "Run a command in the container of a task, wherever it is; of a service, in its first\n"
-        "task that runs. Its exit status is this program's. It ends when this program does.\n"
-        "What follows the task's name is the command's, options too. A container of no stack is\n"
-        "called by its name or id, on the called machine or the one that --node names.",
+    .details = "Run a command in a task's container on any node, and exit with its status. For a\n"
+               "service, the first running task is used. The command is stopped when wherry\n"
+               "exits. Everything after the task name, including options, is passed to the\n"
+               "command.\n\n"
+               "You can also give the name or ID of a standalone container on this node, or on\n"
+               "the one given by --node.",
     .examples = "  wherry exec shop.web cat /etc/hosts\n"
                 "  wherry exec -it web.2 sh\n"
                 "  wherry exec -i -u postgres shop.db psql <dump.sql\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct exec_options, ARG_FLAG, interactive, 'i', "interactive", NULL,
-                       "give it this program's standard input"),
-            ARG_OPTION(struct exec_options, ARG_FLAG, tty, 't', "tty", NULL, "in a terminal"),
+                       "pass standard input to the command"),
+            ARG_OPTION(struct exec_options, ARG_FLAG, tty, 't', "tty", NULL,
+                       "allocate a pseudo-terminal"),
             ARG_OPTION(struct exec_options, ARG_TEXT, user, 'u', "user", "USER",
-                       "as USER or USER:GROUP, names or numbers"),
-            ARG_OPTION(struct exec_options, ARG_TEXT, dir, 'w', "workdir", "DIR", "in folder DIR"),
+                       "run as USER or USER:GROUP (names or IDs)"),
+            ARG_OPTION(struct exec_options, ARG_TEXT, dir, 'w', "workdir", "DIR",
+                       "working directory in the container"),
             ARG_OPTION(struct exec_options, ARG_TEXTS, env, 'e', "env", "KEY=VALUE",
-                       "with this in its environment"),
+                       "set an environment variable"),
             ARG_OPTION(struct exec_options, ARG_FLAG, privileged, 0, "privileged", NULL,
-                       "with all capabilities; for admins"),
+                       "grant all capabilities (requires the admin role)"),
             ARG_OPTION(struct exec_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "the member whose container it is"),
+                       "node that has the container"),
             ARG_END,
         },
     .options_size = sizeof(struct exec_options),

@@ -41,7 +41,7 @@ static int run_kill(struct cli *cli, const void *options, int words_n, char **wo
         int rv = signal_all(cli, &tasks, o->signal ? o->signal : "", &n, err);
         record_release(&task_list_reply_type, &tasks);
         if (rv == 0 && n == 0)
-            rv = err_set(err, ERR_CONFLICT, "no task of %s runs", name);
+            rv = err_set(err, ERR_CONFLICT, "%s has no running tasks", name);
         if (rv < 0)
             return rv;
     }
@@ -52,14 +52,14 @@ const struct command command_kill = {
     .name = "kill",
     .usage = "[-s SIGNAL] SERVICE | TASK | STACK...",
     .summary = "send a signal to running tasks",
-    .details = "Send SIGKILL, or the signal that is named, to the first process of each task that\n"
-               "runs, wherever it is. What ends is run again as its restart policy says.",
+    .details = "Send SIGKILL, or the given signal, to the main process of each running task, on\n"
+               "any node. Tasks that exit are restarted according to their restart policy.",
     .examples = "  wherry kill -s HUP shop.web\n"
                 "  wherry kill shop.web.2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct kill_options, ARG_TEXT, signal, 's', "signal", "SIGNAL",
-                       "by name or number: HUP, SIGUSR1, 9 (KILL)"),
+                       "signal name or number, such as HUP, SIGUSR1 or 9 (default KILL)"),
             ARG_END,
         },
     .options_size = sizeof(struct kill_options),

@@ -88,7 +88,7 @@ static void *run_follower(void *arg)
         }
         bool gone = !*str_or_empty(f->source.node); /* with its member: that was said already */
         if (!complained && !gone)
-            cli_warn("logs of %s on %s: %s; trying again", f->source.task, f->source.node, err.msg);
+            cli_warn("logs of %s on %s: %s; retrying", f->source.task, f->source.node, err.msg);
         complained = true;
         if (gone)
             break;

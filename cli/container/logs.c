@@ -94,7 +94,7 @@ static void add_kept(struct cli *cli, char *name, struct task_list_reply *tasks)
         if (str_equal(nodes.nodes[i].role, "witness"))
             continue;
         if (!str_equal(nodes.nodes[i].status, "up")) {
-            cli_warn("%s is down, and may have logs of stopped tasks", request.node);
+            cli_warn("%s is down; logs of its stopped tasks may be missing", request.node);
         } else if (cli_call(cli, "logs.kept", &request, &some, &err) == 0) {
             merge_tasks(tasks, &some);
             record_release(&task_list_reply_type, &some);
@@ -119,7 +119,7 @@ struct head {
 static void say_failed(struct cli *cli, const struct log_source *source, const struct err *err)
 {
     if (!*str_or_empty(source->node))
-        cli_warn("the logs of %s went with its member, which was removed", source->task);
+        cli_warn("the logs of %s are unavailable: its node was removed", source->task);
     else
         cli_warn("logs of %s on %s: %s", source->task, source->node, err->msg);
     cli->exit_status = 1;
@@ -179,9 +179,9 @@ static int say_none(const char *name, struct err *err)
 {
     if (is_task(name))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                              "there is no task '%.130s' ('wherry ps' lists them)", name);
-    return err_set(err, ERR_NOTFOUND,
-                   "there are no logs of %.130s: it has no task ('wherry why' says why)", name);
+                              "no such task: %.130s (see 'wherry ps')", name);
+    return err_set(err, ERR_NOTFOUND, "no logs for %.130s: it has no tasks (see 'wherry why')",
+                   name);
 }
 
 static int print_all(struct cli *cli, const struct logs_options *o, char *const *names,
@@ -237,8 +237,8 @@ static void say_nothing(const struct logs_options *o, const char *name)
 {
     bool none_wanted = o->tail.given && o->tail.value == 0;
     if (!o->follow && !none_wanted)
-        cli_warn("the logs of %s are empty%s; 'wherry why %s' says whether it runs", name,
-                 o->since || o->until ? " for that time" : "", name);
+        cli_warn("no logs for %s%s; run 'wherry why %s' to check whether it is running", name,
+                 o->since || o->until ? " in that time range" : "", name);
 }
 
 static int run_logs(struct cli *cli, const void *options, int words_n, char **words,
@@ -251,7 +251,7 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
     int64_t since_ms = 0, until_ms = 0, now = clock_wall_ms();
     int rv = 0;
     if (o->follow && o->until)
-        return err_set(err, ERR_INVALID, "--until is of the past, and --follow of what is to come");
+        return err_set(err, ERR_INVALID, "--until and --follow cannot be used together");
     if ((o->since && moment_parse("--since", o->since, now, &since_ms, err) < 0) ||
         (o->until && moment_parse("--until", o->until, now, &until_ms, err) < 0))
         return err->code;
@@ -277,25 +277,25 @@ static int run_logs(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_logs = {
     .name = "logs",
     .usage = "[-f] [--tail N] [--since TIME] [--until TIME] [-t] SERVICE | TASK | STACK...",
-    .summary = "show what services have written",
-    .details = "Show what the tasks of services have written, wherever they are, in the order of\n"
-               "time. A member that does not answer is named on stderr, and the exit status is 1.\n"
-               "A time is 10m (ago), 2026-11-27T10:00 or seconds since 1970.",
+    .summary = "show the logs of services",
+    .details = "Show the logs of services' tasks from all nodes, in chronological order. If a\n"
+               "node is not responding, it is reported on stderr and the exit status is 1. TIME\n"
+               "is 10m (ago), 2026-11-27T10:00 or a Unix timestamp.",
     .examples = "  wherry logs shop.web\n"
                 "  wherry logs -f --tail 10 shop.web shop.worker\n"
                 "  wherry logs --since 10m shop.web.2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct logs_options, ARG_FLAG, follow, 'f', "follow", NULL,
-                       "go on with what they write from now on, also of new tasks"),
+                       "follow log output, including that of new tasks"),
             ARG_OPTION(struct logs_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "only the last N lines of each task"),
+                       "only show the last N lines of each task"),
             ARG_OPTION(struct logs_options, ARG_TEXT, since, 0, "since", "TIME",
-                       "only what was written from then on"),
+                       "only show logs since this time"),
             ARG_OPTION(struct logs_options, ARG_TEXT, until, 0, "until", "TIME",
-                       "only what was written until then"),
+                       "only show logs until this time"),
             ARG_OPTION(struct logs_options, ARG_FLAG, times, 't', "timestamps", NULL,
-                       "with the time of each line"),
+                       "show timestamps"),
             ARG_END,
         },
     .options_size = sizeof(struct logs_options),

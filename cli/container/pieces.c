@@ -19,7 +19,7 @@ int pieces_temporary(int *ret_fd, struct err *err)
     const char *dir = getenv("TMPDIR");
     dir = dir && *dir ? dir : "/tmp";
     *ret_fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    return *ret_fd < 0 ? err_errno(err, errno, "make a temporary file in %s (TMPDIR)", dir) : 0;
+    return *ret_fd < 0 ? err_errno(err, errno, "create a temporary file in %s (TMPDIR)", dir) : 0;
 }
 
 int pieces_send(struct cli *cli, const char *node, const char *container, int fd, char **ret_upload,
@@ -35,7 +35,7 @@ int pieces_send(struct cli *cli, const char *node, const char *container, int fd
             if (n < 0 && errno == EINTR)
                 continue;
             if (n < 0)
-                return err_errno(err, errno, "read the archive");
+                return err_errno(err, errno, "read archive");
             if (n == 0)
                 break;
             len += (size_t)n;
@@ -74,7 +74,7 @@ int pieces_fetch(struct cli *cli, const char *node, const char *container, const
         int failed = fd_write_all(fd, reply.data.data, len);
         record_release(&container_read_reply_type, &reply);
         if (failed < 0)
-            return err_errno(err, -failed, "write the archive");
+            return err_errno(err, -failed, "write archive");
         if (len == 0)
             break;
         request.offset += (int64_t)len;

@@ -84,7 +84,7 @@ static int find_target(struct forward *f, struct err *err)
         return 0;
     }
     if (f->target.title)
-        cli_warn("%s is gone: new connections go to %s", f->target.title, target.title);
+        cli_warn("%s is gone; forwarding new connections to %s", f->target.title, target.title);
     session_target_release(&f->target);
     f->target = target;
     carry_anew(f);
@@ -279,22 +279,21 @@ static int run_port_forward(struct cli *cli, const void *options, int words_n, c
 const struct command command_port_forward = {
     .name = "port-forward",
     .usage = "[--address ADDRESS] [--node NAME] TASK | SERVICE | CONTAINER [LOCAL:]PORT...",
-    .summary = "reach a port of a task from this machine",
-    .details =
-        "Listen on ports of this machine, and carry each TCP connection to one of them to a port\n"
-        "of a task, wherever it runs; of a service, to its first task that runs. The port needs\n"
-        "not be published, and the program may listen on 127.0.0.1 only. Without LOCAL it is the\n"
-        "same port here; ':80' takes a free one, which is printed. When the task is replaced or\n"
-        "moves, what is connected from then on goes to its successor. Who may run commands in the\n"
-        "container may do this. ctrl-c ends it.",
+    .summary = "forward local ports to a task",
+    .details = "Listen on local ports and forward each TCP connection to a port of a task on any\n"
+               "node. For a service, the first running task is used. The port does not need to\n"
+               "be published, and this works even if the program listens only on 127.0.0.1.\n\n"
+               "LOCAL defaults to PORT; ':80' picks a free local port and prints it. If the task\n"
+               "is replaced or moved, new connections go to its replacement. Requires permission\n"
+               "to run commands in the container. Press ctrl-c to stop.",
     .examples = "  wherry port-forward shop.db 5432\n"
                 "  wherry port-forward web.2 8080:80 9090:9090\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct forward_options, ARG_TEXTS, addresses, 0, "address", "ADDRESS",
-                       "listen there, not on 127.0.0.1; may be given several times"),
+                       "listen on this address instead of 127.0.0.1 (repeatable)"),
             ARG_OPTION(struct forward_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "the member whose container it is"),
+                       "node that has the container"),
             ARG_END,
         },
     .options_size = sizeof(struct forward_options),

@@ -55,14 +55,15 @@ int port_listen(const char *address, const struct port_pair *pair, struct port_l
     freeaddrinfo(found);
     if (fd == -EADDRINUSE)
         return err_set(err, ERR_BUSY,
-                       "port %d of %.80s is in use here: ':%d' takes a free one, '%d:%d' that one",
+                       "local port %d on %.80s is already in use; use ':%d' to pick a free port, "
+                       "or choose one, as in '%d:%d'",
                        pair->local, address, pair->there,
                        pair->there < 50000 ? pair->there + 10000 : pair->there - 10000,
                        pair->there);
     if (fd == -EACCES)
         return err_set(err, ERR_DENIED,
-                       "only root may listen on port %d here: ':%d' takes a free one", pair->local,
-                       pair->there);
+                       "listening on local port %d requires root; use ':%d' to pick a free port",
+                       pair->local, pair->there);
     if (fd < 0)
         return err_errno(err, -fd, "listen on port %d of %.80s", pair->local, address);
     *ret = (struct port_listener){.fd = fd, .there = pair->there};

@@ -56,7 +56,7 @@ static void lose(struct relays *all, const struct err *err)
         relay_break(r);
     }
     if (any && !all->lost)
-        cli_warn("the connections to %s were cut: %s", all->title, err->msg);
+        cli_warn("connections to %s were lost: %s", all->title, err->msg);
     all->lost = true;
 }
 

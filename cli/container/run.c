@@ -56,8 +56,9 @@ static char *make_name(const char *image)
 static int to_job(const struct run_options *o, struct spec *spec, struct err *err)
 {
     if (o->restart && strcmp(o->restart, "no") != 0)
-        return err_set(err, ERR_INVALID,
-                       "--restart: what is run once is not restarted; for retries deploy a job");
+        return err_set(
+            err, ERR_INVALID,
+            "--restart is not supported for one-off commands; deploy a job if you need retries");
     spec->mode = MODE_REPLICATED_JOB;
     spec->replicas = 1;
     spec->restart.condition = RESTART_NONE;
@@ -192,7 +193,7 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
         record_release(&task_info_type, &task);
         if (rv == 0 || (!cli_may_retry(rv) && rv != ERR_NOTFOUND))
             return rv;
-        tell(r, "its member is lost; it begins anew on another");
+        tell(r, "its node was lost; restarting on another node");
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
     }
 }
@@ -212,7 +213,7 @@ static int check_name(struct cli *cli, char *title, struct err *err)
         return err->code == ERR_NOTFOUND ? 0 : err->code;
     record_release(&service_list_reply_type, &reply);
     return err_set_reason(err, ERR_EXISTS, REASON_JOB_EXISTS, title,
-                          "there is a %s already; 'wherry job rm %s' removes it", title, title);
+                          "%s already exists; remove it with 'wherry job rm %s'", title, title);
 }
 
 /* --- the command --------------------------------------------------------------------------------
@@ -225,11 +226,11 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     bool detached = false;
     if (o->publish.n > 0)
         return err_set(err, ERR_INVALID,
-                       "--publish: a job has no ports to publish; use 'wherry container run'");
+                       "--publish is not supported for jobs; use 'wherry container run'");
     if (o->detach && o->remove)
         return err_set(err, ERR_INVALID,
-                       "--rm removes it at its end, which -d does not wait for: use one of them, "
-                       "and 'wherry job rm' later");
+                       "--rm and -d cannot be used together; with -d, remove the job later with "
+                       "'wherry job rm'");
     if (container_check_terminal(!o->detach && o->interactive && o->tty, err) < 0 ||
         run_options_read(o, words_n, words, &request, err) < 0)
         return err->code;
@@ -256,17 +257,18 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
 
 const struct command command_run = {
     .name = "run",
-    .usage = "[-d] [--rm] [-it] [--name NAME] [--node MEMBER] [OPTION]... IMAGE [COMMAND...]",
-    .summary = "run a command once, anywhere in the cluster",
-    .details =
-        "Run a command in a container on a member that fits, show what it writes, hand signals on\n"
-        "to it and exit with its exit code (125: it could not be begun, or its end is not known;\n"
-        "126, 127: its command could not be run). With -d print its name, and leave it.\n\n"
-        "It is a job of the stack 'run', with one task: 'wherry job ls' shows it, 'wherry logs'\n"
-        "what it wrote, until 'wherry job rm' or --rm. If its member is lost it begins anew on\n"
-        "another one. It is in the network of that stack, unless --network says otherwise: one\n"
-        "of 'wherry network create', or of a stack that says 'attachable: true' of it;\n"
-        "volumes are named in full, as 'wherry volume ls' does.",
+    .usage = "[-d] [--rm] [-it] [--name NAME] [--node NODE] [OPTION]... IMAGE [COMMAND...]",
+    .summary = "run a one-off command anywhere in the cluster",
+    .details = "Run a command in a container on any suitable node, show its output, forward\n"
+               "signals to it and exit with its exit code (125 if it could not be started or the\n"
+               "code is unknown, 126 or 127 if the command could not be run). With -d, print its\n"
+               "name and leave it running.\n\n"
+               "The command runs as a single-task job in the stack 'run'. It shows up in\n"
+               "'wherry job ls' and 'wherry logs' until you remove it with 'wherry job rm' or\n"
+               "--rm. If its node is lost, it restarts on another node.\n\n"
+               "It uses that stack's network, unless --network names one created by\n"
+               "'wherry network create' or a stack network with 'attachable: true'. Give volumes\n"
+               "by their full names, as listed by 'wherry volume ls'.",
     .examples = "  wherry run --rm alpine:3 echo hello\n"
                 "  wherry run --rm -it --node n2 alpine:3 sh\n"
                 "  wherry run --rm -it --network proxy alpine:3 wget -qO- http://web.shop/\n"
@@ -274,7 +276,7 @@ const struct command command_run = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct run_options, ARG_FLAG, detach, 'd', "detach", NULL,
-                       "do not wait for its end: print its name"),
+                       "run in the background and print the job name"),
             RUN_OPTIONS,
             ARG_END,
         },

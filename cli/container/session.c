@@ -126,7 +126,7 @@ static void say_skipped(const struct shared *s, int64_t bytes)
 {
     const char *end = s->options->raw ? "\r\n" : "\n";
     cleanup_free char *text =
-        str_printf("%s[wherry: %lld bytes of output were left out]%s", end, (long long)bytes, end);
+        str_printf("%s[wherry: %lld bytes of output were dropped]%s", end, (long long)bytes, end);
     fd_write_all(STDERR_FILENO, text, strlen(text));
 }
 
@@ -156,7 +156,7 @@ static int read_once(struct line *l, int64_t *place, struct frames *frames, bool
         s->code = reply.code;
         *ret_ended = true;
     } else if (write_frames(frames, reply.output.data, reply.output.len) < 0) {
-        rv = err_errno(err, EPIPE, "write the output");
+        rv = err_errno(err, EPIPE, "write output");
     }
     record_release(&session_read_reply_type, &reply);
     return rv;

@@ -72,17 +72,17 @@ static int choose(const struct task_list_reply *list, const char *name, struct s
     }
     if (!best && strchr(name, '.'))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                              "there is no task '%.100s' ('wherry ps' lists them)", name);
+                              "no such task: %.100s (see 'wherry ps')", name);
     if (!best) {
         *ret = container_target(name);
         return 0;
     }
     if (rival)
-        return err_set(err, ERR_INVALID, "'%.60s' may be %.80s or %.80s: write it as STACK.SERVICE",
+        return err_set(err, ERR_INVALID, "'%.60s' is ambiguous (%.80s or %.80s): use STACK.SERVICE",
                        name, best->service, rival->service);
     if (!runs(best)) {
         const char *why = str_or_empty(best->message);
-        return err_set(err, ERR_NOTFOUND, "task %.100s does not run: it is %s%s%.60s", best->name,
+        return err_set(err, ERR_NOTFOUND, "task %.100s is not running: it is %s%s%.60s", best->name,
                        best->state, *why ? ": " : "", why);
     }
     ret->task_id = best->id;
@@ -101,7 +101,7 @@ static int explain_missing(struct cli *cli, const char *name, struct err *err)
         cli_brief(cli, "service.list", &request, &list, &ignored) < 0)
         return err->code;
     if (list.services_n == 1 && !str_equal(list.services[0].state, "running")) /* as it was to do */
-        err_set(err, ERR_NOTFOUND, "no task of %.130s runs: it is %s ('wherry why' says why)", name,
+        err_set(err, ERR_NOTFOUND, "%.130s has no running tasks: it is %s (see 'wherry why')", name,
                 list.services[0].state);
     record_release(&service_list_reply_type, &list);
     return err->code;
@@ -113,7 +113,7 @@ int session_target_find(struct cli *cli, const char *name, const char *node,
     struct task_list_reply list;
     *ret = (struct session_target){0};
     if (!*name)
-        return err_set(err, ERR_INVALID, "a name is empty");
+        return err_set(err, ERR_INVALID, "the name must not be empty");
     if (node) {
         *ret = container_target(name);
         return 0;

@@ -63,9 +63,9 @@ static int read_full(int fd, void *data, size_t len, struct err *err)
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
-            return err_errno(err, errno, "read the archive");
+            return err_errno(err, errno, "read archive");
         if (n == 0)
-            return err_set(err, ERR_CORRUPT, "the archive ends too early");
+            return err_set(err, ERR_CORRUPT, "unexpected end of archive");
         got += (size_t)n;
     }
     return 0;
@@ -175,7 +175,7 @@ static int read_entry(struct untar *u, struct entry *e, struct err *err)
         if (block[0] == '\0')
             return 0;
         if (!checksum_ok(block))
-            return err_set(err, ERR_CORRUPT, "the archive is damaged: a header's sum is wrong");
+            return err_set(err, ERR_CORRUPT, "corrupt archive: invalid header checksum");
         int64_t size = octal((char *)block + 124, 12);
         if (block[156] != 'x') {
             e->type = (char)block[156];
@@ -190,11 +190,12 @@ static int read_entry(struct untar *u, struct entry *e, struct err *err)
             if (!e->sparse)
                 e->realsize = e->size;
             if (e->size < 0 || e->realsize < 0)
-                return err_set(err, ERR_CORRUPT, "the archive is damaged: a size is below 0");
+                return err_set(err, ERR_CORRUPT, "corrupt archive: negative size");
             return 1;
         }
         if (size > PAX_MAX)
-            return err_set(err, ERR_TOOBIG, "the archive has an extended header of %lld bytes",
+            return err_set(err, ERR_TOOBIG,
+                           "extended header in the archive is too large (%lld bytes)",
                            (long long)size);
         size_t whole = ((size_t)size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
         buf_reset(&e->pax);
@@ -235,14 +236,14 @@ static int map_path(struct untar *u, const char *path, char **ret, struct err *e
 {
     cleanup_free char *plain = clean(path);
     if (!plain)
-        return err_set(err, ERR_CORRUPT, "'%.100s' leads out of the archive", path);
+        return err_set(err, ERR_CORRUPT, "'%.100s' points outside the archive", path);
     if (!u->root)
         u->root = str_copy(plain);
     size_t n = strlen(u->root);
     const char *rest = plain;
     if (n > 0) {
         if (strncmp(plain, u->root, n) != 0 || (plain[n] != '/' && plain[n] != '\0'))
-            return err_set(err, ERR_CORRUPT, "'%.100s' is outside of what was asked for", path);
+            return err_set(err, ERR_CORRUPT, "'%.100s' is outside the requested path", path);
         rest = plain + n + (plain[n] == '/');
     }
     if (strcmp(u->name, ".") == 0)
@@ -268,7 +269,7 @@ static int open_parent(struct untar *u, const char *path, const char **ret_base,
     cleanup_free char *dir = slash ? str_printf("%.*s", (int)(slash - path), path) : str_copy(".");
     *ret_base = slash ? slash + 1 : path;
     int fd = open_beneath(u->dir_fd, dir, O_PATH | O_DIRECTORY);
-    return fd < 0 ? err_errno(err, -fd, "open folder %.150s", dir) : fd;
+    return fd < 0 ? err_errno(err, -fd, "open directory %.150s", dir) : fd;
 }
 
 /* --- files -------------------------------------------------------------------------------------
@@ -327,7 +328,7 @@ static int copy_sparse(struct untar *u, const struct entry *e, int fd, struct er
     /* The first line says how many follow; the map ends within the block of the last. */
     for (;;) {
         if (left < TAR_BLOCK || map.len > MAP_MAX)
-            return err_set(err, ERR_CORRUPT, "the archive has a damaged map of holes");
+            return err_set(err, ERR_CORRUPT, "corrupt archive: invalid sparse file map");
         if ((rv = read_full(u->fd, buf_reserve(&map, TAR_BLOCK), TAR_BLOCK, err)) < 0)
             return rv;
         for (size_t i = 0; i < TAR_BLOCK; i++)
@@ -342,7 +343,7 @@ static int copy_sparse(struct untar *u, const struct entry *e, int fd, struct er
     for (int64_t i = 0; i < n; i++) {
         if (!take_number(&map, &at, &offset) || !take_number(&map, &at, &len) || len > left ||
             offset > e->realsize || len > e->realsize - offset)
-            return err_set(err, ERR_CORRUPT, "the archive has a damaged map of holes");
+            return err_set(err, ERR_CORRUPT, "corrupt archive: invalid sparse file map");
         if ((rv = copy_data(u, fd, offset, len, err)) < 0)
             return rv;
         left -= len;
@@ -376,7 +377,7 @@ static int make_file(struct untar *u, const struct entry *e, int parent, const c
     cleanup_close int fd =
         openat(parent, base, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_errno(err, errno, "make %.150s", e->path);
+        return err_errno(err, errno, "create %.150s", e->path);
     int rv = e->sparse ? copy_sparse(u, e, fd, err) : copy_data(u, fd, 0, e->size, err);
     if (rv == 0 && !e->sparse && e->size % TAR_BLOCK)
         rv = read_full(u->fd, u->copy, (size_t)(TAR_BLOCK - e->size % TAR_BLOCK), err);
@@ -400,10 +401,10 @@ static int make_folder(struct untar *u, const struct entry *e, const char *path,
         if (errno == EEXIST && fstatat(parent, base, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
             S_ISDIR(st.st_mode))
             return 0;
-        return err_errno(err, errno, "make folder %.150s", path);
+        return err_errno(err, errno, "create directory %.150s", path);
     }
     if (u->owners && fchownat(parent, base, (uid_t)e->uid, (gid_t)e->gid, AT_SYMLINK_NOFOLLOW) < 0)
-        return err_errno(err, errno, "set the owner of %.150s", path);
+        return err_errno(err, errno, "set owner of %.150s", path);
     if ((u->folders_n & (u->folders_n - 1)) == 0)
         u->folders =
             mem_resize(u->folders, u->folders_n ? 2 * u->folders_n : 1, sizeof(*u->folders));
@@ -418,7 +419,7 @@ static int make_link(struct untar *u, const struct entry *e, int parent, const c
     const char *target_base;
     if (e->type == '2') {
         if (symlinkat(e->link, parent, base) < 0)
-            return err_errno(err, errno, "make the link %.150s", e->path);
+            return err_errno(err, errno, "create symbolic link %.150s", e->path);
         if (u->owners)
             (void)!fchownat(parent, base, (uid_t)e->uid, (gid_t)e->gid, AT_SYMLINK_NOFOLLOW);
         return 0;
@@ -443,20 +444,21 @@ static int unpack_entry(struct untar *u, const struct entry *e, struct err *err)
     if (rv < 0)
         return rv;
     if (!*path) /* the folder itself is there */
-        return e->type == '5' ? 0 : err_set(err, ERR_EXISTS, "a file cannot replace the folder");
+        return e->type == '5'
+                   ? 0
+                   : err_set(err, ERR_EXISTS, "cannot overwrite a directory with a file");
     cleanup_close int parent = open_parent(u, path, &base, err);
     if (parent < 0)
         return parent;
     if (e->type == '5')
         return make_folder(u, e, path, parent, base, err);
     if (strchr("346", e->type)) {
-        cli_warn("%s is a device or pipe and is left out", e->path);
+        cli_warn("skipping %s: it is a device or pipe", e->path);
         return 0;
     }
     if (fstatat(parent, base, &st, AT_SYMLINK_NOFOLLOW) == 0) {
         if (S_ISDIR(st.st_mode))
-            return err_set(err, ERR_EXISTS, "%.150s is a folder, and is not replaced by a file",
-                           path);
+            return err_set(err, ERR_EXISTS, "cannot overwrite directory %.150s with a file", path);
         if (unlinkat(parent, base, 0) < 0)
             return err_errno(err, errno, "replace %.150s", path);
     }
@@ -464,7 +466,7 @@ static int unpack_entry(struct untar *u, const struct entry *e, struct err *err)
         return make_file(u, e, parent, base, err);
     if (e->type == '1' || e->type == '2')
         return make_link(u, e, parent, base, err);
-    return err_set(err, ERR_CORRUPT, "the archive has an entry of an unknown kind");
+    return err_set(err, ERR_CORRUPT, "unknown entry type in the archive");
 }
 
 /* From the last to the first: the lower ones stand behind those they are in. */

@@ -54,8 +54,7 @@ static int outcome(const char *const *command, int rv, struct err *err)
     if (interrupted)
         return err_set(err, ERR_CANCELED, "interrupted");
     if (rv == ERR_NOTFOUND)
-        return err_set(err, ERR_NOTFOUND, "this needs the program '%s', which is not in PATH",
-                       command[0]);
+        return err_set(err, ERR_NOTFOUND, "required program '%s' not found in PATH", command[0]);
     return rv > 0 ? err_set(err, ERR_FAILED, "'%s %s' failed", command[0], command[1]) : rv;
 }
 
@@ -75,7 +74,8 @@ int import_command_run(const char *const *command, struct buf *out, struct err *
 {
     int rv = run(command, PROCESS_INHERIT, PROCESS_INHERIT, out, err);
     if (out && out->len > OUTPUT_MAX)
-        return err_set(err, ERR_TOOBIG, "'%s %s' prints more than 64 MiB", command[0], command[1]);
+        return err_set(err, ERR_TOOBIG, "the output of '%s %s' is too large (limit 64 MiB)",
+                       command[0], command[1]);
     return rv;
 }
 
@@ -93,7 +93,7 @@ int import_command_pipe(const char *const *from, const char *const *to, struct e
 {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     const int stdio[] = {PROCESS_INHERIT, ends[1], PROCESS_INHERIT};
     struct process source = describe(from, stdio);
     fflush(stdout);

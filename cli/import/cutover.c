@@ -84,7 +84,7 @@ static int wait_stopped(struct import *im, struct err *err)
         if (rv < 0 || running.len == 0)
             return rv;
     }
-    return err_set(err, ERR_TIMEOUT, "Docker's containers did not stop in ten minutes");
+    return err_set(err, ERR_TIMEOUT, "the Docker containers did not stop within ten minutes");
 }
 
 /* --- the cluster's side ----------------------------------------------------------------------- */
@@ -95,7 +95,7 @@ static int copy_content(struct import *im, const struct import_item *item, struc
     cleanup_buf struct buf data = BUF_INIT;
     bool secret = item->kind == IMPORT_SECRET;
     if (!(secret ? docker_secret : docker_config)(&im->docker, item->name, &data))
-        return err_set(err, ERR_CONFLICT, "its container has ended meanwhile: try again");
+        return err_set(err, ERR_CONFLICT, "its container has exited; try again");
     struct content_set_request request = {.kind = secret ? CONTENT_SECRET : CONTENT_CONFIG,
                                           .name = item->name,
                                           .data = {(unsigned char *)data.data, data.len}};
@@ -153,7 +153,7 @@ static int go_back(struct import *im, bool deployed, struct err *err)
 {
     struct err cause = *err, later;
     import_command_on_interrupt(false);
-    puts("Going back to Docker");
+    puts("Rolling back to Docker");
     if (deployed)
         import_command_run_quietly(STEP("wherry", "rm", im->project.name), &later);
     /* An interrupted stop goes on inside Docker, and would end what we start. */
@@ -161,7 +161,7 @@ static int go_back(struct import *im, bool deployed, struct err *err)
         turn_docker(im, TURN_OFF, &later);
     return err_set_from(err, &cause, cause.code, "%s; %s", cause.msg,
                         turn_docker(im, TURN_ON, &later) == 0
-                            ? "the services run in Docker again"
+                            ? "the services are running in Docker again"
                             : "start the services in Docker with the commands above");
 }
 
@@ -170,7 +170,9 @@ int import_cutover(struct import *im, const char *const *deploy, struct err *err
     char away[UNITS_TEXT];
     if (copy_all(im, false, err) < 0)
         return err->code;
-    printf("Stopping %s in Docker. To go back:\n  wherry rm %s\n", im->name, im->project.name);
+    printf("Stopping %s in Docker. To roll back:\n"
+           "  wherry rm %s\n",
+           im->name, im->project.name);
     turn_docker(im, TURN_TELL, err);
     import_command_on_interrupt(true);
     int64_t began_ms = clock_boot_ms();
@@ -179,7 +181,8 @@ int import_cutover(struct import *im, const char *const *deploy, struct err *err
         return go_back(im, false, err);
     if (import_command_run(deploy, NULL, err) < 0)
         return go_back(im, true, err);
-    printf("%s runs in the cluster, after %s away. Docker still has its images and volumes.\n",
+    printf("%s is running in the cluster after %s of downtime. Docker still has its images and "
+           "volumes.\n",
            im->project.name, units_duration(clock_boot_ms() - began_ms, away));
     return 0;
 }

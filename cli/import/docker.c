@@ -32,8 +32,9 @@ static int inspect_all(const char *kind, json_t **ret, struct err *err)
     *ret = json_loadb(str_or_empty(text.data), text.len, 0, NULL);
     if (json_array_size(*ret) > 0)
         return 0;
-    return rv < 0 ? rv
-                  : err_set(err, ERR_CORRUPT, "'docker %s inspect' printed no JSON list", kind);
+    return rv < 0
+               ? rv
+               : err_set(err, ERR_CORRUPT, "'docker %s inspect' did not print a JSON array", kind);
 }
 
 int docker_read(struct docker *docker, struct err *err)
@@ -45,12 +46,12 @@ int docker_read(struct docker *docker, struct err *err)
         inspect_all("network", &docker->networks, err) < 0 ||
         import_command_run(STEP("docker", "info", "-f", "{{.Swarm.ControlAvailable}}"), &manager,
                            err) < 0)
-        return err_wrap(err, "ask Docker what it runs");
+        return err_wrap(err, "query Docker");
     if (!str_equal(manager.data, "true\n"))
         return 0;
     if (inspect_all("service", &docker->services, err) < 0 ||
         inspect_all("config", &docker->configs, err) < 0)
-        return err_wrap(err, "ask the Swarm what it runs");
+        return err_wrap(err, "query the Swarm");
     return 0;
 }
 

@@ -62,7 +62,8 @@ static void list_offers(struct cli *cli, const struct docker *docker)
     if (cli->json) {
         cli_print_json(cli, &import_offer_type, offers, n);
     } else if (n == 0) {
-        puts("Docker has no Compose project here. A Swarm's stacks are seen on its managers.");
+        puts("Docker has no Compose projects on this machine. To list Swarm stacks, run this on a "
+             "manager.");
     } else {
         table_init(&table, (const char *[]){"NAME", "KIND", "RUNNING HERE", NULL});
         for (size_t i = 0; i < n; i++) {
@@ -71,7 +72,8 @@ static void list_offers(struct cli *cli, const struct docker *docker)
             table_addf(&table, "%" PRId64, offers[i].running);
         }
         print_table(&table);
-        puts("\n'wherry import NAME' shows what it would do, and asks.");
+        puts("\n"
+             "Run 'wherry import NAME' to review the plan and confirm the import.");
     }
     record_free_list(&import_offer_type, offers, n);
 }
@@ -87,10 +89,10 @@ static int find_files(const json_t *container, struct buf *paths, struct err *er
     for (char *rest = list, *file; (file = strsep(&rest, ","));) {
         cleanup_free char *path = *file == '/' ? str_copy(file) : str_printf("%s/%s", folder, file);
         if (!*file || !file_exists(path))
-            return err_set(
-                err, ERR_NOTFOUND,
-                "Docker started it from '%s', which is not there: name the Compose file with -f",
-                *file ? path : "");
+            return err_set(err, ERR_NOTFOUND,
+                           "Docker started it from '%s', which does not exist: specify the Compose "
+                           "file with -f",
+                           *file ? path : "");
         buf_append(paths, path, strlen(path) + 1);
     }
     return 0;
@@ -105,14 +107,16 @@ static int write_file(struct import *im, struct buf *paths, struct err *err)
     swarm_file_write(&im->docker, im->name, &text, &lost);
     for (char *rest = lost.data, *line; (line = strsep(&rest, "\n")) && *line;)
         import_remark(im, true, "%s", line);
-    import_remark(im, false, "the stack is written down in %s: deploy that from now on", path);
+    import_remark(im, false, "the stack was written to %s; use that file for future deploys", path);
     buf_append(paths, path, strlen(path) + 1);
     if (!file_exists(path)) /* its variables may be passwords */
         return file_write(path, text.data, text.len, 0600, err);
     if (file_read(path, COMPOSE_FILE_MAX, &old, err) == 0 && str_equal(old.data, text.data))
         return 0;
-    return err_set(err, ERR_EXISTS,
-                   "%s is not what the Swarm runs: use it with -f, or move it away", path);
+    return err_set(
+        err, ERR_EXISTS,
+        "%s differs from the stack running in the Swarm: use it with -f, or move it elsewhere",
+        path);
 }
 
 static int choose_files(struct import *im, const struct import_options *o, struct buf *paths,
@@ -124,10 +128,10 @@ static int choose_files(struct import *im, const struct import_options *o, struc
             break;
     if (!im->swarm && !container)
         return err_set(err, ERR_NOTFOUND,
-                       "Docker has no project or stack '%.80s': 'wherry import' lists them",
+                       "Docker has no project or stack '%.80s'; run 'wherry import' to list them",
                        im->name);
     if (!im->swarm && inspected_get(container, "Config/Labels/" LABEL_STACK))
-        return err_set(err, ERR_INVALID, "%s is a Swarm's stack: import it on a manager", im->name);
+        return err_set(err, ERR_INVALID, "%s is a Swarm stack: import it on a manager", im->name);
     for (size_t i = 0; i < o->project.files.n; i++)
         buf_append(paths, o->project.files.items[i], strlen(o->project.files.items[i]) + 1);
     if (o->project.files.n > 0)
@@ -150,20 +154,20 @@ static void print_plan(const struct import_plan *plan)
             table_add(&table, import_kind_names[kind]);
             table_add(&table, item->name);
             if (kind == IMPORT_SERVICE)
-                table_addf(&table, "away for about %s, and its own time to start",
+                table_addf(&table, "down for about %s, plus its startup time",
                            units_duration(item->away_ms, text));
             else if (kind == IMPORT_NETWORK || (kind == IMPORT_IMAGE && !item->source))
                 table_add(&table, kind == IMPORT_NETWORK ? "create" : "pull");
             else
                 table_addf(&table, "copy %s%s", units_size(item->size_bytes, text),
-                           item->replaces ? ", replacing the cluster's" : "");
+                           item->replaces ? ", overwriting the cluster's copy" : "");
         }
     }
     print_table(&table);
     for (size_t i = 0; i < plan->notes_n; i++)
         cli_warn("note: %s", plan->notes[i]);
     for (size_t i = 0; i < plan->losses_n; i++)
-        cli_warn("not kept: %s", plan->losses[i]);
+        cli_warn("not imported: %s", plan->losses[i]);
 }
 
 static int get_consent(const struct import_plan *plan, const struct import_options *o,
@@ -172,15 +176,17 @@ static int get_consent(const struct import_plan *plan, const struct import_optio
     for (size_t i = 0; i < plan->items_n; i++)
         if (plan->items[i].replaces && !o->replace)
             return err_set(err, ERR_EXISTS,
-                           "nothing was done: the cluster has a volume %s already; "
-                           "--replace-volumes deletes what is in it",
+                           "nothing was changed: volume %s already exists in the cluster; use "
+                           "--replace-volumes to overwrite its data",
                            plan->items[i].name);
     if (plan->losses_n > 0 && !o->force)
         return err_set(err, ERR_CANCELED,
-                       "nothing was done: see to what is not kept, or do without it by --force");
+                       "nothing was changed: some items cannot be imported; fix them, or use "
+                       "--force to continue without them");
     return o->yes
                ? 0
-               : confirm("The services stop in Docker before they start here.", "import them", err);
+               : confirm("The services will be stopped in Docker before they start in the cluster.",
+                         "import them", err);
 }
 
 static int carry_out(struct import *im, const struct import_options *o,
@@ -242,7 +248,7 @@ static int run_import(struct cli *cli, const void *options, int words_n, char **
     const struct import_options *o = options;
     struct import im = {.cli = cli, .name = words_n ? words[0] : NULL};
     if (im.name && cli->json && !o->dry_run)
-        return err_set(err, ERR_INVALID, "--json prints the plan: add --dry-run");
+        return err_set(err, ERR_INVALID, "--json requires --dry-run");
     int rv = docker_read(&im.docker, err);
     if (rv == 0 && im.name)
         rv = import_one(&im, o, err);
@@ -259,18 +265,16 @@ static int run_import(struct cli *cli, const void *options, int words_n, char **
 const struct command command_import = {
     .name = "import",
     .usage = "[-f FILE]... [--dry-run | --yes] [--force] [--replace-volumes] [NAME]",
-    .summary = "take over a Compose project or a Swarm's stack from Docker",
-    .details =
-        "Without NAME, list what this machine's Docker runs. With it, show the plan and ask; then\n"
-        "copy the images, stop the services in Docker, copy their volumes to the called member,\n"
-        "and deploy. If that fails or is interrupted, Docker's services are started again. "
-        "Nothing\n"
-        "is removed from Docker.\n\n"
-        "A project is read from the Compose files that it was started with. A Swarm's stack is\n"
-        "written to NAME.compose.yaml in the current folder, also by --dry-run: edit that, and "
-        "name\n"
-        "it with -f. Its secrets and volumes can only be read where a task has them on this "
-        "machine.",
+    .summary = "import a Compose project or Swarm stack from Docker",
+    .details = "Without NAME, list the projects and stacks in Docker on this machine. With NAME,\n"
+               "show the plan and ask for confirmation, then copy the images, stop the services\n"
+               "in Docker, copy their volumes to the connected node, and deploy. If the import\n"
+               "fails or is interrupted, the services are restarted in Docker. Nothing is\n"
+               "removed from Docker.\n\n"
+               "A project is read from the Compose files that it was started with. A Swarm stack\n"
+               "is written to NAME.compose.yaml in the current directory, even with --dry-run;\n"
+               "you can edit that file and pass it with -f. Its secrets and volumes can only be\n"
+               "read if a task on this machine uses them.",
     .examples = "  wherry import\n"
                 "  wherry import --dry-run shop\n"
                 "  wherry import --yes shop\n",
@@ -278,10 +282,11 @@ const struct command command_import = {
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct import_options),
             OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only show the plan"),
-            OPTION(ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
-            OPTION(ARG_FLAG, force, 0, "force", NULL, "go on although something is not kept"),
+            OPTION(ARG_FLAG, yes, 'y', "yes", NULL, "do not prompt for confirmation"),
+            OPTION(ARG_FLAG, force, 0, "force", NULL,
+                   "continue even if some items cannot be imported"),
             OPTION(ARG_FLAG, replace, 0, "replace-volumes", NULL,
-                   "overwrite the cluster's volumes of the same names"),
+                   "overwrite cluster volumes that have the same names"),
             OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                    "how long to wait for the deploy (default 5m)"),
             ARG_END,

@@ -65,8 +65,7 @@ static int count(const json_t *volume, struct err *err)
     counted.bytes = counted.files = 0;
     if (nftw(folder, on_file, 16, FTW_PHYS) == 0)
         return 0;
-    return err_errno(err, errno, "an import runs as root, on Docker's own machine: read %s",
-                     folder);
+    return err_errno(err, errno, "import must run as root on the Docker host: read %s", folder);
 }
 
 /* Plan that Docker's @volume becomes the cluster's volume @name. */
@@ -81,14 +80,15 @@ static int add_volume(struct import *im, const json_t *volume, char *name, struc
     if (inspected_get(volume, "Options/type")) /* NFS and its like are mounted here too */
         return 0;
     if (!str_equal(inspected_text(volume, "Driver"), "local")) {
-        import_remark(im, true, "volume %s belongs to a plug-in and is not copied", source);
+        import_remark(im, true, "volume %s uses a volume plugin and is not copied", source);
         return 0;
     }
     struct import_item *item = item_of(&im->plan, IMPORT_VOLUME, name);
     if (item->source) {
         if (!str_equal(item->source, folder))
-            import_remark(im, true, "volume %s is not copied: another one becomes %s", source,
-                          name);
+            import_remark(im, true,
+                          "volume %s is not copied: another volume is already imported as %s",
+                          source, name);
         return 0;
     }
     if (count(volume, err) < 0)
@@ -103,18 +103,17 @@ static int add_volume(struct import *im, const json_t *volume, char *name, struc
     item->replaces = here.volumes_n > 0;
     if (!(item->replaces && here.volumes[0].home) &&
         volume_find_home(im->cli, name, &home, &none) == 0)
-        return err_set_reason(
-            err, ERR_EXISTS, REASON_VOLUME_EXISTS, name,
-            "the cluster has a volume %s already, on %s: remove it, or give this one "
-            "another name: in the file",
-            name, home.node);
+        return err_set_reason(err, ERR_EXISTS, REASON_VOLUME_EXISTS, name,
+                              "volume %s already exists in the cluster, on %s: remove it, or set a "
+                              "different 'name:' for this one in the Compose file",
+                              name, home.node);
     JSON_EACH (other, im->docker.containers)
         if (docker_runs(other) && !str_equal(docker_project_of(other), im->name) &&
             inspected_find(inspected_get(other, "Mounts"), "Name", source))
-            import_remark(
-                im, true,
-                "container %s goes on using volume %s in Docker: what it writes is not in the copy",
-                inspected_text(other, "Name"), source);
+            import_remark(im, true,
+                          "container %s keeps using volume %s in Docker: its later writes will not "
+                          "be in the copy",
+                          inspected_text(other, "Name"), source);
     return 0;
 }
 
@@ -139,10 +138,10 @@ static int add_mounted(struct import *im, const struct compose_service *service,
     if (count(volume, err) < 0)
         return err->code;
     if (counted.files > 0)
-        import_remark(
-            im, true,
-            "%s: the data in %s is not copied; mount a named volume there in the file, and it is",
-            service->name, target);
+        import_remark(im, true,
+                      "%s: the data in %s is not copied; to copy it, mount a named volume there in "
+                      "the Compose file",
+                      service->name, target);
     return 0;
 }
 
@@ -159,10 +158,10 @@ static void compare_environment(struct import *im, const struct compose_service 
             if (str_equal(json_string_value(theirs), ours))
                 break;
         if (!theirs)
-            import_remark(
-                im, true,
-                "%s: %.*s has another value in Docker; set the variables that it was started with",
-                service->name, (int)strcspn(ours, "="), ours);
+            import_remark(im, true,
+                          "%s: %.*s has a different value in Docker; set the variables that it was "
+                          "started with",
+                          service->name, (int)strcspn(ours, "="), ours);
     }
 }
 
@@ -176,16 +175,17 @@ static int add_container(struct import *im, const json_t *container, struct err 
             service = &im->project.services[i];
     if (!service) {
         if (docker_runs(container))
-            import_remark(im, true,
-                          "%s runs in Docker and is not in the file: does it need --profile?",
-                          name);
+            import_remark(
+                im, true,
+                "%s is running in Docker but is not in the Compose file: it may need --profile",
+                name);
         return 0;
     }
     compare_environment(im, service, container);
     if (str_equal(inspected_text(container, "HostConfig/RestartPolicy/Name"), "always"))
         import_remark(im, false,
-                      "Docker starts containers with 'restart: always' again at the next boot: run "
-                      "'docker compose down' before that");
+                      "Docker restarts containers with 'restart: always' at the next boot: run "
+                      "'docker compose down' before rebooting");
     /* `docker save` changes digests, so an image that is named by one is pulled. */
     struct import_item *image = item_of(&im->plan, IMPORT_IMAGE, service->spec.image);
     if (!image->source && !strchr(image->name, '@')) {
@@ -217,15 +217,15 @@ static int add_contents(struct import *im, enum content_kind kind, const struct 
         if (in_file)
             continue;
         if (cli_call(im->cli, "content.list", &request, &there, &none) == 0 && there.contents_n > 0)
-            import_remark(im, false, "the cluster has %s %s already: that one is used", noun,
+            import_remark(im, false, "%s %s already exists in the cluster and will be used", noun,
                           request.name);
         else if ((secret ? docker_secret : docker_config)(&im->docker, request.name, &data))
             item_of(&im->plan, secret ? IMPORT_SECRET : IMPORT_CONFIG, request.name)->size_bytes =
                 (int64_t)data.len;
         else
             return err_set(err, ERR_NOTFOUND,
-                           "Docker does not give out %s %s, as no container on this machine has "
-                           "it: run 'wherry %s create %s FILE' first",
+                           "cannot read %s %s from Docker, because no container on this machine "
+                           "uses it: run 'wherry %s create %s FILE' first",
                            noun, request.name, noun, request.name);
     }
     return 0;
@@ -243,16 +243,17 @@ static void add_external_networks(struct import *im, const struct spec *spec)
             own |= str_equal(im->project.own_networks[k].name, request.name);
         if (own || !network)
             continue;
-        import_remark(im, false,
-                      "containers that stay in Docker no longer reach these services by network %s",
-                      request.name);
+        import_remark(
+            im, false,
+            "containers that stay in Docker can no longer reach these services over network %s",
+            request.name);
         if (cli_call(im->cli, "network.list", &request, &there, &none) == 0 && there.networks_n > 0)
             continue;
         item_of(&im->plan, IMPORT_NETWORK, request.name);
         if (str_ends(inspected_text(network, "Driver"), "vlan"))
             import_remark(im, true,
-                          "%s becomes an ordinary network, unless 'wherry network create "
-                          "--macvlan' makes it first",
+                          "%s becomes an ordinary network, unless you first create it with 'wherry "
+                          "network create --macvlan'",
                           request.name);
     }
 }
@@ -274,8 +275,8 @@ static int check_other_nodes(struct import *im, const char *service, char *volum
     for (char *rest = tasks.data, *id; (id = strsep(&rest, "\n")) && *id;)
         if (!inspected_find(im->docker.containers, "Config/Labels/com.docker.swarm.task.id", id))
             import_remark(im, true,
-                          "%s has a task on another node, whose volume %s is not copied: bring it "
-                          "with 'wherry volume restore' first",
+                          "%s has a task on another node, whose volume %s is not copied: copy it "
+                          "first with 'wherry volume restore'",
                           service, volume);
     return 0;
 }
@@ -290,8 +291,8 @@ static int add_service(struct import *im, const struct compose_service *service,
     for (size_t i = 0; i < spec->mounts_n; i++) {
         char *source = spec->mounts[i].source;
         if (spec->mounts[i].kind == MOUNT_BIND)
-            import_remark(im, false, "%s mounts %s of whichever member runs it", service->name,
-                          source);
+            import_remark(im, false, "%s mounts host path %s from whichever node it runs on",
+                          service->name, source);
         if (!is_named(&spec->mounts[i]))
             continue;
         json_t *volume = inspected_find(im->docker.volumes, "Name", source);
@@ -328,9 +329,10 @@ int import_plan(struct import *im, struct err *err)
         return err->code;
     for (size_t i = 0; i < there.services_n; i++)
         if (str_equal(there.services[i].stack, im->project.name))
-            return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, im->project.name,
-                                  "the cluster has a stack %s already: 'wherry rm %s' removes it",
-                                  im->project.name, im->project.name);
+            return err_set_reason(
+                err, ERR_EXISTS, REASON_STACK_EXISTS, im->project.name,
+                "stack %s already exists in the cluster: run 'wherry rm %s' to remove it",
+                im->project.name, im->project.name);
     /* A Swarm keeps the stopped containers of earlier versions. */
     JSON_EACH (container, im->docker.containers)
         if (str_equal(docker_project_of(container), im->name) &&

@@ -76,7 +76,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command ingress_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale] [STACK]",
-    .summary = "list addresses, their services and their certificates",
+    .summary = "list web addresses with their services and certificates",
     .examples = "  wherry ingress ls\n"
                 "  wherry ingress ls shop --json\n",
     .words_max = 1,
@@ -103,7 +103,7 @@ static int pause_hosts(struct cli *cli, const struct pause_options *pause, int n
             .resume = !pause};
         struct empty reply;
         if (cli_call(cli, "ingress.pause", &request, &reply, err) == 0)
-            printf("%s is %s\n", request.host, pause ? "paused" : "served again");
+            printf("%s is %s\n", request.host, pause ? "paused" : "resumed");
         else if (cli_next(cli, n, err) < 0)
             return err->code;
     }
@@ -120,14 +120,14 @@ static const struct command ingress_pause = {
     .name = "pause",
     .usage = "[--message TEXT] HOST...",
     .summary = "show a maintenance page instead of a site",
-    .details = "Answer all requests for HOST with status 503 and the route's maintenance-page, or\n"
-               "the message if it has none. Tasks keep running, and a deploy does not end the\n"
-               "pause: 'wherry ingress resume' does.",
+    .details = "Answer all requests for HOST with status 503 and the route's maintenance-page,\n"
+               "or with the message if the route has none. Tasks keep running. Deploying does\n"
+               "not end the pause; use 'wherry ingress resume'.",
     .examples = "  wherry ingress pause shop.example.com --message 'Back at 21:00'\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct pause_options, ARG_TEXT, message, 'm', "message", "TEXT",
-                       "what visitors read"),
+                       "message shown to visitors"),
             ARG_END,
         },
     .options_size = sizeof(struct pause_options),
@@ -146,7 +146,7 @@ static int run_resume(struct cli *cli, const void *options, int words_n, char **
 static const struct command ingress_resume = {
     .name = "resume",
     .usage = "HOST...",
-    .summary = "serve a paused site again",
+    .summary = "resume serving a paused site",
     .examples = "  wherry ingress resume shop.example.com\n",
     .words_min = 1,
     .words_max = -1,
@@ -163,7 +163,8 @@ static int read_weight(struct cli *cli, const char *word, struct ingress_weight 
     if (number && isdigit((unsigned char)number[1]))
         weight->percent = strtoll(number + 1, &end, 10);
     if (!end || (*end && strcmp(end, "%") != 0) || weight->percent > 100)
-        return err_set(err, ERR_INVALID, "'%.100s' must be SERVICE=PERCENT, such as next=5", word);
+        return err_set(err, ERR_INVALID,
+                       "invalid weight '%.100s': expected SERVICE=PERCENT, such as next=5", word);
     *number = '\0';
     return cli_resolve(cli, name, false, &weight->service, err);
 }
@@ -185,16 +186,17 @@ static int run_weight(struct cli *cli, const void *options, int words_n, char **
     stack[strcspn(stack, ".")] = '\0';
     if (list_routes(cli, &(struct name_request){.name = stack}, err) < 0)
         return err->code;
-    puts("The next deploy goes back to the weights in the Compose file.");
+    puts("The next deploy restores the weights from the Compose file.");
     return 0;
 }
 
 static const struct command ingress_weight = {
     .name = "weight",
     .usage = "SERVICE=PERCENT...",
-    .summary = "divide an address's requests between services",
-    .details = "Set the share of requests for services that have the same address. Those that are\n"
-               "not named get the rest. The next deploy goes back to the weights in the file.",
+    .summary = "split the traffic for a web address between services",
+    .details = "Set the share of requests for services that have the same web address. Services\n"
+               "that you do not list get the remainder. The next deploy restores the weights\n"
+               "from the Compose file.",
     .examples = "  wherry ingress weight shop=95 shop-next=5\n"
                 "  wherry ingress weight shop-next=0\n",
     .words_min = 1,
@@ -221,10 +223,10 @@ static int run_promote(struct cli *cli, const void *options, int words_n, char *
 const struct command command_promote = {
     .name = "promote",
     .usage = "SERVICE",
-    .summary = "give a canary all requests of its web address",
-    .details = "Send all requests to SERVICE and none to the services that share its address.\n"
-               "They keep running, so promoting one of them undoes this at once. To make it last,\n"
-               "change the Compose file before the next deploy.",
+    .summary = "send all traffic for a web address to its canary",
+    .details = "Send all requests to SERVICE and none to the other services that share its web\n"
+               "address. They keep running, so you can undo this immediately by promoting one of\n"
+               "them. To make it permanent, change the Compose file before the next deploy.",
     .examples = "  wherry promote shop-next\n",
     .words_min = 1,
     .words_max = 1,
@@ -234,9 +236,8 @@ const struct command command_promote = {
 const struct command command_ingress = {
     .name = "ingress",
     .usage = "",
-    .summary = "web addresses of services, with https",
-    .details = "Every member answers on ports 80 and 443 for the host names that services have:\n"
-               "\n"
+    .summary = "manage web addresses and HTTPS for services",
+    .details = "Every node serves ports 80 and 443 for the host names that services declare:\n\n"
                "  x-wherry: {ingress: shop.example.com:8000}",
     .examples = "  wherry ingress ls\n"
                 "  wherry ingress log -f shop.example.com\n",

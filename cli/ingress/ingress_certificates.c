@@ -23,13 +23,13 @@ static int read_value(const struct arg_option *option, const char *given, struct
         if (file_read(given, ISSUER_FILE_MAX, out, err) < 0)
             return err->code;
         if (out->len == 0 || strlen(out->data) != out->len)
-            return err_set(err, ERR_INVALID, "%s is empty or is not text", given);
+            return err_set(err, ERR_INVALID, "%s is empty or is not a text file", given);
         return 0;
     }
     buf_puts(out, given);
     if (!*given || !str_equal(option->name, "eab") || strchr(given, ':'))
         return 0;
-    if (secret_read("Key of the account", EAB_KEY_MAX, &key, err) < 0)
+    if (secret_read("Account key", EAB_KEY_MAX, &key, err) < 0)
         return err->code;
     buf_printf(out, ":%s", key);
     secret_free(key);
@@ -91,16 +91,17 @@ static int run_ca(struct cli *cli, const void *options, int words_n, char **word
     else if (reply.site_ca)
         fputs(reply.site_ca, stdout);
     else
-        return err_set(err, ERR_NOTFOUND, "there is no site CA yet: it comes with the first site");
+        return err_set(err, ERR_NOTFOUND, "no site CA yet: it is created with the first site");
     return 0;
 }
 
 const struct command ingress_ca = {
     .name = "ca",
     .usage = "[--json]",
-    .summary = "print the CA that signs sites without a public name",
-    .details = "Print the certificate of the cluster's site CA, for browsers to trust. It is not\n"
-               "the CA of the members. --json adds the settings of ACME.",
+    .summary = "print the CA certificate for sites without a public name",
+    .details = "Print the certificate of the cluster's site CA, so that you can add it to\n"
+               "browsers. This is not the CA that signs node certificates. With --json, the\n"
+               "output includes the ACME settings.",
     .examples = "  wherry ingress ca > sites.crt\n",
     .json = true,
     .run = run_ca,
@@ -130,16 +131,16 @@ static int run_key(struct cli *cli, const void *options, int words_n, char **wor
 const struct command ingress_key = {
     .name = "key",
     .usage = "[--rotate] [--json]",
-    .summary = "print the key that opens the certificates in backups",
-    .details = "Print the site key, which seals the private keys of all sites. Keep it apart from\n"
-               "your backups: with it, 'wherry restore --site-key' keeps every certificate. It\n"
-               "stays the same until --rotate.",
+    .summary = "print the key that decrypts the certificates in backups",
+    .details = "Print the site key, which encrypts the private keys of all sites. Store it\n"
+               "separately from your backups. With it, 'wherry restore --site-key' restores\n"
+               "every certificate. The key changes only when you use --rotate.",
     .examples = "  wherry ingress key > site.key\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(
                 struct key_options, ARG_FLAG, rotate, 0, "rotate", NULL,
-                "after a theft: replace it, the ACME account, the site CA and what they issued"),
+                "after a leak: replace the key, ACME account, site CA and their certificates"),
             ARG_END,
         },
     .options_size = sizeof(struct key_options),
@@ -155,7 +156,7 @@ static int run_renew(struct cli *cli, const void *options, int words_n, char **w
         cleanup_free char *host = ingress_host_of(words[i]);
         struct name_request request = {.name = host};
         if (cli_call(cli, "site.renew", &request, &(struct empty){0}, err) == 0)
-            printf("Getting a new certificate for %s; 'wherry ingress ls' shows the result.\n",
+            printf("Requesting a new certificate for %s; see 'wherry ingress ls' for the result.\n",
                    host);
         else if (cli_next(cli, words_n, err) < 0)
             return err->code;
@@ -166,9 +167,10 @@ static int run_renew(struct cli *cli, const void *options, int words_n, char **w
 const struct command ingress_renew = {
     .name = "renew",
     .usage = "HOST...",
-    .summary = "get a new certificate now",
-    .details = "Get a new certificate without waiting for its date, or for the pause after a\n"
-               "failure. Let's Encrypt gives one host five certificates a week.",
+    .summary = "renew a certificate now",
+    .details = "Request a new certificate without waiting for the renewal date or for the retry\n"
+               "delay after a failure. Let's Encrypt issues at most five certificates per host\n"
+               "name per week.",
     .examples = "  wherry ingress renew shop.example.com\n",
     .words_min = 1,
     .words_max = -1,
@@ -178,10 +180,11 @@ const struct command ingress_renew = {
 static void print_addresses(const struct issuer_reply *reply)
 {
     if (reply->addresses_n == 0)
-        puts("No address moves: point DNS at the members.");
+        puts("No floating IP is configured: point DNS at the nodes.");
     for (size_t i = 0; i < reply->addresses_n; i++)
         printf("%s is held by %s\n", reply->addresses[i],
-               reply->holder ? reply->holder : "nobody yet: it takes a member that serves a site");
+               reply->holder ? reply->holder
+                             : "no node yet: this requires a node that serves a site");
 }
 
 static int run_address(struct cli *cli, const void *options, int words_n, char **words,
@@ -210,10 +213,11 @@ static int run_address(struct cli *cli, const void *options, int words_n, char *
 const struct command ingress_address = {
     .name = "address",
     .usage = "[--json] [IP...|off]",
-    .summary = "give the sites an address that moves to a healthy member",
-    .details = "One member that serves the sites holds these addresses, of IPv4 or IPv6. Another\n"
-               "takes them over when it fails or is drained. They must be free, and in a network\n"
-               "that the members share. Without arguments, show who holds them.",
+    .summary = "set a floating IP for sites that fails over to a healthy node",
+    .details = "One of the nodes that serve the sites holds these IPv4 or IPv6 addresses.\n"
+               "Another node takes them over when it fails or is drained. The addresses must be\n"
+               "unused and in a network that the nodes share. Without arguments, show which node\n"
+               "holds them.",
     .examples = "  wherry ingress address 192.0.2.10\n"
                 "  wherry ingress address off\n",
     .words_max = -1,

@@ -19,22 +19,22 @@ struct issuer_options {
 /* clang-format off */
 #define ISSUER_OPTIONS(s)                                                                          \
     ARG_OPTION(s, ARG_TEXT, issuer.acme, 0, "acme", "URL",                                         \
-               "the CA's directory, letsencrypt (default) or letsencrypt-staging"),                \
+               "ACME directory URL, letsencrypt (default) or letsencrypt-staging"),                \
     ARG_OPTION(s, ARG_TEXT, issuer.acme_ca, 0, "acme-ca", "FILE",                                  \
-               "the root certificate of a private CA at that URL"),                                \
+               "root certificate of a private CA at that URL"),                                \
     ARG_OPTION(s, ARG_TEXT, issuer.acme_profile, 0, "acme-profile", "NAME",                        \
-               "the kind of certificate to order, such as shortlived"),                            \
-    ARG_OPTION(s, ARG_TEXT, issuer.email, 0, "email", "ADDRESS", "where the CA may write to"),     \
+               "certificate profile to order, such as shortlived"),                            \
+    ARG_OPTION(s, ARG_TEXT, issuer.email, 0, "email", "ADDRESS", "contact email address for the CA"),     \
     ARG_OPTION(s, ARG_TEXT, issuer.eab, 0, "eab", "ID[:KEY]",                                      \
-               "your account at that CA; without KEY, it is read from stdin"),                     \
+               "external account at that CA; KEY is read from stdin if omitted"),                     \
     ARG_OPTION(s, ARG_TEXT, issuer.dns_zone, 0, "dns-zone", "NAME",                                \
-               "members answer for this zone on UDP port 53, for DNS-01"),                         \
+               "zone that the nodes serve on UDP port 53, for DNS-01"),                         \
     ARG_OPTION(s, ARG_TEXT, issuer.dns_hook, 0, "dns-hook", "FILE",                                \
-               "a script for DNS-01, run with: present|cleanup NAME VALUE"),                       \
+               "script for DNS-01, called with: present|cleanup NAME VALUE"),                       \
     ARG_OPTION(s, ARG_TEXT, issuer.dns_resolver, 0, "dns-resolver", "IP",                          \
-               "check names there, not at the leader's resolver"),                                 \
+               "DNS server for checking names, instead of the leader's resolver"),                                 \
     ARG_OPTION(s, ARG_TEXT, issuer.dns_check, 0, "dns-check", "on|off",                            \
-               "order only for names that lead to this cluster (default on)")
+               "order only for names that point to this cluster (default on)")
 /* clang-format on */
 
 /* Store those that are given. */

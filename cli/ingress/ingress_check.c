@@ -65,7 +65,7 @@ static void check_dns(struct checking *c)
     struct addrinfo *found;
     int rv = getaddrinfo(c->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
     if (rv == EAI_NONAME || rv == EAI_NODATA)
-        report(c, false, "dns", NULL, "%s has no address: add an A record for each member",
+        report(c, false, "dns", NULL, "%s has no DNS record: add an A record for each node",
                c->host);
     else if (rv != 0)
         report(c, false, "dns", NULL, "%s: %s", c->host, gai_strerror(rv));
@@ -95,18 +95,19 @@ static void check_port(struct checking *c, const char *address, bool https)
     if (rv < 0)
         report(c, false, step, address, "%s", err.msg);
     else if (!https && c->site.https && visit.status / 100 == 3)
-        report(c, true, step, address, "a server in front redirects");
+        report(c, true, step, address, "redirected by a server in front of the cluster");
     else if (!ours)
-        report(c, false, step, address, "another server answers (HTTP %d): check the DNS record",
+        report(c, false, step, address, "another server responded (HTTP %d): check the DNS record",
                visit.status);
     else if (visit.same && c->site.origin == ORIGIN_STAND_IN)
-        report(c, false, step, address, "this cluster answers, with a stand-in certificate");
+        report(c, false, step, address,
+               "this cluster responded, but with a placeholder certificate");
     else if (visit.distrust)
         report(c, false, step, address, "this machine does not trust the certificate: %s",
                visit.distrust);
     else
-        report(c, true, step, address, "this cluster answers%s",
-               https && !visit.same ? ", through a proxy that has its own certificate" : "");
+        report(c, true, step, address, "this cluster responded%s",
+               https && !visit.same ? ", through a proxy with its own certificate" : "");
     if (ours && https == c->site.https)
         c->reached = address;
 }
@@ -123,10 +124,11 @@ static void check_service(struct checking *c)
         report(c, false, "service", NULL, "%s: %s", service, err.msg);
     else if (visit.status >= 500)
         report(c, false, "service", NULL,
-               "%s gives HTTP %d: is the port right, or the site paused? See 'wherry why %s'",
+               "%s returned HTTP %d: check the port, and whether the site is paused; see 'wherry "
+               "why %s'",
                visit.path, visit.status, service);
     else
-        report(c, true, "service", NULL, "%s gives HTTP %d (%s)", visit.path, visit.status,
+        report(c, true, "service", NULL, "%s returned HTTP %d (%s)", visit.path, visit.status,
                service);
 }
 
@@ -153,7 +155,9 @@ static int run_check(struct cli *cli, const void *options, int words_n, char **w
     }
     if (c.site.https)
         report(&c, c.site.well, "certificate", NULL, "%s%s", str_or_empty(c.site.state),
-               c.site.origin == ORIGIN_CLUSTER ? "; browsers must trust 'wherry ingress ca'" : "");
+               c.site.origin == ORIGIN_CLUSTER
+                   ? "; browsers must trust the CA from 'wherry ingress ca'"
+                   : "");
     if (c.reached)
         check_service(&c);
     if (cli->json)
@@ -166,15 +170,16 @@ static int run_check(struct cli *cli, const void *options, int words_n, char **w
 const struct command ingress_check = {
     .name = "check",
     .usage = "[--address IP] [--json] HOST",
-    .summary = "try a site from this machine: DNS, ports, certificate, service",
-    .details = "Look HOST up, and try ports 80 and 443 of every address. Run it outside the\n"
-               "cluster's network to see what visitors see. The exit status is 1 if a step fails.",
+    .summary = "test a site from this machine: DNS, ports, certificate, service",
+    .details = "Resolve HOST and test ports 80 and 443 on each of its addresses. Run this from\n"
+               "outside the cluster's network to see what visitors see. The exit status is 1 if\n"
+               "any step fails.",
     .examples = "  wherry ingress check shop.example.com\n"
                 "  wherry ingress check --address 192.0.2.10 shop.example.com\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct check_options, ARG_TEXTS, addresses, 0, "address", "IP",
-                       "try this address instead of those in DNS; may be repeated"),
+                       "test this address instead of those in DNS (repeatable)"),
             ARG_END,
         },
     .options_size = sizeof(struct check_options),

@@ -118,20 +118,19 @@ static int run_log(struct cli *cli, const void *options, int words_n, char **wor
 const struct command ingress_log_command = {
     .name = "log",
     .usage = "[-f] [-n N] [--json] [HOST]",
-    .summary = "show the latest requests",
-    .details =
-        "Show time, member, client, request, status, size, duration and the task that answered.\n"
-        "Each member keeps about 2,000 requests in memory, and writes none to disk unless\n"
-        "'wherry ingress set --access-log syslog' says so. With -f, --json prints an object a "
-        "line.",
+    .summary = "show recent requests",
+    .details = "Show the time, node, client, request, status, size, duration and the task that\n"
+               "handled each request. Each node keeps about 2,000 requests in memory and writes\n"
+               "none to disk unless you run 'wherry ingress set --access-log syslog'. With -f,\n"
+               "--json prints one object per line.",
     .examples = "  wherry ingress log -f\n"
                 "  wherry ingress log -n 20 shop.example.com\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct log_options, ARG_FLAG, follow, 'f', "follow", NULL,
-                       "keep showing new requests"),
+                       "follow new requests"),
             ARG_OPTION(struct log_options, ARG_NUMBER, tail, 'n', "tail", "N",
-                       "begin with the last N (default 100)"),
+                       "start with the last N requests (default 100)"),
             ARG_END,
         },
     .options_size = sizeof(struct log_options),

@@ -36,7 +36,7 @@ static int set_proxy(struct cli *cli, const struct set_options *o, struct err *e
     struct ingress_settings *settings = &request.settings;
     struct empty reply;
     if (o->access_log && !settings->syslog && strcmp(o->access_log, "memory") != 0)
-        return err_set(err, ERR_INVALID, "--access-log is memory or syslog, not '%.60s'",
+        return err_set(err, ERR_INVALID, "--access-log must be memory or syslog, not '%.60s'",
                        o->access_log);
     if (!request.set_trust && !request.set_proxy_protocol && !request.set_syslog)
         return 0;
@@ -71,22 +71,21 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
 const struct command ingress_set_command = {
     .name = "set",
     .usage = "[OPTION...]",
-    .summary = "change and show the settings for all sites",
-    .details =
-        "Change the given settings, and show all. RANGES are addresses and ranges with\n"
-        "commas, or none; they replace the earlier ones. An empty value resets a setting\n"
-        "of certificates. Another CA resets --acme-ca, --acme-profile and --eab, and issues\n"
-        "every certificate again.",
+    .summary = "change or show the settings for all sites",
+    .details = "Change the given settings, then show all settings. RANGES is a comma-separated\n"
+               "list of addresses and ranges, or 'none'; it replaces the previous list. An empty\n"
+               "value resets a certificate setting. Changing the CA resets --acme-ca,\n"
+               "--acme-profile and --eab, and reissues every certificate.",
     .examples = "  wherry ingress set --trust 10.0.0.0/8,192.0.2.7\n"
                 "  wherry ingress set --access-log syslog\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct set_options, ARG_TEXTS, trust, 0, "trust", "RANGES",
-                       "proxies whose X-Forwarded-For and -Proto are believed"),
+                       "proxies whose X-Forwarded-For and -Proto headers are trusted"),
             ARG_OPTION(struct set_options, ARG_TEXTS, proxy_protocol, 0, "proxy-protocol", "RANGES",
-                       "load balancers that speak the PROXY protocol"),
+                       "load balancers that use the PROXY protocol"),
             ARG_OPTION(struct set_options, ARG_TEXT, access_log, 0, "access-log", "WHERE",
-                       "memory (default), or syslog: each machine's system log too"),
+                       "memory (default), or syslog to also write to each node's system log"),
             ISSUER_OPTIONS(struct set_options),
             ARG_END,
         },

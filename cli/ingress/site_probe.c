@@ -22,18 +22,19 @@ static int dial(const struct site_visit *v, struct err *err)
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     struct addrinfo *to;
     if (getaddrinfo(v->address, v->https ? "443" : "80", &hints, &to) != 0)
-        return err_set(err, ERR_INVALID, "that is not an IP address");
+        return err_set(err, ERR_INVALID, "invalid IP address");
     cleanup_close int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
     int failed = connect(fd, to->ai_addr, to->ai_addrlen) < 0 ? errno : 0;
     freeaddrinfo(to);
     if (failed == EINPROGRESS || failed == EHOSTUNREACH)
-        return err_set(err, ERR_TIMEOUT, "no answer: the machine is down, or a firewall is shut");
+        return err_set(err, ERR_TIMEOUT,
+                       "no response: the machine is down, or a firewall is blocking the port");
     if (failed == ECONNREFUSED)
         return err_set(err, ERR_UNAVAILABLE,
-                       "nothing listens; of a member, 'wherry status' says why");
-    return failed ? err_errno(err, failed, "this machine cannot connect") : steal_fd(&fd);
+                       "connection refused; if this is a Wherry node, run 'wherry status'");
+    return failed ? err_errno(err, failed, "cannot connect from this machine") : steal_fd(&fd);
 }
 
 static X509 *first_of(const char *pem)
@@ -72,7 +73,8 @@ static int shake_hands(struct site_visit *v, BIO **stream, struct err *err)
     X509_free(ca);
     X509_free(expected);
     SSL_CTX_free(ctx);
-    return shown ? 0 : err_set(err, ERR_FAILED, "TLS fails: %s", why ? why : "no answer");
+    return shown ? 0
+                 : err_set(err, ERR_FAILED, "TLS handshake failed: %s", why ? why : "no response");
 }
 
 static int ask(struct site_visit *v, BIO *stream, struct err *err)
@@ -87,7 +89,7 @@ static int ask(struct site_visit *v, BIO *stream, struct err *err)
         n = BIO_read(stream, answer + len, ANSWER_MAX - len);
     answer[len] = '\0';
     if (!str_starts(answer, "HTTP/"))
-        return err_set(err, ERR_FAILED, "no answer in HTTP within %d s", TIMEOUT_S);
+        return err_set(err, ERR_FAILED, "no HTTP response within %d s", TIMEOUT_S);
     const char *body = strstr(answer, "\r\n\r\n");
     v->status = (int)strtol(answer + strcspn(answer, " "), NULL, 10);
     str_fill(v->body, sizeof(v->body), body ? body + strlen("\r\n\r\n") : "");

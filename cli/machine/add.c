@@ -25,15 +25,15 @@ static int add_word(struct fleet *fleet, const char *word, const struct machine_
     const char *equals = strchr(word, '='), *host = equals ? equals + 1 : word;
     cleanup_free char *name = equals ? str_printf("%.*s", (int)(equals - word), word) : NULL;
     if (str_ends(word, ".yaml") || str_ends(word, ".yml"))
-        return err_set(err, ERR_INVALID, "a file is applied with 'wherry machine apply %.100s'",
+        return err_set(err, ERR_INVALID, "to apply a file, run 'wherry machine apply %.100s'",
                        word);
     if (str_ends(word, ".bundle"))
-        return err_set(err, ERR_INVALID, "a bundle is given as '--bundle %.100s'", word);
+        return err_set(err, ERR_INVALID, "to install a bundle, use '--bundle %.100s'", word);
     if (ssh_check_host(host, err) < 0)
         return err->code;
     for (size_t i = 0; i < fleet->n; i++)
         if (str_equal(fleet->machines[i]->host, host))
-            return err_set(err, ERR_INVALID, "%.100s is named twice", host);
+            return err_set(err, ERR_INVALID, "%.100s is specified twice", host);
     fleet_add(fleet, host, name)->spec = spec;
     return 0;
 }
@@ -42,15 +42,15 @@ static void sum_up(const struct cluster_access *a, int64_t took_ms)
 {
     char took[UNITS_TEXT];
     size_t n = a->members.nodes_n;
-    printf("After %s, cluster %.8s has %zu member%s.", units_duration(took_ms, took), a->cluster, n,
-           n == 1 ? "" : "s");
+    printf("Finished in %s. Cluster %.8s has %zu node%s.", units_duration(took_ms, took),
+           a->cluster, n, n == 1 ? "" : "s");
     if (a->context)
-        printf(" You are logged in to it as context %s.", a->context);
+        printf(" You are logged in with context %s.", a->context);
     putchar('\n');
     fflush(stdout);
     if (a->tunnel.cli)
-        cli_warn("port 7401 of the members cannot be reached from here: only 'machine' and "
-                 "'upgrade' work, through ssh, until it is open");
+        cli_warn("port 7401 on the nodes is unreachable from here; until you open it, only "
+                 "'machine' and 'upgrade' work (over ssh)");
 }
 
 static int add_hosts(struct cluster_access *a, const struct add_options *o, int n, char **words,
@@ -89,7 +89,8 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;
     if (n == 0 && d.machines_n == 0 && !a.cluster)
-        return err_set(err, ERR_INVALID, "the bundle names no machines: add their hosts");
+        return err_set(err, ERR_INVALID,
+                       "the bundle lists no machines: specify them on the command line");
     struct definition rest = d;
     rest.machines_n = n > 0 ? 0 : d.machines_n;
     o->enroll.bundle_root = root;
@@ -100,7 +101,8 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
          apply_definition(&a, &rest, &(struct apply_options){.enroll = o->enroll}, err) < 0))
         return err->code;
     if (cli->exit_status)
-        cli_warn("the stack is deployed once all machines are there: run the same command again");
+        cli_warn(
+            "the stack is not deployed until all machines have joined; run the same command again");
     return cli->exit_status || o->enroll.dry_run ? 0 : bundle_deploy(cli, root, err);
 }
 
@@ -110,19 +112,20 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
     cleanup_access struct cluster_access a = {0};
     cleanup_scratch struct scratch scratch = {0};
     if (o.bundle && (o.enroll.programs.from || cli->json))
-        return err_set(err, ERR_INVALID, "--bundle does not go with --from or --json");
+        return err_set(err, ERR_INVALID, "--bundle cannot be used with --from or --json");
     if (o.since && !o.bundle)
-        return err_set(err, ERR_INVALID, "--since goes with --bundle");
+        return err_set(err, ERR_INVALID, "--since requires --bundle");
     if (o.bundle)
         return scratch_init(&scratch, err) < 0
                    ? err->code
                    : add_bundle(cli, &o, scratch.path, words_n, words, err);
     if (words_n == 0)
         return err_set(err, ERR_INVALID,
-                       "name the machines, as in: wherry machine add root@192.0.2.1");
+                       "specify at least one machine, as in: wherry machine add root@192.0.2.1");
     if (apply_open(&a, cli, &(struct definition){0}, &o.enroll, err) < 0)
-        return a.context ? err_wrap(err, "the current cluster (--context NEW-NAME makes another)")
-                         : err->code;
+        return a.context
+                   ? err_wrap(err, "current cluster (use --context NEW-NAME to create a new one)")
+                   : err->code;
     return add_hosts(&a, &o, words_n, words, err);
 }
 
@@ -131,25 +134,28 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command machine_add = {
     .name = "add",
     .usage = "[OPTIONS] [NAME=][USER@]HOST[:PORT]...",
-    .summary = "install Wherry on machines, and make them members",
-    .details =
-        "Log in to each machine with ssh, as root or with sudo, check it, install Wherry and what\n"
-        "it needs, and join it to the cluster that you are logged in to. Without one, or with\n"
-        "--context NEW-NAME, the machines form a cluster and you are logged in to that; if one\n"
-        "of them is a member already, it is that one's cluster. After a failure the same command\n"
-        "goes on from there. A member is called by its host name, or NAME.",
+    .summary = "install Wherry on machines and add them to the cluster",
+    .details = "Connect to each machine over ssh (as root or with sudo), check it, install\n"
+               "Wherry and its dependencies, and join it to the cluster that you are logged in\n"
+               "to.\n\n"
+               "If you are not logged in, or with --context NEW-NAME, the machines form a new\n"
+               "cluster and you are logged in to it. If one of them is already in a cluster,\n"
+               "that cluster is used instead. After a failure, run the same command again to\n"
+               "resume. Each node is named NAME, or after its host name.",
     .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
                 "  wherry machine add --from build --label zone=b attic=pi@192.0.2.4\n"
                 "  wherry machine add --bundle shop.bundle root@192.0.2.1\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_FLAG, enroll.dry_run, 0, "dry-run", NULL, "only check the machines"),
-            OPTION(ARG_TEXTS, labels, 0, "label", "KEY=VALUE", "of the new members; several"),
-            OPTION(ARG_FLAG, witness, 0, "witness", NULL, "the new members vote and run nothing"),
+            OPTION(ARG_TEXTS, labels, 0, "label", "KEY=VALUE",
+                   "set a label on the new nodes (repeatable)"),
+            OPTION(ARG_FLAG, witness, 0, "witness", NULL,
+                   "add the nodes as witnesses, which vote but run no tasks"),
             OPTION(ARG_TEXT, enroll.address_pool, 0, "pool", "PREFIX",
-                   "of a new cluster: the range for containers (default 10.192.0.0/10)"),
+                   "container address range for a new cluster (default 10.192.0.0/10)"),
             OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE",
-                   "install and deploy what 'wherry bundle' wrote, without the internet"),
+                   "install and deploy offline from a 'wherry bundle' file"),
             OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
             ENROLL_OPTIONS,
             ARG_END,
@@ -163,7 +169,7 @@ static const struct command machine_add = {
 const struct command command_machine = {
     .name = "machine",
     .usage = "COMMAND",
-    .summary = "make a cluster of machines through ssh; add and remove some",
+    .summary = "create a cluster and add or remove machines over ssh",
     .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
                 "  wherry machine export >cluster.yaml\n",
     .subcommands = (const struct command *const[]){&machine_add, &machine_rm, &machine_apply,

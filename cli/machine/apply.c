@@ -25,7 +25,7 @@ bool apply_surplus(struct applying *p, const char *kind, const char *name)
 {
     if (p->options->prune)
         return apply_step(p, "remove", kind, name, "");
-    apply_step(p, "keep", kind, name, "not in the file; --prune removes it");
+    apply_step(p, "keep", kind, name, "not in the file; use --prune to remove it");
     return false;
 }
 
@@ -34,7 +34,7 @@ bool apply_surplus(struct applying *p, const char *kind, const char *name)
 static int restart(struct machine *m, const char *options, struct err *err)
 {
     const struct service_list_reply none = {0};
-    machine_say(m, "restarting its daemon");
+    machine_say(m, "restarting the daemon");
     if (restart_safety_ask_key(m, err) < 0 || enroll_runtime(m, err) < 0)
         return err->code;
     if (ssh_step(m, LIST("configure", m->fleet->seconds, options), err) < 0) {
@@ -56,7 +56,7 @@ static int set_options(struct machine *m, struct applying *p, struct err *err)
     spec.name = NULL; /* it has that name, by an option or as its host name */
     if (str_equal(spec.role, "witness") != (strstr(m->facts.options, "--witness") != NULL))
         return err_set(err, ERR_CONFLICT,
-                       "a member keeps its role: run 'wherry machine rm %s', and apply again",
+                       "cannot change a node's role: run 'wherry machine rm %s', then apply again",
                        m->name);
     if (node_flags_change(m->facts.options, &spec, false, &options, &changes, err) < 0)
         return err->code;
@@ -80,7 +80,7 @@ static int set_availability(struct machine *m, struct applying *p, struct err *e
     if (cli_call(p->access->cli, "node.set", &request, &reply, err) < 0)
         return err->code;
     if (!reply.done)
-        return err_set(err, ERR_CANCELED, "not drained without --yes: %s",
+        return err_set(err, ERR_CANCELED, "draining requires --yes: %s",
                        str_or_empty(reply.warning));
     machine_say(m, "updated");
     return 0;
@@ -93,7 +93,7 @@ static int compare(struct machine *m, void *arg, struct err *err)
     if (!member || !*m->facts.version)
         apply_step(p, member ? "start" : "add", "machine", m->name, m->host);
     else if (!p->acting)
-        machine_say(m, "member %s", m->name);
+        machine_say(m, "node %s", m->name);
     if (member && !p->options->enroll.dry_run &&
         cluster_access_note_host(p->access, m->name, m->host, err) < 0)
         return err->code;
@@ -133,7 +133,7 @@ static int change_machines(struct fleet *fleet, struct applying *p, struct err *
         struct machine *m = fleet->machines[i];
         m->aside = false;
         if (!m->err.code && machine_do(m, compare, p) < 0)
-            return err_set(err, m->err.code, "stopped at %s; apply again to go on", m->name);
+            return err_set(err, m->err.code, "stopped at %s; apply again to resume", m->name);
     }
     return 0;
 }
@@ -157,7 +157,7 @@ static void print_plan(struct cli *cli, const struct plan_reply *plan, bool comp
     table_print(&table, &out);
     table_release(&table);
     if (!plan->changes && complete)
-        buf_puts(&out, "Nothing to do: the cluster is as the file says.\n");
+        buf_puts(&out, "Nothing to do: the cluster already matches the file.\n");
     fputs(str_or_empty(out.data), stdout);
     fflush(stdout);
 }
@@ -170,8 +170,8 @@ static int check_cluster(const struct fleet *fleet, const struct cluster_access 
         const struct machine *m = fleet->machines[i];
         if (*str_or_empty(m->facts.cluster) && !str_equal(m->facts.cluster, a->cluster))
             return err_set(err, ERR_EXISTS,
-                           "nothing was changed: the file seems to be for another cluster; name: "
-                           "or --context says which");
+                           "nothing was changed: the file appears to describe another cluster; "
+                           "select it with name: or --context");
         failed += m->err.code != 0;
     }
     if (failed > 0 && failed == fleet->n)
@@ -204,7 +204,7 @@ int apply_definition(struct cluster_access *a, const struct definition *d,
     cleanup_fleet struct fleet fleet = {0};
     struct applying p = {.access = a, .definition = d, .options = o};
     if (!a->cluster && d->machines_n == 0)
-        return err_set(err, ERR_INVALID, "there is no cluster yet, and the file names no machines");
+        return err_set(err, ERR_INVALID, "no cluster exists yet, and the file lists no machines");
     if (fleet_init(&fleet, a->cli, &o->enroll.fleet, err) < 0)
         return err->code;
     int rv = list_changes(&fleet, &p, err);
@@ -219,7 +219,7 @@ int apply_definition(struct cluster_access *a, const struct definition *d,
         return err->code;
     /* The machine that failed may be the one that was to take another's place. */
     if (fleet_failure(&fleet) && o->prune)
-        cli_warn("no machine is removed while one of the file fails");
+        cli_warn("not removing any machines, because a machine in the file failed");
     return fleet_failure(&fleet) ? 0 : prune_machines(&p, err);
 }
 
@@ -248,20 +248,20 @@ static int run_apply(struct cli *cli, const void *options, int words_n, char **w
 const struct command machine_apply = {
     .name = "apply",
     .usage = "[--dry-run] [--prune] [--yes] [FILE]",
-    .summary = "make the machines and the cluster what a file says",
-    .details =
-        "Add the machines of FILE (default: cluster.yaml), and change what differs. Its keys:\n\n"
-        "  name        the context; a new name makes a new cluster\n"
-        "  pools       by name: labels, resources, runtime, role (member, witness),\n"
-        "              availability (active, pause, drain); its machines get the label pool=NAME\n"
-        "  machines    by name: host, pool, address, advertise, and the keys of a pool\n"
-        "  settings    address_pool, spread, rebalance, backup (schedule, zone, keep, folder);\n"
-        "              those that are left out stay as they are\n"
-        "  registries  by host: mirrors, plain_http, ca, username, password_env\n"
-        "  notifiers   by name: url or url_env, kind, username, secret_env, to, from, ca,\n"
-        "              stacks, after, quiet_hours, time_zone, wake\n\n"
-        "Keys that end in _env name the environment variable with a secret. Without that\n"
-        "variable, what the cluster has stays.",
+    .summary = "update the machines and the cluster to match a file",
+    .details = "Add the machines in FILE (default: cluster.yaml) and apply any changes. Keys:\n\n"
+               "  name        context name; a new name creates a new cluster\n"
+               "  pools       by name: labels, resources, runtime, role (member, witness),\n"
+               "              availability (active, pause, drain); machines in a pool get the\n"
+               "              label pool=NAME\n"
+               "  machines    by name: host, pool, address, advertise and any pool key\n"
+               "  settings    address_pool, spread, rebalance, backup (schedule, zone, keep,\n"
+               "              folder); omitted settings stay unchanged\n"
+               "  registries  by host: mirrors, plain_http, ca, username, password_env\n"
+               "  notifiers   by name: url or url_env, kind, username, secret_env, to, from, ca,\n"
+               "              stacks, after, quiet_hours, time_zone, wake\n\n"
+               "A key that ends in _env names an environment variable that contains a secret.\n"
+               "If the variable is not set, the cluster keeps its current value.",
     .examples = "  wherry machine apply --dry-run\n"
                 "  wherry machine apply --prune home.yaml\n",
     .options =
@@ -271,7 +271,7 @@ const struct command machine_apply = {
             ARG_OPTION(struct apply_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "remove machines, registries and notifiers that are not in the file"),
             ARG_OPTION(struct apply_options, ARG_FLAG, yes, 'y', "yes", NULL,
-                       "remove and drain machines without asking"),
+                       "remove and drain machines without prompting"),
             ENROLL_OPTIONS,
             ARG_END,
         },

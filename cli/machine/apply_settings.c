@@ -67,7 +67,7 @@ static int set_cluster(struct applying *p, struct err *err)
         return err->code;
     if (now.pool && s->address_pool && differ(now.pool, s->address_pool))
         return err_set(err, ERR_CONFLICT,
-                       "address_pool is %s, and cannot change in a cluster that exists", now.pool);
+                       "address_pool is %s and cannot be changed in an existing cluster", now.pool);
     cleanup_free char *kept = str_printf("%" PRId64, now.backup.keep);
     cleanup_free char *keep = s->backup.keep ? str_printf("%" PRId64, s->backup.keep) : NULL;
     struct cluster_set_request r = {
@@ -107,7 +107,7 @@ static int set_registry(struct applying *p, const struct registry_spec *s,
         r.set_mirrors = differ(now->mirrors[i], s->mirrors[i]);
     r.set_login |= password && is_new_secret(p->access, object, password, strlen(password), hash);
     if (r.set_login && s->username && !password)
-        return err_set(err, ERR_INVALID, "%.100s needs its password: set %.60s", object,
+        return err_set(err, ERR_INVALID, "%.100s requires a password: set %.60s", object,
                        s->password_env ? s->password_env : "password_env");
     if (r.set_login) {
         r.username = s->username;
@@ -193,9 +193,8 @@ static int set_notifier(struct applying *p, const struct notifier_spec *s,
     mention(&what, now && moved, "address");
     mention(&what, now && !record_equal(&notifier_rules_type, &now->rules, &r.rules), "rules");
     if (what.len > 0 && missing)
-        return err_set(err, ERR_INVALID,
-                       "%s needs its address and secret for this change: set %.60s", object,
-                       missing);
+        return err_set(err, ERR_INVALID, "changing %s requires its URL and secret: set %.60s",
+                       object, missing);
     if (what.len == 0 || !apply_step(p, now ? "update" : "add", "notifier", s->name, what.data))
         return 0;
     if (change(p, "notify.add", &r, err) < 0)

@@ -50,7 +50,7 @@ static int offer_programs(const char *folder, const char *source, struct err *er
         sscanf(str_or_empty(child.out.data), "wherry %63s", version) != 1)
         return err_set(
             err, ERR_NOTFOUND,
-            "it has no wherry_*.deb, no wherry-*.tar.xz and no program 'wherry' that runs here");
+            "found no wherry_*.deb, wherry-*.tar.xz or 'wherry' binary that runs on this machine");
     if (script_write_kit(kit, err) < 0 ||
         script_local(LIST("offer_programs", folder, source, plain_architecture(system.machine),
                           version, kit),
@@ -65,8 +65,7 @@ static int offer_file(const char *folder, const char *path, const char *sha256, 
     if (digest_path(path, digest, err) < 0)
         return err->code;
     if (sha256 && strcasecmp(sha256, digest) != 0 && strcasecmp(sha256, digest + PREFIX) != 0)
-        return err_set(err, ERR_CORRUPT, "its checksum is %s, not that of --sha256",
-                       digest + PREFIX);
+        return err_set(err, ERR_CORRUPT, "checksum %s does not match --sha256", digest + PREFIX);
     return script_local(LIST("offer_file", folder, path), NULL, err);
 }
 
@@ -117,7 +116,7 @@ static int offer_url(const char *folder, const struct programs_options *o, struc
 {
     cleanup_free char *path = str_printf("%s/download", folder);
     if (!o->sha256)
-        return err_set(err, ERR_INVALID, "a URL needs its checksum: add --sha256 HEX");
+        return err_set(err, ERR_INVALID, "a URL requires a checksum: add --sha256 HEX");
     if (script_local(LIST("download", o->from, path), NULL, err) < 0 ||
         offer_file(folder, path, o->sha256, err) < 0)
         return err->code;
@@ -131,11 +130,11 @@ static int offer(const char *folder, const struct programs_options *o, struct er
         return offer_url(folder, o, err);
     cleanup_free char *path = realpath(o->from ? o->from : "/proc/self/exe", NULL);
     if (!path || stat(path, &st) < 0)
-        return err_errno(err, errno, "cannot be read");
+        return err_errno(err, errno, "cannot read");
     if (o->from && !S_ISDIR(st.st_mode))
         return offer_file(folder, path, o->sha256, err);
     if (o->sha256)
-        return err_set(err, ERR_INVALID, "--sha256 is for --from with a file or a URL");
+        return err_set(err, ERR_INVALID, "--sha256 requires --from with a file or URL");
     return o->from ? offer_folder(folder, path, err) : offer_programs(folder, dirname(path), err);
 }
 
@@ -147,7 +146,8 @@ int binaries_gather(const struct programs_options *options, const char *root, st
     if (file_mkdirs(folder, 0755, err) < 0 || file_write_fast(index, "", 0, 0644, err) < 0)
         return err->code;
     if (offer(folder, options, err) < 0)
-        return err_wrap(err, "%.100s", options->from ? options->from : "this program's folder");
+        return err_wrap(err, "%.100s",
+                        options->from ? options->from : "the directory of this binary");
     return binaries_open(root, ret, err);
 }
 
@@ -160,12 +160,13 @@ int binaries_open(const char *root, struct binaries *ret, struct err *err)
         return err->code;
     for (char *rest = index.data; rest && *rest; p.n++) {
         if (p.n == OFFERS_MAX)
-            return err_set(err, ERR_TOOBIG, "there are more than %d packages and archives",
+            return err_set(err, ERR_TOOBIG, "too many packages and archives (limit %d)",
                            OFFERS_MAX);
         struct offer *o = &p.offers[p.n];
         if (sscanf(strsep(&rest, "\n"), "%15s %15s %63s %31[0-9a-z.]", o->kind, o->architecture,
                    o->version, o->file) != 4)
-            return err_set(err, ERR_CORRUPT, "the programs do not say their version and processor");
+            return err_set(err, ERR_CORRUPT,
+                           "cannot determine the version and architecture of the binaries");
     }
     *ret = p;
     return 0;
@@ -181,7 +182,7 @@ static int send_offer(const struct binaries *p, const struct offer *o, struct ma
     cleanup_free char *packages = str_printf("%s/packages.tar", p->root);
     cleanup_buf struct buf out = BUF_INIT;
     char digest[DIGEST_TEXT];
-    machine_say(m, "receiving Wherry %s", o->version);
+    machine_say(m, "uploading Wherry %s", o->version);
     m->staged = o;
     if (digest_path(path, digest, err) < 0 || ssh_step(m, LIST("clean"), err) < 0 ||
         (*m->facts.apt && file_exists(packages) &&
@@ -199,8 +200,9 @@ static int check_space(const struct machine *m, struct err *err)
     long mib = strtol(m->facts.free, &where, 10);
     if (where == m->facts.free || mib >= FREE_MIN_MIB)
         return 0;
-    return err_set(err, ERR_NOSPACE, "only %ld MiB are free on%.100s, and %d are needed", mib,
-                   where, FREE_MIN_MIB);
+    return err_set(err, ERR_NOSPACE,
+                   "not enough disk space: %ld MiB free on%.100s, %d MiB required", mib, where,
+                   FREE_MIN_MIB);
 }
 
 /* A download folder has a package for each release of Debian. */
@@ -237,16 +239,17 @@ int binaries_stage(const struct binaries *p, struct machine *m, struct err *err)
         return err->code;
     if (!runs && !str_equal(architecture, "amd64") && !str_equal(architecture, "arm64"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "its system is for %.20s, and Wherry needs amd64 or arm64", architecture);
+                       "unsupported architecture %.20s: Wherry requires amd64 or arm64",
+                       architecture);
     if (!runs)
         return err_set(err, ERR_UNSUPPORTED,
-                       "it is %s, and the programs are for %s: run 'make tarball ARCH=%s', and add "
-                       "--from build",
+                       "the machine is %s, but the binaries are for %s: run 'make tarball ARCH=%s' "
+                       "and add --from build",
                        architecture, p->offers[0].architecture, architecture);
-    return err_set(err, ERR_NOTFOUND, "%s: give --from what 'make %s' writes",
-                   !*m->facts.kind              ? "it cannot install Debian packages"
-                   : str_equal(only, "package") ? "it has Wherry as a package"
-                                                : "it has Wherry from an archive",
+    return err_set(err, ERR_NOTFOUND, "%s: run 'make %s' and pass the result to --from",
+                   !*m->facts.kind              ? "the machine cannot install Debian packages"
+                   : str_equal(only, "package") ? "Wherry was installed there from a package"
+                                                : "Wherry was installed there from an archive",
                    str_equal(only, "package") ? "deb" : "tarball");
 }
 

@@ -19,9 +19,9 @@ struct programs_options {
 /* Their rows, for options of @type with a member `programs`. */
 #define PROGRAMS_OPTIONS(type)                                                                     \
     ARG_OPTION(type, ARG_TEXT, programs.from, 0, "from", "SOURCE",                                 \
-               "a package or archive, a folder of them, or a URL (default: this program)"),        \
+               "install from this package, archive, directory or URL (default: this binary)"),     \
         ARG_OPTION(type, ARG_TEXT, programs.sha256, 0, "sha256", "HEX",                            \
-                   "the checksum of that file; a URL needs one")
+                   "checksum of the --from file (required for a URL)")
 
 /* A line of the index that local.sh writes. */
 struct offer {

@@ -27,11 +27,12 @@ int bundle_unpack(const char *path, const char *since, const char *root, struct 
         return err->code;
     if (untar(made < 0 ? fd : made, root, ".", false, err) < 0)
         return err_wrap(err,
-                        err->code == ERR_NOSPACE ? "unpack %.100s (TMPDIR says where)"
-                                                 : "%.100s is damaged, or not a bundle",
+                        err->code == ERR_NOSPACE
+                            ? "unpack %.100s (set TMPDIR to use another directory)"
+                            : "%.100s is corrupt or not a bundle",
                         path);
     if (file_read(format, 100, &text, err) < 0 || !str_equal(text.data, BUNDLE_FORMAT))
-        return err_set(err, ERR_UNSUPPORTED, "%.100s is not a bundle, or one of a later release",
+        return err_set(err, ERR_UNSUPPORTED, "%.100s is not a bundle, or is from a newer release",
                        path);
     return script_local(LIST("verify", root), NULL, err) < 0 ? err_wrap(err, "%.100s", path) : 0;
 }
@@ -64,7 +65,7 @@ static int check_mounts(const struct spec *spec, const char *root, struct err *e
         cleanup_free char *real = realpath(path, NULL);
         if (!inside || *source != '.' || strstr(source, "../") ||
             (real && !fileset_below(real, inside)))
-            return err_set(err, ERR_CORRUPT, "the bundle mounts %.100s, which is not in it",
+            return err_set(err, ERR_CORRUPT, "the bundle mounts %.100s but does not contain it",
                            source);
     }
     return 0;
@@ -77,9 +78,9 @@ int bundle_deploy(struct cli *cli, const char *root, struct err *err)
     cleanup_of(compose_project) struct compose_project project = {0};
     if (file_read(path, RECORD_MEMORY_MAX, &bytes, err) < 0 ||
         record_decode(&compose_project_type, bytes.data, bytes.len, true, &project, err) < 0)
-        return err_wrap(err, "read the bundle's stack (is it of a later release?)");
+        return err_wrap(err, "read the bundle's stack (is it from a newer release?)");
     if (!project.name || project.builds_n > 0)
-        return err_set(err, ERR_CORRUPT, "the bundle's stack is damaged");
+        return err_set(err, ERR_CORRUPT, "the bundle's stack is corrupt");
     for (size_t i = 0; i < project.services_n; i++)
         if (check_mounts(&project.services[i].spec, root, err) < 0)
             return err->code;

@@ -20,7 +20,7 @@ struct cli;
 struct err;
 
 #define BUNDLE_FORMAT     "wherry bundle 1\n"
-#define BUNDLE_SINCE_HELP "the base of a bundle of changes, unless it lies beside that"
+#define BUNDLE_SINCE_HELP "base of a delta bundle, if it is not in the same directory"
 
 /* Unpack the bundle at @path into the folder @root, and check it. If it is a difference
  * (bundle_delta.h), @since is its base, or NULL. */

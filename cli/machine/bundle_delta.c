@@ -35,7 +35,7 @@ int bundle_nameless_file(const char *folder, int *ret_fd, struct err *err)
     cleanup_free char *path = str_printf("%s/XXXXXX", folder);
     int fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "make a file in %.150s", folder);
+        return err_errno(err, errno, "create a file in %.150s", folder);
     unlink(path);
     *ret_fd = fd;
     return 0;
@@ -44,7 +44,9 @@ int bundle_nameless_file(const char *folder, int *ret_fd, struct err *err)
 static int write_scratch(int fd, const struct buf *data, struct err *err)
 {
     int rv = fd_write_all(fd, data->data, data->len);
-    return rv < 0 ? err_errno(err, -rv, "write a temporary file (TMPDIR says where)") : 0;
+    return rv < 0
+               ? err_errno(err, -rv, "write a temporary file (set TMPDIR to use another directory)")
+               : 0;
 }
 
 static const char *file_name(const char *path)
@@ -112,7 +114,7 @@ static int write_windows(int whole_fd, int base_fd, int out_fd, struct err *err)
     free(base.chunks);
     if (rv == 0 && gzip_place_offset(place) != lseek(whole_fd, 0, SEEK_END))
         rv = -EIO;
-    return rv < 0 ? err_errno(err, -rv, "write the bundle") : 0;
+    return rv < 0 ? err_errno(err, -rv, "write bundle") : 0;
 }
 
 int bundle_delta_write(int whole_fd, const char *base, int out_fd, struct err *err)
@@ -127,7 +129,7 @@ int bundle_delta_write(int whole_fd, const char *base, int out_fd, struct err *e
         return err->code;
     if (dprintf(out_fd, FORMAT "\n%s\n%s\n%.*s\n", base_digest, digest, (int)strcspn(name, "\n"),
                 name) < 0)
-        return err_errno(err, errno, "write the bundle");
+        return err_errno(err, errno, "write bundle");
     return write_windows(whole_fd, base_fd, out_fd, err);
 }
 
@@ -139,7 +141,7 @@ struct header {
 
 static int damaged(struct err *err)
 {
-    return err_set(err, ERR_CORRUPT, "it is damaged: copy it again");
+    return err_set(err, ERR_CORRUPT, "the bundle is corrupt: copy it again");
 }
 
 /* What cannot be printed becomes '?'. */
@@ -158,7 +160,7 @@ static int read_header(FILE *in, struct header *h, struct err *err)
 {
     char format[64];
     if (!read_line(in, format, sizeof(format)) || !str_equal(format, FORMAT))
-        return err_set(err, ERR_UNSUPPORTED, "it is a bundle of a later release");
+        return err_set(err, ERR_UNSUPPORTED, "the bundle is from a newer release");
     bool good = read_line(in, h->base_digest, sizeof(h->base_digest)) &&
                 read_line(in, h->digest, sizeof(h->digest)) &&
                 read_line(in, h->base_name, sizeof(h->base_name));
@@ -172,8 +174,8 @@ static int open_base(const char *base, bool named, const struct header *h, int *
     char digest[DIGEST_TEXT];
     if (fd < 0 && errno == ENOENT && !named)
         return err_set(err, ERR_NOTFOUND,
-                       "it has only the changes since %.60s, which is missing: put that beside it, "
-                       "or name it with --since",
+                       "the base bundle %.60s is missing: put it in the same directory as this "
+                       "delta bundle, or specify it with --since",
                        h->base_name);
     if (fd < 0)
         return err_errno(err, errno, "open %.150s", base);
@@ -181,8 +183,8 @@ static int open_base(const char *base, bool named, const struct header *h, int *
         return err_wrap(err, "%.100s", base);
     if (!str_equal(digest, h->base_digest))
         return err_set(err, ERR_CONFLICT,
-                       "%.60s is damaged, or not the bundle that it was made from (%.19s...): "
-                       "name that with --since",
+                       "%.60s is corrupt or is not the base of this bundle (%.19s...): specify the "
+                       "base with --since",
                        base, h->base_digest);
     *ret_fd = steal_fd(&fd);
     return 0;
@@ -205,7 +207,8 @@ static int check_copies(FILE *in, int64_t allowance, struct err *err)
     }
     if (allowance < 0)
         return err_set(err, ERR_TOOBIG,
-                       "it is damaged, or would unpack to over %d times its base: copy it again",
+                       "the bundle is corrupt, or would unpack to over %d times the size of its "
+                       "base: copy it again",
                        BUNDLE_COPIES_MAX);
     return fseeko(in, start, SEEK_SET) < 0 ? damaged(err) : 0;
 }

@@ -76,7 +76,7 @@ static int fetch_image(struct cli *cli, const struct spec *spec, struct err *err
     int rv = cli_call(cli, "image.inspect", &(struct image_request){.name = name}, &held, err);
     if (rv < 0 && rv != ERR_NOTFOUND)
         return err_wrap(err,
-                        "give its archive with --images, or log in to a cluster that fetches it");
+                        "pass its archive with --images, or log in to a cluster that can pull it");
     if ((rv < 0 || spec->pull_policy == PULL_ALWAYS || (!built && *str_or_empty(spec->platform))) &&
         (cli_call(cli, "image.pull", &pull, &job, err) < 0 ||
          image_await_job(cli, job.job, NULL, &done, err) < 0))
@@ -173,7 +173,8 @@ static int add_mounts(const struct compose_project *p, const struct spec *spec, 
         if (!str_equal(source, ".") && !str_starts(source, "./"))
             return err_set(
                 err, ERR_UNSUPPORTED,
-                "%.100s is mounted from outside the Compose file's folder: move it there", source);
+                "mount source %.100s is outside the Compose file's directory: move it there",
+                source);
         cleanup_free char *from = str_printf("%s/%s", folder, source);
         cleanup_free char *name = str_printf("project/%s", source);
         if (file_exists(from) && copy_in(from, root, name, err) < 0)
@@ -204,9 +205,9 @@ static int add_packages(const struct compose_project *p, const struct definition
     for (size_t i = 0; i < p->services_n; i++)
         runc |= str_equal(p->services[i].spec.options.runtime, "runc");
     cleanup_free char *needs = str_printf("crun, ca-certificates, haproxy%s", runc ? ", runc" : "");
-    fputs("Fetching this distribution's crun, haproxy and libraries\n", stderr);
+    fputs("Downloading crun, haproxy and libraries for this distribution\n", stderr);
     if (script_local(LIST("packages", root, programs, needs), NULL, err) < 0)
-        return err_wrap(err, "fetch packages (--no-packages leaves them out)");
+        return err_wrap(err, "download packages (use --no-packages to skip them)");
     return 0;
 }
 
@@ -253,15 +254,16 @@ static int check_base(const char *since, const char *output, struct err *err)
         return err_errno(err, errno, "open %.150s", since);
     if (stat(output, &replaced) == 0 && replaced.st_dev == base.st_dev &&
         replaced.st_ino == base.st_ino)
-        return err_set(err, ERR_INVALID,
-                       "%.100s is needed to unpack the new bundle: give that another name with -o",
-                       since);
+        return err_set(
+            err, ERR_INVALID,
+            "%.100s is needed to unpack the new bundle: choose another output name with -o", since);
     if (bundle_is_delta(fd))
         return err_set(err, ERR_INVALID,
-                       "%.100s has only changes itself: give --since the last whole bundle", since);
+                       "%.100s is itself a delta bundle: pass the last full bundle to --since",
+                       since);
     if (!S_ISREG(base.st_mode) || script_local(LIST("format", since), &format, err) < 0 ||
         !str_equal(format.data, BUNDLE_FORMAT))
-        return err_set(err, ERR_INVALID, "%.100s is not a bundle, or one of a later release",
+        return err_set(err, ERR_INVALID, "%.100s is not a bundle, or is from a newer release",
                        since);
     return 0;
 }
@@ -278,7 +280,8 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
     struct stat st = {0};
     char size[UNITS_TEXT];
     if (words_n > 0 && files.files.n > 0)
-        return err_set(err, ERR_INVALID, "name the Compose files all with -f, or all without");
+        return err_set(err, ERR_INVALID,
+                       "specify the Compose files either all with -f or all as arguments");
     if (words_n > 0)
         files.files = (struct arg_texts){(const char **)words, (size_t)words_n};
     if (project_load(&files, NULL, &project, err) < 0 || scratch_init(&scratch, err) < 0)
@@ -289,7 +292,8 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
     if (o->since && check_base(o->since, output, err) < 0)
         return err->code;
     if (!o->force && file_exists(output))
-        return err_set(err, ERR_EXISTS, "%.150s exists: --force replaces it", output);
+        return err_set(err, ERR_EXISTS, "%.150s already exists: use --force to overwrite it",
+                       output);
     if (o->definition && (cluster_file_load(o->definition, &d, err) < 0 ||
                           copy_in(o->definition, root, "cluster.yaml", err) < 0))
         return err->code;
@@ -299,10 +303,11 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
         pack(root, output, o, err) < 0)
         return err->code;
     stat(output, &st);
-    printf("%s: Wherry %s and the stack %s, %s. The stack's secrets are in it, not encrypted.\n",
+    printf("%s: Wherry %s and stack %s, %s. The bundle contains the stack's secrets unencrypted.\n",
            output, programs.offers[0].version, project.name, units_size(st.st_size, size));
     if (o->since)
-        printf("It has only the changes since %s, which must be at the site too.\n", o->since);
+        printf("It contains only the changes since %s, which is also needed to install it.\n",
+               o->since);
     return 0;
 }
 
@@ -311,26 +316,26 @@ static int run_bundle(struct cli *cli, const void *options, int words_n, char **
 const struct command command_bundle = {
     .name = "bundle",
     .usage = "[-o FILE] [--cluster FILE] [--images ARCHIVE]... [COMPOSE-FILE]...",
-    .summary = "write programs, images and a stack to one file, for sites offline",
-    .details =
-        "Write one file for 'wherry machine add --bundle': Wherry, the packages that it needs on\n"
-        "this release of Debian or Ubuntu, and a stack with its images, mounted files, variables\n"
-        "and secrets. Images that no --images has are pulled or built by the cluster that you\n"
-        "are logged in to.",
+    .summary = "pack binaries, images and a stack into one file for offline installs",
+    .details = "Write a single file for 'wherry machine add --bundle'. It contains Wherry, the\n"
+               "packages it needs on this release of Debian or Ubuntu, and a stack with its\n"
+               "images, mounted files, variables and secrets. Images that are not in an --images\n"
+               "archive are pulled or built by the cluster that you are logged in to.",
     .examples = "  wherry bundle -o shop.bundle compose.yaml\n"
                 "  wherry bundle --images shop.tar --cluster cluster.yaml\n"
                 "  wherry bundle --since shop.bundle -o update.bundle\n",
     .options =
         (const struct arg_option[]){
-            OPTION(ARG_TEXT, output, 'o', "output", "FILE", "the bundle (default: STACK.bundle)"),
-            OPTION(ARG_FLAG, force, 0, "force", NULL, "replace that file"),
-            OPTION(ARG_TEXT, since, 0, "since", "FILE", "only the changes since this whole bundle"),
+            OPTION(ARG_TEXT, output, 'o', "output", "FILE", "output file (default: STACK.bundle)"),
+            OPTION(ARG_FLAG, force, 0, "force", NULL, "overwrite the output file"),
+            OPTION(ARG_TEXT, since, 0, "since", "FILE",
+                   "only include changes since this full bundle"),
             OPTION(ARG_TEXT, definition, 0, "cluster", "FILE",
-                   "with this file for 'machine apply'"),
+                   "include this cluster file for 'machine apply'"),
             OPTION(ARG_TEXTS, images, 0, "images", "ARCHIVE",
-                   "images as 'docker save' writes them; several"),
+                   "include images from a 'docker save' archive (repeatable)"),
             OPTION(ARG_FLAG, no_packages, 0, "no-packages", NULL,
-                   "the machines have an OCI runtime and the libraries"),
+                   "omit packages; the machines already have an OCI runtime and the libraries"),
             PROGRAMS_OPTIONS(struct bundle_options),
             PROJECT_OPTIONS(struct bundle_options),
             ARG_END,

@@ -33,7 +33,7 @@ static int notebook_path(const struct cluster_access *a, char **ret, struct err 
     cleanup_free char *folder = NULL;
     unsigned char uuid[16];
     if (strlen(a->cluster) != 2 * sizeof(uuid) || !hex_decode(a->cluster, uuid, sizeof(uuid)))
-        return err_set(err, ERR_CORRUPT, "'%.40s' is not the id of a cluster", a->cluster);
+        return err_set(err, ERR_CORRUPT, "invalid cluster ID '%.40s'", a->cluster);
     if (context_folder(&folder, err) < 0)
         return err->code;
     *ret = str_printf("%s/machines/%s", folder, a->cluster);
@@ -158,9 +158,8 @@ static int find_context(struct cluster_access *a, struct err *err)
     struct contexts contexts;
     const char *name = given(a->cli->context, "WHERRY_CONTEXT");
     if (name && !node_name_is_valid(name))
-        return err_set(
-            err, ERR_INVALID,
-            "'%.63s' cannot be the name of a context: use letters, digits, '-', '_' and '.'", name);
+        return err_set(err, ERR_INVALID,
+                       "invalid context name '%.63s': use letters, digits, '-', '_' and '.'", name);
     if (contexts_load(&contexts, err) < 0)
         return err->code;
     name = name ? name : contexts.current;
@@ -191,12 +190,12 @@ int cluster_access_open(struct cluster_access *a, struct cli *cli,
     if (a->cluster)
         return notebook_load(a, err) < 0 ? err->code : cluster_access_refresh(a, err);
     if (host)
-        return err_set(err, ERR_NOTFOUND, "%.100s is in no cluster: leave out -H and WHERRY_HOST",
-                       host);
+        return err_set(err, ERR_NOTFOUND,
+                       "%.100s is not in a cluster: omit -H and unset WHERRY_HOST", host);
     if (needed)
         return err_set(err, ERR_NOTFOUND,
-                       "you are not logged in to %.63s: 'wherry machine add HOST' logs in through "
-                       "a member, or makes a cluster",
+                       "you are not logged in to %.63s: run 'wherry machine add HOST' to log in "
+                       "through a node or create a cluster",
                        a->context ? a->context : "a cluster");
     return 0;
 }
@@ -239,7 +238,7 @@ int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct er
                      LIST("call", "token", "create", "--format", "token={token}\naddress={address}",
                           name, a->visiting ? "--ttl=30m" : NULL),
                      NULL, &out, err) < 0)
-        return err_wrap(err, "make a token");
+        return err_wrap(err, "create token");
     /* A cloud's machine is reached at another address than the one it has. */
     cleanup_free char *inner = call_address(&out);
     cleanup_free char *direct = ssh_direct_name(m);
@@ -311,6 +310,7 @@ int cluster_access_check_member(struct machine *m, void *arg, struct err *err)
     if (str_equal(m->facts.cluster, a->cluster) && str_equal(m->facts.name, m->name))
         return 0;
     return err_set(err, ERR_CONFLICT,
-                   "this is not the member %s; 'wherry machine add HOST' tells where that is now",
+                   "this machine is not node %s; run 'wherry machine add HOST' with that node's "
+                   "current address",
                    m->name);
 }

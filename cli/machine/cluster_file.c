@@ -47,7 +47,7 @@ static int read_switch(const char *key, const struct yaml *node, bool *ret, stru
     *ret = find_word(node->text, LIST("true", "yes", "on"));
     if (*ret || find_word(node->text, LIST("false", "no", "off")))
         return 0;
-    return MISTAKE(node, "%s is true or false, not '%.40s'", key, node->text);
+    return MISTAKE(node, "%s must be true or false, not '%.40s'", key, node->text);
 }
 
 static int read_choice(const char *key, const struct yaml *node, const char *const *words,
@@ -57,7 +57,7 @@ static int read_choice(const char *key, const struct yaml *node, const char *con
     *ret = str_copy(find_word(node->text, words));
     for (size_t i = 0; words[i]; i++)
         buf_printf(&all, "%s%s", i == 0 ? "" : words[i + 1] ? ", " : " or ", words[i]);
-    return *ret ? 0 : MISTAKE(node, "%s is %s, not '%.40s'", key, all.data, node->text);
+    return *ret ? 0 : MISTAKE(node, "%s must be %s, not '%.40s'", key, all.data, node->text);
 }
 
 static int check_text(const char *key, const char *text, struct err *err)
@@ -67,27 +67,28 @@ static int check_text(const char *key, const char *text, struct err *err)
     struct cron cron;
     int64_t ms;
     if (strlen(text) > TEXT_MAX)
-        return err_set(err, ERR_INVALID, "%s is longer than %d bytes", key, TEXT_MAX);
+        return err_set(err, ERR_INVALID, "%s is too long (limit %d bytes)", key, TEXT_MAX);
     if (str_equal(key, "host"))
         return ssh_check_host(text, err);
     if (str_equal(key, "schedule") && !str_equal(text, "off"))
         return cron_parse(text, &cron, err);
     if (find_word(key, LIST("name", "runtime")) && !node_name_is_valid(text))
         return err_set(err, ERR_INVALID,
-                       "'%.63s' cannot be a %s: use up to 63 letters, digits, '-', '_' and '.'",
+                       "'%.63s' is not a valid %s: use up to 63 letters, digits, '-', '_' and '.'",
                        text, key);
     if (find_word(key, LIST("address", "advertise")) &&
         (inet_pton(AF_INET, ip, &address) != 1 || ssh_check_host(text, err) < 0))
-        return err_set(err, ERR_INVALID, "%s is an IPv4 address, perhaps with a port, not '%.60s'",
-                       key, text);
+        return err_set(err, ERR_INVALID,
+                       "%s must be an IPv4 address with an optional port, not '%.60s'", key, text);
     if (str_equal(key, "after") && !compose_duration(text, &ms))
-        return err_set(err, ERR_INVALID, "after is a duration such as 5m, not '%.40s'", text);
+        return err_set(err, ERR_INVALID, "after must be a duration such as 5m, not '%.40s'", text);
     if (str_equal(key, "ca") && !strstr(text, "-----BEGIN CERTIFICATE-----"))
-        return err_set(err, ERR_INVALID, "ca is the certificate itself, in PEM, after 'ca: |'");
+        return err_set(err, ERR_INVALID,
+                       "ca must contain the PEM certificate itself, after 'ca: |'");
     for (const char *c = text; *c && str_ends(key, "_env"); c++)
         if (!isalnum((unsigned char)*c) && *c != '_')
             return err_set(err, ERR_INVALID,
-                           "%s is the name of an environment variable, without a $", key);
+                           "%s must be the name of an environment variable, without the $", key);
     return 0;
 }
 
@@ -119,7 +120,7 @@ static int read_texts(const char *key, const struct yaml *node, char ***ret, siz
     for (size_t i = 0; i < n; i++) {
         const struct yaml *item = node->kind == YAML_LIST ? node->items[i] : node;
         if (item->kind != YAML_SCALAR || strlen(item->text) > 1024)
-            return MISTAKE(item, "%s is a list of short texts", key);
+            return MISTAKE(item, "%s must be a list of short strings", key);
         (*ret)[(*ret_n)++] = str_copy(item->text);
     }
     return 0;
@@ -131,14 +132,14 @@ static int read_pairs(const char *key, const struct yaml *node, struct pair **re
 {
     bool map = node->kind == YAML_MAP;
     if (node->kind == YAML_SCALAR)
-        return MISTAKE(node, "%s is a mapping, such as {zone: a}", key);
+        return MISTAKE(node, "%s must be a mapping, such as {zone: a}", key);
     for (size_t i = 0; i < node->n; i++) {
         const struct yaml *item = map ? node->pairs[i].value : node->items[i];
         const char *text = item->kind == YAML_SCALAR ? item->text : "";
         cleanup_free char *word =
             map ? str_printf("%s=%s", node->pairs[i].key->text, text) : str_copy(text);
         if (item->kind == YAML_LIST || item->kind == YAML_MAP)
-            return MISTAKE(item, "%s have plain values", key);
+            return MISTAKE(item, "%s must have scalar values", key);
         if (node_flags_add_pair(word, ret, ret_n, err) < 0)
             return locate(map ? node->pairs[i].key : item, err);
     }
@@ -155,7 +156,8 @@ static int read_named(const struct field *f, const struct yaml *node, void **ret
                       struct err *err)
 {
     if (node->kind != YAML_MAP)
-        return MISTAKE(node, "%s is a mapping by name: 'NAME: {...}', without a dash", f->name);
+        return MISTAKE(node, "%s must be a mapping by name: 'NAME: {...}', without a dash",
+                       f->name);
     *ret = mem_alloc(node->n + 1, f->type->size);
     for (size_t i = 0; i < node->n; i++) {
         const struct yaml *key = node->pairs[i].key, *value = node->pairs[i].value;
@@ -182,7 +184,7 @@ static int read_field(const struct field *f, const struct yaml *node, void *reco
     if (node->kind == YAML_NULL)
         return 0;
     if (node->n > FLEET_MAX)
-        return MISTAKE(node, "%s has more than %d entries", f->name, FLEET_MAX);
+        return MISTAKE(node, "%s has too many entries (limit %d)", f->name, FLEET_MAX);
     if (f->kind == FIELD_KIND_RECORD)
         return read_record(f->type, f->name, node, into, err);
     if (f->kind == FIELD_KIND_STRINGS)
@@ -191,13 +193,14 @@ static int read_field(const struct field *f, const struct yaml *node, void *reco
         return f->type == &pair_type ? read_pairs(f->name, node, into, count, err)
                                      : read_named(f, node, into, count, err);
     if (node->kind != YAML_SCALAR)
-        return MISTAKE(node, "%s is a single value", f->name);
+        return MISTAKE(node, "%s must be a single value", f->name);
     if (f->kind == FIELD_KIND_STRING)
         return read_text(f->name, node, into, err);
     if (f->kind == FIELD_KIND_BOOL)
         return read_switch(f->name, node, into, err);
     *(int64_t *)into = strtoll(node->text, &end, 10);
-    return *end || *(int64_t *)into < 1 ? MISTAKE(node, "%s is a number from 1 on", f->name) : 0;
+    return *end || *(int64_t *)into < 1 ? MISTAKE(node, "%s must be a positive integer", f->name)
+                                        : 0;
 }
 
 static int unknown_key(const struct yaml *key, const char *const *keys, struct err *err)
@@ -205,14 +208,15 @@ static int unknown_key(const struct yaml *key, const char *const *keys, struct e
     cleanup_buf struct buf all = BUF_INIT;
     const char *near = args_nearest(key->text, keys);
     if (find_word(key->text, LIST("password", "secret")))
-        return MISTAKE(
-            key, "secrets stay out of this file: %s_env names the environment variable that has it",
-            key->text);
+        return MISTAKE(key,
+                       "secrets are not allowed in this file: set %s_env to the name of an "
+                       "environment variable instead",
+                       key->text);
     if (near)
         return MISTAKE(key, "unknown key '%.40s' (did you mean '%s'?)", key->text, near);
     for (size_t i = 0; keys[i]; i++)
         buf_printf(&all, "%s%s", i ? ", " : "", keys[i]);
-    return MISTAKE(key, "unknown key '%.40s'; there are %s", key->text, all.data);
+    return MISTAKE(key, "unknown key '%.40s'; valid keys: %s", key->text, all.data);
 }
 
 static int read_record(const struct record_type *type, const char *what, const struct yaml *node,
@@ -222,7 +226,7 @@ static int read_record(const struct record_type *type, const char *what, const s
     const char *keys[KEYS_MAX + 1] = {0};
     check(type->fields_n <= KEYS_MAX);
     if (node->kind != YAML_MAP && node->kind != YAML_NULL)
-        return MISTAKE(node, "%.63s is a mapping of keys and values", what);
+        return MISTAKE(node, "%.63s must be a mapping", what);
     for (size_t i = first; i < type->fields_n; i++)
         keys[i - first] = type->fields[i].name;
     for (size_t i = 0; node->kind == YAML_MAP && i < node->n; i++) {
@@ -273,14 +277,15 @@ static int settle(struct definition *d, const struct yaml *root, struct err *err
 {
     for (size_t i = 0; i < d->pools_n; i++)
         if (d->pools[i].host || d->pools[i].pool || d->pools[i].address || d->pools[i].advertise)
-            return MISTAKE(entry(root, "pools", i),
-                           "host, pool, address and advertise belong to a machine, not to a pool");
+            return MISTAKE(
+                entry(root, "pools", i),
+                "host, pool, address and advertise must be set on a machine, not on a pool");
     for (size_t i = 0; i < d->machines_n; i++) {
         struct machine_spec *m = &d->machines[i];
         m->host = m->host ? m->host : str_copy(m->name);
         if (m->pool && !inherit(d, m))
             return MISTAKE(entry(root, "machines", i),
-                           "the pool '%.63s' of %s is not under pools:", m->pool, m->name);
+                           "pool '%.63s' of %s is not defined under pools:", m->pool, m->name);
         for (size_t k = 0; k < i; k++)
             if (str_equal(d->machines[k].host, m->host))
                 return MISTAKE(entry(root, "machines", i), "%s has the same host as %s", m->name,
@@ -288,10 +293,10 @@ static int settle(struct definition *d, const struct yaml *root, struct err *err
     }
     for (size_t i = 0; i < d->registries_n; i++)
         if (d->registries[i].password_env && !d->registries[i].username)
-            return MISTAKE(entry(root, "registries", i), "password_env needs a username");
+            return MISTAKE(entry(root, "registries", i), "password_env requires a username");
     for (size_t i = 0; i < d->notifiers_n; i++)
         if (d->notifiers[i].url && d->notifiers[i].url_env)
-            return MISTAKE(entry(root, "notifiers", i), "give url or url_env, not both");
+            return MISTAKE(entry(root, "notifiers", i), "url and url_env cannot be used together");
     return 0;
 }
 
@@ -306,8 +311,9 @@ int cluster_file_parse(const char *file, const char *text, size_t len, struct de
         return err_set(err, ERR_INVALID, "%.80s:%d:%d: %s", file, error.line, error.column,
                        error.msg);
     if (!document.root || document.root->kind == YAML_NULL || document.later)
-        err_set(&why, ERR_INVALID,
-                "1:1: one YAML document is expected; 'wherry machine export' writes one");
+        err_set(
+            &why, ERR_INVALID,
+            "1:1: expected a single YAML document; run 'wherry machine export' to generate one");
     else if (read_record(&definition_type, "the file", document.root, &d, &why) == 0)
         settle(&d, document.root, &why);
     yaml_release(&document);

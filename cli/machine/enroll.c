@@ -41,7 +41,7 @@ static int take_name(struct machine *m, void *arg, struct err *err)
     if (!m->name)
         m->name = str_copy(m->facts.name);
     if (!node_name_is_valid(m->name) || (!is_member(m) && str_equal(m->name, "localhost")))
-        return err_set(err, ERR_INVALID, "'%.63s' cannot be a member's name: write NAME=%.100s",
+        return err_set(err, ERR_INVALID, "invalid node name '%.63s': set another with NAME=%.100s",
                        m->name, m->host);
     return 0;
 }
@@ -61,31 +61,33 @@ static int admit(struct machine *m, void *arg, struct err *err)
     bool listed = cluster_access_member(a, m->name);
     if (is_member(m) && a->cluster && !str_equal(m->facts.cluster, a->cluster))
         return err_set(err, ERR_EXISTS,
-                       "it belongs to another cluster, %.8s: take it out of that first, or log in "
-                       "to that with --context NEW-NAME",
+                       "the machine belongs to another cluster (%.8s): remove it from that cluster "
+                       "first, or log in to that cluster with --context NEW-NAME",
                        m->facts.cluster);
     if (is_member(m) && !str_equal(m->name, m->facts.name))
-        return err_set(err, ERR_CONFLICT,
-                       "it is the member %.63s: to rename it, remove it and add it again",
-                       m->facts.name);
-    if (is_member(m) && !a->cluster)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "it belongs to cluster %.8s, but is a witness or its daemon is stopped: "
-                       "name a member that runs too",
-                       m->facts.cluster);
-    if (is_member(m) && !listed)
         return err_set(
             err, ERR_CONFLICT,
-            "it was removed from the cluster: clean it first with 'wherry machine rm %.100s'",
-            m->host);
+            "the machine is already node %.63s: to rename it, remove it and add it again",
+            m->facts.name);
+    if (is_member(m) && !a->cluster)
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the machine belongs to cluster %.8s, but is a witness or its daemon is "
+                       "stopped: also specify a running node",
+                       m->facts.cluster);
+    if (is_member(m) && !listed)
+        return err_set(err, ERR_CONFLICT,
+                       "the machine was removed from the cluster: clean it up first with 'wherry "
+                       "machine rm %.100s'",
+                       m->host);
     if (!is_member(m) && listed)
         return err_set(err, ERR_EXISTS,
-                       "a member is called %s already: write NAME=HOST, or if that one is lost, "
-                       "run 'wherry machine rm --force %s'",
+                       "node %s already exists: set another name with NAME=HOST, or if that node "
+                       "is lost, run 'wherry machine rm --force %s'",
                        m->name, m->name);
     for (struct machine *const *other = m->fleet->machines; *other != m; other++)
         if (!(*other)->err.code && str_equal((*other)->name, m->name))
-            return err_set(err, ERR_EXISTS, "it is called %s, and so is %.60s: write NAME=%.60s",
+            return err_set(err, ERR_EXISTS,
+                           "the name %s is also used by %.60s: set another with NAME=%.60s",
                            m->name, (*other)->host, m->host);
     return 0;
 }
@@ -111,7 +113,7 @@ static int choose_options(struct machine *m, const char *checks, struct err *err
             spec.address = m->address;
         else if (!strstr(checks, "ok=address: "))
             return err_set(err, ERR_UNSUPPORTED,
-                           "it has no default route: name it by its IPv4 address");
+                           "the machine has no default route: specify it by its IPv4 address");
     }
     /* A definition, which has the host, says everything. A command line only adds. */
     return node_flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
@@ -141,7 +143,7 @@ static int check_host(struct machine *m, const struct enroll_options *o, struct 
         if (str_equal(result, "failed") && rv == 0)
             rv = err_set(err, ERR_FAILED, "%s", text);
         else if (!closed || !o->open_firewall)
-            buf_printf(&m->notes, "%s%s\n", text, closed ? " (--open-firewall does it)" : "");
+            buf_printf(&m->notes, "%s%s\n", text, closed ? " (or use --open-firewall)" : "");
     }
     return rv;
 }
@@ -155,8 +157,9 @@ static int check_pool(const char *pool, struct err *err)
                   prefix.length <= NETIP_4_BITS + POOL_BITS_MAX))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "'%.40s' is no range of IPv4 addresses of /%d to /%d, like 10.192.0.0/10", pool,
-                   POOL_BITS_MIN, POOL_BITS_MAX);
+                   "invalid address range '%.40s': expected an IPv4 prefix from /%d to /%d, such "
+                   "as 10.192.0.0/10",
+                   pool, POOL_BITS_MIN, POOL_BITS_MAX);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
@@ -182,18 +185,18 @@ static int prepare(struct machine *m, void *arg, struct err *err)
     if (!is_member(m)) {
         int rv = binaries_stage(&e->programs, m, err);
         if (rv == ERR_NOTFOUND && *m->facts.kind) {
-            buf_printf(&m->notes, "it keeps the %s of Wherry that it has\n", m->facts.kind);
+            buf_printf(&m->notes, "keeping the installed Wherry %s\n", m->facts.kind);
             rv = ssh_step(m, LIST("clean"), err);
         }
         if (rv < 0 || check_host(m, o, err) < 0)
             return err->code;
     }
     if (o->dry_run) {
-        machine_say(m, "%s member %s", is_member(m) ? "is already" : "can become", m->name);
+        machine_say(m, "%s node %s", is_member(m) ? "is already" : "can become", m->name);
         return 0;
     }
     if (o->open_firewall && ssh_step(m, LIST("firewall"), err) < 0)
-        return err_wrap(err, "open the firewall");
+        return err_wrap(err, "open firewall ports");
     if (is_member(m))
         return *m->facts.version ? 0 : start(m, m->facts.options, err);
     machine_say(m, "installing");
@@ -214,7 +217,7 @@ static int found(struct machine *m, void *arg, struct err *err)
     const char *pool = e->options->address_pool;
     if (e->access->cluster || is_witness(m))
         return 0;
-    machine_say(m, "founding the cluster");
+    machine_say(m, "creating the cluster");
     if (ssh_step(m, LIST("call", "init", pool ? "--pool" : NULL, pool), err) < 0 ||
         ssh_probe(m, err) < 0)
         return err->code;
@@ -242,13 +245,12 @@ static int finish(struct machine *m, void *arg, struct err *err)
     struct cluster_access *a = ((const struct enrolment *)arg)->access;
     if (!a->cluster)
         return err_set(err, ERR_INVALID,
-                       "a witness cannot found a cluster: add another machine first");
+                       "a witness cannot create a cluster: add another machine first");
     if ((!is_member(m) && join(m, a->cli, err) < 0) ||
         cluster_access_note_host(a, m->name, m->host, err) < 0 ||
         restart_safety_await_member(m, err) < 0)
         return err->code;
-    machine_say(m, "%smember %s, Wherry %s", m->options ? "" : "already ", m->name,
-                m->facts.version);
+    machine_say(m, "%snode %s, Wherry %s", m->options ? "" : "already ", m->name, m->facts.version);
     return 0;
 }
 

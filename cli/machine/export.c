@@ -26,7 +26,7 @@ static void export_machine(struct machine *m, const struct node_info *member,
                            struct machine_spec *s)
 {
     if (m->err.code) {
-        buf_puts(&m->notes, "its runtime and address are missing in the file\n");
+        buf_puts(&m->notes, "its runtime and address are omitted from the file\n");
         s->role = str_equal(member->role, "witness") ? str_copy(member->role) : NULL;
         for (size_t i = 0; i < member->labels_n; i++)
             pairs_set(&s->labels, &s->labels_n, member->labels[i].key,
@@ -138,9 +138,8 @@ const struct command machine_export = {
     .name = "export",
     .usage = "[OPTIONS]",
     .summary = "print the cluster as a file for 'machine apply'",
-    .details =
-        "Print the machines, settings, registries and notifiers. Passwords, and the addresses and\n"
-        "recipients of notifiers, are sealed in the cluster and are left out.",
+    .details = "Print the cluster's machines, settings, registries and notifiers. Passwords and\n"
+               "the URLs and recipients of notifiers are stored encrypted and are not exported.",
     .examples = "  wherry machine export >cluster.yaml\n",
     .options = (const struct arg_option[]){FLEET_OPTIONS(struct export_options), ARG_END},
     .options_size = sizeof(struct export_options),

@@ -26,7 +26,7 @@ int fleet_init(struct fleet *fleet, struct cli *cli, const struct fleet_options 
     /* ssh would only warn, and try other keys. It expands ~, % and $ itself. */
     if (options->identity && !strpbrk(options->identity, "~%$") &&
         access(options->identity, R_OK) < 0)
-        return err_errno(err, errno, "read the key %.150s", options->identity);
+        return err_errno(err, errno, "read key %.150s", options->identity);
     return scratch_init(&fleet->scratch, err);
 }
 

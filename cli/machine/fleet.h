@@ -32,10 +32,10 @@ struct fleet_options {
 /* Their rows, for options of @type with a member `fleet`. */
 #define FLEET_OPTIONS(type)                                                                        \
     ARG_OPTION(type, ARG_TEXT, fleet.user, 'u', "user", "USER",                                    \
-               "log in as this user where the host names none"),                                   \
-        ARG_OPTION(type, ARG_TEXT, fleet.identity, 'i', "identity", "FILE", "the key for ssh"),    \
+               "ssh user for hosts that do not specify one"),                                      \
+        ARG_OPTION(type, ARG_TEXT, fleet.identity, 'i', "identity", "FILE", "ssh private key"),    \
         ARG_OPTION(type, ARG_TEXT, fleet.config, 'F', "ssh-config", "FILE",                        \
-                   "in place of ~/.ssh/config"),                                                   \
+                   "ssh configuration file (default ~/.ssh/config)"),                              \
         ARG_OPTION(type, ARG_DURATION, fleet.timeout_ms, 0, "timeout", "DURATION",                 \
                    "how long to wait for a daemon or a service (default 2m)")
 

@@ -27,7 +27,7 @@ int node_flags_add_pair(const char *word, struct pair **pairs, size_t *n, struct
         plain &= *c != ' ' && !iscntrl((unsigned char)*c);
     if (!plain)
         return err_set(err, ERR_INVALID,
-                       "'%.60s' must be a short KEY=VALUE without blanks, quotes, \\ or $", word);
+                       "'%.60s' must be a short KEY=VALUE without spaces, quotes, \\ or $", word);
     split_pair(word, pairs, n);
     return 0;
 }
@@ -92,7 +92,7 @@ static void put_value(struct rewrite *r, const char *flag, const char *was, cons
     if (value)
         buf_printf(&r->options, " --%s %s", flag, value);
     if (!str_equal(was, value))
-        buf_printf(&r->changes, ", %s %s", flag, value ? value : "by default");
+        buf_printf(&r->changes, ", %s %s", flag, value ? value : "reset to default");
 }
 
 static void put_pairs(struct rewrite *r, const char *flag, const struct pair *was, size_t was_n,
@@ -135,7 +135,7 @@ int node_flags_change(const char *options, const struct machine_spec *spec, bool
     if (*differs && (strpbrk(options, special) || strpbrk(written, special)))
         return err_set(
             err, ERR_UNSUPPORTED,
-            "its options in /etc/default/wherry have quotes, \\ or $: change them by hand");
+            "the options in /etc/default/wherry contain quotes, \\ or $: edit them manually");
     if (*differs && changes)
         buf_puts(changes, differs + strlen(", "));
     *ret = str_copy(*differs ? written + strspn(written, " ") : options);

@@ -40,8 +40,8 @@ static int identify(struct machine *m, void *arg, struct err *err)
         return 0;
     if (!str_equal(m->facts.cluster, a->cluster))
         return err_set(err, ERR_EXISTS,
-                       "it belongs to another cluster, %.8s: 'wherry --context NEW-NAME machine "
-                       "add %.80s' logs in to that",
+                       "the machine belongs to another cluster (%.8s); log in to it with 'wherry "
+                       "--context NEW-NAME machine add %.80s'",
                        m->facts.cluster, m->host);
     if (cluster_access_member(a, m->facts.name))
         m->name = str_copy(m->facts.name);
@@ -53,7 +53,7 @@ static int count(struct machine *m, void *arg, struct err *err)
     struct removal *r = arg;
     for (struct machine *const *other = m->fleet->machines; m->name && *other != m; other++)
         if (str_equal((*other)->name, m->name))
-            return err_set(err, ERR_INVALID, "%s is named twice", m->name);
+            return err_set(err, ERR_INVALID, "%s is specified twice", m->name);
     r->members += m->name != NULL;
     r->all = r->members > 0 && r->members == r->access->members.nodes_n;
     return 0;
@@ -64,16 +64,18 @@ static int count(struct machine *m, void *arg, struct err *err)
 static void give_up(struct machine *m, bool force, bool listed)
 {
     if (listed && m->err.code == ERR_UNAVAILABLE && !m->name && !strpbrk(m->host, "@.:"))
-        buf_printf(&m->notes, "no member is called %s, so it was taken for a host\n", m->host);
+        buf_printf(&m->notes, "no node is named %s; treating it as an ssh host\n", m->host);
     if (!m->err.code || !m->name)
         return;
     if (!force) {
-        buf_printf(&m->notes, "if %s is lost for good, --force removes it from the cluster\n",
+        buf_printf(&m->notes,
+                   "if %s is permanently lost, use --force to remove it from the cluster\n",
                    m->name);
         return;
     }
     buf_printf(&m->notes,
-               "%s\nits disk still has the cluster's keys: unless it is wiped, run 'wherry key "
+               "%s\n"
+               "its disk still contains the cluster's keys; unless it is wiped, run 'wherry key "
                "rotate' and 'wherry ca rotate'\n",
                m->err.msg);
     m->err = (struct err){0};
@@ -95,8 +97,9 @@ static int name_losses(struct machine *m, const struct removal *r, struct buf *t
     }
     if (*m->facts.cluster && r->access->members.nodes_n == 0)
         buf_printf(text,
-                   "\n%s is in cluster %.8s, which is not told and may lose its majority or its "
-                   "last copy.",
+                   "\n"
+                   "%s is in cluster %.8s, which will not be notified and may lose quorum or the "
+                   "last copy of its state.",
                    m->host, m->facts.cluster);
     return 0;
 }
@@ -106,18 +109,20 @@ static int agree(struct fleet *fleet, const struct removal *r, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
     size_t left = r->access->members.nodes_n - r->members;
-    buf_printf(&text, "This deletes all containers%s of",
+    buf_printf(&text, "This deletes all containers%s on",
                r->options->keep_volumes ? " and images" : ", images, volumes and backups");
     for (size_t i = 0; i < fleet->n; i++)
         buf_printf(&text, "%s %s", i ? "," : "", fleet->machines[i]->host);
     buf_putc(&text, '.');
     if (r->all)
         buf_puts(&text,
-                 "\nThese are all its members: the cluster ends, with its services and secrets.");
+                 "\n"
+                 "No nodes will remain: this deletes the cluster with its services and secrets.");
     else if (r->members > 0)
-        buf_puts(&text, "\nTasks move to the other members; those that cannot are stopped.");
+        buf_puts(&text, "\n"
+                        "Tasks move to the other nodes; those that cannot move are stopped.");
     if (r->members > 0 && left > 0 && left < 3)
-        buf_puts(&text, " The cluster will not survive the loss of another member.");
+        buf_puts(&text, " The cluster will not survive the loss of another node.");
     for (size_t i = 0; i < fleet->n; i++)
         if (name_losses(fleet->machines[i], r, &text, err) < 0)
             return err->code;
@@ -149,7 +154,7 @@ static int leave(struct machine *m, void *arg, struct err *err)
     (void)arg;
     if (!m->name || !can_leave(m))
         return 0;
-    machine_say(m, "moving its tasks, and leaving");
+    machine_say(m, "moving tasks and leaving the cluster");
     return ssh_step(m, LIST("call", "leave", "--yes", "--timeout", timeout), err);
 }
 
@@ -223,21 +228,21 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 
 const struct command machine_rm = {
     .name = "rm",
-    .usage = "[--yes] [--keep-volumes] [--force] MEMBER|HOST...",
-    .summary = "take machines out of the cluster, and Wherry off them",
-    .details =
-        "Move the machines' tasks elsewhere, have them leave, and delete Wherry's containers,\n"
-        "images, volumes, backups, firewall rules, settings and programs on them. Naming all\n"
-        "members ends the cluster.",
+    .usage = "[--yes] [--keep-volumes] [--force] NODE|HOST...",
+    .summary = "remove machines from the cluster and uninstall Wherry",
+    .details = "Move the machines' tasks to other nodes, remove the machines from the cluster,\n"
+               "and delete Wherry's containers, images, volumes, backups, firewall rules,\n"
+               "settings and binaries from them. Removing all nodes deletes the cluster.",
     .examples = "  wherry machine rm c\n"
                 "  wherry machine rm --force --yes root@192.0.2.3\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct remove_options, ARG_FLAG, yes, 'y', "yes", NULL, "do not ask"),
+            ARG_OPTION(struct remove_options, ARG_FLAG, yes, 'y', "yes", NULL,
+                       "do not prompt for confirmation"),
             ARG_OPTION(struct remove_options, ARG_FLAG, keep_volumes, 0, "keep-volumes", NULL,
-                       "leave volumes and backups on the disk"),
+                       "keep volumes and backups"),
             ARG_OPTION(struct remove_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "also when the machine, or its cluster, cannot be reached"),
+                       "remove the machine even if it or its cluster is unreachable"),
             FLEET_OPTIONS(struct remove_options),
             ARG_END,
         },

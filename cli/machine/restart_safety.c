@@ -38,8 +38,8 @@ static int is_up(struct machine *m, const void *arg, struct err *err)
         str_equal(node.version, m->facts.version))
         return 0;
     return err_set(err, ERR_TIMEOUT,
-                   "the cluster has it as %s, %s, version %s; 'wherry why %s' says more",
-                   node.status, node.role, node.version, m->name);
+                   "the cluster reports it as %s, %s, version %s; see 'wherry why %s'", node.status,
+                   node.role, node.version, m->name);
 }
 
 int restart_safety_await_member(struct machine *m, struct err *err)
@@ -53,7 +53,7 @@ int restart_safety_ask_key(struct machine *m, struct err *err)
     if (!str_equal(m->facts.lock, "on") || strstr(m->facts.options, "--witness"))
         return 0;
     if (ssh_exchange(m, LIST("unlock_key"), NULL, &out, err) < 0)
-        return err_wrap(err, "a restart would leave it locked");
+        return err_wrap(err, "a restart would leave the node locked");
     m->unlock_key = script_value(&out, "key");
     return 0;
 }
@@ -62,7 +62,7 @@ static int unlock(struct machine *m, struct err *err)
 {
     if (!m->unlock_key || ssh_step(m, LIST("unlock", m->unlock_key), err) == 0)
         return 0;
-    return err_wrap(err, "it is locked until you run 'wherry unlock' there");
+    return err_wrap(err, "the node is locked until you run 'wherry unlock' on it");
 }
 
 int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct err *err)
@@ -87,7 +87,7 @@ static int all_is_well(struct machine *m, const void *arg, struct err *err)
             const struct service_info *was = &before->services[k];
             bool sick = s->healthy < was->healthy && s->healthy < s->replicas;
             if (was->id == s->id && is_well(was) && (!is_well(s) || sick))
-                return err_set(err, ERR_FAILED, "%s was well and is now %s%s%s", s->name,
+                return err_set(err, ERR_FAILED, "%s was healthy and is now %s%s%s", s->name,
                                is_well(s) ? "unhealthy" : s->state,
                                *str_or_empty(s->message) ? ": " : "", str_or_empty(s->message));
         }
@@ -107,7 +107,7 @@ static int has_caught_up(struct machine *m, const void *arg, struct err *err)
 int restart_safety_await(struct machine *m, const struct service_list_reply *before,
                          int64_t steady_ms, struct err *err)
 {
-    machine_say(m, "waiting until all is well");
+    machine_say(m, "waiting for health checks");
     if (ssh_probe(m, err) < 0)
         return err->code;
     cleanup_free char *pid = str_copy(m->facts.pid);
@@ -115,7 +115,7 @@ int restart_safety_await(struct machine *m, const struct service_list_reply *bef
         await(m, all_is_well, before, steady_ms, err) < 0 || ssh_probe(m, err) < 0)
         return err->code;
     if (!*pid || !str_equal(pid, m->facts.pid))
-        return err_set(err, ERR_FAILED, "its daemon ended soon after the start; its log says why");
+        return err_set(err, ERR_FAILED, "the daemon exited shortly after starting; see its log");
     return 0;
 }
 
@@ -133,7 +133,7 @@ static int has_settled(struct machine *m, const void *arg, struct err *err)
         if (t->id == old->id && str_equal(t->state, "running") &&
             (*str_or_empty(t->moves_to) || !str_equal(t->desired, "run")))
             return err_set(err, ERR_TIMEOUT,
-                           "%s has not moved yet; --no-drain leaves such tasks where they are",
+                           "%s has not moved yet; use --no-drain to leave such tasks in place",
                            t->name);
     }
     return 0;
@@ -160,7 +160,7 @@ static int move(struct machine *m, const struct task_info *t, struct err *err)
         return err->code;
     if (must_stay(&service.spec))
         return 0;
-    machine_say(m, "moving %s away", t->name);
+    machine_say(m, "moving %s to another node", t->name);
     int rv = cli_call(cli, "task.move", &(struct task_move_request){.name = t->name},
                       &(struct empty){0}, err);
     if (rv < 0)

@@ -77,7 +77,7 @@ int script_outcome(const struct subprocess *child, struct buf *notes, struct err
     if (child->status == 0)
         return 0;
     if (!last)
-        return err_set(err, ERR_FAILED, "%s ended with status %d", child->argv[0], child->status);
+        return err_set(err, ERR_FAILED, "%s exited with status %d", child->argv[0], child->status);
     return err_set(err, ERR_FAILED, "%s", str_starts(last, ours) ? last + strlen(ours) : last);
 }
 

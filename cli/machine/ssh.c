@@ -40,8 +40,10 @@ int ssh_check_host(const char *host, struct err *err)
         good &= !*end && number > 0 && number <= UINT16_MAX;
     }
     return good ? 0
-                : err_set(err, ERR_INVALID,
-                          "'%.80s' is not [USER@]HOST[:PORT], such as root@192.0.2.1", host);
+                : err_set(
+                      err, ERR_INVALID,
+                      "invalid host '%.80s': expected [USER@]HOST[:PORT], such as root@192.0.2.1",
+                      host);
 }
 
 static void append(const char **argv, const char *const *words)
@@ -57,18 +59,18 @@ static int explain(const struct machine *m, const char *said, struct err *err)
 {
     if (strstr(said, "IDENTIFICATION HAS CHANGED"))
         return err_set(err, ERR_CONFLICT,
-                       "its host key has changed; if it was set up again, forget the old key with "
-                       "'ssh-keygen -R HOST'");
+                       "the host key has changed; if the machine was reinstalled, remove the old "
+                       "key with 'ssh-keygen -R HOST'");
     if (strstr(said, "Host key verification failed"))
-        return err_set(err, ERR_DENIED,
-                       "its host key is not known yet: check it once with 'ssh %.100s'", m->host);
+        return err_set(err, ERR_DENIED, "unknown host key: verify it once with 'ssh %.100s'",
+                       m->host);
     if (strstr(said, "Permission denied (") || strstr(said, "Too many authentication failures"))
         return err_set(err, ERR_DENIED,
-                       "it accepts none of your keys: check the user, name a key with -i, or run "
-                       "'ssh-copy-id %.100s'",
+                       "none of your ssh keys was accepted: check the user, specify a key with -i, "
+                       "or run 'ssh-copy-id %.100s'",
                        m->host);
     err->code = ERR_UNAVAILABLE;
-    return err_wrap(err, m->connected ? "the connection was lost" : "it does not answer");
+    return err_wrap(err, m->connected ? "connection lost" : "the machine is not responding");
 }
 
 /* Of two values for an option ssh takes the first, so @first goes over ours. */
@@ -140,7 +142,7 @@ int ssh_probe(struct machine *m, struct err *err)
     }
     if (!str_equal(m->facts.system, "Linux"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "it does not run Linux, or this user has no shell there");
+                       "the machine is not running Linux, or this user has no shell on it");
     return 0;
 }
 
@@ -154,11 +156,11 @@ static int try_sudo(struct machine *m, struct err *err)
     if (run(m, LIST(NULL), command, &child, err) == 0)
         return 0;
     if (err->code != ERR_FAILED || !strstr(str_or_empty(child.errors.data), "password"))
-        return err_wrap(err, "the user is not root, and sudo does not work");
+        return err_wrap(err, "the user is not root, and sudo failed");
     return err_set(err, ERR_DENIED,
                    m->password
-                       ? "sudo does not accept the password"
-                       : "sudo wants a password: run this on a terminal, or log in as root");
+                       ? "sudo rejected the password"
+                       : "sudo requires a password: run this in a terminal, or log in as root");
 }
 
 /* One command may connect to a host twice, for a tunnel and for its work, and asks only once. */
@@ -189,7 +191,7 @@ static int log_in(struct machine *m, bool ask, struct err *err)
             "sh -c 'set -- $SSH_CONNECTION; echo; echo address=$3; echo user=$(id -u)'", &child,
             err) < 0)
         return child.status > 0 && child.status != SSH_FAILED
-                   ? err_wrap(err, "this user cannot run commands there")
+                   ? err_wrap(err, "this user cannot run commands on the machine")
                    : err->code;
     cleanup_free char *user = script_value(&child.out, "user");
     free(m->address);

@@ -27,7 +27,7 @@ int subprocess_run(struct subprocess *child, struct err *err)
     if (rv == ERR_NOTFOUND)
         return err_set(err, ERR_NOTFOUND, "'%s' is not installed on this machine", child->argv[0]);
     if (rv == ERR_TIMEOUT)
-        return err_set(err, ERR_TIMEOUT, "%s was not done after half an hour", child->argv[0]);
+        return err_set(err, ERR_TIMEOUT, "%s timed out after 30 minutes", child->argv[0]);
     if (rv < 0)
         return rv;
     child->status = rv;
@@ -54,11 +54,13 @@ int scratch_init(struct scratch *scratch, struct err *err)
         str_printf("%s/wherry.XXXXXX", parent && *parent == '/' ? parent : "/var/tmp");
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     cleanup_close int read_fd = ends[0];
     cleanup_close int write_fd = ends[1];
     if (!mkdtemp(path))
-        return err_errno(err, errno, "make a folder like %.150s (TMPDIR says where)", path);
+        return err_errno(err, errno,
+                         "create temporary directory %.150s (set TMPDIR to use another location)",
+                         path);
     struct process sweeper = {.argv = LIST("/bin/sh", "-c", sweep, path),
                               .stdio = (int[]){read_fd, PROCESS_NULL, PROCESS_NULL},
                               .foreground = true};

@@ -36,17 +36,18 @@ static int stage(struct machine *m, void *arg, struct err *err)
     if (!*m->facts.kind || !*m->facts.pid)
         return err_set(
             err, ERR_UNSUPPORTED,
-            "its daemon is stopped, or was neither started by systemd nor by 'wherry machine add'");
+            "the daemon is stopped, or was not started by systemd or 'wherry machine add'");
     if (binaries_stage(&u->programs, m, err) < 0)
         return err->code;
     if (strverscmp(m->staged->version, m->facts.version) < 0 && !u->options->downgrade)
-        return err_set(err, ERR_INVALID,
-                       "it runs %.30s, and %s is older: --allow-downgrade installs it all the same",
-                       m->facts.version, m->staged->version);
+        return err_set(
+            err, ERR_INVALID,
+            "the node runs %.30s, and %s is older: use --allow-downgrade to install it anyway",
+            m->facts.version, m->staged->version);
     if (m->current)
         machine_say(m, "up to date, Wherry %s", m->facts.version);
     else
-        machine_say(m, "can go from %s to %s%s", m->facts.version,
+        machine_say(m, "can upgrade from %s to %s%s", m->facts.version,
                     str_equal(m->facts.version, m->staged->version) ? "another build of " : "",
                     m->staged->version);
     m->aside = m->current;
@@ -59,7 +60,7 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
     const struct upgrade_options *o = u->options;
     if (!strstr(m->facts.options, "--witness") &&
         ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
-        return err_wrap(err, "back the state up");
+        return err_wrap(err, "back up the cluster state");
     if (restart_safety_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
         (!o->no_drain && restart_safety_vacate(m, &u->before, err) < 0))
         return err->code;
@@ -89,26 +90,27 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
     int64_t now = level;
     if (read_level(faulty->fleet->cli, &now, err) == 0 && now > level)
         return err_set(err, ERR_FAILED,
-                       "the cluster uses the new release already, and cannot go back; members have "
-                       "the state from before in " BACKUP);
+                       "cannot roll back: the cluster already uses the new release; each node has "
+                       "a backup of the previous state in " BACKUP);
     if (u->switched_n == 0 || u->switched[u->switched_n - 1] != faulty) {
         int rv = restart_safety_await(faulty, &none, 0, err);
         machine_say(faulty, "failed");
         if (rv < 0)
             return err_wrap(
-                err, "the upgrade stopped, and the others stay as they are while %s is not well",
+                err, "upgrade stopped; the other nodes are left as they are while %s is unhealthy",
                 faulty->name);
     }
     while (u->switched_n > 0) {
         struct machine *m = u->switched[--u->switched_n];
-        machine_say(m, "going back");
+        machine_say(m, "rolling back");
         if (ssh_step(m, LIST("back", m->fleet->seconds), err) < 0 ||
             restart_safety_await(m, &none, 0, err) < 0)
-            return err_wrap(err, "the upgrade stopped, and %s could not go back", m->name);
-        machine_say(m, "back on %s", m->facts.version);
+            return err_wrap(err, "upgrade stopped, and %s could not be rolled back", m->name);
+        machine_say(m, "rolled back to %s", m->facts.version);
     }
     return err_set(err, ERR_FAILED,
-                   "the upgrade stopped at %s; all members run what they ran before", faulty->name);
+                   "upgrade stopped at %s; all nodes are running their previous version",
+                   faulty->name);
 }
 
 /* The leader goes last, so that it changes only once. */
@@ -134,13 +136,13 @@ static int choose(struct fleet *fleet, const struct cluster_access *a, int n, ch
     for (size_t i = 0; i < a->members.nodes_n; i++)
         if (!str_equal(a->members.nodes[i].status, "up"))
             return err_set(err, ERR_UNAVAILABLE,
-                           "%s is down, and restarting another member could cost the majority: "
-                           "bring it back or remove it first",
+                           "%s is down, so restarting another node could lose quorum: bring it "
+                           "back or remove it first",
                            a->members.nodes[i].name);
     for (int i = 0; i < n; i++)
         if (!cluster_access_member(a, names[i]))
             return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, names[i],
-                                  "there is no member '%.80s'; programs are named with --from",
+                                  "node '%.80s' not found; to specify binaries, use --from",
                                   names[i]);
     for (size_t i = 0; i < a->members.nodes_n && fleet->n < FLEET_MAX; i++) {
         const struct node_info *member = &a->members.nodes[i];
@@ -158,11 +160,12 @@ static int find_programs(const struct upgrade_options *o, const char *root, stru
                          struct err *err)
 {
     if (o->since && !o->bundle)
-        return err_set(err, ERR_INVALID, "--since goes with --bundle");
+        return err_set(err, ERR_INVALID, "--since requires --bundle");
     if (!o->bundle)
         return binaries_gather(&o->programs, root, ret, err);
     if (o->programs.from)
-        return err_set(err, ERR_INVALID, "a bundle has its own programs: leave --from out");
+        return err_set(err, ERR_INVALID,
+                       "--from cannot be used with a bundle, which contains its own binaries");
     return bundle_unpack(o->bundle, o->since, root, err) < 0 ? err->code
                                                              : binaries_open(root, ret, err);
 }
@@ -200,26 +203,27 @@ static int run_upgrade(struct cli *cli, const void *options, int words_n, char *
 const struct command command_upgrade = {
     .name = "upgrade",
     .usage = "[--from SOURCE [--sha256 HEX]] [--dry-run] [NODE]...",
-    .summary = "upgrade the members one after the other, and go back at a fault",
-    .details =
-        "Send new programs to all members, or those named, through ssh. Then restart one daemon\n"
-        "after the other; containers run on. A service's only replica moves away first, unless\n"
-        "it has a volume. If a daemon does not start, or a service that was well does not stay\n"
-        "so, all members go back. Each keeps the state from before in\n" BACKUP ".",
+    .summary = "upgrade nodes one at a time, rolling back on failure",
+    .details = "Upload new binaries over ssh to all nodes, or to the given ones, then restart\n"
+               "the daemons one at a time. Containers keep running. A service's only replica is\n"
+               "moved to another node first, unless it has a volume.\n\n"
+               "If a daemon fails to start or a healthy service becomes unhealthy, all nodes are\n"
+               "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".",
     .examples = "  wherry upgrade\n"
                 "  wherry upgrade --from wherry_0.10.0_amd64.deb\n"
                 "  wherry upgrade --from https://example.com/wherry.tar.xz --sha256 HEX\n",
     .options =
         (const struct arg_option[]){
             PROGRAMS_OPTIONS(struct upgrade_options),
-            OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE", "take the programs from this bundle"),
+            OPTION(ARG_TEXT, bundle, 0, "bundle", "FILE", "use the binaries in this bundle"),
             OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
-            OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only check that they run everywhere"),
-            OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "move no tasks"),
+            OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL,
+                   "only check that the binaries run on every node"),
+            OPTION(ARG_FLAG, no_drain, 0, "no-drain", NULL, "do not move any tasks"),
             OPTION(ARG_DURATION, steady_ms, 0, "monitor", "DURATION",
-                   "how long all must be well before the next member (default 3s)"),
+                   "how long everything must stay healthy before the next node (default 3s)"),
             OPTION(ARG_FLAG, downgrade, 0, "allow-downgrade", NULL,
-                   "also install an older release"),
+                   "allow installing an older release"),
             FLEET_OPTIONS(struct upgrade_options),
             ARG_END,
         },

@@ -45,8 +45,8 @@ static int look(struct local_mounts *b, bool sends, struct err *err)
     int rv = cli_call(b->cli, "files.look", &request, &b->look, err);
     if (rv == ERR_UNSUPPORTED)
         return err_set(err, rv,
-                       "mounts with a relative path work once all members are upgraded; 'wherry "
-                       "node ls' shows their versions");
+                       "mounts with a relative path require all nodes to be upgraded; see 'wherry "
+                       "node ls' for their versions");
     return rv;
 }
 
@@ -82,16 +82,16 @@ static void describe(const struct local_mounts *b, const struct source *s, struc
 {
     char size[UNITS_TEXT];
     if (s->fate == FATE_MACHINE)
-        buf_printf(out, "%s of the task's own member", s->path);
+        buf_printf(out, "%s on the task's node", s->path);
     else if (s->fate == FATE_TRAVELS)
-        buf_puts(out, "travels with the deploy");
+        buf_puts(out, "uploaded with the deploy");
     else
         buf_printf(out, "%svolume %s", s->fate == FATE_PART ? "part of " : "", s->root->volume);
     if (s->fate == FATE_VOLUME && local_mounts_is_folder(s))
         buf_printf(out, ", which is %s on %s",
                    s->known && !s->in_place ? s->known->folder : s->real, home_of(b, s));
     else if (s->fate == FATE_VOLUME && !s->known)
-        buf_puts(out, s->scan.files > 0 ? ", filled from here" : ", empty at first");
+        buf_puts(out, s->scan.files > 0 ? ", initialized from local files" : ", initially empty");
     if (s->scan.files > 0)
         buf_printf(out, "; %lld file%s, %s", (long long)s->scan.files,
                    s->scan.files == 1 ? "" : "s", units_size(s->scan.bytes, size));
@@ -108,7 +108,7 @@ static void describe(const struct local_mounts *b, const struct source *s, struc
  * more member gets the set now. The other keepers fetch it by themselves. */
 static void spread(struct local_mounts *b, const struct source *s)
 {
-    struct err why = {.msg = "no other member is up"};
+    struct err why = {.msg = "no other node is up"};
     for (size_t i = 0; i < b->look.members_n && i < FILES_KEEPERS; i++)
         if (!str_equal(b->look.members[i], b->look.node) &&
             files_spread(b->cli, &s->scan, b->look.members[i], &why) == 0)

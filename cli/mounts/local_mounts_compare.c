@@ -38,8 +38,8 @@ static void doubt(struct local_mounts *b, const struct source *s, const char *no
                   const struct err *why)
 {
     buf_printf(&b->questions,
-               "%s has changed, and %s cannot say whether a program changed it too: %s\n", s->name,
-               node, why->msg);
+               "%s has changed, and %s cannot check whether a container also changed it: %s\n",
+               s->name, node, why->msg);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
@@ -55,14 +55,15 @@ static void take_answer(struct local_mounts *b, struct source *s, const char *no
     if (reply->conflicts.count > 0)
         buf_printf(
             &b->questions,
-            "%s: changed both here and on %s, whose version would be renamed to NAME.kept-N:\n",
+            "%s: changed both locally and on %s, whose version would be renamed to NAME.kept-N:\n",
             s->name, node);
     list_paths(b, &reply->conflicts);
     if (reply->deleted.count > 0)
-        buf_printf(&b->questions, "%s: gone here, and would be deleted on %s:\n", s->name, node);
+        buf_printf(&b->questions, "%s: deleted locally, and would be deleted on %s:\n", s->name,
+                   node);
     list_paths(b, &reply->deleted);
     if (reply->conflicts.count + reply->deleted.count > 0 && !b->options.yes)
-        buf_puts(&b->questions, "With --keep-data, the volume stays as it is.\n");
+        buf_puts(&b->questions, "Use --keep-data to leave the volume unchanged.\n");
 }
 
 static int compare_on(struct local_mounts *b, struct source *s, const char *node, struct err *err)
@@ -98,7 +99,8 @@ static int compare_volume(struct local_mounts *b, struct source *s, struct err *
     if (!*s->scan.digest || str_equal(s->scan.digest, s->known->files))
         return 0;
     if (long_list && b->dry_run) {
-        buf_printf(&b->warnings, "%s has too many files for a plan to compare; the deploy will\n",
+        buf_printf(&b->warnings,
+                   "%s has too many files to compare in a plan; the deploy will compare them\n",
                    s->name);
         change_all(b, s);
         return 0;
@@ -121,8 +123,8 @@ static void compare_place(struct local_mounts *b, struct source *s)
         return;
     change_all(b, s);
     if (file_exists(before) || s->kind == SOURCE_MISSING)
-        buf_printf(&b->questions, "%s was %s until now and would be %s; no data is moved.\n",
-                   s->name, before, place);
+        buf_printf(&b->questions, "%s would change from %s to %s; no data is moved.\n", s->name,
+                   before, place);
 }
 
 /* --- files that travel ------------------------------------------------------------------------ */
@@ -154,13 +156,13 @@ static void compare_copies(struct local_mounts *b, const struct source *s,
             continue;
         if (changed)
             buf_printf(&b->questions,
-                       "%s: changed both here and by a program on %s, whose version would stay "
-                       "unused in %s\n",
+                       "%s: changed both locally and by a container on %s, whose version would be "
+                       "left unused in %s\n",
                        s->name, request.node, str_or_empty(reply.conflicts.first[0]));
         else
             buf_printf(&b->warnings,
-                       "%s: a program changed its copy in %s, which only %s has; mount a folder to "
-                       "keep such changes in a volume\n",
+                       "%s: a container changed its copy in %s, which exists only on %s; mount a "
+                       "directory to keep such changes in a volume\n",
                        s->name, str_or_empty(reply.conflicts.first[0]), request.node);
     }
 }
@@ -170,7 +172,8 @@ int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *e
     const struct mount_spec *old = deployed_mount(b, s);
     bool changed = old && !str_equal(old->digest, s->scan.digest);
     if (changed && s->kind == SOURCE_MISSING)
-        buf_printf(&b->questions, "%s is gone here; its services would get an empty folder.\n",
+        buf_printf(&b->questions,
+                   "%s no longer exists locally; its services would get an empty directory.\n",
                    s->name);
     else if (old && !old->read_only)
         compare_copies(b, s, old, changed);

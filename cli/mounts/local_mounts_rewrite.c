@@ -113,8 +113,8 @@ static int add_volume(struct local_mounts *b, const struct source *s, struct err
         if (str_equal(s->volume,
                       i < p->volumes_n ? p->volumes[i] : p->own_volumes[i - p->volumes_n].name))
             return err_set(err, ERR_INVALID,
-                           "%.80s needs the name of volume %.100s: rename one of them", s->name,
-                           s->volume);
+                           "%.80s conflicts with the name of volume %.100s: rename one of them",
+                           s->name, s->volume);
     LIST_ADD(p->own_volumes) =
         (struct deploy_volume){.name = str_copy(s->volume),
                                .folder = s->in_place ? local_mounts_place(s) : NULL,

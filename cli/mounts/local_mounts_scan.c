@@ -85,7 +85,7 @@ static void warn_missing(struct local_mounts *b, const struct source *s)
 {
     if (s->kind == SOURCE_MISSING && !s->known && s->fate != FATE_PART &&
         (local_mounts_is_like_file(s->path) || !s->writable))
-        buf_printf(&b->warnings, "%s does not exist: an empty folder is mounted in its place\n",
+        buf_printf(&b->warnings, "%s does not exist: mounting an empty directory instead\n",
                    s->name);
 }
 
@@ -98,9 +98,8 @@ int local_mounts_scan(struct local_mounts *b, struct err *err)
                  : s->fate == FATE_TRAVELS ? scan_traveller(b, s, err)
                                            : 0;
         if (rv == ERR_TOOBIG)
-            return err_wrap(err,
-                            "%.80s is too large; copy the project to a member and deploy it there",
-                            s->name);
+            return err_wrap(
+                err, "%.80s is too large; copy the project to a node and deploy it there", s->name);
         if (rv < 0)
             return rv;
     }

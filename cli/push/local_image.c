@@ -49,10 +49,10 @@ static int unpack(const char *name, const char *archive, const char *folder, str
         return import_command_run_quietly(STEP("tar", "-xof", path, "-C", folder), err);
     if (!is_installed(engine))
         return err_set(err, ERR_NOTFOUND,
-                       "neither docker nor podman is installed; give an archive with --file");
+                       "neither docker nor podman is installed; specify an archive with --file");
     if (import_command_run_quietly(STEP(engine, "image", "inspect", "--", tagged), err) < 0)
-        return err_set(err, ERR_NOTFOUND, "%s cannot find that image; '%s images' lists them",
-                       engine, engine);
+        return err_set(err, ERR_NOTFOUND, "%s cannot find that image; see '%s images'", engine,
+                       engine);
     return import_command_pipe(STEP(engine, "save", "--", tagged),
                                STEP("tar", "-xof", "-", "-C", folder), err);
 }
@@ -98,14 +98,14 @@ static int open_parts(struct local_image *saved, const char *folder, const json_
 {
     size_t n = json_array_size(layers);
     if (n == 0 || n > LAYERS_MAX)
-        return err_set(err, ERR_INVALID, "an image has 1 to %d layers, this one %zu", LAYERS_MAX,
-                       n);
+        return err_set(err, ERR_INVALID, "an image must have 1 to %d layers, but this one has %zu",
+                       LAYERS_MAX, n);
     saved->fds = mem_alloc(n + 1, sizeof(*saved->fds));
     for (size_t i = 0; i <= n; i++) {
         cleanup_free char *path = path_of(i == 0 ? config : json_array_get(layers, i - 1));
         int fd = open_inside(folder, path);
         if (fd < 0)
-            return err_set(err, ERR_INVALID, "the archive lacks the file '%.100s'", path);
+            return err_set(err, ERR_INVALID, "file '%.100s' is missing from the archive", path);
         saved->fds[saved->fds_n++] = fd;
     }
     json_t *root = load(saved->fds[0]),
@@ -130,11 +130,11 @@ static int open_image(struct local_image *saved, const char *folder, struct err 
     json_t *manifest = docker ? json_incref(first) : load_inside(folder, path);
     int rv;
     if (!manifest)
-        rv = err_set(err, ERR_INVALID, "this is neither a docker nor an OCI archive");
+        rv = err_set(err, ERR_INVALID, "not a Docker or OCI image archive");
     else if (json_array_size(images) > 1 || json_object_get(manifest, "manifests"))
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "the archive has several images or platforms; use 'wherry image load', or "
-                     "'skopeo copy --all' to a member's HTTP port");
+                     "the archive contains multiple images or platforms; use 'wherry image load', "
+                     "or 'skopeo copy --all' to a node's HTTP port");
     else
         rv = open_parts(saved, folder, json_object_get(manifest, docker ? "Config" : "config"),
                         json_object_get(manifest, docker ? "Layers" : "layers"), err);
@@ -151,7 +151,7 @@ int local_image_open(struct local_image *saved, const char *name, const char *ar
     struct sigaction before[ARRAY_SIZE(signals)];
     cleanup_free char *scratch = scratch_name();
     if (!mkdtemp(scratch))
-        return err_errno(err, errno, "make %s (TMPDIR says where)", scratch);
+        return err_errno(err, errno, "create %s (set TMPDIR to use another directory)", scratch);
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
         sigaction(signals[i], NULL, &before[i]);
     import_command_on_interrupt(true);
@@ -179,7 +179,7 @@ int local_image_scratch(int *ret_fd, struct err *err)
     cleanup_free char *path = scratch_name();
     int fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "make %s", path);
+        return err_errno(err, errno, "create %s", path);
     unlink(path);
     *ret_fd = fd;
     return 0;

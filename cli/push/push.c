@@ -68,7 +68,7 @@ static int send_manifest(struct push *p, struct err *err)
     buf_puts(&text, "]}");
     const struct push_manifest_request request = {
         .name = p->result.name, .manifest = {(unsigned char *)text.data, text.len}};
-    tell(p, "the members store it");
+    tell(p, "storing the image on the nodes");
     return cli_call_within(p->cli, "push.manifest", &request, &p->stored, 2LL * PUSH_STORE_MS, err);
 }
 
@@ -107,7 +107,7 @@ static int push(struct push *p, const char *image, const char *archive, struct e
         cli_call(p->cli, "push.offer", &p->saved.offer, &p->found, err) < 0)
         return err->code;
     if (p->found.layers_n != p->saved.offer.layers_n)
-        return err_set(err, ERR_CORRUPT, "the member answers about other layers");
+        return err_set(err, ERR_CORRUPT, "the node's response does not match the image's layers");
     for (size_t i = 0; i < p->found.layers_n; i++)
         if (p->found.layers[i].size == 0 && send_layer(p, i, err) < 0)
             return err->code;
@@ -123,7 +123,7 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
     struct push p = {.cli = cli, .result.name = o->name ? (char *)(uintptr_t)o->name : words[0]};
     (void)words_n;
     if (strchr(p.result.name, '@') || str_starts(p.result.name, "sha256:"))
-        return err_set(err, ERR_INVALID, "give the image a name and a tag: --name shop:2");
+        return err_set(err, ERR_INVALID, "the image needs a name and a tag, such as --name shop:2");
     int rv = push(&p, words[0], o->file, err);
     local_image_release(&p.saved);
     push_offer_cleanup(&p.found);
@@ -135,24 +135,23 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
 const struct command command_push = {
     .name = "push",
     .usage = "[-f FILE] [--name NAME] [--json] [-q] IMAGE",
-    .summary = "send an image from Docker or Podman to the cluster",
-    .details =
-        "Only layers that no member has are sent, and of a layer that has changed since the last\n"
-        "push only the changes. Two members store the image before this ends.\n"
-        "\n"
-        "Compose files can then name it, and no other registry is asked for that tag. After you\n"
-        "push a tag again, 'wherry deploy --pull' updates the services that use it.\n"
-        "\n"
-        "The image is unpacked below $TMPDIR (default /var/tmp) meanwhile. To send a member's\n"
-        "image to another registry, use 'wherry image push'.",
+    .summary = "push an image from Docker or Podman to the cluster",
+    .details = "Only layers that no node has are sent. For a layer that changed since the last\n"
+               "push, only the changes are sent. The command returns once two nodes have stored\n"
+               "the image.\n\n"
+               "Compose files can then use the image, and no other registry is queried for that\n"
+               "tag. After you push a tag again, run 'wherry deploy --pull' to update the\n"
+               "services that use it.\n\n"
+               "The image is temporarily unpacked in $TMPDIR (default /var/tmp). To push an\n"
+               "image from a node to another registry, use 'wherry image push'.",
     .examples = "  wherry push shop:2\n"
                 "  wherry push --file shop.tar shop:2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct push_options, ARG_TEXT, file, 'f', "file", "FILE",
-                       "take the image from this docker or OCI archive; '-' is standard input"),
+                       "read the image from this Docker or OCI archive; '-' is standard input"),
             ARG_OPTION(struct push_options, ARG_TEXT, name, 0, "name", "NAME",
-                       "its name in the cluster, instead of IMAGE"),
+                       "name of the image in the cluster (default: IMAGE)"),
             ARG_END,
         },
     .options_size = sizeof(struct push_options),

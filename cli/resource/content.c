@@ -32,7 +32,7 @@ static int read_stdin(struct buf *out, struct err *err)
             return 0;
         buf_append(out, chunk, (size_t)n);
         if (out->len > CONTENT_BYTES_MAX)
-            return err_set(err, ERR_TOOBIG, "standard input has more than %d bytes",
+            return err_set(err, ERR_TOOBIG, "standard input is too large (limit %d bytes)",
                            CONTENT_BYTES_MAX);
     }
 }
@@ -43,11 +43,11 @@ static void print_set(const struct cli *cli, const char *name,
     if (cli->quiet)
         return;
     if (reply->same)
-        printf("%s has that content already.\n", name);
+        printf("%s is unchanged.\n", name);
     else
         printf("%s, version %" PRId64 "\n", name, reply->version);
     for (size_t i = 0; i < reply->services_n; i++)
-        printf("  %s gets it\n", reply->services[i]);
+        printf("  updating %s\n", reply->services[i]);
 }
 
 static int set(struct cli *cli, const struct content_options *o, enum content_kind kind,
@@ -86,7 +86,7 @@ static void add_row(struct table *table, const struct content_info *info)
     table_add(table, info->name);
     table_addf(table, "%" PRId64, info->version);
     table_add(table,
-              str_equal(info->state, "due") ? "lost in a restore" : units_size(info->size, text));
+              str_equal(info->state, "due") ? "lost in restore" : units_size(info->size, text));
     table_add(table, *str_or_empty(info->stack) ? info->stack : "-");
     table_add(table, services.len ? services.data : "-");
     table_add(table, units_ago(info->created_ms, clock_wall_ms(), text));
@@ -194,16 +194,17 @@ NOUN(secret, CONTENT_SECRET)
 
 static const struct arg_option set_options[] = {
     ARG_OPTION(struct content_options, ARG_TEXTS, labels, 'l', "label", "KEY=VALUE",
-               "a label; may be given several times"),
+               "set a label (repeatable)"),
     ARG_END,
 };
 
 #define CREATE(noun, text)                                                                         \
     {                                                                                              \
         .name = "create", .usage = "[-l KEY=VALUE] NAME FILE",                                     \
-        .summary = "keep a file as a " noun " that any stack may have",                            \
-        .details = "Keep FILE ('-': standard input), of at most 500 KiB, as the " noun             \
-                   " NAME. A Compose file has it\nwith 'external: true'." text,                    \
+        .summary = "create a " noun " from a file, for use by any stack",                          \
+        .details =                                                                                 \
+            "Store FILE ('-' for standard input, at most 500 KiB) as the " noun " NAME. To use\n"  \
+            "it, declare it with 'external: true' in a Compose file." text,                        \
         .examples = "  wherry " noun " create site ./site.conf\n"                                  \
                     "  printf %s \"$VALUE\" | wherry " noun " create site -\n",                    \
         .options = set_options, .options_size = sizeof(struct content_options), .words_min = 2,    \
@@ -211,30 +212,31 @@ static const struct arg_option set_options[] = {
 #define UPDATE(noun)                                                                               \
     {                                                                                              \
         .name = "update", .usage = "[-l KEY=VALUE] NAME FILE",                                     \
-        .summary = "give a " noun " another content; its services get it",                         \
-        .details = "Make FILE ('-': standard input) the content of the " noun                      \
-                   " NAME, as another version. Services that\nhave it get the new version, as a "  \
-                   "rollout by their update_config, or in place where they say\n"                  \
-                   "'x-wherry: {on-change: signal HUP}'. 'wherry rollback' goes back to the old "  \
-                   "one.",                                                                         \
+        .summary = "change the content of a " noun " and update its services",                     \
+        .details =                                                                                 \
+            "Store FILE ('-' for standard input) as a new version of the " noun " NAME.\n"         \
+            "Services that use it get the new version through a rollout that follows their\n"      \
+            "update_config, or in place if they set 'x-wherry: {on-change: signal HUP}'. Use\n"    \
+            "'wherry rollback' to return to the previous version.",                                \
         .examples = "  wherry " noun " update site ./site.conf\n", .options = set_options,         \
         .options_size = sizeof(struct content_options), .words_min = 2, .words_max = 2,            \
         .quiet = true
 #define LS(noun)                                                                                   \
     {                                                                                              \
-        .name = "ls", .usage = "[--filter KEY=VALUE] [--json] [-q]",                               \
-        .summary = "list the " noun "s there are", .examples = "  wherry " noun " ls\n",           \
-        .json = true, .quiet = true, .filter = true
+        .name = "ls", .usage = "[--filter KEY=VALUE] [--json] [-q]", .summary = "list " noun "s",  \
+        .examples = "  wherry " noun " ls\n", .json = true, .quiet = true, .filter = true
 #define INSPECT(noun, text)                                                                        \
     {                                                                                              \
         .name = "inspect", .usage = "NAME...",                                                     \
-        .summary = "show all that is known of " noun "s, as JSON", .details = text,                \
+        .summary = "show detailed information on " noun "s, as JSON", .details = text,             \
         .examples = "  wherry " noun " inspect site\n", .words_min = 1, .words_max = -1
 #define RM(noun)                                                                                   \
     {                                                                                              \
-        .name = "rm", .usage = "NAME...", .summary = "remove " noun "s that no service has",       \
-        .details = "Remove " noun "s that were made by hand, with all their versions. One that a " \
-                   "service has stays.\nThose of a stack's file go with the stack.",               \
+        .name = "rm", .usage = "NAME...", .summary = "remove " noun "s that no service uses",      \
+        .details =                                                                                 \
+            "Remove " noun "s that were created manually, with all their versions. Those in use\n" \
+            "by a service cannot be removed. Those defined in a stack's Compose file are\n"        \
+            "removed with the stack.",                                                             \
         .examples = "  wherry " noun " rm site\n", .words_min = 1, .words_max = -1
 
 static const struct command config_create = CREATE("config", ""), .run = run_config_create
@@ -248,7 +250,7 @@ static const struct command config_ls = LS("config"), .run = run_config_ls
 ;
 static const struct command config_inspect = INSPECT(
                                 "config",
-                                "Print a JSON array, with the content of those that are text."),
+                                "Print a JSON array. It includes the content of text configs."),
                             .run = run_config_inspect
 }
 ;
@@ -258,8 +260,11 @@ static const struct command config_rm = RM("config"), .run = run_config_rm
 
 static const struct command
     secret_create =
-        CREATE("secret", " It is sealed by the cluster key, on disk as on the wire, and is in\n"
-                         "memory only where a task has it. Nothing shows it again."),
+        CREATE("secret",
+               "\n\n"
+               "The secret is encrypted with the cluster key, both on disk and in transit. It is\n"
+               "decrypted only in memory, on nodes where a task uses it. No command shows its\n"
+               "content again."),
     .run = run_secret_create
 }
 ;
@@ -270,7 +275,8 @@ static const struct command secret_ls = LS("secret"), .run = run_secret_ls
 }
 ;
 static const struct command secret_inspect = INSPECT(
-                                "secret", "Print a JSON array. What is in a secret is not told."),
+                                "secret",
+                                "Print a JSON array. The content of a secret is never shown."),
                             .run = run_secret_inspect
 }
 ;
@@ -281,10 +287,10 @@ static const struct command secret_rm = RM("secret"), .run = run_secret_rm
 const struct command command_config = {
     .name = "config",
     .usage = "",
-    .summary = "list, make and change the files that services have from the cluster",
-    .details = "A config is a file of at most 500 KiB that any member can give to a container. "
-               "Those of a\nCompose file's 'configs:' come and go with the stack; those made here "
-               "are for all.",
+    .summary = "manage configs: files that the cluster provides to services",
+    .details = "A config is a file of at most 500 KiB that any node can mount into a container.\n"
+               "Configs under 'configs:' in a Compose file are created and removed with the\n"
+               "stack. Configs created with this command are available to all stacks.",
     .examples = "  wherry config create site ./site.conf\n"
                 "  wherry config ls\n",
     .subcommands = (const struct command *const[]){&config_create, &config_update, &config_ls,
@@ -294,10 +300,11 @@ const struct command command_config = {
 const struct command command_secret = {
     .name = "secret",
     .usage = "",
-    .summary = "list, make and change secrets: configs that are sealed",
-    .details = "A secret is a config that is sealed by the cluster key wherever it is kept, and "
-               "that containers\nhave in memory, below /run/secrets. Those of a Compose file's "
-               "'secrets:' come and go with the\nstack; those made here are for all.",
+    .summary = "manage secrets: encrypted configs",
+    .details = "A secret is a config that is always stored encrypted with the cluster key.\n"
+               "Containers get it in memory, under /run/secrets. Secrets under 'secrets:' in a\n"
+               "Compose file are created and removed with the stack. Secrets created with this\n"
+               "command are available to all stacks.",
     .examples = "  wherry secret create db_password - <password.txt\n"
                 "  wherry secret ls\n",
     .subcommands = (const struct command *const[]){&secret_create, &secret_update, &secret_ls,

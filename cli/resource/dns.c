@@ -24,19 +24,19 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command dns_add = {
     .name = "add",
     .usage = "[--ttl DURATION] NAME TYPE VALUE",
-    .summary = "have members answer for a name",
-    .details =
-        "Add a record: all members answer for NAME then, to containers, in the place of the\n"
-        "resolvers outside. TYPE is A, AAAA, CNAME, TXT, SRV or MX, VALUE as in a zone file.\n"
-        "Several of one name and type are all answered. A name may begin with '*.', for all below\n"
-        "it. A name that a service has is the service's.",
+    .summary = "add a DNS record",
+    .details = "Add a record. All nodes then answer containers' queries for NAME themselves,\n"
+               "instead of forwarding them to external resolvers. TYPE is A, AAAA, CNAME, TXT,\n"
+               "SRV or MX, and VALUE is written as in a zone file. If several records have the\n"
+               "same name and type, all are returned. A name that starts with '*.' matches all\n"
+               "names below it. Service names take precedence.",
     .examples = "  wherry dns add printer.lan A 192.168.1.20\n"
                 "  wherry dns add db.example CNAME db.shop\n"
                 "  wherry dns add example.org MX 10 mail.example.org\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct dns_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
-                       "how long others may remember the answer (default 1m)"),
+                       "how long clients may cache the answer (default 1m)"),
             ARG_END,
         },
     .options_size = sizeof(struct dns_options),
@@ -60,8 +60,9 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command dns_rm = {
     .name = "rm",
     .usage = "NAME [TYPE [VALUE]]",
-    .summary = "remove records",
-    .details = "Remove the records of a name: all, those of a type, or the one of that value.",
+    .summary = "remove DNS records",
+    .details = "Remove the records for a name: all of them, those of one type, or the one with\n"
+               "the given value.",
     .examples = "  wherry dns rm printer.lan\n"
                 "  wherry dns rm example.org MX 10 mail.example.org\n",
     .words_min = 1,
@@ -104,7 +105,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command dns_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the records that were added",
+    .summary = "list custom DNS records",
     .examples = "  wherry dns ls\n",
     .json = true,
     .filter = true,
@@ -115,9 +116,9 @@ static const struct command dns_ls = {
 const struct command command_dns = {
     .name = "dns",
     .usage = "",
-    .summary = "add names of your own to those that members answer for",
-    .details = "Members answer containers for the names of services, tasks and members, and for "
-               "these.",
+    .summary = "manage custom DNS records",
+    .details = "Nodes answer containers' DNS queries for the names of services, tasks and nodes,\n"
+               "and for the records that you add here.",
     .examples = "  wherry dns add printer.lan A 192.168.1.20\n"
                 "  wherry dns ls\n",
     .subcommands = (const struct command *const[]){&dns_add, &dns_ls, &dns_rm, NULL},

@@ -39,7 +39,8 @@ static int run_load(struct cli *cli, const void *options, int words_n, char **wo
 {
     const struct load_options *o = options;
     if (o->name && words_n > 1)
-        return err_set(err, ERR_INVALID, "--name is for one archive, and %d are given", words_n);
+        return err_set(err, ERR_INVALID, "--name requires a single archive, but %d were given",
+                       words_n);
     for (int i = 0; i < words_n; i++)
         if (load(cli, o, words[i], err) < 0 && cli_next(cli, words_n, err) < 0)
             return err->code;
@@ -49,17 +50,16 @@ static int run_load(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command image_load = {
     .name = "load",
     .usage = "[--name NAME] FILE...",
-    .summary = "load an archive (OCI or docker save) into the called member",
-    .details =
-        "Load the images of an archive, as 'docker save' or an OCI tool writes it, plain or\n"
-        "compressed, into the called member. '-' reads from standard input.",
+    .summary = "load an archive (OCI or docker save) into the connected node",
+    .details = "Load the images from an archive written by 'docker save' or an OCI tool,\n"
+               "compressed or not, into the connected node. Use '-' to read from standard input.",
     .examples = "  wherry image load app.tar\n"
                 "  docker save app:1 | wherry image load -\n"
                 "  wherry image load --name app:1 oci.tar\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct load_options, ARG_TEXT, name, 0, "name", "NAME",
-                       "name of the image, for an archive that gives none or only a tag"),
+                       "image name, for an archive that has no name or only a tag"),
             ARG_END,
         },
     .options_size = sizeof(struct load_options),
@@ -98,16 +98,16 @@ static int run_pull(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command image_pull = {
     .name = "pull",
     .usage = "[--platform OS/ARCH[/VARIANT]] [--node NODE] [--plain-http HOST[:PORT]]... IMAGE",
-    .summary = "fetch an image from its registry into a member",
+    .summary = "pull an image from its registry to a node",
     .examples = "  wherry image pull nginx:1.27\n"
                 "  wherry image pull --platform linux/arm64 registry.example/team/app:1\n"
                 "  wherry image pull --plain-http 10.0.0.9:5000 10.0.0.9:5000/app:1\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct pull_options, ARG_TEXT, platform, 0, "platform", "OS/ARCH[/VARIANT]",
-                       "of the image, instead of the member's own"),
+                       "platform of the image (default: the node's platform)"),
             ARG_OPTION(struct pull_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
-                       "a registry that speaks HTTP without TLS"),
+                       "registry to reach over HTTP, without TLS"),
             IMAGE_NODE_OPTION(struct pull_options),
             ARG_END,
         },
@@ -145,15 +145,15 @@ static int run_push(struct cli *cli, const void *options, int words_n, char **wo
 static const struct command image_push = {
     .name = "push",
     .usage = "[--node NODE] [--plain-http HOST[:PORT]]... IMAGE",
-    .summary = "put an image of a member into its registry",
-    .details = "Put an image into the registry and repository of its name, the very bytes the "
-               "member has.\n"
-               "What the registry has already is not sent. Whoever pulls it gets the same digest.",
+    .summary = "push an image from a node to its registry",
+    .details = "Push an image to the registry and repository in its name, exactly as it is\n"
+               "stored on the node, so its digest stays the same. Layers that the registry\n"
+               "already has are not sent.",
     .examples = "  wherry image push registry.example/team/app:1\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct push_options, ARG_TEXTS, plain_http, 0, "plain-http", "HOST[:PORT]",
-                       "a registry that speaks HTTP without TLS"),
+                       "registry to reach over HTTP, without TLS"),
             IMAGE_NODE_OPTION(struct push_options),
             ARG_END,
         },
@@ -174,7 +174,7 @@ struct node_options {
 /* "2 containers", "by a service", "no". */
 static char *use_of(const struct image_info *image)
 {
-    const char *damaged = image->damaged ? ", damaged" : "";
+    const char *damaged = image->damaged ? ", corrupt" : "";
     if (image->containers > 0)
         return str_printf("%" PRId64 " container%s%s", image->containers,
                           image->containers == 1 ? "" : "s", damaged);
@@ -240,10 +240,9 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command image_ls = {
     .name = "ls",
     .usage = "[--node NODE | --pushed] [--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the images of a member",
-    .details =
-        "IN USE says how many containers are made from an image, or that a service of the cluster\n"
-        "or an earlier revision of one needs it. What is in use stays when the disk gets short.",
+    .summary = "list the images on a node",
+    .details = "IN USE shows how many containers use an image, or that a service or one of its\n"
+               "earlier revisions needs it. Images in use are kept when disk space runs low.",
     .examples = "  wherry image ls\n"
                 "  wherry image ls --node n2\n",
     .options =
@@ -281,10 +280,9 @@ static int run_tag(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command image_tag = {
     .name = "tag",
     .usage = "[--node NODE] IMAGE NAME",
-    .summary = "give an image of a member a further name",
-    .details =
-        "IMAGE is a name, a digest or the first digits of one. A name that stands for another\n"
-        "image moves.",
+    .summary = "add a name to an image on a node",
+    .details = "IMAGE is a name, a digest or a digest prefix. If NAME already refers to another\n"
+               "image, it is moved to this one.",
     .examples = "  wherry image tag app:1 registry.example:5000/team/app:1\n",
     .options =
         (const struct arg_option[]){
@@ -320,10 +318,10 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command image_rm = {
     .name = "rm",
     .usage = "[--node NODE | --pushed] IMAGE...",
-    .summary = "remove images from a member",
-    .details =
-        "Take names off images. What no name and no container uses goes from the disk. With a\n"
-        "digest or its first digits all names of that image are taken off.",
+    .summary = "remove images from a node",
+    .details = "Remove names from images. An image is deleted from disk once it has no name and\n"
+               "no container uses it. With a digest or digest prefix, all names of that image\n"
+               "are removed.",
     .examples = "  wherry image rm app:1\n"
                 "  wherry image rm 3f5c2a\n",
     .options =
@@ -342,11 +340,10 @@ static const struct command image_rm = {
 const struct command command_image = {
     .name = "image",
     .usage = "",
-    .summary = "load, pull, push, list, save, check and remove images of a member",
-    .details =
-        "Images of one member: the one that is called, or the one that --node names. Members\n"
-        "copy images from each other: what a service needs must be on one of them, or in a\n"
-        "registry they can reach.",
+    .summary = "manage the images on a node",
+    .details = "These commands act on one node: the connected node, or the one given with\n"
+               "--node. Nodes copy images from each other, so an image that a service needs must\n"
+               "be on at least one node or in a registry that the nodes can reach.",
     .examples = "  wherry image load app.tar\n",
     .subcommands =
         (const struct command *const[]){&image_load, &image_pull, &image_push, &image_ls,

@@ -26,20 +26,18 @@ static int run_save(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_image_save = {
     .name = "save",
     .usage = "[--node NODE] [-o FILE] IMAGE...",
-    .summary = "write images of a member to an archive",
-    .details =
-        "An OCI image layout as a tar, with docker's manifest.json beside it. It has the very\n"
-        "manifests, configs and layers that are here: all digests stay. Without -o, or with '-o "
-        "-',\n"
-        "it goes to standard output.",
+    .summary = "save images from a node to an archive",
+    .details = "Write a tar archive in the OCI image layout that also contains Docker's\n"
+               "manifest.json. Manifests, configs and layers are saved unchanged, so all digests\n"
+               "stay the same. Without -o, or with '-o -', the archive goes to standard output.",
     .examples = "  wherry image save -o app.tar app:1 db:2\n"
                 "  wherry image save app:1 >app.tar\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct save_options, ARG_TEXT, output, 'o', "output", "FILE",
-                       "the file to write"),
+                       "write to this file"),
             ARG_OPTION(struct save_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "replace a file that is there"),
+                       "overwrite an existing file"),
             IMAGE_NODE_OPTION(struct save_options),
             ARG_END,
         },
@@ -87,8 +85,8 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
         cli_print_json_one(cli, &job_progress_type, &done);
     else
         fprintf(stderr, "%zu image%s %s, %s %s\n", done.names_n, done.names_n == 1 ? "" : "s",
-                o->dry_run ? "would go" : "removed", units_size(done.bytes, size),
-                o->dry_run ? "would be free" : "freed");
+                o->dry_run ? "would be removed" : "removed", units_size(done.bytes, size),
+                o->dry_run ? "would be freed" : "freed");
     record_release(&job_progress_type, &done);
     return 0;
 }
@@ -96,19 +94,18 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_image_prune = {
     .name = "prune",
     .usage = "[--all] [--dry-run] [--node NODE] [--json]",
-    .summary = "remove images that nothing needs",
-    .details =
-        "Remove what no container is made from and no service of the cluster, or earlier revision\n"
-        "of one, needs: images that are here under a digest only, as services pull them, and what\n"
-        "pulls left that failed. With --all also images that somebody gave a name.",
+    .summary = "remove unused images",
+    .details = "Remove images that no container uses and that no service or earlier revision\n"
+               "needs. By default, this removes images stored only by digest (as services pull\n"
+               "them) and data left by failed pulls. With --all, it also removes named images.",
     .examples = "  wherry image prune --dry-run\n"
                 "  wherry image prune --all\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct prune_options, ARG_FLAG, all, 'a', "all", NULL,
-                       "also images that have a name"),
+                       "also remove named images"),
             ARG_OPTION(struct prune_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only say what would go"),
+                       "only show what would be removed"),
             IMAGE_NODE_OPTION(struct prune_options),
             ARG_END,
         },
@@ -135,7 +132,7 @@ static void print_finding(const struct image_finding_record *f)
     else if (f->fatal)
         printf("; it cannot be run");
     if (*str_or_empty(f->containers))
-        printf("; containers made from it run on as it was: %s", f->containers);
+        printf("; containers created from it keep running with the old files: %s", f->containers);
     putchar('\n');
 }
 
@@ -151,7 +148,7 @@ static size_t print_checked(const struct image_checked *c)
     fprintf(stderr,
             "%" PRId64 " images, %" PRId64 " blobs and %" PRId64 " layers checked, %s read: %s\n",
             c->images, c->blobs, c->layers, units_size(c->bytes, size),
-            left ? "not all is well" : "all is well");
+            left ? "problems found" : "all is well");
     return left;
 }
 
@@ -182,19 +179,18 @@ static int run_check(struct cli *cli, const void *options, int words_n, char **w
 const struct command command_image_check = {
     .name = "check",
     .usage = "[--repair] [--node NODE] [--json]",
-    .summary = "read all images of a member and compare them with their digests",
-    .details =
-        "Every blob and every unpacked layer is read from the disk. What is damaged is said and "
-        "not\n"
-        "run any more; containers that run on it run on. The next pull or load of the image heals\n"
-        "it. --repair does so at once: layers are unpacked anew from their blobs, lost blobs are\n"
-        "fetched by their digests. Ends with status 10 while anything is wrong.",
+    .summary = "verify all images on a node against their digests",
+    .details = "Read every blob and every unpacked layer from disk. Corrupt images are reported\n"
+               "and are no longer run; containers that already use them keep running. The next\n"
+               "pull or load of an image repairs it. --repair does so immediately: it unpacks\n"
+               "layers again from their blobs and fetches missing blobs by digest. The exit\n"
+               "status is 10 if any problem remains.",
     .examples = "  wherry image check\n"
                 "  wherry image check --repair --node n2\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct check_options, ARG_FLAG, repair, 0, "repair", NULL,
-                       "heal what is damaged"),
+                       "repair corrupt images"),
             IMAGE_NODE_OPTION(struct check_options),
             ARG_END,
         },

@@ -12,9 +12,7 @@ extern const struct command command_image_inspect, command_image_history, comman
 
 /* --node of struct @s, which has a member node. */
 #define IMAGE_NODE_OPTION(s)                                                                       \
-    ARG_OPTION(s, ARG_TEXT, node, 0, "node", "NODE",                                               \
-               "the member that is asked (default: the "                                           \
-               "one that is called)")
+    ARG_OPTION(s, ARG_TEXT, node, 0, "node", "NODE", "node to act on (default: the connected node)")
 
 /* `image ls --pushed` and `image rm --pushed` (image_pushed.c). @node is refused. */
 int image_pushed_list(struct cli *cli, const char *node, struct err *err);

@@ -60,7 +60,7 @@ static void add_facts(struct table *table, const struct image_record *r)
     add_line(table, "platform", platform);
     cleanup_free char *sizes =
         str_printf("%s, unpacked %s", units_size(r->size_bytes, size),
-                   r->unpacked_bytes ? units_size(r->unpacked_bytes, unpacked) : "not known");
+                   r->unpacked_bytes ? units_size(r->unpacked_bytes, unpacked) : "unknown");
     add_line(table, "size", sizes);
     add_line(table, "built", r->created);
     add_line(table, "author", r->author);
@@ -68,7 +68,8 @@ static void add_facts(struct table *table, const struct image_record *r)
     add_line(table, "used", units_ago(r->used_ms, now, used));
     add_words(table, "containers", r->containers, r->containers_n);
     add_line(table, "needed", r->kept ? "by a service" : "");
-    add_line(table, "damaged", r->damaged ? "it cannot be run: wherry image check --repair" : "");
+    add_line(table, "corrupt",
+             r->damaged ? "it cannot be run; run 'wherry image check --repair'" : "");
 }
 
 static void add_config(struct table *table, const struct image_record *r)
@@ -96,9 +97,8 @@ static void print_layers(const struct image_record *r)
         table_addf(&table, "%zu", i + 1);
         table_add(&table, l->digest);
         table_add(&table, units_size(l->size_bytes, size));
-        table_add(&table,
-                  l->unpacked_bytes ? units_size(l->unpacked_bytes, unpacked) : "not known");
-        table_add(&table, l->damaged ? "damaged" : "");
+        table_add(&table, l->unpacked_bytes ? units_size(l->unpacked_bytes, unpacked) : "unknown");
+        table_add(&table, l->damaged ? "corrupt" : "");
     }
     table_print(&table, &out);
     table_release(&table);
@@ -137,8 +137,8 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 const struct command command_image_inspect = {
     .name = "inspect",
     .usage = "[--node NODE] [--json] IMAGE",
-    .summary = "all about an image: names, platform, config, layers",
-    .details = "IMAGE is a name, a digest or the first digits of one.",
+    .summary = "show details of an image: names, platform, config, layers",
+    .details = "IMAGE is a name, a digest or a digest prefix.",
     .examples = "  wherry image inspect app:1\n",
     .options =
         (const struct arg_option[]){
@@ -197,9 +197,9 @@ static int run_history(struct cli *cli, const void *options, int words_n, char *
 const struct command command_image_history = {
     .name = "history",
     .usage = "[--node NODE] [--json] IMAGE",
-    .summary = "how an image was made, newest step first",
-    .details =
-        "The steps that the image's config tells of, with the sizes of the layers they made.",
+    .summary = "show the history of an image, newest step first",
+    .details = "Show the build steps recorded in the image's config, with the size of the layer\n"
+               "that each step created.",
     .examples = "  wherry image history app:1\n",
     .options =
         (const struct arg_option[]){

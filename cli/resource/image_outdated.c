@@ -42,7 +42,8 @@ static void add_row(struct table *table, const struct outdated_image *image)
     for (size_t i = 0; i < ARRAY_SIZE(tags); i++)
         table_add(table, *str_or_empty(tags[i]) ? tags[i] : "-");
     table_addf(table, "%s%s%s%s", freshness_names[image->state],
-               image->moved ? ", its tag has moved" : "", *reason ? ": " : "", reason);
+               image->moved ? ", its tag points to a different image" : "", *reason ? ": " : "",
+               reason);
 }
 
 static void print_table(const struct outdated_reply *reply)
@@ -68,8 +69,7 @@ static int run(struct cli *cli, const void *options, int words_n, char **words, 
         return err->code;
     if (words_n > 0 && reply.images_n == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, words[0],
-                              "there is no stack or service '%.100s' ('wherry ls' lists them)",
-                              words[0]);
+                              "no such stack or service: %.100s (see 'wherry ls')", words[0]);
     if (cli->json) {
         cli_print_json(cli, &outdated_image_type, reply.images, reply.images_n);
     } else if (cli->quiet) {
@@ -86,14 +86,14 @@ const struct command command_image_outdated = {
     .name = "outdated",
     .usage = "[--json] [-q] [STACK | SERVICE]",
     .summary = "show which services could run a newer image",
-    .details =
-        "Ask the registries whether each service's tag has moved, and for newer versions of the\n"
-        "same form: 1.27.3-alpine is followed by 1.27.4-alpine, not by 1.28 or 1.28.0-rc1.\n"
-        "No layer is downloaded. -q prints only the names of outdated services.\n\n"
-        "The name of a loaded image stays private: unless its deploy found an image in a\n"
-        "registry, it is looked up only when you name its stack or service.\n\n"
-        "'wherry deploy --pull' follows a moved tag; for a newer version, change the Compose\n"
-        "file. 'x-wherry: {update: {only: patch}}' does both every day.",
+    .details = "Check the registries for tags that now point to a different image, and for newer\n"
+               "versions of the same form: 1.27.4-alpine is an update for 1.27.3-alpine, but\n"
+               "1.28 and 1.28.0-rc1 are not. No layers are downloaded. -q prints only the names\n"
+               "of outdated services.\n\n"
+               "The names of loaded images stay private: unless the deploy found an image in a\n"
+               "registry, it is looked up only when you specify its stack or service.\n\n"
+               "Run 'wherry deploy --pull' to pick up a changed tag. For a newer version, edit\n"
+               "the Compose file. 'x-wherry: {update: {only: patch}}' does both every day.",
     .examples = "  wherry image outdated\n"
                 "  wherry image outdated -q shop\n",
     .words_max = 1,

@@ -31,7 +31,7 @@ int image_pushed_list(struct cli *cli, const char *node, struct err *err)
 {
     cleanup_of(push_list_reply) struct push_list_reply reply = {0};
     if (node || cli->filters.n > 0)
-        return err_set(err, ERR_INVALID, "--pushed goes with neither --node nor --filter");
+        return err_set(err, ERR_INVALID, "--pushed cannot be used with --node or --filter");
     if (cli_call(cli, "push.list", &(struct empty){0}, &reply, err) < 0)
         return err->code;
     if (cli->json)
@@ -47,7 +47,8 @@ int image_pushed_list(struct cli *cli, const char *node, struct err *err)
 int image_pushed_remove(struct cli *cli, const char *node, int n, char **names, struct err *err)
 {
     if (node)
-        return err_set(err, ERR_INVALID, "--pushed is about all members: leave out --node");
+        return err_set(err, ERR_INVALID,
+                       "--pushed applies to all nodes and cannot be used with --node");
     for (int i = 0; i < n; i++) {
         if (cli_call(cli, "push.remove", &(struct name_request){.name = names[i]},
                      &(struct empty){0}, err) == 0)

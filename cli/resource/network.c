@@ -43,7 +43,7 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
     struct empty reply;
     (void)words_n;
     if ((o->parent || o->gateway) && !o->macvlan)
-        return err_set(err, ERR_INVALID, "%s is of a --macvlan",
+        return err_set(err, ERR_INVALID, "%s requires --macvlan",
                        o->parent ? "--parent" : "--gateway");
     int rv = labels_read(&o->labels, &request.labels, &request.labels_n, err);
     if (rv == 0)
@@ -58,13 +58,13 @@ static const struct command network_create = {
     .name = "create",
     .usage = "[--subnet RANGE] [--ip-range RANGE] [--ipv6] [--subnet6 RANGE] [--internal] "
              "[--macvlan] [--parent LINK] [--gateway ADDRESS] [-l KEY=VALUE] NAME",
-    .summary = "make a network that services of any stack may be in",
-    .details =
-        "Make a network of no stack. Services are in it that name it in their Compose file, where\n"
-        "it is declared with 'external: true'. It stays until 'wherry network rm'.\n"
-        "With --macvlan it is the link that the machines are on, with its subnet: tasks are there "
-        "as\n"
-        "machines of their own, with addresses of --ip-range, which nobody else may have.",
+    .summary = "create a network that services of any stack can join",
+    .details = "Create a standalone network. To attach services to it, declare it with\n"
+               "'external: true' in their Compose file. It exists until you remove it with\n"
+               "'wherry network rm'.\n\n"
+               "With --macvlan, the network is the nodes' own LAN and uses its subnet. Tasks\n"
+               "appear on it as separate machines, with addresses from --ip-range, which nothing\n"
+               "else may use.",
     .examples = "  wherry network create proxy\n"
                 "  wherry network create --internal --subnet 172.28.0.0/16 backend\n"
                 "  wherry network create --macvlan --subnet 192.168.1.0/24 --gateway 192.168.1.1 "
@@ -72,22 +72,24 @@ static const struct command network_create = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct network_options, ARG_TEXT, subnet, 0, "subnet", "RANGE",
-                       "a range of its own, outside of the cluster's (default: a /20 of that)"),
+                       "custom subnet outside the cluster's pool (default: a /20 from the pool)"),
             ARG_OPTION(struct network_options, ARG_TEXT, ip_range, 0, "ip-range", "RANGE",
-                       "the part of the subnet that addresses are given out of"),
-            ARG_OPTION(struct network_options, ARG_FLAG, ipv6, 0, "ipv6", NULL, "IPv6 beside IPv4"),
+                       "part of the subnet to allocate addresses from"),
+            ARG_OPTION(struct network_options, ARG_FLAG, ipv6, 0, "ipv6", NULL,
+                       "enable IPv6 in addition to IPv4"),
             ARG_OPTION(struct network_options, ARG_TEXT, subnet6, 0, "subnet6", "RANGE",
-                       "a range of IPv6 of its own (with --ipv6 alone: one of the cluster's)"),
+                       "custom IPv6 subnet (default with --ipv6: one from the cluster's pool)"),
             ARG_OPTION(struct network_options, ARG_FLAG, internal, 0, "internal", NULL,
-                       "no way to anything outside"),
+                       "block access to external networks"),
             ARG_OPTION(struct network_options, ARG_FLAG, macvlan, 0, "macvlan", NULL,
-                       "the machines' own link"),
-            ARG_OPTION(struct network_options, ARG_TEXT, parent, 0, "parent", "LINK",
-                       "its name on the machines, eth0.20 (default: the one with their address)"),
+                       "attach tasks directly to the nodes' LAN"),
+            ARG_OPTION(
+                struct network_options, ARG_TEXT, parent, 0, "parent", "LINK",
+                "host interface, such as eth0.20 (default: the one with the node's address)"),
             ARG_OPTION(struct network_options, ARG_TEXT, gateway, 0, "gateway", "ADDRESS",
-                       "the link's way to all else (default: as of tasks that are not on it)"),
+                       "gateway of the LAN (default: route traffic through the node)"),
             ARG_OPTION(struct network_options, ARG_TEXTS, labels, 'l', "label", "KEY=VALUE",
-                       "a label; may be given several times"),
+                       "set a label (repeatable)"),
             ARG_END,
         },
     .options_size = sizeof(struct network_options),
@@ -115,8 +117,9 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command network_rm = {
     .name = "rm",
     .usage = "NAME...",
-    .summary = "remove networks that no service is in",
-    .details = "Remove networks that were made by hand. Those of a stack go with the stack.",
+    .summary = "remove networks that no service uses",
+    .details = "Remove networks that were created manually. A stack's networks are removed with\n"
+               "the stack.",
     .examples = "  wherry network rm proxy\n",
     .words_min = 1,
     .words_max = -1,
@@ -144,7 +147,8 @@ static void warn_full(const struct network_list_reply *reply)
     for (size_t i = 0; i < reply->networks_n; i++) {
         const struct network_info *n = &reply->networks[i];
         if (n->used * 100 >= n->addresses * FULL_PERCENT)
-            cli_warn("network %s fills up: %" PRId64 " of its %" PRId64 " addresses are in use",
+            cli_warn("network %s is nearly full: %" PRId64 " of its %" PRId64
+                     " addresses are in use",
                      n->name, n->used, n->addresses);
     }
 }
@@ -181,9 +185,9 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command network_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the networks of the cluster",
-    .details = "List networks: their stack, range, and how many of the addresses are in use, by "
-               "tasks and by\nservices. One that is in use to 80 % is warned of.",
+    .summary = "list networks",
+    .details = "List networks with their stack, their subnet and the number of addresses in use\n"
+               "by tasks and services. A warning is shown if 80 % is in use.",
     .examples = "  wherry network ls\n",
     .json = true,
     .filter = true,
@@ -216,9 +220,10 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command network_inspect = {
     .name = "inspect",
     .usage = "NAME...",
-    .summary = "show all that is known of networks, as JSON",
-    .details = "Print a JSON array: range, labels, and who has which address in it: services, "
-               "whose address\nstands for their healthy tasks, and tasks with their member.",
+    .summary = "show detailed information on networks, as JSON",
+    .details = "Print a JSON array with each network's subnet, labels and assigned addresses:\n"
+               "those of services, which lead to their healthy tasks, and those of tasks, with\n"
+               "the node they run on.",
     .examples = "  wherry network inspect shop_default | jq -r '.[0].members[].address'\n",
     .words_min = 1,
     .words_max = -1,
@@ -283,7 +288,7 @@ static bool ask_members(struct cli *cli, const struct node_list_reply *nodes, co
             continue;
         any = true;
         if (!str_equal(node->status, "up"))
-            cli_warn("%s is %s: it is not asked", node->name, node->status);
+            cli_warn("skipping %s: it is %s", node->name, node->status);
         else if (cli_call(cli, "network.status", &request, &one, &err) < 0)
             cli_warn("%s: %s", node->name, err.msg);
         else
@@ -317,9 +322,9 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     int rv = 0;
     if (!ask_members(cli, &nodes, o->node, &all))
-        rv = err_set_reason(
-            err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, o->node,
-            "there is no member '%.63s' that has a network ('wherry node ls' lists them)", o->node);
+        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, o->node,
+                            "node '%.63s' not found, or it has no network (see 'wherry node ls')",
+                            o->node);
     else if (cli->json)
         cli_print_json(cli, &network_way_type, all.ways, all.ways_n);
     else
@@ -332,18 +337,18 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
 static const struct command network_status = {
     .name = "status",
     .usage = "[--node NAME] [--json]",
-    .summary = "show how members reach each other",
-    .details =
-        "A row for each way from a member to another, as the first finds it by pinging the other "
-        "every\nsecond: whether containers' packets take plain routes, or the tunnel; the last "
-        "answer and the\nshare of the last 32 that was lost, of each; the largest packet that "
-        "gets through the tunnel.\nWhat clients send to published ports takes the tunnel always.",
+    .summary = "show connectivity between nodes",
+    .details = "Show one row for each path from one node to another, measured by a ping every\n"
+               "second. A row shows whether container traffic uses direct routes or the tunnel;\n"
+               "for both, the last reply and the loss over the last 32 pings; and the largest\n"
+               "packet that passes through the tunnel. Client traffic to published ports always\n"
+               "uses the tunnel.",
     .examples = "  wherry network status\n"
                 "  wherry network status --json | jq '.[] | select(.up | not)'\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct status_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "of the ways from this member alone"),
+                       "show only the paths from this node"),
             ARG_END,
         },
     .options_size = sizeof(struct status_options),
@@ -354,10 +359,10 @@ static const struct command network_status = {
 const struct command command_network = {
     .name = "network",
     .usage = "",
-    .summary = "list, make and remove networks; how members reach each other",
-    .details =
-        "Each stack has a network 'STACK_default', and those that its file declares. Containers\n"
-        "reach those they share a network with, and nothing else of the cluster.",
+    .summary = "manage networks and show connectivity between nodes",
+    .details = "Each stack has a network 'STACK_default', plus those declared in its Compose\n"
+               "file. Within the cluster, a container can reach only containers that share a\n"
+               "network with it.",
     .examples = "  wherry network ls\n"
                 "  wherry network create proxy\n"
                 "  wherry network status\n",

@@ -38,11 +38,11 @@ static int ask_login(const struct registry_options *o, char **ret_user, char **r
     char *user = o->user ? str_copy(o->user) : NULL;
     int rv = 0;
     if (!user && o->password_stdin)
-        rv = err_set(err, ERR_INVALID, "--password-stdin needs the user's name: give -u USER");
+        rv = err_set(err, ERR_INVALID, "--password-stdin requires a user name: use -u USER");
     else if (!user)
         rv = line_ask("Username", REGISTRY_USER_MAX, &user, err);
     if (rv == 0 && !*str_or_empty(user))
-        rv = err_set(err, ERR_INVALID, "no user's name was given: give -u USER");
+        rv = err_set(err, ERR_INVALID, "no user name specified: use -u USER");
     if (rv == 0)
         rv = secret_read("Password", REGISTRY_PASSWORD_MAX, ret_password, err);
     if (rv < 0)
@@ -70,30 +70,29 @@ static int run_login(struct cli *cli, const void *options, int words_n, char **w
     int rv = send(cli, &request, err);
     secret_free(password);
     if (rv == 0)
-        printf("All members are logged in to %s as %s.\n", name, user);
+        printf("All nodes are logged in to %s as %s.\n", name, user);
     return rv;
 }
 
 static const struct command registry_login = {
     .name = "login",
     .usage = "[-u USER] [--password-stdin] [--no-check] [HOST]",
-    .summary = "have all members pull from, and push to, a registry as a user",
-    .details =
-        "Keep a user's name and password, or access token, for the registry HOST (default:\n"
-        "docker.io) in the state of the cluster, the password sealed by the cluster key. The\n"
-        "called member asks the registry first whether it takes them. All members use them from\n"
-        "then on.",
+    .summary = "log all nodes in to a registry",
+    .details = "Store a user name and a password or access token for the registry HOST (default:\n"
+               "docker.io) in the cluster state. The password is encrypted with the cluster key.\n"
+               "The connected node first verifies the credentials with the registry. All nodes\n"
+               "then use them to pull and push.",
     .examples = "  wherry registry login registry.example:5000\n"
                 "  wherry registry login -u ci --password-stdin ghcr.io <token.txt\n"
                 "  wherry registry login -u ann\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct registry_options, ARG_TEXT, user, 'u', "username", "USER",
-                       "the user's name; it is asked for without"),
+                       "user name (prompted for if omitted)"),
             ARG_OPTION(struct registry_options, ARG_FLAG, password_stdin, 0, "password-stdin", NULL,
                        "read the password from standard input"),
             ARG_OPTION(struct registry_options, ARG_FLAG, no_check, 0, "no-check", NULL,
-                       "do not ask the registry"),
+                       "do not verify the credentials with the registry"),
             ARG_END,
         },
     .options_size = sizeof(struct registry_options),
@@ -110,18 +109,18 @@ static int run_logout(struct cli *cli, const void *options, int words_n, char **
         return err->code;
     int rv = send(cli, &(struct registry_set_request){.name = name, .set_login = true}, err);
     if (rv == 0)
-        printf("No member is logged in to %s any more.\n", name);
+        printf("All nodes are logged out of %s.\n", name);
     return rv;
 }
 
 static const struct command registry_logout = {
     .name = "logout",
     .usage = "[HOST]",
-    .summary = "forget a login; its mirrors, CA and the like stay",
-    .details =
-        "Forget the login to the registry HOST (default: docker.io), on all members. Images that\n"
-        "are here stay. The password may still be in backups and in the log for a while: take it\n"
-        "back at the registry too if it matters.",
+    .summary = "log out of a registry, keeping its mirrors, CA and other settings",
+    .details = "Remove the credentials for the registry HOST (default: docker.io) from all\n"
+               "nodes. Images that were already pulled are kept. The password may remain in\n"
+               "backups and in the Raft log for a while; if that matters, also revoke it at the\n"
+               "registry.",
     .examples = "  wherry registry logout registry.example:5000\n",
     .words_max = 1,
     .run = run_logout,
@@ -133,15 +132,15 @@ static const struct command registry_logout = {
 static int check_set(const struct registry_options *o, struct err *err)
 {
     if (o->mirrors.n > 0 && o->no_mirrors)
-        return err_set(err, ERR_INVALID, "--mirror and --no-mirrors contradict each other");
+        return err_set(err, ERR_INVALID, "--mirror and --no-mirrors cannot be used together");
     if (o->plain_http && o->tls)
-        return err_set(err, ERR_INVALID, "--plain-http and --tls contradict each other");
+        return err_set(err, ERR_INVALID, "--plain-http and --tls cannot be used together");
     if (o->ca && o->no_ca)
-        return err_set(err, ERR_INVALID, "--ca and --no-ca contradict each other");
+        return err_set(err, ERR_INVALID, "--ca and --no-ca cannot be used together");
     if (o->mirrors.n == 0 && !o->no_mirrors && !o->plain_http && !o->tls && !o->ca && !o->no_ca)
         return err_set(err, ERR_INVALID,
-                       "nothing is to be set: give --mirror, --plain-http, --ca or one that takes "
-                       "them back ('wherry help registry set')");
+                       "nothing to set: use --mirror, --plain-http, --ca or an option that resets "
+                       "them (see 'wherry help registry set')");
     return 0;
 }
 
@@ -156,7 +155,7 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
         return err->code;
     if (o->ca &&
         (!ca.data || !strstr(ca.data, "-----BEGIN CERTIFICATE-----") || strlen(ca.data) != ca.len))
-        return err_set(err, ERR_INVALID, "%.150s has no certificate in PEM in it", o->ca);
+        return err_set(err, ERR_INVALID, "%.150s contains no PEM certificate", o->ca);
     struct registry_set_request request = {
         .name = name,
         .set_mirrors = o->mirrors.n > 0 || o->no_mirrors,
@@ -173,24 +172,25 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
 static const struct command registry_set = {
     .name = "set",
     .usage = "[--mirror URL]... [--plain-http] [--ca FILE] HOST",
-    .summary = "set how members reach a registry: mirrors, its CA, without TLS",
-    .details = "Set how all members reach the registry HOST. Only what is given changes.",
+    .summary = "configure access to a registry: mirrors, CA, plain HTTP",
+    .details = "Configure how all nodes access the registry HOST. Only the settings that you\n"
+               "specify are changed.",
     .examples = "  wherry registry set --mirror https://mirror.example docker.io\n"
                 "  wherry registry set --ca ca.pem registry.example:5000\n"
                 "  wherry registry set --plain-http 192.168.1.5:5000\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct registry_options, ARG_TEXTS, mirrors, 0, "mirror", "URL",
-                       "ask this one first; may be given several times, in order"),
+                       "mirror to try first (repeatable, tried in order)"),
             ARG_OPTION(struct registry_options, ARG_FLAG, no_mirrors, 0, "no-mirrors", NULL,
-                       "without mirrors again"),
+                       "remove all mirrors"),
             ARG_OPTION(struct registry_options, ARG_FLAG, plain_http, 0, "plain-http", NULL,
-                       "without TLS: passwords and images can be read and changed on the way"),
-            ARG_OPTION(struct registry_options, ARG_FLAG, tls, 0, "tls", NULL, "with TLS again"),
+                       "disable TLS: passwords and images can be read and altered in transit"),
+            ARG_OPTION(struct registry_options, ARG_FLAG, tls, 0, "tls", NULL, "enable TLS again"),
             ARG_OPTION(struct registry_options, ARG_TEXT, ca, 0, "ca", "FILE",
-                       "trust the certificates in this file (PEM) besides the system's"),
+                       "trust the certificates in this PEM file in addition to the system's"),
             ARG_OPTION(struct registry_options, ARG_FLAG, no_ca, 0, "no-ca", NULL,
-                       "trust the system's only again"),
+                       "trust only the system's certificates"),
             ARG_END,
         },
     .options_size = sizeof(struct registry_options),
@@ -210,8 +210,8 @@ static void add_registry(struct table *table, const struct registry_info *r)
         buf_printf(&mirrors, "%s%s", i ? ", " : "", r->mirrors[i]);
     table_add(table, r->name);
     table_add(table, *str_or_empty(r->username) ? r->username : "-");
-    table_add(table, str_equal(r->login, "due") ? "due: log in again" : r->login);
-    table_add(table, r->plain_http ? "none" : *str_or_empty(r->ca) ? "own CA" : "yes");
+    table_add(table, str_equal(r->login, "due") ? "required: log in again" : r->login);
+    table_add(table, r->plain_http ? "none" : *str_or_empty(r->ca) ? "custom CA" : "yes");
     table_add(table, r->mirrors_n ? mirrors.data : "-");
     table_add(table, units_ago(r->modified_ms, clock_wall_ms(), text));
 }
@@ -248,7 +248,7 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command registry_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale]",
-    .summary = "list what is set for registries, without the passwords",
+    .summary = "list registry settings, without passwords",
     .examples = "  wherry registry ls\n",
     .json = true,
     .filter = true,
@@ -275,8 +275,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
         cli_print_json_one(cli, &registry_info_type, found);
     else
         err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, name,
-                       "nothing is set for registry '%.80s' ('wherry registry ls' lists them)",
-                       name);
+                       "no settings for registry '%.80s' (see 'wherry registry ls')", name);
     record_release(&registry_list_reply_type, &reply);
     return found ? 0 : err->code;
 }
@@ -284,7 +283,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command registry_inspect = {
     .name = "inspect",
     .usage = "[--stale] HOST",
-    .summary = "show all that is set for a registry but its password, as JSON",
+    .summary = "show a registry's settings as JSON, without the password",
     .examples = "  wherry registry inspect docker.io\n",
     .words_min = 1,
     .words_max = 1,
@@ -310,7 +309,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command registry_rm = {
     .name = "rm",
     .usage = "HOST...",
-    .summary = "forget all that is set for registries, logins too",
+    .summary = "remove all settings for registries, including credentials",
     .examples = "  wherry registry rm registry.example:5000\n",
     .words_min = 1,
     .words_max = -1,
@@ -320,7 +319,7 @@ static const struct command registry_rm = {
 const struct command command_registry = {
     .name = "registry",
     .usage = "COMMAND",
-    .summary = "log all members in to registries; set mirrors and CAs",
+    .summary = "manage registry logins, mirrors and CAs for all nodes",
     .examples = "  wherry registry login -u ann registry.example:5000\n"
                 "  wherry registry set --mirror https://mirror.example docker.io\n"
                 "  wherry registry ls\n",

@@ -22,7 +22,7 @@ struct volume_options {
 
 #define VOLUME_NODE                                                                                \
     ARG_OPTION(struct volume_options, ARG_TEXT, node, 0, "node", "NAME",                           \
-               "the member whose volumes they are (the called one)")
+               "node that has the volumes (default: the connected node)")
 
 static const struct arg_option node_options[] = {VOLUME_NODE, ARG_END};
 
@@ -90,10 +90,10 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command volume_ls = {
     .name = "ls",
     .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the volumes of a machine",
-    .details = "List the volumes that are on a machine: their size on disk, the stack whose they "
-               "are, the\ncontainers that mount them, running or not, else the services that do. "
-               "Sizes are counted\nup to 200,000 files.",
+    .summary = "list the volumes on a node",
+    .details = "List the volumes on a node with their size on disk, their stack, and the running\n"
+               "or stopped containers that mount them. If no container mounts a volume, the\n"
+               "services that use it are shown. Sizes count at most 200,000 files.",
     .examples = "  wherry volume ls --node n2\n",
     .options = node_options,
     .options_size = sizeof(struct volume_options),
@@ -133,9 +133,10 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 static const struct command volume_inspect = {
     .name = "inspect",
     .usage = "[--node NAME] VOLUME...",
-    .summary = "show all that is known of volumes, as JSON",
-    .details = "Print a JSON array: path, size on disk, the containers of the machine that mount "
-               "it, the\nservices of the cluster that do, and whether its home is here.",
+    .summary = "show detailed information on volumes, as JSON",
+    .details = "Print a JSON array with each volume's path, its size on disk, the containers on\n"
+               "the node and the services in the cluster that mount it, and whether this is its\n"
+               "home node (the node whose copy services use).",
     .examples = "  wherry volume inspect shop_data | jq -r '.[0].path'\n",
     .options = node_options,
     .options_size = sizeof(struct volume_options),
@@ -156,7 +157,8 @@ static int read_size(struct volume_request *request, struct err *err)
         if (!str_equal(option->key, "size"))
             continue;
         if (!compose_size(str_or_empty(option->value), &bytes))
-            return err_set(err, ERR_INVALID, "size=%.40s: not a size, such as 500m or 10g",
+            return err_set(err, ERR_INVALID,
+                           "invalid size '%.40s': expected a value such as 500m or 10g",
                            str_or_empty(option->value));
         free(option->value);
         option->value = str_printf("%" PRId64, bytes);
@@ -190,21 +192,21 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 static const struct command volume_create = {
     .name = "create",
     .usage = "[--node NAME] [-o KEY=VALUE] [-l KEY=VALUE] VOLUME...",
-    .summary = "make empty volumes",
-    .details = "Make volumes on a machine; those that are there already stay as they are. What a\n"
-               "container or a service mounts is made by itself; a Compose file has one that was\n"
-               "made here with 'external: true'. Options are those of Docker's driver 'local':\n"
-               "type, device, o, of what is mounted there; or size, the most it may take on a\n"
-               "file system with project quotas.",
+    .summary = "create empty volumes",
+    .details = "Create volumes on a node. Existing volumes are left unchanged. Volumes that a\n"
+               "container or service mounts are created automatically. To use a volume created\n"
+               "with this command, declare it with 'external: true' in a Compose file.\n\n"
+               "The options are those of Docker's 'local' driver: type, device and o describe\n"
+               "what to mount; size sets a limit on a file system with project quotas.",
     .examples = "  wherry volume create data\n"
                 "  wherry volume create -o size=10g data\n"
                 "  wherry volume create -o type=nfs -o device=:/srv -o o=addr=10.0.0.9,ro media\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct volume_options, ARG_TEXTS, opts, 'o', "opt", "KEY=VALUE",
-                       "an option; may be given several times"),
+                       "set a driver option (repeatable)"),
             ARG_OPTION(struct volume_options, ARG_TEXTS, labels, 'l', "label", "KEY=VALUE",
-                       "a label; may be given several times"),
+                       "set a label (repeatable)"),
             VOLUME_NODE,
             ARG_END,
         },
@@ -232,16 +234,16 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command volume_rm = {
     .name = "rm",
     .usage = "[--force] [--node NAME] VOLUME...",
-    .summary = "delete volumes with their content",
-    .details =
-        "Delete volumes of a machine. One that a container mounts, running or not, stays. So does\n"
-        "one that services of the cluster have their data in on this machine, unless --force: its\n"
-        "home stays here, and the next task finds it empty.",
+    .summary = "remove volumes and their data",
+    .details = "Remove volumes from a node. A volume that a running or stopped container mounts\n"
+               "cannot be removed. Removing a volume that contains a service's data on this node\n"
+               "requires --force; the service stays pinned to the node, and its next task starts\n"
+               "with an empty volume.",
     .examples = "  wherry volume rm data\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct volume_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "also the data of services that do not run now"),
+                       "also remove the data of services that are not running"),
             VOLUME_NODE,
             ARG_END,
         },
@@ -283,16 +285,18 @@ static int run_prune(struct cli *cli, const void *options, int words_n, char **w
 static const struct command volume_prune = {
     .name = "prune",
     .usage = "[--all] [--dry-run] [--node NAME] [--json] [-q]",
-    .summary = "delete volumes that nothing uses",
-    .details = "Delete anonymous volumes whose container is gone; with --all also named ones that "
-               "no\ncontainer of the machine and no service of the cluster mounts, those of stacks "
-               "that were\nremoved among them. --dry-run shows what it would be.",
+    .summary = "remove unused volumes",
+    .details = "Remove anonymous volumes whose container no longer exists. With --all, also\n"
+               "remove named volumes that no container on the node and no service in the cluster\n"
+               "mounts, including those of removed stacks. Use --dry-run to see what would be\n"
+               "removed.",
     .examples = "  wherry volume prune --all --dry-run\n",
     .options =
         (const struct arg_option[]){
-            ARG_OPTION(struct volume_options, ARG_FLAG, all, 'a', "all", NULL, "named ones too"),
+            ARG_OPTION(struct volume_options, ARG_FLAG, all, 'a', "all", NULL,
+                       "also remove named volumes"),
             ARG_OPTION(struct volume_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only print which"),
+                       "only show what would be removed"),
             VOLUME_NODE,
             ARG_END,
         },
@@ -305,9 +309,10 @@ static const struct command volume_prune = {
 const struct command command_volume = {
     .name = "volume",
     .usage = "",
-    .summary = "list, make, back up, move and delete the volumes of a machine",
-    .details = "Volumes are folders of one machine. That of a service has its home on the member "
-               "where its\nfirst task was placed. Only admins may.",
+    .summary = "list, create, back up, move and remove the volumes on a node",
+    .details = "A volume is a directory on one node. A service's volume stays on the node where\n"
+               "its first task was scheduled, called its home node. These commands require the\n"
+               "admin role.",
     .examples = "  wherry volume ls\n",
     .subcommands =
         (const struct command *const[]){&volume_ls, &volume_inspect, &volume_create, &volume_rm,

@@ -44,7 +44,7 @@ static int pack(struct cli *cli, const char *node, char *volume, const char *sna
     if (rv == 0)
         rv = digest_file_text(fd, digest, err);
     if (rv == 0 && !str_equal(digest, reply.digest))
-        rv = err_set(err, ERR_CORRUPT, "the archive was damaged on its way here: try again");
+        rv = err_set(err, ERR_CORRUPT, "the archive was corrupted in transit: try again");
     *ret_size = reply.size;
     record_release(&container_job_reply_type, &reply);
     return rv;
@@ -124,25 +124,24 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
 
 #define COPY_NODE                                                                                  \
     ARG_OPTION(struct copy_options, ARG_TEXT, node, 0, "node", "NAME",                             \
-               "the member whose volume it is (the called one)")
+               "node that has the volume (default: the connected node)")
 
 const struct command command_volume_backup = {
     .name = "backup",
     .usage = "[--node NAME] [--snapshot NAME] [--force] VOLUME FILE|-",
-    .summary = "write a volume's content to a tar archive",
-    .details =
-        "Write all that is in a volume of a machine to a tar archive: files with owners, modes, "
-        "links\nand extended attributes. What is in use is read as it is at that moment: what "
-        "must be of one\nmoment is taken from a snapshot (--snapshot), stopped before, 'wherry "
-        "stop', or dumped by its\nown means. "
-        "The archive is whole,\nand its checksum was compared, or there is none.",
+    .summary = "back up a volume to a tar archive",
+    .details = "Write the contents of a volume to a tar archive, including owners, modes, links\n"
+               "and extended attributes. Files that are in use may change while they are read.\n"
+               "For a consistent backup, use --snapshot, stop the service first with\n"
+               "'wherry stop', or use the application's own dump tool. The archive is kept only\n"
+               "if it is complete and its checksum matches.",
     .examples = "  wherry volume backup --node n2 shop_data data.tar\n"
                 "  wherry volume backup shop_data - | zstd >data.tar.zst\n",
     .options = (const struct arg_option[]){ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f',
-                                                      "force", NULL, "over an existing file"),
+                                                      "force", NULL, "overwrite an existing file"),
                                            ARG_OPTION(struct copy_options, ARG_TEXT, snapshot, 0,
                                                       "snapshot", "NAME",
-                                                      "what the volume was in that snapshot"),
+                                                      "back up this snapshot of the volume"),
                                            COPY_NODE, ARG_END},
     .options_size = sizeof(struct copy_options),
     .words_min = 2,
@@ -173,8 +172,7 @@ static int give_home(struct cli *cli, const struct copy_options *o, char *volume
     struct empty reply;
     int rv = cli_call(cli, "volume.home", &home, &reply, err);
     if (rv == ERR_CONFLICT && is_copy(cli, o, volume))
-        cli_warn("the home of volume %s is another member: services have it there, this is a copy",
-                 volume);
+        cli_warn("services use volume %s on another node: this is only a copy", volume);
     /* A machine in no cluster has no state that could know. */
     return rv == ERR_CONFLICT || rv == ERR_NOTFOUND || rv == ERR_UNAVAILABLE ? 0 : rv;
 }
@@ -207,15 +205,15 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
 const struct command command_volume_restore = {
     .name = "restore",
     .usage = "[--node NAME] [--force] VOLUME FILE|-",
-    .summary = "fill a volume from a tar archive",
-    .details =
-        "Unpack a tar archive, plain, gzip or zstd, into a volume of a machine, which is made if "
-        "it is\nmissing. Owners are those of the archive. One that is not empty is left alone "
-        "unless --force,\nand one that a container has in any case: stop its service first.",
+    .summary = "restore a volume from a tar archive",
+    .details = "Extract a tar archive (uncompressed, gzip or zstd) into a volume on a node. The\n"
+               "volume is created if it does not exist. File owners are taken from the archive.\n"
+               "Restoring into a volume that is not empty requires --force. A volume that a\n"
+               "container uses cannot be restored: stop its service first.",
     .examples = "  wherry volume restore --node n2 shop_data data.tar\n",
     .options =
         (const struct arg_option[]){ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f', "force",
-                                               NULL, "what is in the volume goes first"),
+                                               NULL, "delete the volume's current contents first"),
                                     COPY_NODE, ARG_END},
     .options_size = sizeof(struct copy_options),
     .words_min = 2,
@@ -258,8 +256,8 @@ int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, str
         return 0;
     return err_set_reason(
         err, ERR_NOTFOUND, silent ? REASON_VOLUME_UNAVAILABLE : REASON_NO_SUCH_VOLUME, volume,
-        silent ? "no member that is up is the home of a volume '%.100s'; %.60s is down"
-               : "no member is the home of a volume '%.100s'",
+        silent ? "volume '%.100s' has no home node among the nodes that are up; %.60s is down"
+               : "volume '%.100s' not found, or it has no home node",
         volume, str_or_empty(silent));
 }
 
@@ -327,7 +325,7 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     if (rv < 0)
         return rv;
     if (str_equal(volume.node, words[1]))
-        rv = err_set(err, ERR_INVALID, "volume %s is on %s already", words[0], words[1]);
+        rv = err_set(err, ERR_INVALID, "volume %s is already on %s", words[0], words[1]);
     if (rv == 0)
         rv = stop_services(cli, o, &volume, &stopped, err);
     if (rv == 0)
@@ -339,10 +337,9 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
         rv == 0)
         rv = err->code;
     if (rv == 0)
-        printf(
-            "Volume %s is on %s now. What it was on %s is there yet: 'wherry volume rm --node %s "
-            "%s' deletes it.\n",
-            words[0], words[1], volume.node, volume.node, words[0]);
+        printf("Volume %s is now on %s. The old copy is still on %s: run 'wherry volume rm --node "
+               "%s %s' to remove it.\n",
+               words[0], words[1], volume.node, volume.node, words[0]);
     for (size_t i = 0; i < stopped.n; i++)
         free(stopped.list[i]);
     free(stopped.list);
@@ -353,16 +350,16 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
 const struct command command_volume_move = {
     .name = "move",
     .usage = "[--force] [--timeout DURATION] VOLUME NODE",
-    .summary = "give a volume another member as its home, with its content",
-    .details =
-        "Stop the services that mount the volume, copy it to the other member, compare checksums, "
-        "make\nthat its home, and start them again, there. If anything fails its home stays where "
-        "it was, and\nthey start there. The old content stays until it is removed by hand.",
+    .summary = "move a volume and its data to another node",
+    .details = "Stop the services that mount the volume, copy it to NODE, verify checksums, make\n"
+               "NODE its home node, and start the services there. If any step fails, the volume\n"
+               "stays on its original node and the services start there. The old copy is kept\n"
+               "until you remove it manually.",
     .examples = "  wherry volume move shop_data n3\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f', "force", NULL,
-                       "what is in a volume of that name on the other member goes"),
+                       "overwrite a volume with the same name on the target node"),
             ARG_OPTION(struct copy_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                        "how long to wait for services (default 5m)"),
             ARG_END,

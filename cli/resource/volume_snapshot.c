@@ -20,7 +20,7 @@ struct snapshot_options {
 
 #define SNAPSHOT_NODE                                                                              \
     ARG_OPTION(struct snapshot_options, ARG_TEXT, node, 0, "node", "NAME",                         \
-               "the member whose volume it is (the called one)")
+               "node that has the volume (default: the connected node)")
 
 static int run_create(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
@@ -39,7 +39,7 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
         const struct snapshot_info *s = &reply.snapshots[i];
         printf("%s\n", s->name);
         if (s->frozen_ms > 0 && !cli->quiet)
-            cli_warn("what mounts volume %s stood still for %s", s->volume,
+            cli_warn("containers that mount volume %s were paused for %s", s->volume,
                      units_duration(s->frozen_ms, text));
     }
     record_release(&snapshot_list_reply_type, &reply);
@@ -49,20 +49,18 @@ static int run_create(struct cli *cli, const void *options, int words_n, char **
 static const struct command snapshot_create = {
     .name = "create",
     .usage = "[--node NAME] [--running] [-q] VOLUME [NAME]",
-    .summary = "keep what is in a volume now",
-    .details =
-        "Make a snapshot, at once and without room for what stays the same, and print its name: "
-        "by\n"
-        "default the time, in UTC. Containers that mount the volume stand still meanwhile, so "
-        "that\n"
-        "all of it is of one moment, unless --running. It takes a file system with reflinks (XFS,\n"
-        "btrfs) where the volumes are.",
+    .summary = "create a snapshot of a volume",
+    .details = "Create a snapshot and print its name, which defaults to the current time in UTC.\n"
+               "Snapshots are instant, and unchanged data takes no extra space. Unless you use\n"
+               "--running, containers that mount the volume are briefly paused so that the\n"
+               "snapshot is consistent. The volume must be on a file system with reflinks (XFS,\n"
+               "btrfs).",
     .examples = "  wherry volume snapshot create shop_data\n"
                 "  wherry volume snapshot create --node n2 shop_data before-upgrade\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct snapshot_options, ARG_FLAG, running, 0, "running", NULL,
-                       "let containers write meanwhile"),
+                       "do not pause containers during the snapshot"),
             SNAPSHOT_NODE,
             ARG_END,
         },
@@ -116,7 +114,7 @@ static const struct command snapshot_ls = {
     .name = "ls",
     .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q] [VOLUME]",
     .filter = true,
-    .summary = "list the snapshots of a machine's volumes",
+    .summary = "list the volume snapshots on a node",
     .examples = "  wherry volume snapshot ls --node n2 shop_data\n",
     .options = (const struct arg_option[]){SNAPSHOT_NODE, ARG_END},
     .options_size = sizeof(struct snapshot_options),
@@ -143,7 +141,7 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 static const struct command snapshot_rm = {
     .name = "rm",
     .usage = "[--node NAME] VOLUME NAME...",
-    .summary = "delete snapshots",
+    .summary = "remove snapshots",
     .examples = "  wherry volume snapshot rm shop_data before-upgrade\n",
     .options = (const struct arg_option[]){SNAPSHOT_NODE, ARG_END},
     .options_size = sizeof(struct snapshot_options),
@@ -161,16 +159,17 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
     (void)words_n;
     int rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);
     if (rv == 0)
-        printf("Volume %s is as it was in %s. The snapshot stays.\n", words[0], words[1]);
+        printf("Restored volume %s from snapshot %s. The snapshot is kept.\n", words[0], words[1]);
     return rv;
 }
 
 static const struct command snapshot_restore = {
     .name = "restore",
     .usage = "[--node NAME] VOLUME NAME",
-    .summary = "put what a snapshot has in the place of a volume's content",
-    .details = "The volume's content goes, that of the snapshot comes, in one step; the snapshot\n"
-               "stays. Nothing may mount the volume: 'wherry stop' its services first.",
+    .summary = "restore a volume from a snapshot",
+    .details = "Atomically replace the volume's contents with those of the snapshot. The\n"
+               "snapshot is kept. The volume must not be mounted: stop its services first with\n"
+               "'wherry stop'.",
     .examples = "  wherry stop shop\n"
                 "  wherry volume snapshot restore shop_data before-upgrade\n"
                 "  wherry start shop\n",
@@ -183,10 +182,10 @@ static const struct command snapshot_restore = {
 
 const struct command command_volume_snapshot = {
     .name = "snapshot",
-    .summary = "keep what is in volumes at one moment",
-    .details =
-        "A snapshot shares its blocks with the volume: it is made at once. It is on the same "
-        "disk; for\nwhat the disk's end may not take, 'wherry volume backup --snapshot'.",
+    .summary = "manage volume snapshots",
+    .details = "A snapshot shares its blocks with the volume, so creating one is instant. It is\n"
+               "stored on the same disk; to protect it from a disk failure, use\n"
+               "'wherry volume backup --snapshot'.",
     .examples = "  wherry volume snapshot create shop_data\n",
     .subcommands = (const struct command *const[]){&snapshot_create, &snapshot_ls, &snapshot_rm,
                                                    &snapshot_restore, NULL},

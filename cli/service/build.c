@@ -21,8 +21,8 @@ static int run_build(struct cli *cli, const void *options, int words_n, char **w
     cleanup_of(plan_reply) struct plan_reply report = {0};
     if (words_n > 0 && (*words[0] == '.' || strchr(words[0], '/')))
         return err_set(err, ERR_INVALID,
-                       "this builds the services of a Compose file: give one 'build: %.60s', and "
-                       "run 'wherry build'",
+                       "this command builds the services of a Compose file: add 'build: %.60s' to "
+                       "a service, then run 'wherry build'",
                        words[0]);
     builds.build = true;
     builds.services = words;
@@ -42,11 +42,11 @@ const struct command command_build = {
     .name = "build",
     .usage = "[-f FILE]... [--pull] [--no-cache] [--node NAME] [--json] [SERVICE...]",
     .summary = "build the images of a Compose file",
-    .details =
-        "Build the services that have a build: section, unless their source is unchanged. A\n"
-        "member with buildah does the work: this machine if it is one, else the one that has\n"
-        "the cache or the most memory. The next 'wherry deploy' runs the new images; it also\n"
-        "builds by itself when a source has changed.",
+    .details = "Build the services that have a build: section, unless their source is unchanged.\n"
+               "The build runs on a node with buildah: this machine if it is such a node,\n"
+               "otherwise the node with the build cache or the most memory. The next\n"
+               "'wherry deploy' runs the new images. It also builds automatically when a source\n"
+               "has changed.",
     .examples = "  wherry build\n"
                 "  wherry build --pull web\n"
                 "  wherry build --no-cache --node n2 && wherry deploy\n",
@@ -54,15 +54,15 @@ const struct command command_build = {
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct options),
             ARG_OPTION(struct options, ARG_TEXT, stack, 0, "stack", "STACK",
-                       "for this stack (default: the file's name:, or the folder's name)"),
+                       "stack name (default: name: in the file, or the directory name)"),
             ARG_OPTION(struct options, ARG_TEXTS, builds.args, 0, "build-arg", "NAME=VALUE",
-                       "set an ARG of the Dockerfiles; give a deploy the same"),
+                       "set a Dockerfile ARG; pass the same value to deploy"),
             ARG_OPTION(struct options, ARG_FLAG, builds.pull, 0, "pull", NULL,
-                       "build again, on the newest base images"),
+                       "rebuild with the latest base images"),
             ARG_OPTION(struct options, ARG_FLAG, builds.no_cache, 0, "no-cache", NULL,
-                       "run every step again"),
+                       "do not use the build cache"),
             ARG_OPTION(struct options, ARG_TEXT, builds.node, 0, "node", "NAME",
-                       "build on this member"),
+                       "build on this node"),
             ARG_END,
         },
     .options_size = sizeof(struct options),

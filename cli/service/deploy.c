@@ -72,7 +72,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     if (cli->json)
         cli_print_json(cli, &plan_item_type, plan.items, plan.items_n);
     else
-        plan_print(&plan, "No changes: the stack is as the file says.");
+        plan_print(&plan, "No changes: the stack is up to date.");
     print_warnings(plan.warnings, plan.warnings_n);
     cli->exit_status = o->exit_code && plan.changes ? 2 : 0;
     record_release(&plan_reply_type, &plan);
@@ -83,9 +83,9 @@ const struct command command_plan = {
     .name = "plan",
     .usage = "[-f FILE]... [--prune] [--adopt] [--pull] [--exit-code] [--json] [--stale] [STACK]",
     .summary = "show what a deploy would do",
-    .details =
-        "Show what 'wherry deploy' would change: services by field, and what becomes of each task\n"
-        "until all is at rest: place, replace, move, stop, or wait and why. Nothing is changed.",
+    .details = "Show what 'wherry deploy' would change: the changed fields of each service, and\n"
+               "what would happen to each task (place, replace, move, stop, or wait and why).\n"
+               "Nothing is changed.",
     .examples = "  wherry plan\n"
                 "  wherry plan -f compose.yaml -f production.yaml\n"
                 "  wherry plan -f shop/compose.yaml --json\n",
@@ -93,16 +93,16 @@ const struct command command_plan = {
         (const struct arg_option[]){
             PROJECT_OPTIONS(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, prune, 0, "prune", NULL,
-                       "as a deploy with --prune"),
+                       "plan a deploy with --prune"),
             ARG_OPTION(struct plan_options, ARG_FLAG, adopt, 0, "adopt", NULL,
-                       "as a deploy with --adopt"),
+                       "plan a deploy with --adopt"),
             ARG_OPTION(struct plan_options, ARG_FLAG, pull, 0, "pull", NULL,
-                       "as a deploy with --pull"),
+                       "plan a deploy with --pull"),
             BUILD_OPTIONS(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
-                       "as a deploy with --keep-data"),
+                       "plan a deploy with --keep-data"),
             ARG_OPTION(struct plan_options, ARG_FLAG, exit_code, 0, "exit-code", NULL,
-                       "end with 2 when there are changes"),
+                       "exit with status 2 if there are changes"),
             ARG_END,
         },
     .options_size = sizeof(struct plan_options),
@@ -152,7 +152,7 @@ static void announce(struct cli *cli, const struct deploy_request *request)
     table_print(&table, &out);
     table_release(&table);
     if (!plan.changes)
-        buf_printf(&out, "%s: stack %s is as the file says.\n",
+        buf_printf(&out, "%s: stack %s is up to date.\n",
                    request->adopt ? "No changes" : "Nothing to do", request->name);
     fputs(str_or_empty(out.data), stdout);
     fflush(stdout);
@@ -174,7 +174,8 @@ static int send(struct cli *cli, const struct deploy_request *request, struct de
 static void print_left(const char *stack, const struct deploy_reply *reply)
 {
     for (size_t i = 0; i < reply->left_n; i++)
-        printf("%s.%s is not in the file and stays; --prune removes it\n", stack, reply->left[i]);
+        printf("%s.%s is not in the file and was kept; use --prune to remove it\n", stack,
+               reply->left[i]);
     fflush(stdout);
 }
 
@@ -268,7 +269,7 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     struct compose_project project;
     if (o->prune && o->project.services.n > 0)
         return err_set(err, ERR_INVALID,
-                       "--prune with --service would remove all other services: leave one out");
+                       "--prune cannot be used with --service: it would remove all other services");
     if (o->dry_run)
         return run_plan(cli,
                         &(struct plan_options){.project = o->project,
@@ -298,15 +299,15 @@ const struct command command_deploy = {
     .usage =
         "[-f FILE]... [--prune] [--adopt] [--pull] [--detach | --dry-run] [--timeout DURATION] "
         "[STACK]",
-    .summary = "run the services of a Compose file, and wait until they run",
-    .details =
-        "Make the stack STACK (default: the file's name:, or the folder's name) what the\n"
-        "Compose file says, and wait until all services run. Without --prune, services that\n"
-        "are no longer in the file stay. Of several files each goes over those before it, as\n"
-        "does compose.override.yaml over compose.yaml when no file is named. What an image's\n"
-        "tag stands for is found out once, and all replicas run just that, until the file\n"
-        "names another image or --pull asks anew. A service with build: is built first if\n"
-        "its source has changed.",
+    .summary = "deploy a Compose file and wait until its services are running",
+    .details = "Create or update STACK from the Compose file, and wait until all services are\n"
+               "running. STACK defaults to name: in the file, or to the directory name. Services\n"
+               "that are no longer in the file are kept unless you use --prune.\n\n"
+               "With several files, each overrides the ones before it. If no file is specified,\n"
+               "compose.override.yaml overrides compose.yaml.\n\n"
+               "Each image tag is resolved to a digest once. All replicas run that digest until\n"
+               "you change the image in the file or use --pull. A service with build: is built\n"
+               "first if its source has changed.",
     .examples = "  wherry deploy\n"
                 "  wherry deploy -f shop/compose.yaml --prune shop\n"
                 "  wherry deploy -f compose.yaml -f production.yaml\n"
@@ -317,18 +318,19 @@ const struct command command_deploy = {
             ARG_OPTION(struct deploy_options, ARG_FLAG, prune, 0, "prune", NULL,
                        "remove services of the stack that are not in the file"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, adopt, 0, "adopt", NULL,
-                       "take over a stack that was deployed from another folder"),
+                       "take over a stack that was deployed from another directory"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, pull, 0, "pull", NULL,
-                       "ask the registries anew what the images' tags stand for"),
+                       "resolve image tags again from the registries"),
             BUILD_OPTIONS(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
-                       "send no changes of writable folders (./data) into their volumes"),
+                       "do not sync changes in writable directories (./data) to their volumes"),
             ARG_OPTION(
                 struct deploy_options, ARG_FLAG, beside.yes, 'y', "yes", NULL,
-                "replace files that a program changed too, and delete files, without asking"),
-            ARG_OPTION(struct deploy_options, ARG_FLAG, detach, 'd', "detach", NULL, "do not wait"),
+                "overwrite files that a container also changed, and delete files, without asking"),
+            ARG_OPTION(struct deploy_options, ARG_FLAG, detach, 'd', "detach", NULL,
+                       "do not wait for services to start"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only show what would be done, as 'wherry plan' does"),
+                       "only show what would change, like 'wherry plan'"),
             ARG_OPTION(struct deploy_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
                        "how long to wait (default 5m)"),
             ARG_END,

@@ -58,8 +58,8 @@ static int add_word(struct cli *cli, const char *word, struct names *names, stru
     const char *dot = strchr(name, '.'), *slot = dot ? strchr(dot + 1, '.') : NULL;
     if (slot) /* the others of its service would go with it */
         return err_set(err, ERR_INVALID,
-                       "%.130s is one task, and this is for all of a service: %.*s ('wherry kill' "
-                       "ends one)",
+                       "%.130s is a task, but this command applies to a whole service, such as "
+                       "%.*s; use 'wherry kill' to stop one task",
                        name, (int)(slot - name), name);
     if (cli_brief(cli, "service.list", &(struct filter_request){.name = name}, &reply, err) < 0)
         return err->code;
@@ -149,20 +149,23 @@ static int run_restart(struct cli *cli, const void *options, int n, char **words
         .run = run_##name_,                                                                        \
     }
 
-HAND_COMMAND(stop, "end all tasks of services until they are started again",
-             "End all tasks of services, and wait until they have. Replicas, revision and volumes\n"
-             "stay, and it stays stopped, whatever restarts or is deployed, until 'wherry start'.\n"
-             "A stack means all its services but jobs.",
+HAND_COMMAND(stop, "stop services until they are started again",
+             "Stop all tasks of the given services and wait until they exit. The replica\n"
+             "count, revision and volumes are kept. A service stays stopped across restarts\n"
+             "and deploys until you run 'wherry start'. A stack name selects all of its\n"
+             "services except jobs.",
              "  wherry stop app.web\n"
              "  wherry stop app\n");
 
-HAND_COMMAND(start, "run services that were stopped",
-             "Run services that 'wherry stop' stopped, and wait until they do.",
+HAND_COMMAND(start, "start stopped services",
+             "Start services that were stopped with 'wherry stop', and wait until they are\n"
+             "running.",
              "  wherry start app.web\n");
 
 HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
-             "Replace all tasks of services by new ones of the same spec, as a deploy does it:\n"
-             "as update_config says, what follows is ready before what it follows stops.",
+             "Replace all tasks of the given services with new tasks of the same spec. As in\n"
+             "a deploy, this follows update_config: a replacement is ready before the old\n"
+             "task stops.",
              "  wherry restart app.web\n");
 
 /* --- rollback --------------------------------------------------------------------------------- */
@@ -173,9 +176,7 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     struct empty reply;
     int64_t revision = 0;
     if (words_n > 1 && !compose_number(words[1], 1, INT64_MAX, &revision))
-        return err_set(err, ERR_INVALID,
-                       "'%.40s' is no number of a revision; 'wherry history %s' "
-                       "lists them",
+        return err_set(err, ERR_INVALID, "invalid revision number '%.40s'; see 'wherry history %s'",
                        words[1], words[0]);
     char *name = NULL;
     if (cli_resolve(cli, words[0], false, &name, err) < 0)
@@ -193,12 +194,11 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
 const struct command command_rollback = {
     .name = "rollback",
     .usage = "[--detach] [--timeout DURATION] SERVICE [REVISION]",
-    .summary = "give a service the spec of an earlier revision",
-    .details = "Make the whole spec of an earlier revision the newest one: image, environment, "
-               "mounts,\nlimits; only the number of replicas stays. Without REVISION it is the "
-               "last one\nbefore the present that was rolled out whole. Tasks are replaced as "
-               "rollback_config says; those "
-               "that need no change run on.",
+    .summary = "roll back a service to an earlier revision",
+    .details = "Restore the whole spec of an earlier revision (image, environment, mounts,\n"
+               "limits) as a new revision. Only the replica count is kept. REVISION defaults\n"
+               "to the latest earlier revision that was fully rolled out. Tasks are replaced\n"
+               "according to rollback_config; tasks that need no change keep running.",
     .examples = "  wherry rollback app.web\n"
                 "  wherry rollback app.web 3\n",
     .options = hand_options,
@@ -224,9 +224,9 @@ static int run_resume(struct cli *cli, const void *options, int n, char **words,
 static const struct command rollout_pause = {
     .name = "pause",
     .usage = "SERVICE...",
-    .summary = "keep a rollout where it is",
-    .details = "No further task is replaced until 'wherry rollout resume'. Tasks of lost members "
-               "still are.",
+    .summary = "pause a rollout",
+    .details = "No more tasks are replaced until you run 'wherry rollout resume'. Tasks on lost\n"
+               "nodes are still replaced.",
     .examples = "  wherry rollout pause app.web\n",
     .words_min = 1,
     .words_max = -1,
@@ -236,9 +236,9 @@ static const struct command rollout_pause = {
 static const struct command rollout_resume = {
     .name = "resume",
     .usage = "[--detach] [--timeout DURATION] SERVICE...",
-    .summary = "have a paused rollout go on",
-    .details = "For one that was paused by hand or by itself. If what made it pause is still so, "
-               "it\npauses again.",
+    .summary = "resume a paused rollout",
+    .details = "Resume a rollout that was paused manually or automatically. If the cause has\n"
+               "not been fixed, the rollout pauses again.",
     .examples = "  wherry rollout resume app.web\n",
     .options = hand_options,
     .options_size = sizeof(struct hand_options),
@@ -250,7 +250,7 @@ static const struct command rollout_resume = {
 const struct command command_rollout = {
     .name = "rollout",
     .usage = "",
-    .summary = "pause and resume the rollouts of services",
+    .summary = "pause and resume service rollouts",
     .examples = "  wherry rollout pause app.web\n",
     .subcommands = (const struct command *const[]){&rollout_pause, &rollout_resume, NULL},
 };

@@ -44,14 +44,14 @@ static int print_one(struct cli *cli, const struct history_reply *reply, const c
 {
     int64_t number;
     if (!compose_number(word, 1, INT64_MAX, &number))
-        return err_set(err, ERR_INVALID, "'%.40s' is no number of a revision", word);
+        return err_set(err, ERR_INVALID, "invalid revision number '%.40s'", word);
     for (size_t i = 0; i < reply->revisions_n; i++)
         if (reply->revisions[i].revision == number) {
             cli_print_json(cli, &revision_info_type, &reply->revisions[i], 1);
             return 0;
         }
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, reply->name,
-                          "revision %" PRId64 " of %s is not kept", number, reply->name);
+                          "revision %" PRId64 " of %s is not in the history", number, reply->name);
 }
 
 static int run_history(struct cli *cli, const void *options, int words_n, char **words,
@@ -78,8 +78,8 @@ const struct command command_history = {
     .name = "history",
     .usage = "[--json] [-q] SERVICE [REVISION]",
     .summary = "show the revisions of a service",
-    .details = "The last ten revisions of a service, and those that tasks still run; * is the\n"
-               "present one. With REVISION: all of it, as JSON.",
+    .details = "List the last ten revisions of a service, and any that tasks still run. The\n"
+               "current one is marked with *. With REVISION, print that revision as JSON.",
     .examples = "  wherry history app.web\n"
                 "  wherry history app.web 3\n",
     .words_min = 1,

@@ -85,7 +85,7 @@ static int run_ls(struct cli *cli, const void *options, int n, char **words, str
 static const struct command job_ls = {
     .name = "ls",
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale] [STACK]",
-    .summary = "list jobs, their last runs and when they are due",
+    .summary = "list jobs with their last and next runs",
     .examples = "  wherry job ls\n",
     .words_max = 1,
     .json = true,
@@ -153,8 +153,8 @@ static const struct command job_runs = {
     .name = "runs",
     .usage = "[--json] [-q] [--stale] JOB",
     .summary = "show the runs of a job",
-    .details = "Runs under way, and the last ones that are over: five, unless x-wherry: history\n"
-               "says otherwise. Their logs are kept as long ('wherry logs JOB').",
+    .details = "List runs in progress and the last five finished runs (set x-wherry: history to\n"
+               "change the number). Their logs are kept just as long; see 'wherry logs JOB'.",
     .examples = "  wherry job runs app.backup\n",
     .words_min = 1,
     .words_max = 1,
@@ -213,8 +213,7 @@ static int wait_over(struct cli *cli, char *name, int64_t number, int64_t timeou
         }
         if (timeout_ms && now_ms - start_ms >= timeout_ms)
             return err_set(err, ERR_TIMEOUT,
-                           "run %" PRId64
-                           " of %s goes on; 'wherry job runs %s' shows how far it is",
+                           "run %" PRId64 " of %s is still in progress; see 'wherry job runs %s'",
                            number, name, name);
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000}, NULL);
     }
@@ -238,7 +237,7 @@ static int run_run(struct cli *cli, const void *options, int n, char **words, st
     int64_t number = newest(&reply) > before ? before + 1 : newest(&reply);
     record_release(&job_list_reply_type, &reply);
     if (o->detach) {
-        printf("Run %" PRId64 " of %s begins.\n", number, name);
+        printf("Run %" PRId64 " of %s started.\n", number, name);
         return 0;
     }
     return wait_over(cli, name, number, o->timeout_ms, err);
@@ -247,17 +246,16 @@ static int run_run(struct cli *cli, const void *options, int n, char **words, st
 static const struct command job_run = {
     .name = "run",
     .usage = "[--detach] [--timeout DURATION] JOB",
-    .summary = "begin a run of a job now",
-    .details =
-        "Whatever its schedule says, and beside runs that are under way. Waits for its end,\n"
-        "and exits with 1 when it did not succeed.",
+    .summary = "run a job now",
+    .details = "Start a run regardless of the schedule and of any runs in progress. Wait for it\n"
+               "to finish, and exit with status 1 if it does not succeed.",
     .examples = "  wherry job run app.backup\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct job_run_options, ARG_FLAG, detach, 'd', "detach", NULL,
                        "do not wait"),
             ARG_OPTION(struct job_run_options, ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
-                       "how long to wait (default: until it is over)"),
+                       "how long to wait (default: until the run finishes)"),
             ARG_END,
         },
     .options_size = sizeof(struct job_run_options),
@@ -275,7 +273,7 @@ static int run_stop(struct cli *cli, const void *options, int n, char **words, s
     struct service_act_request request = {.action = (char *)(uintptr_t) "cancel"};
     (void)options;
     if (n > 1 && !compose_number(words[1], 1, INT64_MAX, &request.revision))
-        return err_set(err, ERR_INVALID, "'%.40s' is no number of a run", words[1]);
+        return err_set(err, ERR_INVALID, "invalid run number '%.40s'", words[1]);
     if (cli_resolve(cli, words[0], false, &name, err) < 0)
         return err->code;
     request.name = name;
@@ -285,9 +283,9 @@ static int run_stop(struct cli *cli, const void *options, int n, char **words, s
 static const struct command job_stop = {
     .name = "stop",
     .usage = "JOB [RUN]",
-    .summary = "end a run that is under way",
-    .details = "Its tasks get their stop signal. The job stays, and runs when it is due next; to\n"
-               "keep it from that use 'wherry stop JOB'.",
+    .summary = "stop a run in progress",
+    .details = "Send the stop signal to the run's tasks. The job is kept and runs again at its\n"
+               "next scheduled time; use 'wherry stop JOB' to prevent that.",
     .examples = "  wherry job stop app.backup\n"
                 "  wherry job stop app.backup 12\n",
     .words_min = 1,
@@ -316,8 +314,8 @@ static const struct command job_rm = {
     .name = "rm",
     .usage = "JOB...",
     .summary = "remove jobs, with their runs and logs",
-    .details = "Runs that are under way are ended. A job of a Compose file comes back with its\n"
-               "next deploy.",
+    .details = "Runs in progress are stopped. A job defined in a Compose file is created again\n"
+               "by the next deploy.",
     .examples = "  wherry job rm run.hello\n",
     .words_min = 1,
     .words_max = -1,
@@ -327,7 +325,7 @@ static const struct command job_rm = {
 const struct command command_job = {
     .name = "job",
     .usage = "",
-    .summary = "services that run to their end: runs and schedules",
+    .summary = "manage jobs (services that run to completion)",
     .examples = "  wherry job ls\n"
                 "  wherry job run app.backup\n",
     .subcommands =

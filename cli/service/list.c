@@ -111,7 +111,7 @@ static void add_task(struct table *table, const struct task_info *t)
     table_addf(table, "%" PRId64, t->restarts);
     table_add(table, t->image);
     if (*str_or_empty(t->network_of))
-        table_addf(table, "of %s", t->network_of);
+        table_addf(table, "shared with %s", t->network_of);
     else
         table_add(table, t->addresses_n ? t->addresses[0] : "");
     table_add(table, t->message);
@@ -166,7 +166,7 @@ static int add_tasks(struct cli *cli, const char *word, struct task_list_reply *
         return err->code;
     if (reply.tasks_n == 0 && name && strchr(name, '.') != strrchr(name, '.'))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                              "there is no task '%.130s' ('wherry ps' lists them)", name);
+                              "task '%.130s' not found; see 'wherry ps'", name);
     all->tasks = mem_resize(all->tasks, all->tasks_n + reply.tasks_n + 1, sizeof(*all->tasks));
     size_t before = all->tasks_n;
     for (size_t i = 0; i < reply.tasks_n; i++) {
@@ -237,7 +237,7 @@ static int run_ps(struct cli *cli, const void *options, int words_n, char **word
 const struct command command_ps = {
     .name = "ps",
     .usage = "[-a] [--filter KEY=VALUE] [--json] [-q] [--stale] [STACK | SERVICE]...",
-    .summary = "list tasks: where each replica runs, or why it waits",
+    .summary = "list tasks, with their nodes or why they are waiting",
     .examples = "  wherry ps\n"
                 "  wherry ps shop.web -a\n"
                 "  wherry ps --filter node=n2 --filter label=team=web\n"
@@ -245,7 +245,7 @@ const struct command command_ps = {
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct ps_options, ARG_FLAG, all, 'a', "all", NULL,
-                       "also those that were replaced and have ended"),
+                       "also show tasks that were replaced and have exited"),
             ARG_END,
         },
     .options_size = sizeof(struct ps_options),
@@ -268,7 +268,7 @@ static int inspect_tasks(struct cli *cli, const char *name, struct err *err)
         return err->code;
     if (reply.tasks_n == 0)
         err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                       "there is no task '%.130s' ('wherry ps' lists them)", name);
+                       "task '%.130s' not found; see 'wherry ps'", name);
     else
         cli_print_json(cli, &task_info_type, reply.tasks, reply.tasks_n);
     int rv = reply.tasks_n == 0 ? ERR_NOTFOUND : 0;
@@ -298,7 +298,7 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
 const struct command command_inspect = {
     .name = "inspect",
     .usage = "[--stale] STACK | SERVICE | TASK",
-    .summary = "show all that is known of a stack's services, a service or a task, as JSON",
+    .summary = "show details of a stack's services, a service or a task as JSON",
     .examples = "  wherry inspect app\n"
                 "  wherry inspect app.web\n"
                 "  wherry inspect app.web.2\n",

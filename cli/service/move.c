@@ -57,16 +57,17 @@ static int look(struct moving *m, const struct task_list_reply *tasks, bool *ret
     char *line;
     if (stays && !held && !*str_or_empty(old->moves_to))
         return err_set(err, ERR_CONFLICT, "%s stays on %s: %s", m->name, m->from,
-                       *str_or_empty(old->move_reason) ? old->move_reason : "it was told to");
+                       *str_or_empty(old->move_reason) ? old->move_reason
+                                                       : "the move was canceled");
     *ret_done = !stays && next && str_equal(next->state, "running") &&
                 !str_equal(next->health, "starting") && !str_equal(next->health, "unhealthy");
     if (*ret_done)
-        line = str_printf("%s runs on %s", m->name, next->node);
+        line = str_printf("%s is running on %s", m->name, next->node);
     else if (held)
-        line = str_printf("%s: its successor on %s is %s%s%s", m->name, held->node, held->state,
+        line = str_printf("%s: its replacement on %s is %s%s%s", m->name, held->node, held->state,
                           *str_or_empty(held->message) ? ": " : "", str_or_empty(held->message));
     else
-        line = str_printf("%s waits to leave %s", m->name, m->from);
+        line = str_printf("%s is waiting to leave %s", m->name, m->from);
     progress_show(&m->progress, &line, 1);
     free(line);
     return 0;
@@ -91,10 +92,10 @@ static int await(struct moving *m, int64_t timeout_ms, struct err *err)
         }
         char after[UNITS_TEXT];
         if (rv == 0 && !done && now_ms - start_ms >= timeout_ms)
-            rv = err_set(err, ERR_TIMEOUT,
-                         "%s has not moved after %s; it goes on in the background: 'wherry ps' "
-                         "shows how",
-                         m->name, units_duration(timeout_ms, after));
+            rv = err_set(
+                err, ERR_TIMEOUT,
+                "%s has not moved after %s; the move continues in the background, see 'wherry ps'",
+                m->name, units_duration(timeout_ms, after));
         else if (rv == 0 && !done)
             nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000}, NULL);
     }
@@ -141,8 +142,8 @@ static void advise(struct moving *m, const char *to, struct err *err)
     if (kept) {
         struct err why = *err;
         err_set_from(err, &why, why.code,
-                     "%.130s; 'wherry volume move %.60s %s' takes its volume along", why.msg,
-                     kept->name, *to ? to : "MEMBER");
+                     "%.130s; run 'wherry volume move %.60s %s' to move it with its volume",
+                     why.msg, kept->name, *to ? to : "NODE");
     }
     record_release(&volume_list_reply_type, &reply);
 }
@@ -159,7 +160,7 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     if (rv == 0)
         rv = cli_call(cli, "task.move", &request, &reply, err);
     if (rv == 0 && o->detach)
-        printf("%s moves%s%s; 'wherry ps' shows how far it is.\n", words[0],
+        printf("%s is moving%s%s; run 'wherry ps' to check progress.\n", words[0],
                words_n > 1 ? " to " : "", words_n > 1 ? words[1] : "");
     else if (rv == 0)
         rv = await(&m, o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS, err);
@@ -171,10 +172,11 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_move = {
     .name = "move",
-    .usage = "[--detach] [--timeout DURATION] STACK.SERVICE.SLOT [MEMBER]",
-    .summary = "have a task run on another member",
-    .details = "Its successor is there first: the task ends when that one serves. Without MEMBER\n"
-               "the scheduler chooses. Where it does not fit it stays, and why is said.",
+    .usage = "[--detach] [--timeout DURATION] STACK.SERVICE.SLOT [NODE]",
+    .summary = "move a task to another node",
+    .details = "The replacement starts first, and the old task stops once the new one is\n"
+               "serving. Without NODE, the scheduler picks a node. If the task does not fit,\n"
+               "it stays where it is and the reason is shown.",
     .examples = "  wherry move app.web.2 n3\n",
     .options =
         (const struct arg_option[]){

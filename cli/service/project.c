@@ -24,11 +24,11 @@ static void print_notes(const struct compose_errors *errors)
     for (size_t i = 0; i < errors->warnings_n; i++)
         print_note("warning", errors->warnings[i].text);
     if (errors->warnings_more)
-        fprintf(stderr, "warning: %zu more like these\n", errors->warnings_more);
+        fprintf(stderr, "warning: %zu more warnings not shown\n", errors->warnings_more);
     for (size_t i = 0; i < errors->n; i++)
         print_note("error", errors->items[i].text);
     if (errors->more)
-        fprintf(stderr, "error: %zu more like these\n", errors->more);
+        fprintf(stderr, "error: %zu more errors not shown\n", errors->more);
 }
 
 /* Is the word that should name a stack a file? */
@@ -44,8 +44,7 @@ int project_load(const struct project_options *o, const char *stack, struct comp
     struct compose_errors errors = {0};
     if (is_file(stack))
         return err_set(err, ERR_INVALID,
-                       "'%.80s' is no name of a stack: a file is given by -f, as in -f %.80s",
-                       stack, stack);
+                       "invalid stack name '%.80s'; to specify a file, use -f %.80s", stack, stack);
     int rv = compose_load(&(struct compose_options){.file = files->n ? files->items[0] : NULL,
                                                     .over = files->n ? files->items + 1 : NULL,
                                                     .over_n = files->n ? files->n - 1 : 0,
@@ -63,13 +62,13 @@ int project_load(const struct project_options *o, const char *stack, struct comp
         err_set(err, rv, "%s", errors.items[0].text);
         errors.n = 0;
     } else if (rv < 0) {
-        err_set(err, rv, "%zu mistakes in %.100s; nothing was asked of the cluster", n,
+        err_set(err, rv, "%zu errors in %.100s; nothing was sent to the cluster", n,
                 files->n == 1 ? files->items[0]
                 : files->n    ? "the Compose files"
                               : "the Compose file");
     }
     if (rv == 0 && ret->found)
-        fprintf(stderr, "With %s, which is beside the Compose file; -f FILE leaves it out.\n",
+        fprintf(stderr, "Also using %s, found next to the Compose file; pass -f FILE to skip it.\n",
                 ret->found);
     print_notes(&errors);
     if (rv < 0 && n == 1)
@@ -133,6 +132,6 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
             older.services[i].spec.health.image_check = IMAGE_CHECK_UNSET;
     rv = cli_call(cli, verb, &older, ret_reply, err);
     return rv < 0 && err->reason == REASON_UNKNOWN_FIELD
-               ? err_wrap(err, "the member is too old for this file; upgrade it")
+               ? err_wrap(err, "the node is too old for this file; upgrade it")
                : rv;
 }

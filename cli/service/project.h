@@ -23,13 +23,13 @@ struct project_options {
 /* Their rows, for options of @type with a member `project`. */
 #define PROJECT_OPTIONS(type)                                                                      \
     ARG_OPTION(type, ARG_TEXTS, project.files, 'f', "file", "FILE",                                \
-               "a Compose file (default: compose.yaml); several are merged"),                      \
+               "Compose file (default: compose.yaml); repeat to merge files"),                     \
         ARG_OPTION(type, ARG_TEXTS, project.profiles, 0, "profile", "NAME",                        \
-                   "with the services of this profile too; several"),                              \
+                   "also enable the services of this profile (repeatable)"),                       \
         ARG_OPTION(type, ARG_TEXTS, project.env_files, 0, "env-file", "FILE",                      \
-                   "variables for the Compose file, in place of .env"),                            \
+                   "read Compose variables from this file instead of .env"),                       \
         ARG_OPTION(type, ARG_TEXTS, project.services, 0, "service", "NAME",                        \
-                   "only this service and those it depends on; several")
+                   "select only this service and its dependencies (repeatable)")
 
 /* Read the Compose files for the stack @stack (NULL: the file's). Warnings and errors are printed
  * to stderr, one a line, and a file that was found beside the usual one; then *err sums up. On

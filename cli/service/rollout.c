@@ -147,7 +147,7 @@ static void judge_state(struct rollout *r, const struct service_info *s)
     r->verdict = VERDICT_FAILED;
     r->back = back;
     snprintf(r->reason, sizeof(r->reason), "%s%s%s",
-             paused ? "paused" : "went back to the revision before",
+             paused ? "paused" : "rolled back to the previous revision",
              *str_or_empty(s->rollout_message) ? ": " : "", str_or_empty(s->rollout_message));
 }
 
@@ -176,8 +176,9 @@ static void judge_ended(struct rollout *r, struct evidence *e)
 static const char *last_end(const struct rollout *r, const struct task_info *t)
 {
     return has_message(t) ? t->message
-           : *r->cause    ? why_of(r->cause)
-                          : "exited with 0, but is to run on ('restart: \"no\"' lets it end)";
+           : *r->cause
+               ? why_of(r->cause)
+               : "exited with 0 but should keep running (set 'restart: \"no\"' to let it exit)";
 }
 
 static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, int64_t now_ms)
@@ -191,18 +192,17 @@ static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, i
         size_t len = strlen(r->reason);
         if (e->failed->run > 0 && !job) /* a deploy of the same file does not */
             snprintf(r->reason + len, sizeof(r->reason) - len,
-                     "; 'wherry restart %.130s' runs it again", r->name);
+                     "; run 'wherry restart %.130s' to try again", r->name);
     } else if (e->looping) {
         const struct task_info *t = e->looping;
-        char times[40] = "on other members too";
+        char times[40] = "also on other nodes";
         if (t->restarts > 0)
             snprintf(times, sizeof(times), "restarted %" PRId64 " time%s", t->restarts,
                      t->restarts == 1 ? "" : "s");
         r->verdict = VERDICT_FAILED;
-        snprintf(
-            r->reason, sizeof(r->reason),
-            "%s on %s: ends again and again: %.160s (%s); 'wherry logs %s' shows what it wrote",
-            t->name, t->node, last_end(r, t), times, t->name);
+        snprintf(r->reason, sizeof(r->reason),
+                 "%s on %s: keeps exiting: %.160s (%s); see 'wherry logs %s'", t->name, t->node,
+                 last_end(r, t), times, t->name);
     }
 }
 
@@ -347,7 +347,7 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     }
     if (!s) {
         r->verdict = VERDICT_FAILED;
-        snprintf(r->reason, sizeof(r->reason), "%s is gone: somebody removed it", r->name);
+        snprintf(r->reason, sizeof(r->reason), "%s was removed in the meantime", r->name);
         snprintf(r->line, sizeof(r->line), "gone");
         return;
     }

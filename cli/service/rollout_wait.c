@@ -151,8 +151,8 @@ static size_t add_removed(struct waiting *w, const struct look *look, struct lin
             continue;
         int64_t left = count_left(look, s, &away, &nodes);
         if (left == 0 && away > 0) {
-            add_line(lines, str_printf("%-*s  removed; %" PRId64 " task%s on %s, which is down, "
-                                       "end%s when that is back",
+            add_line(lines, str_printf("%-*s  removed; %" PRId64
+                                       " task%s on %s, which is down, stop%s when it is back up",
                                        w->width, s->name, away, away == 1 ? "" : "s", nodes.data,
                                        away == 1 ? "s" : ""));
             w->away = true;
@@ -224,12 +224,12 @@ static int say_failed(struct waiting *w, const struct tally *tally, struct err *
     }
     if (back == tally->failed)
         return err_set(err, ERR_FAILED,
-                       "%zu of %zu services cannot run as asked, and go on as they were "
-                       "('wherry history', 'wherry why')",
+                       "%zu of %zu services failed and were rolled back; see 'wherry history' and "
+                       "'wherry why'",
                        back, w->request->names_n);
     return err_set(err, ERR_FAILED,
-                   "%zu of %zu services cannot run as asked. %s stays in effect and goes on where "
-                   "it can ('wherry ps', 'wherry logs')",
+                   "%zu of %zu services failed. %s stays in effect and continues where possible; "
+                   "see 'wherry ps' and 'wherry logs'",
                    tally->failed, w->request->names_n, w->request->what);
 }
 
@@ -242,8 +242,8 @@ static int say_timeout(struct waiting *w, struct err *err)
             cli_warn("%s", r->reason);
     }
     return err_set(err, ERR_TIMEOUT,
-                   "not done after %s. %s goes on in the background: 'wherry why' says what it "
-                   "waits for",
+                   "timed out after %s. %s continues in the background; run 'wherry why' to see "
+                   "what it is waiting for",
                    units_duration(w->request->timeout_ms, after), w->request->what);
 }
 

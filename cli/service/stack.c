@@ -59,7 +59,7 @@ static int wait_until_gone(struct cli *cli, const struct wait_options *o, const 
                      err) < 0)
         return err->code;
     if (!away) /* else that was said */
-        printf("%s %s is gone.\n", strchr(name, '.') ? "Service" : "Stack", name);
+        printf("%s %s removed.\n", strchr(name, '.') ? "Service" : "Stack", name);
     return 0;
 }
 
@@ -84,10 +84,10 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
 const struct command command_rm = {
     .name = "rm",
     .usage = "[--detach] [--timeout DURATION] STACK | STACK.SERVICE...",
-    .summary = "stop and remove all services of a stack, or one",
-    .details =
-        "Stop and remove all services of a stack, or one of them, and wait until nothing of\n"
-        "it runs. The stack goes with its last service. Named volumes stay.",
+    .summary = "stop and remove a stack or one of its services",
+    .details = "Stop and remove all services of a stack, or a single service, and wait until\n"
+               "the tasks exit. A stack is removed with its last service. Named volumes are\n"
+               "kept.",
     .examples = "  wherry rm shop\n"
                 "  wherry rm shop.worker\n",
     .options = wait_options,
@@ -107,11 +107,13 @@ static int parse_scale(struct cli *cli, const char *word, const char *next,
     const char *equals = strrchr(word, '=');
     int64_t replicas;
     if (!equals && next && compose_number(next, 0, COMPOSE_REPLICAS_MAX, &replicas))
-        return err_set(err, ERR_INVALID, "write it with a '=': %.60s=%.20s", word, next);
+        return err_set(err, ERR_INVALID, "missing '=': use %.60s=%.20s", word, next);
     if (!equals || equals == word)
-        return err_set(err, ERR_INVALID, "'%.60s' is not SERVICE=NUMBER, such as app.web=3", word);
+        return err_set(err, ERR_INVALID,
+                       "invalid argument '%.60s': expected SERVICE=NUMBER, such as app.web=3",
+                       word);
     if (!compose_number(equals + 1, 0, COMPOSE_REPLICAS_MAX, &replicas))
-        return err_set(err, ERR_INVALID, "'%.40s' is no number of replicas from 0 to %d",
+        return err_set(err, ERR_INVALID, "invalid replica count '%.40s': expected 0 to %d",
                        equals + 1, COMPOSE_REPLICAS_MAX);
     cleanup_free char *name = str_printf("%.*s", (int)(equals - word), word);
     ret->replicas = replicas;
@@ -145,7 +147,7 @@ static int run_scale(struct cli *cli, const void *options, int words_n, char **w
     const struct scale_options *o = options;
     size_t n = (size_t)words_n;
     if (o->dry_run && n != 1)
-        return err_set(err, ERR_INVALID, "--dry-run shows one service at a time");
+        return err_set(err, ERR_INVALID, "--dry-run accepts only one service at a time");
     struct scale_request *requests = mem_alloc(n, sizeof(*requests));
     int rv = 0;
     for (size_t i = 0; i < n && rv == 0; i++)
@@ -166,9 +168,8 @@ const struct command command_scale = {
     .name = "scale",
     .usage = "[--detach | --dry-run [--json]] [--timeout DURATION] SERVICE=NUMBER...",
     .summary = "set the number of replicas of services",
-    .details =
-        "Set the number of replicas, and wait until they run. The next deploy sets what the\n"
-        "file says.",
+    .details = "Set the number of replicas and wait until they are running. The next deploy\n"
+               "resets it to the value in the Compose file.",
     .examples = "  wherry scale app.web=5\n"
                 "  wherry scale app.web=5 app.worker=0\n",
     .options =
@@ -178,7 +179,7 @@ const struct command command_scale = {
             ARG_OPTION(struct scale_options, ARG_DURATION, wait.timeout_ms, 0, "timeout",
                        "DURATION", "how long to wait (default 5m)"),
             ARG_OPTION(struct scale_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
-                       "only show what would become of tasks"),
+                       "only show what would happen to tasks"),
             ARG_END,
         },
     .options_size = sizeof(struct scale_options),

@@ -46,13 +46,14 @@ static bool ask_all(struct cli *cli, struct node_list_reply *nodes, struct halt_
             continue;
         request.node = node->name;
         if (cli_call(cli, "service.halt", &request, &reply, &err) < 0) {
-            cli_warn("the disk of %s is full, and its tasks cannot be ended until it has room: %s",
-                     node->name, err.msg);
+            cli_warn(
+                "the disk on %s is full, and its tasks cannot be stopped until space is freed: %s",
+                node->name, err.msg);
             node->disk_full = false;
             continue;
         }
         if (first && reply.tasks > 0)
-            cli_warn("the disk of %s is full: ending %" PRId64 " task%s there first", node->name,
+            cli_warn("the disk on %s is full: stopping %" PRId64 " task%s there first", node->name,
                      reply.tasks, reply.tasks == 1 ? "" : "s");
         done = done && reply.done;
     }

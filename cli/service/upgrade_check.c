@@ -44,19 +44,19 @@ static int check_service(struct cli *cli, const char *title, const struct spec *
         cleanup_free char *place = str_printf("%s%s%s", m->source, *subpath ? "/" : "", subpath);
         if (has_mount(&deployed.spec, m))
             return err_set(err, ERR_INVALID,
-                           "%.50s would leave its data behind, as COMPOSE_PROJECT_NAME is now the "
-                           "stack's name; to keep it, write '%.80s' without that variable",
+                           "%.50s would lose access to its data, because COMPOSE_PROJECT_NAME is "
+                           "now the stack name; to keep it, write '%.80s' without that variable",
                            title, place);
         if (rv == ERR_NOTFOUND)
-            cli_warn("%s: if Wherry 0.8.0 ran it, its data is in '%s'; to use that, write it "
-                     "without COMPOSE_PROJECT_NAME",
+            cli_warn("%s: if it ran under Wherry 0.8.0, its data is in '%s'; to use that data, "
+                     "write this location without COMPOSE_PROJECT_NAME",
                      title, place);
     }
     for (size_t i = 0; i < former->environment_n; i++) {
         const char *pair = former->environment[i];
         if (!has_variable(now, pair) && has_variable(&deployed.spec, pair))
-            cli_warn("%s: %.*s changes, as COMPOSE_PROJECT_NAME is now the stack's name", title,
-                     (int)strcspn(pair, "="), pair);
+            cli_warn("%s: %.*s will change, because COMPOSE_PROJECT_NAME is now the stack name",
+                     title, (int)strcspn(pair, "="), pair);
     }
     return 0;
 }

@@ -31,7 +31,7 @@ static void print_items(const struct why_reply *reply)
             printf("%s\n", clean.data);
     }
     if (reply->cut)
-        printf("There is more: ask for one service.\n");
+        printf("Output truncated; specify a service to see more.\n");
 }
 
 static int run_why(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -47,7 +47,7 @@ static int run_why(struct cli *cli, const void *options, int words_n, char **wor
     if (cli->json)
         cli_print_json(cli, &why_item_type, reply.items, reply.items_n);
     else if (reply.items_n == 0)
-        printf("All is as it should be.\n");
+        printf("No problems found.\n");
     else
         print_items(&reply);
     record_release(&why_reply_type, &reply);
@@ -57,10 +57,10 @@ static int run_why(struct cli *cli, const void *options, int words_n, char **wor
 const struct command command_why = {
     .name = "why",
     .usage = "[--json] [--stale] [STACK | SERVICE | TASK]",
-    .summary = "say why something waits, fails or is stopped",
-    .details = "A line for each service that is stopped, paused or went back, each slot that "
-               "waits, node\nby node, and each task that does not run or is not healthy, with its "
-               "cause.",
+    .summary = "explain why something is waiting, failing or stopped",
+    .details = "Show the cause for each service that is stopped, paused or rolled back, each\n"
+               "slot that is waiting (node by node), and each task that is not running or not\n"
+               "healthy.",
     .examples = "  wherry why\n"
                 "  wherry why shop.web\n",
     .words_max = 1,

@@ -25,11 +25,11 @@ int confirm(const char *warning, const char *what, struct err *err)
     char answer[16] = "";
     print_lines(warning);
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-        return err_set(err, ERR_CANCELED, "nothing was done: to %s all the same, add --yes", what);
-    fprintf(stderr, "%c%s all the same? [y/N] ", what[0] - 'a' + 'A', what + 1);
+        return err_set(err, ERR_CANCELED, "nothing was changed: to %s anyway, add --yes", what);
+    fprintf(stderr, "%c%s anyway? [y/N] ", what[0] - 'a' + 'A', what + 1);
     if (fgets(answer, sizeof(answer), stdin))
         answer[strcspn(answer, "\n")] = '\0';
     if (strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0)
         return 0;
-    return err_set(err, ERR_CANCELED, "nothing was done");
+    return err_set(err, ERR_CANCELED, "aborted; nothing was changed");
 }

@@ -11,15 +11,16 @@
 int part_file_begin(struct part_file *f, const char *path, bool force, struct err *err)
 {
     if (!force && file_exists(path))
-        return err_set(err, ERR_EXISTS, "%s exists: give another name, or --force to replace it",
+        return err_set(err, ERR_EXISTS,
+                       "%s already exists: choose another name, or use --force to overwrite it",
                        path);
     char *part = str_printf("%s.part-%d", path, (int)getpid());
     int fd = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         if (errno == ENOENT)
-            err_set(err, ERR_NOTFOUND, "%s cannot be made: there is no such folder", path);
+            err_set(err, ERR_NOTFOUND, "cannot create %s: no such directory", path);
         else
-            err_errno(err, errno, "make %s", part);
+            err_errno(err, errno, "create %s", part);
         free(part);
         return err->code;
     }

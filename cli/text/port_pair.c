@@ -21,13 +21,14 @@ int port_pair_parse(const char *text, struct port_pair *ret, struct err *err)
     const char *colon = strchr(text, ':');
     const char *there = colon ? colon + 1 : text;
     if (strchr(text, '/'))
-        return err_set(err, ERR_INVALID, "'%.60s': only TCP can be forwarded, and needs no '/tcp'",
-                       text);
+        return err_set(err, ERR_INVALID,
+                       "invalid port '%.60s': only TCP can be forwarded; omit the protocol", text);
     if (!read_port(there, strlen(there), &pair.there) || pair.there == 0 ||
         (colon && colon > text && !read_port(text, (size_t)(colon - text), &pair.local)))
-        return err_set(err, ERR_INVALID,
-                       "'%.60s' is no port to forward: PORT, LOCAL:PORT or :PORT is, of 1 to 65535",
-                       text);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid port '%.60s': expected PORT, LOCAL:PORT or :PORT, with ports from 1 to 65535",
+            text);
     if (!colon)
         pair.local = pair.there;
     *ret = pair;

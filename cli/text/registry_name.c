@@ -30,8 +30,8 @@ int registry_name_read(const char *text, char **ret, struct err *err)
         *path = '\0';
     if (!registry_name_is_valid(host))
         return err_set(err, ERR_INVALID,
-                       "'%.100s' is no registry: give its HOST or HOST:PORT, as it stands before "
-                       "the first / of an image's name",
+                       "invalid registry '%.100s': expected HOST or HOST:PORT, the part of an "
+                       "image name before the first /",
                        given);
     *ret = is_hub(host) ? str_copy("docker.io") : steal(&host);
     return 0;

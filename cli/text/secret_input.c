@@ -24,11 +24,11 @@ static int read_line(const char *prompt, size_t max, char **ret, struct err *err
     char *line = mem_alloc(size, 1);
     int rv = 0;
     if (!fgets(line, (int)size, stdin)) {
-        rv = err_set(err, ERR_INVALID, "%s: nothing was given", prompt);
+        rv = err_set(err, ERR_INVALID, "%s: no input", prompt);
     } else {
         line[strcspn(line, "\r\n")] = '\0';
         if (strlen(line) > max)
-            rv = err_set(err, ERR_INVALID, "the %s is longer than %zu bytes", prompt, max);
+            rv = err_set(err, ERR_INVALID, "%s is too long (limit %zu bytes)", prompt, max);
     }
     if (rv == 0)
         *ret = str_copy(line);
@@ -58,7 +58,7 @@ int secret_read(const char *prompt, size_t max, char **ret, struct err *err)
 int line_ask(const char *prompt, size_t max, char **ret, struct err *err)
 {
     if (!isatty(STDIN_FILENO))
-        return err_set(err, ERR_INVALID, "%s: nothing was given, and there is no terminal to ask",
+        return err_set(err, ERR_INVALID, "%s: not specified, and cannot prompt without a terminal",
                        prompt);
     fprintf(stderr, "%s: ", prompt);
     return read_line(prompt, max, ret, err);
@@ -69,7 +69,6 @@ int token_read(char **ret, struct err *err)
     if (secret_read("Token", TOKEN_TEXT_MAX, ret, err) == 0)
         return 0;
     return err_set(err, ERR_INVALID,
-                   "no token was given: 'wherry token' on a member makes one to join "
-                   "with, 'wherry token create' one for calls; to a registry it is 'wherry "
-                   "registry login'");
+                   "no token given: on a node, run 'wherry token' for a join token or 'wherry "
+                   "token create' for an API token; for a registry, use 'wherry registry login'");
 }

@@ -39,7 +39,7 @@ static int64_t work_off(struct bus *bus)
         if (c->deadline_ms == 0)
             continue;
         if (c->deadline_ms <= bus_now(bus))
-            conn_close(c, c->state == CONN_LAME ? "it was replaced" : "it took too long");
+            conn_close(c, c->state == CONN_LAME ? "replaced by another connection" : "timed out");
         else
             bus_earlier(&next_ms, c->deadline_ms);
     }
@@ -91,7 +91,7 @@ struct tls_context *bus_tls(struct bus *bus)
     struct tls_context *fresh;
     struct err err;
     if (tls_context_new(bus->config.identity, &fresh, &err) < 0) {
-        log_error("bus", "no TLS: %s", err.msg);
+        log_error("bus", "cannot set up TLS: %s", err.msg);
         return NULL;
     }
     tls_context_free(bus->tls);
@@ -109,10 +109,10 @@ void bus_log_hostile(struct bus *bus, const struct conn *conn, const char *what)
         return;
     }
     bus->warned_ms = bus_now(bus);
-    log_info("bus", "closed a connection from %s, which is not of a member: %s", conn->remote,
+    log_info("bus", "closed a connection from %s, which is not a cluster node: %s", conn->remote,
              what);
     if (bus->suppressed)
-        log_info("bus", "… and %u others", bus->suppressed);
+        log_info("bus", "… and %u more", bus->suppressed);
     bus->suppressed = 0;
 }
 
@@ -168,7 +168,7 @@ static int listen_on(struct bus *bus, struct err *err)
     if (rv == 0)
         rv = uv_listen((uv_stream_t *)&bus->listener, BACKLOG, bus_on_accept);
     if (rv == UV_EADDRINUSE)
-        return err_set(err, ERR_BUSY, "something else listens on %s; give another with --address",
+        return err_set(err, ERR_BUSY, "address %s is already in use; choose another with --address",
                        text);
     if (rv < 0)
         return err_set(err, ERR_UNAVAILABLE, "cannot listen on %s: %s", text, uv_strerror(rv));
@@ -188,7 +188,7 @@ int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err 
     open_handles(bus);
     int rv = listen_on(bus, err);
     if (rv == 0 && !bus_tls(bus))
-        rv = err_set(err, ERR_CORRUPT, "the certificate of this machine is not usable");
+        rv = err_set(err, ERR_CORRUPT, "this node's certificate is unusable");
     if (rv < 0) {
         bus_stop(bus, NULL, NULL);
         return rv;
@@ -216,7 +216,7 @@ void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
     connect_cancel_all(bus);
     for (struct conn *c = bus->conns; c; c = c->next) {
         c->peer = NULL;
-        conn_close(c, "the daemon stops");
+        conn_close(c, "the daemon is stopping");
     }
     while (bus->peers) {
         struct peer *p = bus->peers;

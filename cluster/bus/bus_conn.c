@@ -111,15 +111,15 @@ static bool begin_frame(struct conn *c)
     size_t len = (size_t)h[0] | (size_t)h[1] << 8 | (size_t)h[2] << 16 | (size_t)h[3] << 24;
     unsigned kind = h[4];
     if (len > BUS_FRAME_MAX || h[5] > FRAME_MORE) {
-        conn_close(c, "it sent a damaged frame");
+        conn_close(c, "peer sent a corrupt frame");
         return false;
     }
     if (c->message_open && kind != c->message_kind) {
-        conn_close(c, "it mixed two messages");
+        conn_close(c, "peer interleaved two messages");
         return false;
     }
     if (len > c->message_max - c->message.len) {
-        conn_close(c, "it sent a message of more than %zu bytes", c->message_max);
+        conn_close(c, "peer sent an oversized message (limit %zu bytes)", c->message_max);
         return false;
     }
     c->message_kind = kind;
@@ -184,7 +184,8 @@ static void conn_pump(struct conn *c)
         if (n == 0)
             break;
         if (n < 0)
-            conn_close(c, n == ERR_CORRUPT ? "it sent bytes that are not TLS" : "it hung up");
+            conn_close(c,
+                       n == ERR_CORRUPT ? "peer sent non-TLS data" : "connection closed by peer");
         else
             conn_parse(c, c->bus->text, (size_t)n);
     }
@@ -206,7 +207,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n == 0 || c->state == CONN_CLOSED)
         return;
     if (n < 0) {
-        conn_close(c, "%s", n == UV_EOF ? "it hung up" : uv_strerror((int)n));
+        conn_close(c, "%s", n == UV_EOF ? "connection closed by peer" : uv_strerror((int)n));
         return;
     }
     c->spoke = true;
@@ -218,7 +219,7 @@ void conn_start(struct conn *c)
 {
     struct tls_context *tls = bus_tls(c->bus);
     if (!tls) {
-        conn_close(c, "our own certificate is not usable");
+        conn_close(c, "this node's certificate is unusable");
         return;
     }
     uv_tcp_nodelay(&c->tcp, 1);
@@ -395,13 +396,13 @@ void conn_flush(struct conn *c)
             size_t n = fill(c, c->bus->staging, sizeof(c->bus->staging));
             encrypted += n;
             if (tls_write(c->tls, c->bus->staging, n) < 0) {
-                conn_close(c, "TLS failed to encrypt");
+                conn_close(c, "TLS encryption failed");
                 return;
             }
         }
         /* Answers of TLS itself to a peer that does not read are bounded too. */
         if (c->in_flight + tls_out(c->tls)->len > (size_t)2 * FLIGHT_MAX) {
-            conn_close(c, "it does not read");
+            conn_close(c, "peer is not reading");
             return;
         }
         if (!write_out(c))

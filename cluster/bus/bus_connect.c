@@ -41,7 +41,7 @@ static void connect_end(struct connecting *k, const struct err *err)
     if (c) {
         c->connecting = NULL;
         if (err->code != 0)
-            conn_close(c, "it took too long");
+            conn_close(c, "timed out");
     }
     k->cb(k->arg, err, k->id);
     k->ended = true;
@@ -77,7 +77,7 @@ static void on_connect_secure(struct conn *c)
     struct peer *p = peer_find_key(c->bus, c);
     if (!p) {
         c->code = ERR_DENIED;
-        conn_close(c, "who answers there is no member of this cluster");
+        conn_close(c, "peer is not a node of this cluster");
         return;
     }
     c->peer = p;
@@ -120,7 +120,7 @@ static void on_connect_closed(struct conn *c, const char *reason)
     k->conn = NULL;
     if (k->id == 0)
         err_set(&k->err, c->code == ERR_DENIED ? ERR_DENIED : ERR_UNAVAILABLE,
-                "no member answers at %s: %s", k->address, reason);
+                "cannot connect to a node at %s: %s", k->address, reason);
     end_soon(k);
 }
 
@@ -150,8 +150,8 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     if (k->ended) {
         connecting_free(k);
     } else if (status < 0 || !found || found->ai_addrlen > sizeof(union socket_address)) {
-        err_set(&k->err, ERR_UNAVAILABLE, "cannot find %s: %s", k->address,
-                status < 0 ? uv_strerror(status) : "it has no address");
+        err_set(&k->err, ERR_UNAVAILABLE, "cannot resolve %s: %s", k->address,
+                status < 0 ? uv_strerror(status) : "no addresses returned");
         end_soon(k);
     } else {
         union socket_address to = {0};
@@ -169,7 +169,7 @@ static void resolve(struct connecting *k, const struct address *address)
     int rv = uv_getaddrinfo(k->bus->config.loop, &k->resolve, on_resolved, address->host,
                             address->port, &hints);
     if (rv < 0) {
-        err_set(&k->err, ERR_UNAVAILABLE, "cannot find %s: %s", k->address, uv_strerror(rv));
+        err_set(&k->err, ERR_UNAVAILABLE, "cannot resolve %s: %s", k->address, uv_strerror(rv));
         k->deadline_ms = 0;
         return;
     }
@@ -213,7 +213,7 @@ void connect_check_due(struct bus *bus, int64_t *next_ms)
         if (k->id == 0)
             err = k->err;
         if (k->id == 0 && err.code == 0)
-            err_set(&err, ERR_TIMEOUT, "nobody answered at %s in %d s", k->address,
+            err_set(&err, ERR_TIMEOUT, "no response from %s within %d s", k->address,
                     CONNECT_MS / 1000);
         connect_end(k, &err);
     }
@@ -222,7 +222,7 @@ void connect_check_due(struct bus *bus, int64_t *next_ms)
 void connect_cancel_all(struct bus *bus)
 {
     struct err err;
-    err_set(&err, ERR_CANCELED, "the daemon stops");
+    err_set(&err, ERR_CANCELED, "the daemon is stopping");
     while (bus->connectings)
         connect_end(bus->connectings, &err);
 }

@@ -43,7 +43,7 @@ static void join_end(struct join *j, const struct err *err, const void *data, si
     j->conn = NULL;
     if (c) {
         c->join = NULL;
-        conn_close(c, "the join is over");
+        conn_close(c, "join finished");
     }
     if (err)
         j->cb(j->arg, err, NULL, 0);
@@ -70,7 +70,7 @@ static void on_join_secure(struct conn *c)
 static void on_join_frame(struct conn *c, unsigned kind, const void *data, size_t len)
 {
     if (kind != FRAME_JOIN_REPLY || !c->join) {
-        conn_close(c, "its answer is none");
+        conn_close(c, "invalid response");
         return;
     }
     join_end(c->join, NULL, data, len);
@@ -85,7 +85,7 @@ static void on_join_closed(struct conn *c, const char *reason)
     j->conn = NULL;
     struct err err;
     if (j->sent)
-        err_set(&err, ERR_UNKNOWN, "%s did not answer the request to join: %s; try again",
+        err_set(&err, ERR_UNKNOWN, "%s did not respond to the join request: %s; try again",
                 j->address, reason);
     else if (c->code == ERR_DENIED)
         err_set(&err, ERR_DENIED, "%s: %s", j->address, reason);
@@ -93,7 +93,7 @@ static void on_join_closed(struct conn *c, const char *reason)
         err_set_reason(&err, ERR_UNAVAILABLE,
                        str_equal(reason, uv_strerror(UV_ECONNREFUSED)) ? REASON_CONNECTION_REFUSED
                                                                        : REASON_NONE,
-                       NULL, "no member answers at %s: %s", j->address, reason);
+                       NULL, "cannot connect to a node at %s: %s", j->address, reason);
     /* Not from inside bus_join(): the timer comes at once. */
     j->err = err;
     j->deadline_ms = 0;
@@ -126,8 +126,8 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     if (j->ended) {
         join_free(j);
     } else if (status < 0 || !found || found->ai_addrlen > sizeof(union socket_address)) {
-        err_set(&j->err, ERR_UNAVAILABLE, "the address of %s cannot be found: %s", j->address,
-                status < 0 ? uv_strerror(status) : "it has no address");
+        err_set(&j->err, ERR_UNAVAILABLE, "cannot resolve %s: %s", j->address,
+                status < 0 ? uv_strerror(status) : "no addresses returned");
         j->deadline_ms = 0;
         bus_schedule(bus);
     } else {
@@ -146,8 +146,7 @@ static void resolve(struct join *j, const struct address *address)
     int rv = uv_getaddrinfo(j->bus->config.loop, &j->resolve, on_resolved, address->host,
                             address->port, &hints);
     if (rv < 0) {
-        err_set(&j->err, ERR_UNAVAILABLE, "the address of %s cannot be found: %s", j->address,
-                uv_strerror(rv));
+        err_set(&j->err, ERR_UNAVAILABLE, "cannot resolve %s: %s", j->address, uv_strerror(rv));
         j->deadline_ms = 0;
         return;
     }
@@ -173,7 +172,8 @@ void bus_join(struct bus *bus, const char *address, const unsigned char ca_hash[
     struct err ignored;
     if (len > BUS_STRANGER_MAX) {
         err_set(&j->err, ERR_TOOBIG,
-                "the request to join has more than %d bytes; give fewer labels", BUS_STRANGER_MAX);
+                "the join request is too large (limit %d bytes); use fewer labels",
+                BUS_STRANGER_MAX);
         j->deadline_ms = 0;
     } else if (address_split(address, default_port, &split, &j->err) < 0) {
         j->deadline_ms = 0;
@@ -197,7 +197,7 @@ void join_check_due(struct bus *bus, int64_t *next_ms)
         }
         struct err err = j->err;
         if (err.code == 0)
-            err_set(&err, j->sent ? ERR_UNKNOWN : ERR_TIMEOUT, "%s did not answer in %d s",
+            err_set(&err, j->sent ? ERR_UNKNOWN : ERR_TIMEOUT, "no response from %s within %d s",
                     j->address, JOIN_MS / 1000);
         join_end(j, &err, NULL, 0);
     }
@@ -206,7 +206,7 @@ void join_check_due(struct bus *bus, int64_t *next_ms)
 void join_cancel_all(struct bus *bus)
 {
     struct err err;
-    err_set(&err, ERR_CANCELED, "the daemon stops");
+    err_set(&err, ERR_CANCELED, "the daemon is stopping");
     while (bus->joins)
         join_end(bus->joins, &err, NULL, 0);
 }

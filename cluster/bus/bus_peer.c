@@ -137,9 +137,9 @@ static void on_dial_secure(struct conn *c)
         return;
     }
     if (peer_may_warn(c->peer, c->bus))
-        log_warn("bus", "who answers at %s does not have the key of n%" PRId64 "; not trusted",
+        log_warn("bus", "peer at %s does not have the key of n%" PRId64 "; not trusting it",
                  c->remote, c->peer->id);
-    conn_close(c, "it has another key");
+    conn_close(c, "key mismatch");
 }
 
 /* --- which connection stays ---------------------------------------------------------------- */
@@ -157,7 +157,7 @@ static bool take_over(struct conn *c, struct conn *old)
 {
     struct bus *bus = c->bus;
     if (c->accepted == old->accepted) {
-        conn_close(old, "a newer one took its place");
+        conn_close(old, "replaced by a newer connection");
         return c->state != CONN_CLOSED;
     }
     bool ours_stays = bus->self_id < c->peer->id;
@@ -166,7 +166,7 @@ static bool take_over(struct conn *c, struct conn *old)
         return true;
     }
     if (c->accepted) {
-        conn_close(c, "there is another one");
+        conn_close(c, "duplicate connection");
     } else {
         /* The other side may have it in use until it sees the one that stays. */
         struct channel *ch = &c->peer->channels[c->channel];
@@ -233,17 +233,17 @@ static const char *check_hello(const struct conn *c, const struct hello *h)
 {
     const struct bus *bus = c->bus;
     if (h->version < 1)
-        return "its hello is damaged";
+        return "corrupt hello message";
     if (!str_equal(h->cluster, identity_cluster(bus->config.identity)))
-        return "it is of another cluster";
+        return "peer belongs to another cluster";
     if (h->from != c->peer->id)
-        return "its key is pinned for another node id";
+        return "peer's key is pinned to another node ID";
     if (h->to != bus->self_id)
-        return "it takes us for another node";
+        return "peer expected a different node";
     if (h->channel < 0 || h->channel >= CHANNEL_MAX || (!c->accepted && h->channel != c->channel))
-        return "it asks for a channel there is not";
+        return "peer requested an invalid channel";
     if (h->incarnation <= 0)
-        return "its hello is damaged";
+        return "corrupt hello message";
     return NULL;
 }
 
@@ -298,7 +298,7 @@ void peer_on_frame(struct conn *c, unsigned kind, const void *data, size_t len)
         if (kind == FRAME_HELLO)
             on_hello(c, data, len);
         else
-            conn_close(c, "it did not say hello");
+            conn_close(c, "peer did not send a hello message");
         return;
     }
     /* Kinds of a newer version are skipped. */
@@ -313,7 +313,7 @@ void peer_on_closed(struct conn *c, const char *reason)
     if (!p)
         return;
     struct channel *ch = &p->channels[c->channel];
-    log_debug("bus", "connection with n%" PRId64 " (%s, %s) ended: %s", p->id,
+    log_debug("bus", "connection with n%" PRId64 " (%s, %s) closed: %s", p->id,
               channel_name(c->channel), c->remote, reason);
     if (ch->dialling == c) {
         ch->dialling = NULL;
@@ -376,7 +376,7 @@ static void remove_peer(struct bus *bus, struct peer *p)
         if (c->peer != p)
             continue;
         c->peer = NULL;
-        conn_close(c, "n%" PRId64 " is no member any more", p->id);
+        conn_close(c, "n%" PRId64 " is no longer in the cluster", p->id);
     }
     p->next = bus->removed;
     bus->removed = p;
@@ -396,7 +396,7 @@ static size_t add_target(const struct bus *bus, struct peer *p, struct target *t
     if (address_split(address, NULL, &split, &err) < 0 ||
         address_numeric(&split, &numeric, &err) < 0) {
         if (peer_may_warn(p, bus))
-            log_warn("bus", "n%" PRId64 " cannot be dialled: %s", p->id, err.msg);
+            log_warn("bus", "cannot connect to n%" PRId64 ": %s", p->id, err.msg);
         return n;
     }
     targets[n] = (struct target){.address = str_copy(address), .numeric = numeric};
@@ -436,7 +436,7 @@ static void set_targets(struct bus *bus, struct peer *p, const struct bus_peer *
     for (size_t i = 0; i < CHANNEL_MAX; i++) {
         p->channels[i].target = 0;
         if (p->channels[i].dialling)
-            conn_close(p->channels[i].dialling, "its address changed");
+            conn_close(p->channels[i].dialling, "peer address changed");
     }
     dial_soon(bus, p);
 }
@@ -464,8 +464,8 @@ void bus_set_peers(struct bus *bus, int64_t self_id, const struct bus_peer *peer
     bus->self_id = self_id;
     for (size_t i = 0; i < n; i++) {
         if (peers[i].id == self_id || peers[i].public_key.len == 0) {
-            log_error("bus", "n%" PRId64 " is left out: %s", peers[i].id,
-                      peers[i].id == self_id ? "it is this machine" : "it has no key");
+            log_error("bus", "skipping n%" PRId64 ": %s", peers[i].id,
+                      peers[i].id == self_id ? "it is this node" : "it has no key");
             continue;
         }
         struct peer **link = &old;

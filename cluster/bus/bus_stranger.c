@@ -24,19 +24,19 @@ static void on_join_request(struct conn *c, const void *data, size_t len)
 {
     struct bus *bus = c->bus;
     if (!identity_is_member(bus->config.identity)) {
-        conn_close(c, "this machine is not a member yet");
+        conn_close(c, "this node has not joined a cluster yet");
         return;
     }
     size_t same = 0;
     for (const struct conn *o = bus->conns; o; o = o->next)
         same += o->stranger && strcmp(o->source, c->source) == 0;
     if (bus->strangers_n >= STRANGERS_MAX || same >= STRANGERS_SOURCE_MAX) {
-        conn_close(c, "too many ask to join at once");
+        conn_close(c, "too many concurrent join requests");
         return;
     }
     struct bytes key = {0};
     if (tls_peer_key(c->tls, &key) < 0) {
-        conn_close(c, "it shows no key");
+        conn_close(c, "peer presented no key");
         return;
     }
     c->stranger = mem_alloc(1, sizeof(*c->stranger));
@@ -51,16 +51,16 @@ static void on_join_request(struct conn *c, const void *data, size_t len)
 
 const char *bus_stranger_source(const struct bus_stranger *stranger)
 {
-    return stranger->conn ? stranger->conn->source : "a machine that hung up";
+    return stranger->conn ? stranger->conn->source : "a disconnected peer";
 }
 
 void bus_stranger_reply(struct bus_stranger *stranger, const void *data, size_t len)
 {
     struct conn *c = stranger->conn;
     if (c && len > JOIN_REPLY_MAX) {
-        log_error("bus", "the answer to a join has %zu bytes; at most %d can be sent", len,
+        log_error("bus", "the join response is too large (%zu bytes, limit %d)", len,
                   JOIN_REPLY_MAX);
-        conn_close(c, "the answer is too long");
+        conn_close(c, "the response is too large");
     } else if (c) {
         forget_stranger(c);
         conn_queue(c, FRAME_JOIN_REPLY, data, len);
@@ -85,7 +85,7 @@ static void on_accept_frame(struct conn *c, unsigned kind, const void *data, siz
         return;
     }
     if (c->state != CONN_HELLO) {
-        conn_close(c, "it said more than a stranger may");
+        conn_close(c, "unexpected data from an unauthenticated peer");
     } else if (kind == FRAME_JOIN) {
         on_join_request(c, data, len);
     } else if (kind == FRAME_HELLO) {
@@ -97,9 +97,9 @@ static void on_accept_frame(struct conn *c, unsigned kind, const void *data, siz
         if (c->peer)
             peer_on_frame(c, kind, data, len);
         else
-            conn_close(c, "its key is of no member");
+            conn_close(c, "peer's key does not belong to any node");
     } else {
-        conn_close(c, "it did not say hello");
+        conn_close(c, "peer did not send a hello message");
     }
 }
 
@@ -142,9 +142,9 @@ static void limit_pending(struct bus *bus, const struct conn *newest)
         oldest_same = c;
     }
     if (same > PENDING_SOURCE_MAX)
-        conn_close(oldest_same, "too many connections at once from there");
+        conn_close(oldest_same, "too many concurrent connections from this address");
     else if (n > PENDING_MAX)
-        conn_close(oldest, "too many connections at once");
+        conn_close(oldest, "too many concurrent connections");
 }
 
 static void name_remote(struct conn *c)
@@ -167,7 +167,7 @@ void bus_on_accept(uv_stream_t *listener, int status)
     }
     name_remote(c);
     if (!sources_admit(&bus->sources, c->source, bus_now(bus))) {
-        conn_close(c, "too many connections from there in a short time");
+        conn_close(c, "connection rate limit exceeded for this address");
         return;
     }
     c->deadline_ms = bus_now(bus) + HANDSHAKE_MS;

@@ -76,14 +76,15 @@ static void refuse(struct conn *c)
     struct refusal refusal = {.host = p->host};
     if (peer_may_warn(p, c->bus))
         log_error("bus",
-                  "n%" PRId64 " is alive twice: the one at %s was there first, the one at %s is "
-                  "refused. Its disk is a copy: it must be stopped and its data folder deleted",
+                  "duplicate node n%" PRId64
+                  ": keeping the one at %s, which connected first, and refusing the one at %s. Its "
+                  "disk is a clone: stop it and delete its data directory",
                   p->id, p->host, c->remote);
     record_encode(&refusal_type, &refusal, &out);
     conn_queue(c, FRAME_REFUSED, out.data, out.len);
     /* Down first, so that nothing is expected of it any more. */
     c->state = CONN_REFUSED;
-    peer_on_closed(c, "it is alive twice");
+    peer_on_closed(c, "duplicate node");
     c->deadline_ms = bus_now(c->bus) + LAME_MS;
     bus_schedule(c->bus);
 }
@@ -183,7 +184,7 @@ bool vouch_hello(struct conn *c)
             return true;
         }
     } else if (p->who.inquiry.candidate != c->incarnation) {
-        conn_close(c, "another one is being looked at");
+        conn_close(c, "another instance of this node is being checked");
         return false;
     }
     hold_back(c, now + INCARNATION_ASK_MS + LAME_MS);
@@ -212,7 +213,7 @@ static void close_others(struct bus *bus, struct peer *p, bool copies)
         if (copies)
             refuse(c);
         else
-            conn_close(c, "it was started anew");
+            conn_close(c, "peer restarted");
     }
 }
 
@@ -342,7 +343,7 @@ static void on_refusal(struct conn *c, const void *data, size_t len)
     c->refused = true;
     if (config->on_refused)
         config->on_refused(config->arg, c->peer->id, host);
-    conn_close(c, "it holds that we are a copy");
+    conn_close(c, "peer considers this node a clone");
 }
 
 /* Keep a frame until @c is let in. */
@@ -351,7 +352,7 @@ static void hold(struct conn *c, unsigned kind, const void *data, size_t len)
     uint32_t kind32 = kind;
     uint64_t len64 = len;
     if (len > HELD_MAX || c->held.len > HELD_MAX) {
-        conn_close(c, "it said too much before it was let in");
+        conn_close(c, "peer sent too much data before it was accepted");
         return;
     }
     buf_append(&c->held, &kind32, sizeof(kind32));

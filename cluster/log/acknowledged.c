@@ -82,15 +82,16 @@ int acknowledged_load(const char *dir, struct acknowledged *ret_record, struct e
     for (size_t at = 0; rv == 0 && at + RECORD_BYTES <= data.len; at += SLOT_BYTES) {
         const unsigned char *slot = (const unsigned char *)data.data + at;
         if (is_newer_version(slot))
-            return err_set(err, ERR_UNSUPPORTED, "%s has version %d and this build knows %d", path,
-                           slot[7], magic[7]);
+            return err_set(err, ERR_UNSUPPORTED,
+                           "%s has unsupported version %d (this build supports %d)", path, slot[7],
+                           magic[7]);
         if (decode(slot, &record) && (!found || record.sequence > ret_record->sequence)) {
             *ret_record = record;
             found = true;
         }
     }
     if (!found)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: no checksum in it matches", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: no valid checksum", path);
     return 0;
 }
 
@@ -122,7 +123,7 @@ int acknowledged_write(int fd, struct acknowledged *record, struct err *err)
     encode(record, slot);
     off_t at = (off_t)(record->sequence % SLOTS * SLOT_BYTES);
     if (pwrite(fd, slot, sizeof(slot), at) != (ssize_t)sizeof(slot))
-        return err_errno(err, errno, "write what was acknowledged");
+        return err_errno(err, errno, "write the acknowledged log index");
     return 0;
 }
 
@@ -132,6 +133,6 @@ int acknowledged_write_synced(int fd, struct acknowledged *record, struct err *e
         if (acknowledged_write(fd, record, err) < 0)
             return err->code;
     if (fdatasync(fd) < 0)
-        return err_errno(err, errno, "sync what was acknowledged");
+        return err_errno(err, errno, "sync the acknowledged log index");
     return 0;
 }

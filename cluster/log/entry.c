@@ -97,15 +97,16 @@ int entry_decode(const void *data, size_t len, const void **ret_payload, size_t 
         return err_set(err, ERR_CORRUPT, "log entry of %zu bytes has no entry header", len);
     uint32_t version = get_u32(p + 4);
     if (version != ENTRY_VERSION)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "log entry has format version %u and this build knows %d: upgrade it",
-                       version, ENTRY_VERSION);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "unsupported log entry format version %u (this build supports %d); upgrade wherry",
+            version, ENTRY_VERSION);
     size_t payload_len = get_u32(p + 8);
     if (entry_size(payload_len) != len)
-        return err_set(err, ERR_CORRUPT, "log entry of %zu bytes says it holds %zu", len,
-                       payload_len);
+        return err_set(err, ERR_CORRUPT, "log entry of %zu bytes declares a payload of %zu bytes",
+                       len, payload_len);
     if (crc32_of(p + ENTRY_HEADER_BYTES, payload_len) != get_u32(p + 12))
-        return err_set(err, ERR_CORRUPT, "log entry of %zu bytes does not match its checksum", len);
+        return err_set(err, ERR_CORRUPT, "checksum mismatch in log entry of %zu bytes", len);
     *ret_payload = p + ENTRY_HEADER_BYTES;
     *ret_len = payload_len;
     return 0;
@@ -139,17 +140,18 @@ int snapshot_decode(const void *data, size_t len, const void **ret_payload, size
         return err_set(err, ERR_CORRUPT, "snapshot of %zu bytes has no snapshot header", len);
     uint32_t version = get_u32(p + 4);
     if (version != SNAPSHOT_VERSION)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "snapshot has format version %u and this build knows %d: upgrade it",
-                       version, SNAPSHOT_VERSION);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "unsupported snapshot format version %u (this build supports %d); upgrade wherry",
+            version, SNAPSHOT_VERSION);
     size_t payload_len = len - SNAPSHOT_HEADER_BYTES;
     if (get_u64(p + 8) != payload_len)
-        return err_set(err, ERR_CORRUPT, "snapshot holds %zu bytes and should hold %llu",
-                       payload_len, (unsigned long long)get_u64(p + 8));
+        return err_set(err, ERR_CORRUPT, "snapshot has %zu bytes, expected %llu", payload_len,
+                       (unsigned long long)get_u64(p + 8));
     unsigned char digest[DIGEST_BYTES];
     snapshot_digest(p, p + SNAPSHOT_HEADER_BYTES, payload_len, digest);
     if (memcmp(digest, p + SNAPSHOT_DIGEST_AT, sizeof(digest)) != 0)
-        return err_set(err, ERR_CORRUPT, "snapshot of %zu bytes does not match its checksum", len);
+        return err_set(err, ERR_CORRUPT, "checksum mismatch in snapshot of %zu bytes", len);
     *ret_payload = p + SNAPSHOT_HEADER_BYTES;
     *ret_len = payload_len;
     *ret_index = (int64_t)get_u64(p + 16);

@@ -41,12 +41,13 @@ static int load(const char *dir, const char *name, int64_t *ret_number, struct e
     int n =
         rv == 0 && text.data ? sscanf(text.data, "wherry-epoch %d %" SCNd64, &version, &number) : 0;
     if (n >= 1 && version != FILE_VERSION)
-        return err_set(err, ERR_UNSUPPORTED, "%s has version %d and this build knows %d", path,
-                       version, FILE_VERSION);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s has unsupported version %d (this build supports %d)", path, version,
+                       FILE_VERSION);
     encode(number, &expected);
     if (n != 2 || number <= 0 || expected.len != text.len ||
         memcmp(expected.data, text.data, text.len) != 0)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: its checksum does not match", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: checksum mismatch", path);
     *ret_number = number;
     return 0;
 }

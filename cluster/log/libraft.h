@@ -21,7 +21,7 @@ struct log_mirror;
 #ifdef RAFT_VERSION_NUMBER /* since 0.17 */
 
 #if RAFT_VERSION_NUMBER < 2200
-#error "of libraft, versions 0.17 to 0.21 are not supported: install 0.15, 0.16 or 0.22"
+#error "libraft 0.17 to 0.21 is not supported: install 0.15, 0.16 or 0.22"
 #endif
 
 /* It takes every message for sent, whatever becomes of it, and may not be told of a failure: it

@@ -45,7 +45,7 @@ static int read_segment(const struct examination *x, const char *name, bool clos
     cleanup_buf struct buf data = BUF_INIT;
     int rv = file_read(path, SEGMENT_BYTES_MAX, &data, err);
     if (rv == ERR_TOOBIG)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it is too long", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: file is too large", path);
     if (rv == 0)
         segment_read(data.data, data.len, closed, ret);
     return rv;
@@ -74,8 +74,9 @@ static int finish_installation(struct examination *x, struct err *err)
     if (!*f->snapshot || f->closed_n == 0 || x->has_written ||
         f->closed[f->closed_n - 1].last >= f->index)
         return 0;
-    log_info("raft", "%s/%s replaces the log up to %llu: finishing what a stop interrupted", f->dir,
-             f->snapshot, U(f->closed[f->closed_n - 1].last));
+    log_info("raft",
+             "%s/%s replaces the log up to %llu: resuming cleanup interrupted by a shutdown",
+             f->dir, f->snapshot, U(f->closed[f->closed_n - 1].last));
     return remove_closed(x, 0, f->closed_n, err);
 }
 
@@ -88,7 +89,9 @@ static bool is_truncation(const struct examination *x, uint64_t last)
 
 static int finish_truncation(struct examination *x, size_t from, struct err *err)
 {
-    log_info("raft", "%s/%s and what follows was being cut off: finishing what a stop interrupted",
+    log_info("raft",
+             "%s/%s and later segments were being removed: resuming truncation interrupted by a "
+             "shutdown",
              x->files.dir, x->files.closed[from].name);
     return remove_closed(x, from, x->files.closed_n, err);
 }
@@ -104,7 +107,7 @@ static int find_run(struct examination *x, struct err *err)
     for (size_t i = 0; i < f->closed_n; i++) {
         const struct log_segment *s = &f->closed[i];
         if (s->first == 0 || s->first > s->last)
-            return err_set(err, ERR_CORRUPT, "%s/%s is no file of a log", f->dir, s->name);
+            return err_set(err, ERR_CORRUPT, "%s/%s is not a valid log segment", f->dir, s->name);
         if (i == 0 || s->first == f->closed[i - 1].last + 1)
             continue;
         const struct log_segment *older = &f->closed[i - 1];
@@ -118,7 +121,7 @@ static int find_run(struct examination *x, struct err *err)
                            "entries %llu to %llu of the log in %s are missing, between %s and %s",
                            U(older->last + 1), U(s->first - 1), f->dir, older->name, s->name);
         else
-            return err_set(err, ERR_CORRUPT, "%s/%s and %s hold the same entries", f->dir,
+            return err_set(err, ERR_CORRUPT, "%s/%s and %s contain the same entries", f->dir,
                            older->name, s->name);
     }
     if (f->closed_n > 0 && f->closed[x->run].first > behind_snapshot)
@@ -144,8 +147,8 @@ static int read_closed(struct examination *x, struct err *err)
             continue;
         }
         if (content.end == SEGMENT_WHOLE)
-            snprintf(content.why, sizeof(content.why), "it holds %llu entries", U(content.entries));
-        return err_set(err, ERR_CORRUPT, "%s/%s is damaged at byte %zu, entry %llu: %s", f->dir,
+            snprintf(content.why, sizeof(content.why), "found %llu entries", U(content.entries));
+        return err_set(err, ERR_CORRUPT, "%s/%s is corrupt at byte %zu, entry %llu: %s", f->dir,
                        s->name, content.used, U(s->first + content.entries), content.why);
     }
     return 0;
@@ -182,10 +185,10 @@ static int follow_open(struct examination *x, struct err *err)
         x->end_at = o->content.used;
         x->last += o->content.entries;
         if (o->content.end == SEGMENT_DAMAGED)
-            return err_set(err, ERR_CORRUPT, "%s/%s is damaged at byte %zu, entry %llu: %s", f->dir,
+            return err_set(err, ERR_CORRUPT, "%s/%s is corrupt at byte %zu, entry %llu: %s", f->dir,
                            f->open[i].name, o->content.used, U(x->last + 1), o->content.why);
         if (o->content.end == SEGMENT_TORN)
-            snprintf(x->torn, sizeof(x->torn), "%s/%s is damaged at byte %zu, entry %llu: %s",
+            snprintf(x->torn, sizeof(x->torn), "%s/%s is corrupt at byte %zu, entry %llu: %s",
                      f->dir, f->open[i].name, o->content.used, U(x->last + 1), o->content.why);
     }
     return 0;
@@ -200,8 +203,8 @@ static int check_end(const struct examination *x, struct err *err)
         return err_set(err, ERR_CORRUPT, "%.140s; entries up to %llu were acknowledged", x->torn,
                        U(x->must_have));
     return err_set(err, ERR_CORRUPT,
-                   "the log in %s ends at entry %llu (byte %zu of %s) but entries up to %llu were "
-                   "acknowledged: it lost entries",
+                   "the log in %s has lost entries: it ends at entry %llu (byte %zu of %s), but "
+                   "entries up to %llu were acknowledged",
                    f->dir, U(x->last), x->end_at, x->end_name ? x->end_name : "no file",
                    U(x->must_have));
 }
@@ -232,7 +235,7 @@ static int close_segments(const struct examination *x, struct err *err)
 {
     const struct log_files *f = &x->files;
     if (*x->torn)
-        log_info("raft", "%s: the last write was torn and was not acknowledged; it is cut off",
+        log_info("raft", "%s: discarding the last write, which was incomplete and not acknowledged",
                  x->torn);
     for (size_t i = 0; i < f->open_n; i++)
         if (close_segment(x, i, err) < 0)

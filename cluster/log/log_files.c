@@ -96,7 +96,7 @@ int log_files_list(const char *dir, struct log_files *ret_files, struct err *err
     struct log_files f = {.dir = dir};
     DIR *d = opendir(dir);
     if (!d)
-        return err_errno(err, errno, "open folder %s", dir);
+        return err_errno(err, errno, "open directory %s", dir);
     for (struct dirent *e; (e = readdir(d));) {
         struct log_segment s = {0};
         if (strcmp(e->d_name, "metadata1") == 0 || strcmp(e->d_name, "metadata2") == 0)
@@ -143,16 +143,16 @@ static int read_metadata(const char *dir, int number, uint64_t *ret_version, uin
         return 0;
     int rv = file_read(path, METADATA_BYTES, &data, err);
     if (rv == ERR_TOOBIG)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it has more than its %d bytes", path,
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: larger than %d bytes", path,
                        METADATA_BYTES);
     if (rv < 0 || data.len < METADATA_BYTES)
         return rv;
     if (get_u64(data.data, 0) != FORMAT)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it does not begin with its format", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: invalid format header", path);
     uint64_t version = get_u64(data.data, 1);
     if (version == 0 || version % 2 != (uint64_t)number % 2)
         return err_set(err, ERR_CORRUPT,
-                       "%s is damaged: version %llu (at byte 8) cannot be in this file", path,
+                       "%s is corrupt: version %llu (at byte 8) is invalid for this file", path,
                        (unsigned long long)version);
     *ret_version = version;
     *ret_term = get_u64(data.data, 2);
@@ -169,8 +169,8 @@ static int compare(const struct log_files *f, const struct acknowledged *r, int 
     if (now || before)
         return 0;
     return err_set(err, ERR_CORRUPT,
-                   "%s/metadata%d is damaged: it has term %llu and vote %llu (at byte 16), and "
-                   "%llu and %llu were written",
+                   "%s/metadata%d is corrupt: found term %llu and vote %llu (at byte 16), expected "
+                   "%llu and %llu",
                    f->dir, number, (unsigned long long)term, (unsigned long long)vote,
                    (unsigned long long)r->term, (unsigned long long)r->vote);
 }
@@ -185,16 +185,15 @@ int log_files_metadata(const struct log_files *f, const struct acknowledged *rec
     int newest = version[1] > version[2] ? 1 : 2;
     bool none = version[newest] == 0;
     if (none && (f->closed_n || *f->snapshot || (record && record->term_before)))
-        return err_set(err, ERR_CORRUPT,
-                       "metadata1 and metadata2 are missing in %s, and with them this member's "
-                       "vote",
-                       f->dir);
+        return err_set(
+            err, ERR_CORRUPT,
+            "metadata1 and metadata2 are missing in %s, so this node's Raft vote is lost", f->dir);
     uint64_t other = version[3 - newest];
     if (other && version[newest] != other + 1)
-        return err_set(err, ERR_CORRUPT,
-                       "%s/metadata1 or metadata2 is damaged: version %llu (at byte 8) does not "
-                       "follow %llu",
-                       f->dir, (unsigned long long)version[newest], (unsigned long long)other);
+        return err_set(
+            err, ERR_CORRUPT,
+            "%s/metadata1 or metadata2 is corrupt: version %llu (at byte 8) does not follow %llu",
+            f->dir, (unsigned long long)version[newest], (unsigned long long)other);
     *ret_term = term[newest];
     *ret_vote = vote[newest];
     return record ? compare(f, record, newest, *ret_term, *ret_vote, err) : 0;
@@ -209,18 +208,17 @@ static int check_meta(const char *path, struct err *err)
     cleanup_buf struct buf data = BUF_INIT;
     int rv = file_read(path, META_BYTES_MAX, &data, err);
     if (rv == ERR_TOOBIG)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it is too long", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: file is too large", path);
     if (rv < 0)
         return rv;
     if (data.len < META_HEADER_BYTES || get_u64(data.data, 0) != FORMAT)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it does not begin as it should", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: invalid header", path);
     uint64_t len = get_u64(data.data, 3);
     if (len == 0 || len != data.len - META_HEADER_BYTES)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it has %zu bytes and should have %llu",
-                       path, data.len, META_HEADER_BYTES + (unsigned long long)len);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: found %zu bytes, expected %llu", path,
+                       data.len, META_HEADER_BYTES + (unsigned long long)len);
     if (get_u64(data.data, 1) != segment_crc(data.data + 16, data.len - 16, 0))
-        return err_set(err, ERR_CORRUPT, "%s is damaged: the checksum (at byte 8) does not match",
-                       path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: checksum mismatch (at byte 8)", path);
     struct raft_configuration configuration;
     rv = transport_decode_configuration(data.data + META_HEADER_BYTES, len, &configuration, err);
     if (rv < 0)

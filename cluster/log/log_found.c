@@ -69,7 +69,7 @@ int log_found(const char *dir, int64_t id, int64_t index, const void *state, siz
 {
     check(index > 0 && id > 0);
     if (file_exists(dir))
-        return err_set(err, ERR_EXISTS, "%s exists", dir);
+        return err_set(err, ERR_EXISTS, "%s already exists", dir);
     cleanup_free char *path = str_printf("%s/snapshot-%d-%" PRId64 "-%d", dir, TERM, index, TIME);
     cleanup_free char *meta = str_printf("%s.meta", path);
     int rv = file_mkdirs(dir, 0700, err);

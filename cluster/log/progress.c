@@ -30,20 +30,21 @@ int progress_load(const char *dir, int64_t *ret_index, struct err *err)
     cleanup_buf struct buf text = BUF_INIT;
     int rv = file_read(path, PROGRESS_BYTES_MAX, &text, err);
     if (rv == ERR_TOOBIG)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: it is too long", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: file is too large", path);
     if (rv < 0)
         return rv;
     int version = 0;
     int64_t index = -1;
     int n = sscanf(text.data, "wherry-progress %d %" SCNd64, &version, &index);
     if (n >= 1 && version != PROGRESS_VERSION)
-        return err_set(err, ERR_UNSUPPORTED, "%s has version %d and this build knows %d", path,
-                       version, PROGRESS_VERSION);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s has unsupported version %d (this build supports %d)", path, version,
+                       PROGRESS_VERSION);
     cleanup_buf struct buf expected = BUF_INIT;
     encode(index, &expected);
     if (n != 2 || index < 0 || expected.len != text.len ||
         memcmp(expected.data, text.data, text.len) != 0)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: its checksum does not match", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: checksum mismatch", path);
     *ret_index = index;
     return 0;
 }

@@ -84,29 +84,29 @@ static struct batch read_batch(const uint32_t table[256], const unsigned char *p
 {
     struct batch b = {.bytes = CRC_BYTES + COUNT_BYTES};
     if (b.bytes > len) {
-        b.why = "it ends within a batch";
+        b.why = "truncated batch";
         return b;
     }
     b.n = get_le(p + CRC_BYTES, 8);
     if (b.n == 0 || b.n > BATCH_ENTRIES_MAX) {
-        b.why = b.n == 0 ? "a batch of no entries" : "a batch of impossibly many entries";
+        b.why = b.n == 0 ? "empty batch" : "too many entries in a batch";
         return b;
     }
     size_t header = COUNT_BYTES + b.n * ENTRY_BYTES, data = 0;
     b.bytes = CRC_BYTES + header;
     if (b.bytes > len) {
-        b.why = "it ends within a batch";
+        b.why = "truncated batch";
         return b;
     }
     if (crc_of(table, p + CRC_BYTES, header, 0) != get_le(p, 4)) {
-        b.why = "the checksum of a batch's header does not match";
+        b.why = "batch header checksum mismatch";
         return b;
     }
     for (uint64_t i = 0; i < b.n; i++) {
         const unsigned char *entry = p + CRC_BYTES + COUNT_BYTES + i * ENTRY_BYTES;
         uint64_t term = get_le(entry, 8);
         if (entry[8] < TYPE_COMMAND || entry[8] > TYPE_CHANGE)
-            b.why = "an entry of an unknown kind";
+            b.why = "unknown entry type";
         b.max_term = term > b.max_term ? term : b.max_term;
         data += get_le(entry + 12, 4);
     }
@@ -114,9 +114,9 @@ static struct batch read_batch(const uint32_t table[256], const unsigned char *p
         return b;
     b.bytes += data;
     if (b.bytes > len)
-        b.why = "it ends within a batch";
+        b.why = "truncated batch";
     else if (crc_of(table, p + CRC_BYTES + header, data, 0) != get_le(p + 4, 4))
-        b.why = "the checksum of a batch's data does not match";
+        b.why = "batch data checksum mismatch";
     return b;
 }
 
@@ -138,7 +138,7 @@ void segment_read(const void *data, size_t len, int closed, struct segment *ret_
     } else if (closed || !is_zero(p, 0, len)) {
         bool torn = !closed && may_be_torn(p, len, 0, FORMAT_BYTES);
         end_at(&s, torn ? SEGMENT_TORN : SEGMENT_DAMAGED,
-               len < FORMAT_BYTES ? "it is too short" : "it does not begin as a segment does");
+               len < FORMAT_BYTES ? "file is too short" : "invalid segment header");
     }
     while (begun && s.end == SEGMENT_WHOLE && s.used < len) {
         if (!closed && is_zero(p, s.used, len))
@@ -154,6 +154,6 @@ void segment_read(const void *data, size_t len, int closed, struct segment *ret_
         end_at(&s, torn ? SEGMENT_TORN : SEGMENT_DAMAGED, b.why);
     }
     if (closed && begun && s.end == SEGMENT_WHOLE && s.entries == 0)
-        end_at(&s, SEGMENT_DAMAGED, "it holds no entries");
+        end_at(&s, SEGMENT_DAMAGED, "segment has no entries");
     *ret_segment = s;
 }

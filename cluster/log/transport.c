@@ -95,7 +95,7 @@ void transport_encode(const struct raft_message *message, unsigned n_entries, st
         put(out, message->timeout_now.last_log_term);
         break;
     default:
-        check(!"a type of message that raft does not have");
+        check(!"unknown raft message type");
     }
 }
 
@@ -173,7 +173,7 @@ int transport_decode_configuration(const void *data, size_t len,
     const unsigned char *format = take(&r, 1);
     uint64_t n = get_at_most(&r, TRANSPORT_SERVERS_MAX);
     if (r.bad || !format || *format != CONFIGURATION_FORMAT || n == 0)
-        return err_set(err, ERR_CORRUPT, "raft configuration of %zu bytes is damaged", len);
+        return err_set(err, ERR_CORRUPT, "raft configuration of %zu bytes is corrupt", len);
     struct raft_configuration configuration;
     raft_configuration_init(&configuration);
     int rv = 0;
@@ -181,7 +181,7 @@ int transport_decode_configuration(const void *data, size_t len,
         rv = decode_server(&r, &configuration);
     if (rv != 0 || r.left > 7) {
         raft_configuration_close(&configuration);
-        return err_set(err, ERR_CORRUPT, "raft configuration of %llu servers is damaged",
+        return err_set(err, ERR_CORRUPT, "raft configuration of %llu servers is corrupt",
                        (unsigned long long)n);
     }
     *ret_configuration = configuration;
@@ -225,13 +225,13 @@ static int check_entries(struct reader r, uint64_t n, raft_term term, struct err
         const unsigned char *p = take(&r, len);
         if (r.bad || entry_term == 0 || entry_term > term || type < RAFT_COMMAND ||
             type > RAFT_CHANGE || len == 0 || len % 8 != 0 || len > TRANSPORT_ENTRY_BYTES_MAX)
-            return err_set(err, ERR_CORRUPT, "entry %llu of %llu is damaged", (unsigned long long)i,
+            return err_set(err, ERR_CORRUPT, "entry %llu of %llu is corrupt", (unsigned long long)i,
                            (unsigned long long)n);
         if (check_payload(type, p, len, err) < 0)
             return ERR_CORRUPT;
     }
     if (r.bad || r.left != 0)
-        return err_set(err, ERR_CORRUPT, "the entries do not fill the message exactly");
+        return err_set(err, ERR_CORRUPT, "the entries do not match the message length");
     return 0;
 }
 
@@ -244,9 +244,9 @@ static int decode_append(struct reader *r, struct raft_append_entries *p, struct
     uint64_t n = get_at_most(r, r->left / ENTRY_HEAD_BYTES);
     if (r->bad || p->term == 0 || p->prev_log_term > p->term ||
         (p->prev_log_index == 0) != (p->prev_log_term == 0))
-        return err_set(err, ERR_CORRUPT, "AppendEntries has impossible numbers");
+        return err_set(err, ERR_CORRUPT, "AppendEntries has invalid values");
     if (p->leader_commit > p->prev_log_index + n)
-        return err_set(err, ERR_CORRUPT, "AppendEntries commits past what it holds");
+        return err_set(err, ERR_CORRUPT, "AppendEntries commits past its last entry");
     if (check_entries(*r, n, p->term, err) < 0)
         return ERR_CORRUPT;
     if (n == 0)
@@ -284,7 +284,7 @@ static int decode_snapshot(struct reader *r, struct raft_install_snapshot *p, st
     if (r->bad || !configuration || p->term == 0 || p->last_index == 0 || p->last_term == 0 ||
         p->last_term > p->term || p->conf_index == 0 || p->conf_index > p->last_index ||
         r->left == 0)
-        return err_set(err, ERR_CORRUPT, "InstallSnapshot has impossible numbers");
+        return err_set(err, ERR_CORRUPT, "InstallSnapshot has invalid values");
     if (transport_decode_configuration(configuration, (size_t)len, &p->conf, err) < 0)
         return ERR_CORRUPT;
     p->data.len = r->left;
@@ -334,7 +334,7 @@ static int decode_body(struct reader *r, struct raft_message *m, struct err *err
         m->timeout_now.last_log_term = get_number(r);
         return 0;
     default:
-        return err_set(err, ERR_CORRUPT, "raft has no message of type %d", m->type);
+        return err_set(err, ERR_CORRUPT, "unknown raft message type %d", m->type);
     }
 }
 
@@ -344,11 +344,12 @@ int transport_decode(const void *data, size_t len, struct raft_message *ret_mess
     struct reader r = {.p = data, .left = len};
     uint32_t magic = get_u32(&r), version = get_u32(&r), type = get_u32(&r), zero = get_u32(&r);
     if (r.bad || magic != MAGIC || zero != 0 || type > RAFT_TIMEOUT_NOW)
-        return err_set(err, ERR_CORRUPT, "%zu bytes are no raft message", len);
+        return err_set(err, ERR_CORRUPT, "invalid raft message (%zu bytes)", len);
     if (version != TRANSPORT_VERSION)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "raft message has version %u and this build knows %d: upgrade the older one",
-                       version, TRANSPORT_VERSION);
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "unsupported raft message version %u (this build supports %d); upgrade the older node",
+            version, TRANSPORT_VERSION);
     struct raft_message message;
     memset(&message, 0, sizeof(message));
     message.type = (unsigned short)type;
@@ -357,7 +358,7 @@ int transport_decode(const void *data, size_t len, struct raft_message *ret_mess
         return rv;
     if (r.bad || r.left != 0) {
         transport_release(&message);
-        return err_set(err, ERR_CORRUPT, "raft message of type %u and %zu bytes is damaged", type,
+        return err_set(err, ERR_CORRUPT, "raft message of type %u (%zu bytes) is corrupt", type,
                        len);
     }
     *ret_message = message;

@@ -27,16 +27,16 @@ static int load(const char *cert, const char *key, struct pair_of *ret, struct e
     struct pair_of pair = {0};
     int rv = cert_from_pem(str_or_empty(cert), &pair.cert, err);
     if (rv < 0)
-        return err_wrap(err, "the CA's certificate");
+        return err_wrap(err, "CA certificate");
     rv = key ? cert_key_from_pem(key, &pair.key, err) : 0;
     if (rv < 0) {
         release(&pair);
-        return err_wrap(err, "the CA's key");
+        return err_wrap(err, "CA key");
     }
     if (key && (X509_check_private_key(pair.cert, pair.key) != 1 ||
                 !cert_is_signed_by(pair.cert, pair.cert))) {
         release(&pair);
-        return err_set(err, ERR_CORRUPT, "the CA's certificate and key do not belong together");
+        return err_set(err, ERR_CORRUPT, "the CA certificate and key do not match");
     }
     *ret = pair;
     return 0;
@@ -47,7 +47,7 @@ int authority_hash(const char *cert, unsigned char out[32], struct err *err)
     X509 *x509;
     int rv = cert_from_pem(cert, &x509, err);
     if (rv < 0)
-        return err_wrap(err, "the CA's certificate");
+        return err_wrap(err, "CA certificate");
     cert_hash(x509, out);
     X509_free(x509);
     return 0;
@@ -59,7 +59,7 @@ int authority_until(const char *cert, int64_t *ret_until_s, struct err *err)
     int64_t from_s;
     int rv = cert_from_pem(cert, &x509, err);
     if (rv < 0)
-        return err_wrap(err, "the CA's certificate");
+        return err_wrap(err, "CA certificate");
     cert_dates(x509, &from_s, ret_until_s);
     X509_free(x509);
     return 0;
@@ -150,9 +150,9 @@ int authority_read_chain(const char *chain, int64_t node_id, const struct bytes 
         return n;
     int rv = 0;
     if (!X509_get0_pubkey(certs[0]) || !is_for(certs[0], node_id, public_key))
-        rv = err_set(err, ERR_CORRUPT, "the certificate is not for this machine's key and number");
+        rv = err_set(err, ERR_CORRUPT, "the certificate does not match this node's key and ID");
     else if (!is_whole(certs, n))
-        rv = err_set(err, ERR_CORRUPT, "the certificate is not of the CA that comes with it");
+        rv = err_set(err, ERR_CORRUPT, "the certificate was not issued by the accompanying CA");
     if (rv == 0) {
         const X509 *ca = certs[n == 4 ? 2 : 1];
         ret->ca = cert_to_pem(ca);

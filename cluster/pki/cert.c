@@ -69,10 +69,10 @@ int cert_key_from_pem(const char *pem, EVP_PKEY **ret_key, struct err *err)
     BIO_free(bio);
     ERR_clear_error();
     if (!key)
-        return err_set(err, ERR_CORRUPT, "is not a private key in PEM");
+        return err_set(err, ERR_CORRUPT, "not a PEM private key");
     if (!is_p256(key)) {
         EVP_PKEY_free(key);
-        return err_set(err, ERR_CORRUPT, "is not an ECDSA P-256 key");
+        return err_set(err, ERR_CORRUPT, "not an ECDSA P-256 key");
     }
     *ret_key = key;
     return 0;
@@ -111,7 +111,7 @@ int cert_key_from_public(const struct bytes *der, EVP_PKEY **ret_key, struct err
     ERR_clear_error();
     if (!key || p != der->data + der->len || !is_p256(key)) {
         EVP_PKEY_free(key);
-        return err_set(err, ERR_CORRUPT, "is not an ECDSA P-256 public key");
+        return err_set(err, ERR_CORRUPT, "not an ECDSA P-256 public key");
     }
     *ret_key = key;
     return 0;
@@ -226,7 +226,7 @@ int cert_from_pem(const char *pem, X509 **ret_cert, struct err *err)
     BIO_free(bio);
     ERR_clear_error();
     if (!cert)
-        return err_set(err, ERR_CORRUPT, "is not a certificate in PEM");
+        return err_set(err, ERR_CORRUPT, "not a PEM certificate");
     *ret_cert = cert;
     return 0;
 }
@@ -248,7 +248,7 @@ int cert_list_from_pem(const char *pem, X509 **certs, int max, struct err *err)
         return n;
     while (n > 0)
         X509_free(certs[--n]);
-    return err_set(err, ERR_CORRUPT, "is no list of 1 to %d certificates in PEM", max);
+    return err_set(err, ERR_CORRUPT, "expected 1 to %d PEM certificates", max);
 }
 
 /* @time in seconds since 1970. */

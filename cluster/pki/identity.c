@@ -54,7 +54,7 @@ static int read_text(const struct identity *id, const char *name, char **ret, st
     if (rv < 0)
         return rv;
     if (strlen(text.data) != text.len)
-        return err_set(err, ERR_CORRUPT, "%s has a 0 byte in it", path);
+        return err_set(err, ERR_CORRUPT, "%s contains a NUL byte", path);
     *ret = buf_take(&text);
     return 0;
 }
@@ -130,7 +130,7 @@ static int load_member(struct identity *id, struct err *err)
     }
     if (!ok)
         return err_set(err, ERR_CORRUPT,
-                       "%s/member is damaged; move the folder away and join again", id->dir);
+                       "%s/member is corrupt; move the directory aside and join again", id->dir);
     id->cluster = str_copy(cluster);
     id->node_id = node_id;
     return 0;
@@ -160,7 +160,7 @@ static int load_all(struct identity *id, struct err *err)
     if (!has_file(id, "member")) {
         for (size_t i = 0; i < ARRAY_SIZE(member_files); i++) {
             if (has_file(id, member_files[i])) {
-                log_warn("identity", "%s: an earlier init or join did not finish; starting afresh",
+                log_warn("identity", "%s: an earlier init or join did not finish; starting over",
                          id->dir);
                 return remove_files(id, member_files, ARRAY_SIZE(member_files), err);
             }
@@ -182,7 +182,7 @@ int identity_open(const char *dir, struct identity **ret_identity, struct err *e
     if (rv < 0)
         return rv;
     if (chmod(dir, 0700) < 0)
-        return err_errno(err, errno, "set the mode of %s", dir);
+        return err_errno(err, errno, "chmod %s", dir);
     struct identity *id = mem_alloc(1, sizeof(*id));
     id->dir = str_copy(dir);
     rv = load_all(id, err);
@@ -262,7 +262,7 @@ const char *identity_key(const struct identity *identity)
 int identity_make_ca(struct identity *identity, struct err *err)
 {
     if (identity->ca_cert)
-        return err_set(err, ERR_EXISTS, "%s holds a cluster's CA already", identity->dir);
+        return err_set(err, ERR_EXISTS, "%s already contains a cluster CA", identity->dir);
     char *cert = NULL;
     char *key = NULL;
     int rv = authority_new(NULL, &cert, &key, err);
@@ -299,10 +299,10 @@ int identity_join_member(struct identity *identity, const char *uuid, int64_t no
 {
     struct authority_chain said;
     if (identity_is_member(identity))
-        return err_set(err, ERR_EXISTS, "this machine is node n%" PRId64 " of a cluster already",
+        return err_set(err, ERR_EXISTS, "this node is already part of a cluster, as n%" PRId64 "",
                        identity->node_id);
     if (!is_uuid(uuid) || node_id <= 0)
-        return err_set(err, ERR_INVALID, "not a cluster uuid and a node id");
+        return err_set(err, ERR_INVALID, "invalid cluster UUID or node ID");
     int rv = authority_read_chain(chain, node_id, &identity->public_key, &said, err);
     if (rv < 0)
         return rv;
@@ -324,7 +324,7 @@ int identity_set_member(struct identity *identity, const char *uuid, int64_t nod
     if (!identity->ca_key && !identity_is_member(identity))
         return err_set(err, ERR_NOTFOUND, "no cluster CA");
     if (!identity->ca_key)
-        return err_set(err, ERR_EXISTS, "this machine is node n%" PRId64 " of a cluster already",
+        return err_set(err, ERR_EXISTS, "this node is already part of a cluster, as n%" PRId64 "",
                        identity->node_id);
     cleanup_free char *chain = NULL;
     struct authority ca = {.cert = identity->ca_cert, .key = identity->ca_key};

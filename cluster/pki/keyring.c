@@ -118,9 +118,10 @@ int keyring_open(const char *dir, struct keyring **ret_ring, struct err *err)
     int rv = ring->on_disk ? file_read(ring->path, FILE_MAX, &text, err) : 0;
     if (rv == 0 && ring->on_disk &&
         (text.len == 0 || strlen(text.data) != text.len || !decode(text.data, ring)))
-        rv = err_set(err, ERR_CORRUPT,
-                     "%s is damaged; delete it, and this member gets the key from the others",
-                     ring->path);
+        rv = err_set(
+            err, ERR_CORRUPT,
+            "%s is corrupt; delete it and this node will fetch the key from the other nodes",
+            ring->path);
     if (rv < 0) {
         keyring_free(ring);
         return rv;

@@ -105,8 +105,8 @@ int seal_open(const struct seal_key *key, const char *kind, const char *name,
               const struct sealed *sealed, struct buf *out, struct err *err)
 {
     if (sealed->generation != key->generation)
-        return err_set(err, ERR_DENIED, "%s %s is sealed by cluster key %lld, not %lld", kind, name,
-                       (long long)sealed->generation, (long long)key->generation);
+        return err_set(err, ERR_DENIED, "%s %s is encrypted with cluster key %lld, not %lld", kind,
+                       name, (long long)sealed->generation, (long long)key->generation);
     cleanup_buf struct buf bound = BUF_INIT;
     bind(kind, name, key->generation, &bound);
     cleanup_secret struct buf plain = BUF_INIT;
@@ -120,7 +120,8 @@ int seal_open(const struct seal_key *key, const char *kind, const char *name,
     }
     if (!ok)
         return err_set(err, ERR_DENIED,
-                       "%s %s does not open: it is damaged, or sealed by another key", kind, name);
+                       "cannot decrypt %s %s: it is corrupt or was encrypted with another key",
+                       kind, name);
     buf_append(out, plain.data, plain.len);
     return 0;
 }
@@ -190,10 +191,13 @@ int unlock_key_parse(const char *text, struct seal_key *ret, struct err *err)
     while (len > 0 && strchr(" \t\r\n", text[len - 1]))
         len--;
     if (len < UNLOCK_PREFIX || strncasecmp(text, unlock_prefix, UNLOCK_PREFIX) != 0)
-        return err_set(err, ERR_INVALID, "not an unlock key: it begins with '%s'", unlock_prefix);
+        return err_set(err, ERR_INVALID, "invalid unlock key: it must start with '%s'",
+                       unlock_prefix);
     if (len != UNLOCK_LEN)
-        return err_set(err, ERR_INVALID, "the unlock key has %zu characters, not %d; was it cut?",
-                       len, UNLOCK_LEN);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid unlock key: %zu characters, expected %d; check that you copied all of it", len,
+            UNLOCK_LEN);
     memcpy(copy, text, len);
     copy[len] = '\0';
     bool ok = unlock_decode(copy, secret, sum);
@@ -206,5 +210,5 @@ int unlock_key_parse(const char *text, struct seal_key *ret, struct err *err)
     OPENSSL_cleanse(secret, sizeof(secret));
     return ok ? 0
               : err_set(err, ERR_INVALID,
-                        "the unlock key has a slip in it; look at it again, or copy it anew");
+                        "invalid unlock key: check it for typos or copy it again");
 }

@@ -180,7 +180,7 @@ static int use_identity(SSL_CTX *ctx, const struct identity *identity, struct er
         X509_free(cert);
     }
     if (rv == 0 && SSL_CTX_use_PrivateKey(ctx, key) != 1)
-        rv = err_set(err, ERR_CORRUPT, "the certificate is not for this machine's key");
+        rv = err_set(err, ERR_CORRUPT, "the certificate does not match this node's key");
     EVP_PKEY_free(key);
     return rv;
 }
@@ -284,12 +284,13 @@ void tls_feed(struct tls *tls, const void *data, size_t len)
 static int explain(const struct tls *tls, struct err *err)
 {
     if (tls->wants_ca && SSL_get_verify_result(tls->ssl) == X509_V_ERR_CERT_UNTRUSTED)
-        return err_set(err, ERR_DENIED,
-                       "its certificate is not of the cluster the token is for, or the cluster's "
-                       "CA was replaced since and a new token is needed; nothing was sent");
+        return err_set(
+            err, ERR_DENIED,
+            "its certificate does not match the token: the token is for another cluster, or the "
+            "cluster CA was replaced and you need a new token; nothing was sent");
     unsigned long code = ERR_peek_error();
     const char *reason = code ? ERR_reason_error_string(code) : NULL;
-    return err_set(err, ERR_CORRUPT, "TLS: %s", reason ? reason : "the other side closed");
+    return err_set(err, ERR_CORRUPT, "TLS: %s", reason ? reason : "connection closed by peer");
 }
 
 int tls_handshake(struct tls *tls, struct err *err)

@@ -27,7 +27,7 @@ static char letter_of(enum token_kind kind)
     case TOKEN_CALL:
         return 'c';
     }
-    check(!"a kind of token");
+    check(!"unknown token kind");
     return '?';
 }
 
@@ -48,7 +48,7 @@ int token_make(const struct identity *identity, enum token_kind kind, char **ret
     const char *ca_pem = identity_ca_cert(identity);
     if (*ca_pem == '\0')
         return err_set(err, ERR_NOTFOUND,
-                       "this machine has no cluster CA; make a cluster first: wherry init");
+                       "this node has no cluster CA; run 'wherry init' to create a cluster");
     X509 *ca;
     if (cert_from_pem(ca_pem, &ca, err) < 0)
         return err_wrap(err, "ca.crt");
@@ -82,18 +82,20 @@ int token_parse(const char *token, enum token_kind *ret_kind, unsigned char ret_
                 unsigned char ret_secret_hash[32], struct err *err)
 {
     if (!str_starts(token, prefix))
-        return err_set(err, ERR_INVALID, "not a token: it begins with '%s'", prefix);
+        return err_set(err, ERR_INVALID, "invalid token: it must start with '%s'", prefix);
     if (strlen(token) != TOKEN_LEN)
-        return err_set(err, ERR_INVALID, "the token has %zu characters, not %d; was it cut?",
-                       strlen(token), TOKEN_LEN);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid token: %zu characters, expected %d; check that you copied all of it",
+            strlen(token), TOKEN_LEN);
     char letter = token[PREFIX_LEN];
     if ((letter != 'j' && letter != 'c') || token[PREFIX_LEN + 1] != '-')
-        return err_set(err, ERR_INVALID, "the token is of a kind this version does not know");
+        return err_set(err, ERR_INVALID, "this version does not support this type of token");
     unsigned char hash[DIGEST_BYTES];
     unsigned char secret[SECRET_BYTES];
     if (token[SECRET_AT - 1] != '-' || !decode_part(token + HASH_AT, hash, sizeof(hash)) ||
         !decode_part(token + SECRET_AT, secret, sizeof(secret)))
-        return err_set(err, ERR_INVALID, "the token is damaged; copy it again");
+        return err_set(err, ERR_INVALID, "the token is corrupt; copy it again");
     *ret_kind = letter == 'j' ? TOKEN_JOIN : TOKEN_CALL;
     memcpy(ret_ca_hash, hash, sizeof(hash));
     digest_of(secret, sizeof(secret), ret_secret_hash);

@@ -151,7 +151,7 @@ static void begin_to_lead(struct consensus *c)
     if (rv != 0) {
         struct err err;
         c->barrier_pending = false;
-        err_set(&err, consensus_code(rv), "begin to lead in %s: %s", c->dir, raft_strerror(rv));
+        err_set(&err, consensus_code(rv), "start as leader in %s: %s", c->dir, raft_strerror(rv));
         consensus_fail(c, &err);
     }
 }
@@ -167,8 +167,8 @@ void consensus_after_raft(struct consensus *c)
         libraft_settle_changes(r, &c->mirror);
     if (r->state == RAFT_UNAVAILABLE) {
         struct err err;
-        err_set(&err, ERR_IO, "raft in %s gave up: %s%s%s", c->dir,
-                r->errmsg[0] ? r->errmsg : "its disk failed or its log contradicts the leader's",
+        err_set(&err, ERR_IO, "raft in %s failed: %s%s%s", c->dir,
+                r->errmsg[0] ? r->errmsg : "the disk failed or the log conflicts with the leader's",
                 c->io.errmsg[0] ? ": " : "", c->io.errmsg);
         consensus_fail(c, &err);
         return;
@@ -382,7 +382,7 @@ void consensus_receive(struct consensus *c, int64_t from, const void *data, size
     if (c->failed || c->phase != RUNNING)
         return;
     if (from <= 0 || from == c->node_id) {
-        shim_complain(c, from, "it has an impossible id");
+        shim_complain(c, from, "invalid sender ID");
         return;
     }
     from = ids_raft(c, from);

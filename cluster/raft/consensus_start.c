@@ -55,10 +55,10 @@ static int examine(struct consensus *c, const struct consensus_options *options,
     }
     bool known = rv == 0;
     if (!known && c->config.expect_log)
-        return err_set(err, ERR_CORRUPT, "%.200s: the log of this member is gone", missing.msg);
+        return err_set(err, ERR_CORRUPT, "%.200s: this node's Raft log is lost", missing.msg);
     if (known && c->acknowledged.raft_id != (uint64_t)c->config.id)
         return err_set(err, ERR_CORRUPT,
-                       "the log in %s is that of raft's member %llu, and this one is %lld", c->dir,
+                       "the log in %s belongs to Raft server %llu, but this node is %lld", c->dir,
                        (unsigned long long)c->acknowledged.raft_id, (long long)c->config.id);
     if (!options->io && !c->hazards.unexamined_folder) {
         rv = log_dir_prepare(c->dir, known ? &c->acknowledged : NULL, c->progress_saved, &content,
@@ -152,7 +152,7 @@ static int bootstrap(struct consensus *c, struct err *err)
         promise_bootstrapped(c);
     if (rv == 0 || rv == RAFT_CANTBOOTSTRAP)
         return 0;
-    return err_set(err, consensus_code(rv), "make a new log in %s: %s: %s", c->dir,
+    return err_set(err, consensus_code(rv), "create a new log in %s: %s: %s", c->dir,
                    raft_strerror(rv), c->io.errmsg);
 }
 
@@ -165,9 +165,9 @@ static int recover(struct consensus *c, struct err *err)
     int64_t number = now > c->epoch ? now : c->epoch + 1;
     struct raft_configuration configuration;
     if (c->cut_off_by)
-        return err_set(err, ERR_CONFLICT,
-                       "the cluster was recovered on another member already, and went on without "
-                       "this one");
+        return err_set(
+            err, ERR_CONFLICT,
+            "the cluster was already recovered on another node and no longer includes this one");
     if (epoch_save(c->dir, number, err) < 0)
         return err->code;
     c->epoch = number;
@@ -195,8 +195,10 @@ static int start_raft(struct consensus *c, struct err *err)
         return err_set(err, rv == RAFT_IOERR ? ERR_CORRUPT : consensus_code(rv),
                        "load the log in %s: %s: %s", c->dir, raft_strerror(rv), c->raft.errmsg);
     if (c->config.bootstrap && c->raft.configuration.n == 0)
-        return err_set(err, ERR_CORRUPT,
-                       "the log in %s is half made: remove the folder and start again", c->dir);
+        return err_set(
+            err, ERR_CORRUPT,
+            "the log in %s was not fully initialized; remove the directory and start again",
+            c->dir);
     return fsm_pass_known(c, err);
 }
 

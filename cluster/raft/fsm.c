@@ -164,7 +164,7 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         return RAFT_CORRUPT;
     /* At the start fsm_load() did it. */
     if (c->started && restore(c, buf, &err) < 0) {
-        err_wrap(&err, "snapshot of the leader");
+        err_wrap(&err, "snapshot from the leader");
         consensus_fail(c, &err);
         return RAFT_CORRUPT;
     }
@@ -206,8 +206,8 @@ int fsm_pass_known(struct consensus *c, struct err *err)
     raft_index must_have = known > c->acknowledged.index ? known : c->acknowledged.index;
     if (must_have > last)
         return err_set(err, ERR_CORRUPT,
-                       "the log in %s ends at entry %llu but entries up to %llu were acknowledged: "
-                       "it lost entries",
+                       "the log in %s has lost entries: it ends at entry %llu, but entries up to "
+                       "%llu were acknowledged",
                        c->dir, last, must_have);
     if (r->state == RAFT_FOLLOWER && known > r->last_applied)
         r->commit_index = r->last_applied = known;

@@ -39,16 +39,16 @@ static void tell(struct consensus *c, int64_t to)
     if (c->epoch_told_at && now < c->epoch_told_at + TELL_MS)
         return;
     c->epoch_told_at = now;
-    log_info("raft", "n%" PRId64 " has the log of an earlier life of this cluster: it is told", to);
+    log_info("raft", "n%" PRId64 " has a log from before the cluster was recovered; notifying it",
+             to);
     gate_send(c, to, false, "", 0);
 }
 
 static void cut_off(struct consensus *c, int64_t by)
 {
     struct err err;
-    log_error("raft",
-              "this cluster was recovered without this member, whose log now contradicts it: it "
-              "takes no part any more");
+    log_error("raft", "the cluster was recovered without this node, whose log now conflicts with "
+                      "it; this node no longer participates");
     if (epoch_save_cut_off(c->dir, by, &err) < 0)
         log_error("raft", "%s", err.msg);
     c->cut_off_by = by;
@@ -73,7 +73,7 @@ bool gate_receive(struct consensus *c, int64_t from, const void **data, size_t *
     if (c->cut_off_by)
         return false;
     if (!epoch_decode(data, len, &number)) {
-        shim_complain(c, from, "its epoch is damaged or of an unknown version");
+        shim_complain(c, from, "epoch is corrupt or has an unknown version");
         return false;
     }
     if (number < c->epoch) {

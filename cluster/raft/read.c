@@ -280,16 +280,16 @@ void reads_receive(struct consensus *c, int64_t from, const void *data, size_t l
 {
     const unsigned char *p = data;
     if (len != MESSAGE_BYTES || get(p + 12, 4) != 0) {
-        shim_complain(c, from, "it is no question or answer about our term");
+        shim_complain(c, from, "invalid term check message");
         return;
     }
     uint64_t type = get(p + 8, 4), term = get(p + 16, 8), round = get(p + 24, 8);
     if (get(p + 4, 4) != VERSION)
-        shim_complain(c, from, "it asks or answers about our term in another version");
+        shim_complain(c, from, "unsupported version of term check message");
     else if (type == TYPE_ASK)
         on_ask(c, from, term, round);
     else if (type == TYPE_CONFIRM)
         on_confirm(c, from, term, round);
     else
-        shim_complain(c, from, "it is no question or answer about our term");
+        shim_complain(c, from, "invalid term check message");
 }

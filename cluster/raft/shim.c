@@ -233,7 +233,7 @@ static int shim_truncate(struct raft_io *io, raft_index index)
     if (rv == 0) {
         rv = c->inner.truncate(io, index);
         if (rv != 0)
-            fail_io(c, rv, "cut off the log's end");
+            fail_io(c, rv, "truncate the log");
     }
     return LIBRAFT_IGNORES_FAILURES ? 0 : rv;
 }

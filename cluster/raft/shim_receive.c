@@ -17,7 +17,7 @@ void shim_complain(struct consensus *c, int64_t from, const char *why)
     c->complaints++;
     if (c->complained_at && now - c->complained_at < 1000)
         return;
-    log_warn("raft", "dropped a message of member %" PRId64 " (%lu so far): %s", from,
+    log_warn("raft", "dropped a message from node %" PRId64 " (%lu so far): %s", from,
              c->complaints, why);
     c->complained_at = now;
 }
@@ -83,8 +83,8 @@ static bool contradicts(struct consensus *c, const struct raft_append_entries *p
         if (ours != 0 && ours != theirs) {
             struct err err;
             err_set(&err, ERR_CORRUPT,
-                    "the log in %s contradicts the leader's at entry %llu, which is committed",
-                    c->dir, index);
+                    "the log in %s conflicts with the leader's at committed entry %llu", c->dir,
+                    index);
             consensus_fail(c, &err);
             return true;
         }
@@ -111,7 +111,8 @@ static bool check_append(struct consensus *c, struct raft_message *m)
     if (p->term < r->current_term)
         return true; /* raft says no */
     if (p->term == r->current_term && r->state == RAFT_LEADER) {
-        shim_complain(c, (int64_t)m->server_id, "it says that it leads the term we lead");
+        shim_complain(c, (int64_t)m->server_id,
+                      "sender claims to be leader in a term that this node leads");
         return false;
     }
     /* Entries from the very first on, which libraft would put behind the log when a snapshot has
@@ -157,13 +158,14 @@ static bool check_snapshot(struct consensus *c, const struct raft_message *m)
         return false;
     }
     if (p->term == r->current_term && r->state == RAFT_LEADER) {
-        shim_complain(c, (int64_t)m->server_id, "it says that it leads the term we lead");
+        shim_complain(c, (int64_t)m->server_id,
+                      "sender claims to be leader in a term that this node leads");
         return false;
     }
     raft_term term = log_mirror_term(&c->mirror, p->last_index);
     bool have_it = c->mirror.snapshot_index >= p->last_index || term == p->last_term;
     if (p->last_index <= r->commit_index && !have_it) {
-        shim_complain(c, (int64_t)m->server_id, "its snapshot contradicts what is committed");
+        shim_complain(c, (int64_t)m->server_id, "snapshot conflicts with committed entries");
         return false;
     }
     if (have_it || term < p->last_term)
@@ -227,7 +229,7 @@ static bool check_message(struct consensus *c, struct raft_message *m)
     case RAFT_REQUEST_VOTE:
         if (m->request_vote.candidate_id == m->server_id)
             return true;
-        shim_complain(c, (int64_t)m->server_id, "it asks for a vote in another's name");
+        shim_complain(c, (int64_t)m->server_id, "vote requested on behalf of another node");
         return false;
     case RAFT_TIMEOUT_NOW:
         return !c->reluctant && shim_may_stand(c);

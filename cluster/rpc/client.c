@@ -45,7 +45,7 @@ static int open_remote(struct client *client, const char *address, const char *t
     unsigned char secret_hash[32];
     if (*str_or_empty(token) == '\0')
         return err_set(err, ERR_INVALID,
-                       "calls to %s need a token; make one on a member: wherry token create",
+                       "requests to %s require a token; run 'wherry token create' on a node",
                        address);
     int rv = token_parse(token, &kind, ca_hash, secret_hash, err);
     if (rv < 0)
@@ -113,7 +113,7 @@ static int exchange(struct client *client, const struct call *call, int64_t dead
         return rv;
     rv = reply_get_err(ret, err);
     if (rv == 0 && ret->id != call->id)
-        rv = err_set(err, ERR_CORRUPT, "the member answered another call");
+        rv = err_set(err, ERR_CORRUPT, "the node responded to a different request");
     return rv;
 }
 
@@ -122,8 +122,8 @@ static int read_rest(struct client *client, const struct call *call, int64_t siz
                      int64_t deadline_ms, struct buf *body, struct err *err)
 {
     if (size > WIRE_ANSWER_MAX)
-        return err_set(err, ERR_CORRUPT, "the member announced an answer of %" PRId64 " bytes",
-                       size);
+        return err_set(err, ERR_CORRUPT,
+                       "the node announced an invalid response size: %" PRId64 " bytes", size);
     while (body->len < (size_t)size) {
         cleanup_of(reply) struct reply part = {0};
         struct call more = {.version = WIRE_VERSION,
@@ -135,9 +135,9 @@ static int read_rest(struct client *client, const struct call *call, int64_t siz
         struct err why;
         /* What was asked has been done by now. */
         if (exchange(client, &more, deadline_ms, &part, &why) < 0)
-            return err_set(err, ERR_UNKNOWN, "the answer broke off: %s", why.msg);
+            return err_set(err, ERR_UNKNOWN, "the response was interrupted: %s", why.msg);
         if (part.body.len == 0 || part.body.len > (size_t)size - body->len)
-            return err_set(err, ERR_CORRUPT, "a part of the answer has %zu bytes", part.body.len);
+            return err_set(err, ERR_CORRUPT, "invalid response chunk of %zu bytes", part.body.len);
         buf_append(body, part.body.data, part.body.len);
     }
     return 0;
@@ -178,7 +178,7 @@ int client_call_as(struct client *client, const struct client_request *request, 
     cleanup_buf struct buf body = BUF_INIT;
     record_encode(request_type, what, &body);
     if (body.len > WIRE_MESSAGE_MAX - 4096)
-        return err_set(err, ERR_TOOBIG, "the request has more than 4 MiB");
+        return err_set(err, ERR_TOOBIG, "the request is too large (limit 4 MiB)");
     struct call call = {
         .version = WIRE_VERSION,
         .id = ++client->last_id,

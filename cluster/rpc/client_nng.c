@@ -61,15 +61,15 @@ static int connect_to(const struct address *address, int64_t deadline_ms, int *r
     struct addrinfo *found;
     int rv = getaddrinfo(address->host, address->port, &hints, &found);
     if (rv != 0)
-        return err_set(err, ERR_UNAVAILABLE, "cannot find %s: %s", address->host, gai_strerror(rv));
+        return err_set(err, ERR_UNAVAILABLE, "cannot resolve %s: %s", address->host,
+                       gai_strerror(rv));
     int fd = -EHOSTUNREACH;
     for (const struct addrinfo *a = found; a && fd < 0; a = a->ai_next)
         fd = connect_one(a, deadline_ms);
     freeaddrinfo(found);
     if (fd < 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "no member answers at %s port %s: %s; is the daemon running, and the port "
-                       "open?",
+                       "cannot connect to %s port %s: %s; is the daemon running and the port open?",
                        address->host, address->port, strerror(-fd));
     *ret_fd = fd;
     return 0;
@@ -82,7 +82,7 @@ static int send_out(int fd, struct buf *out, int64_t deadline_ms, struct err *er
         if (n >= 0)
             sent += (size_t)n;
         else if (errno == EAGAIN && client_wait(fd, POLLOUT, deadline_ms) < 0)
-            return err_set(err, ERR_TIMEOUT, "it does not answer");
+            return err_set(err, ERR_TIMEOUT, "not responding");
         else if (errno != EAGAIN && errno != EINTR)
             return err_set(err, ERR_UNAVAILABLE, "%s", strerror(errno));
     }
@@ -100,10 +100,10 @@ static int shake_hands(int fd, struct tls *tls, int64_t deadline_ms, struct err 
         if (rv < 0)
             return rv;
         if (client_wait(fd, POLLIN, deadline_ms) < 0)
-            return err_set(err, ERR_TIMEOUT, "it does not answer");
+            return err_set(err, ERR_TIMEOUT, "not responding");
         ssize_t n = recv(fd, in, sizeof(in), 0);
         if (n == 0)
-            return err_set(err, ERR_UNAVAILABLE, "it hung up");
+            return err_set(err, ERR_UNAVAILABLE, "connection closed by peer");
         if (n < 0 && errno != EAGAIN && errno != EINTR)
             return err_set(err, ERR_UNAVAILABLE, "%s", strerror(errno));
         if (n > 0)
@@ -191,9 +191,9 @@ static int open_once(const char *address, const struct address *split,
         rv = dial(n->socket, url, ca_pem);
     if (rv != 0) {
         *ret_distrusted = rv == NNG_EPEERAUTH || rv == NNG_ECRYPTO;
-        err_set(err, ERR_UNAVAILABLE, "cannot call %s: %s%s", address, nng_strerror(rv),
+        err_set(err, ERR_UNAVAILABLE, "cannot connect to %s: %s%s", address, nng_strerror(rv),
                 *ret_distrusted
-                    ? "; is that the port for calls (7401), and is this machine's clock right?"
+                    ? "; check that this is the API port (7401) and that the local clock is correct"
                     : "");
         client_nng_close(n);
         return ERR_UNAVAILABLE;
@@ -300,21 +300,21 @@ int client_nng_exchange(struct client_nng *n, const struct call *call, int64_t d
 {
     int rv = send_call(n, call, deadline_ms);
     if (rv == NNG_EMSGSIZE)
-        return err_set(err, ERR_TOOBIG, "the request has more than 4 MiB");
+        return err_set(err, ERR_TOOBIG, "the request is too large (limit 4 MiB)");
     if (rv != 0)
-        return err_set(err, ERR_UNAVAILABLE, "%s did not take the call: %s", n->address,
+        return err_set(err, ERR_UNAVAILABLE, "%s did not accept the request: %s", n->address,
                        nng_strerror(rv));
     nng_msg *msg;
     rv = nng_socket_set_ms(n->socket, NNG_OPT_RECVTIMEO, time_left(deadline_ms));
     if (rv == 0)
         rv = nng_recvmsg(n->socket, &msg, 0);
     if (rv == NNG_ETIMEDOUT)
-        return err_set(err, ERR_UNKNOWN,
-                       "no answer from %s in time; what was asked may be done yet", n->address);
+        return err_set(err, ERR_UNKNOWN, "timed out waiting for %s; the request may still complete",
+                       n->address);
     if (rv != 0)
         return err_set(err, ERR_UNKNOWN,
-                       "the connection to %s broke before it answered (%s); what was asked may be "
-                       "done or not",
+                       "lost the connection to %s before it responded (%s); the request may or may "
+                       "not have completed",
                        n->address, nng_strerror(rv));
     buf_append(ret_reply, nng_msg_body(msg), nng_msg_len(msg));
     nng_msg_free(msg);

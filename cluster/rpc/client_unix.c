@@ -25,14 +25,13 @@ enum {
 static int explain(int errnum, const char *path, struct err *err)
 {
     if (errnum == ENOENT || errnum == ECONNREFUSED)
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "no daemon listens on %s; start one with 'wherry node', or name another with "
-            "-H",
-            path);
-    if (errnum == EACCES || errnum == EPERM)
-        return err_set(err, ERR_DENIED, "%s: permission denied; be root or in the group wherry",
+        return err_set(err, ERR_UNAVAILABLE,
+                       "cannot connect to the daemon at %s; start it with 'wherry node', or "
+                       "specify another with -H",
                        path);
+    if (errnum == EACCES || errnum == EPERM)
+        return err_set(err, ERR_DENIED,
+                       "%s: permission denied; run as root or as a user in the wherry group", path);
     return err_set(err, ERR_UNAVAILABLE, "cannot connect to %s: %s", path, strerror(errnum));
 }
 
@@ -40,11 +39,11 @@ static int connect_to(struct client_unix *u, struct err *err)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
     if (!str_fill(sa.sun_path, sizeof(sa.sun_path), u->path))
-        return err_set(err, ERR_INVALID, "the socket's path %s is too long: at most %zu bytes",
-                       u->path, sizeof(sa.sun_path) - 1);
+        return err_set(err, ERR_INVALID, "socket path %s is too long (limit %zu bytes)", u->path,
+                       sizeof(sa.sun_path) - 1);
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, errno, "make a socket");
+        return err_errno(err, errno, "create socket");
     int64_t deadline_ms = clock_boot_ms() + CONNECT_MS;
     while (connect(fd, (const struct sockaddr *)&sa, sizeof(sa)) < 0) {
         if (errno == EINTR)
@@ -150,7 +149,7 @@ int client_unix_exchange(struct client_unix *u, const struct call *call, int64_t
     }
     cleanup_buf struct buf frame = BUF_INIT;
     if (wire_put_frame(&call_type, call, &frame) > WIRE_MESSAGE_MAX)
-        return err_set(err, ERR_TOOBIG, "the request has more than 4 MiB");
+        return err_set(err, ERR_TOOBIG, "the request is too large (limit 4 MiB)");
     size_t sent;
     int rv = send_all(u->fd, &frame, deadline_ms, &sent);
     bool all_sent = rv == 0;
@@ -166,13 +165,13 @@ int client_unix_exchange(struct client_unix *u, const struct call *call, int64_t
     buf_reset(ret_reply);
     /* A call that was cut short is not carried out. */
     if (!all_sent)
-        return err_set(err, ERR_UNAVAILABLE, "the daemon on %s did not take the call: %s", u->path,
-                       strerror(-rv));
+        return err_set(err, ERR_UNAVAILABLE, "the daemon at %s did not accept the request: %s",
+                       u->path, strerror(-rv));
     if (rv == -ETIMEDOUT)
-        return err_set(err, ERR_UNKNOWN,
-                       "no answer from %s in time; what was asked may be done yet", u->path);
+        return err_set(err, ERR_UNKNOWN, "timed out waiting for %s; the request may still complete",
+                       u->path);
     return err_set(err, ERR_UNKNOWN,
-                   "the daemon on %s went away before it answered; what was asked may be done or "
-                   "not",
+                   "the daemon at %s disconnected before it responded; the request may or may not "
+                   "have completed",
                    u->path);
 }

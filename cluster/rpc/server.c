@@ -47,13 +47,13 @@ static int check_call(const struct call *call, struct err *err)
 {
     if (call->version != WIRE_VERSION)
         return err_set(err, ERR_UNSUPPORTED,
-                       "the call speaks version %" PRId64 ", this member version %d; use a client "
-                       "of the member's release",
+                       "the client uses protocol version %" PRId64
+                       ", this node version %d; use a client of the same release as the node",
                        call->version, WIRE_VERSION);
     if (*str_or_empty(call->verb) == '\0')
-        return err_set(err, ERR_CORRUPT, "call: no verb");
+        return err_set(err, ERR_CORRUPT, "invalid request: missing API method");
     if (call->request_id.len != 0 && call->request_id.len != 16)
-        return err_set(err, ERR_CORRUPT, "call: its request id has %zu bytes, not 16",
+        return err_set(err, ERR_CORRUPT, "invalid request: request ID has %zu bytes, expected 16",
                        call->request_id.len);
     return 0;
 }

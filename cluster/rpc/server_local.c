@@ -98,7 +98,7 @@ static size_t whole_frame(struct local *l, size_t at)
         return 0;
     size_t len = wire_frame_len(l->in.data + at);
     if (len > WIRE_MESSAGE_MAX) {
-        end_with(l, ERR_TOOBIG, "a call has at most 4 MiB");
+        end_with(l, ERR_TOOBIG, "the request is too large (limit 4 MiB)");
         return 0;
     }
     return l->in.len - at - WIRE_HEADER >= len ? WIRE_HEADER + len : 0;
@@ -191,7 +191,7 @@ static void put_frame(const struct reply *reply, struct buf *out)
         return;
     struct err err;
     cleanup_of(reply) struct reply instead = {.id = reply->id};
-    err_set(&err, ERR_TOOBIG, "the answer has more than 4 MiB; ask for less");
+    err_set(&err, ERR_TOOBIG, "the response is too large (limit 4 MiB); narrow the request");
     reply_set_err(&instead, &err);
     buf_reset(out);
     wire_put_frame(&reply_type, &instead, out);
@@ -280,15 +280,15 @@ static bool peer_may_call(const struct local *l, struct err *err)
     gid_t gid;
     if (uv_fileno((const uv_handle_t *)&l->pipe, &fd) < 0 ||
         getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0) {
-        err_set(err, ERR_DENIED, "the kernel does not say who calls");
+        err_set(err, ERR_DENIED, "cannot get the client's credentials from the kernel");
         return false;
     }
     if (peer.uid == 0 || peer.uid == geteuid() ||
         (wherry_group(&gid) && is_in_group(fd, peer.gid, gid)))
         return true;
     err_set(err, ERR_DENIED,
-            "this socket is for root and the group %s: use sudo, or have an administrator put you "
-            "into it (it is as good as root)",
+            "only root and the %s group can use this socket; use sudo, or ask an administrator to "
+            "add you to the group (it grants root-level access)",
             group_name);
     return false;
 }
@@ -317,7 +317,7 @@ static void on_connection(uv_stream_t *listener, int status)
     else if (!peer_may_call(l, &err))
         end_with(l, err.code, err.msg);
     else if (!room)
-        end_with(l, ERR_BUSY, "too many calls at once on the socket; try again");
+        end_with(l, ERR_BUSY, "too many concurrent requests on the socket; try again");
 }
 
 /* --- the socket ---------------------------------------------------------------------------- */
@@ -335,12 +335,12 @@ static int check_place(const char *path, const struct sockaddr_un *sa, struct er
 {
     struct stat st;
     if (lstat(path, &st) < 0)
-        return errno == ENOENT ? 0 : err_errno(err, errno, "look at %s", path);
+        return errno == ENOENT ? 0 : err_errno(err, errno, "stat %s", path);
     if (!S_ISSOCK(st.st_mode))
         return err_set(err, ERR_EXISTS,
-                       "%s is not a socket; remove it or name another --run folder", path);
+                       "%s is not a socket; remove it or use another --run directory", path);
     if (is_alive(sa))
-        return err_set(err, ERR_BUSY, "a daemon listens on %s already", path);
+        return err_set(err, ERR_BUSY, "a daemon is already listening on %s", path);
     return 0;
 }
 
@@ -351,9 +351,10 @@ static int give_to_group(const char *path, struct err *err)
     gid_t gid;
     bool given = wherry_group(&gid) && chown(path, (uid_t)-1, gid) == 0;
     if (wherry_group(&gid) && !given)
-        log_warn("server", "cannot give %s to the group %s: %s", path, group_name, strerror(errno));
+        log_warn("server", "cannot change the group of %s to %s: %s", path, group_name,
+                 strerror(errno));
     if (chmod(path, given ? 0660 : 0600) < 0)
-        return err_errno(err, errno, "set the mode of %s", path);
+        return err_errno(err, errno, "chmod %s", path);
     return 0;
 }
 
@@ -364,7 +365,7 @@ static int bind_at(const char *temp, struct err *err)
     check(str_fill(sa.sun_path, sizeof(sa.sun_path), temp));
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, errno, "make a socket");
+        return err_errno(err, errno, "create socket");
     unlink(temp);
     if (bind(fd, (const struct sockaddr *)&sa, sizeof(sa)) < 0)
         return err_errno(err, errno, "bind %s", temp);
@@ -382,10 +383,10 @@ int local_listen(struct server *server, struct err *err)
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
     cleanup_free char *temp = str_printf("%s.new", path);
     if (strlen(temp) >= sizeof(sa.sun_path))
-        return err_set(err, ERR_INVALID,
-                       "the socket's path %s is too long: at most %zu bytes; use a shorter --run "
-                       "folder",
-                       path, sizeof(sa.sun_path) - sizeof(".new"));
+        return err_set(
+            err, ERR_INVALID,
+            "socket path %s is too long (limit %zu bytes); use a shorter --run directory", path,
+            sizeof(sa.sun_path) - sizeof(".new"));
     str_fill(sa.sun_path, sizeof(sa.sun_path), path);
     int rv = check_place(path, &sa, err);
     if (rv < 0)

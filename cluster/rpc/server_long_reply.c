@@ -19,11 +19,11 @@ int long_reply_keep(struct server *server, struct bytes *rest, const struct byte
     long_reply_drop(server, rest);
     if (body->len > WIRE_ANSWER_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "the answer has %zu MiB, and at most %d can be sent: ask for less, such as "
-                       "one stack",
+                       "the response is too large (%zu MiB, limit %d); narrow the request, for "
+                       "example to one stack",
                        (body->len >> 20) + 1, WIRE_ANSWER_MAX >> 20);
     if (server->rest_bytes + body->len > REST_BYTES_MAX)
-        return err_set(err, ERR_BUSY, "too many long answers wait to be read; try again");
+        return err_set(err, ERR_BUSY, "too many large responses are waiting to be read; try again");
     bytes_set(rest, body->data, body->len);
     server->rest_bytes += body->len;
     return 0;
@@ -32,7 +32,8 @@ int long_reply_keep(struct server *server, struct bytes *rest, const struct byte
 int long_reply_part(const struct bytes *rest, int64_t offset, struct reply *reply, struct err *err)
 {
     if (offset < 0 || (uint64_t)offset >= rest->len)
-        return err_set(err, ERR_UNKNOWN, "the rest of the answer is gone: ask again");
+        return err_set(err, ERR_UNKNOWN,
+                       "the rest of the response is no longer available; try again");
     size_t left = rest->len - (size_t)offset;
     reply->size = (int64_t)rest->len;
     reply->body = (struct bytes){.data = rest->data + offset,

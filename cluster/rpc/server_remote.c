@@ -254,7 +254,7 @@ void remote_reply(struct remote_slot *slot, const struct reply *reply)
     if (out.len - SP_LENGTH - SP_REQUEST > WIRE_MESSAGE_MAX) {
         struct err err;
         cleanup_of(reply) struct reply instead = {.id = reply->id};
-        err_set(&err, ERR_TOOBIG, "the answer has more than 4 MiB; ask for less");
+        err_set(&err, ERR_TOOBIG, "the response is too large (limit 4 MiB); narrow the request");
         reply_set_err(&instead, &err);
         out.len = SP_LENGTH + SP_REQUEST;
         record_encode(&reply_type, &instead, &out);
@@ -320,7 +320,7 @@ static void refuse_busy(struct remote_slot *slot)
 {
     struct err err;
     cleanup_of(reply) struct reply reply = {0};
-    err_set(&err, ERR_BUSY, "too many calls at once from other machines; try again");
+    err_set(&err, ERR_BUSY, "too many concurrent remote requests; try again");
     reply_set_err(&reply, &err);
     remote_reply(slot, &reply);
 }
@@ -522,7 +522,7 @@ static struct tls_context *current_tls(struct remote *remote)
         return remote->tls;
     remote->tls_version = version;
     if (tls_context_new_calls(remote->identity, &fresh, &err) < 0) {
-        log_error("server", "no TLS: %s", err.msg);
+        log_error("server", "cannot set up TLS: %s", err.msg);
         return remote->tls;
     }
     tls_context_free(remote->tls);
@@ -601,7 +601,7 @@ static int start_listener(struct remote *remote, const char *listen, struct err 
     if (rv == 0)
         rv = uv_listen((uv_stream_t *)&remote->listener, BACKLOG, on_connection);
     if (rv == UV_EADDRINUSE)
-        return err_set(err, ERR_BUSY, "something else listens on %s", listen);
+        return err_set(err, ERR_BUSY, "address %s is already in use", listen);
     if (rv < 0)
         return err_set(err, ERR_UNAVAILABLE, "cannot listen on %s: %s", listen, uv_strerror(rv));
     return 0;

@@ -50,9 +50,10 @@ int acme_problem(const json_t *problem, int code, struct err *err)
 {
     const char *type = problem_type(problem);
     if (str_equal(type, "externalAccountRequired"))
-        return err_set(err, code,
-                       "the CA wants an external account: 'wherry ingress set --eab ID:KEY'");
-    return err_set(err, code, "the CA says (%.30s): %s", type, acme_text(problem, "detail"));
+        return err_set(
+            err, code,
+            "the CA requires an external account: run 'wherry ingress set --eab ID:KEY'");
+    return err_set(err, code, "CA error (%.30s): %s", type, acme_text(problem, "detail"));
 }
 
 static int judge_answer(const struct acme *acme, struct err *err)
@@ -69,7 +70,7 @@ static int judge_answer(const struct acme *acme, struct err *err)
     else if (status == 404 || str_equal(type, "accountDoesNotExist"))
         code = ERR_NOTFOUND;
     if (!*acme_text(acme->json, "type"))
-        return err_set(err, code, "the CA answers with HTTP status %d", status);
+        return err_set(err, code, "the CA returned HTTP status %d", status);
     return acme_problem(acme->json, code, err);
 }
 
@@ -90,10 +91,10 @@ static int exchange(struct acme *acme, const char *method, const char *url, cons
     json_decref(steal(&acme->json));
     acme->retry_after_ms = 0;
     if (!str_starts(to, "https://") || strlen(to) > URL_MAX)
-        return err_set(err, ERR_DENIED, "the CA's answer lacks an https URL that it must have");
+        return err_set(err, ERR_DENIED, "the CA's response is missing a required https URL");
     if (http_client_send(&request, &acme->answer, err) < 0) {
         err->code = ERR_UNAVAILABLE;
-        return err_wrap(err, "the CA cannot be reached");
+        return err_wrap(err, "the CA is unreachable");
     }
     acme->json = json_loadb(str_or_empty(acme->answer.body.data), acme->answer.body.len, 0, NULL);
     acme->retry_after_ms =
@@ -169,7 +170,7 @@ int acme_login(struct acme *acme, struct err *err)
         return rv;
     acme->account = str_copy(http_client_header(&acme->answer, "location"));
     if (!acme->account)
-        return err_set(err, ERR_DENIED, "the CA does not say where our account is");
+        return err_set(err, ERR_DENIED, "the CA did not return an account URL");
     json_t *known = json_object_get(acme->json, "contact");
     if (known ? !json_equal(known, contact) : *email != '\0')
         acme_post(acme, acme->account, update, &(struct err){0}); /* not worth a certificate */

@@ -47,7 +47,7 @@ static int copy(struct daemon *d, const struct want *want, struct order *o, stru
     cleanup_of(content) struct content secret = {0};
     cleanup_site_cert struct site_cert cert = {0};
     int rv = store_get(d->store, TABLE_CONTENT, want->secret_id, &secret) < 0
-                 ? err_set(err, ERR_NOTFOUND, "its secret does not exist any more")
+                 ? err_set(err, ERR_NOTFOUND, "its secret no longer exists")
                  : sites_read_secret(d, &secret, want->host, &cert, err);
     if (rv == 0)
         order_install(o, &cert, ORIGIN_SECRET, want->source);
@@ -90,7 +90,7 @@ void cert_work_note_problem(struct order *order, enum chore chore, const struct 
         if (*at < ' ' || *at > '~')
             *at = ' '; /* a CA's words end up in terminals */
     if (!str_equal(row->problem, problem))
-        log_warn("acme", "no new certificate for %s: %s", row->host, problem);
+        log_warn("acme", "cannot get a certificate for %s: %s", row->host, problem);
     free(row->problem);
     row->problem = problem;
 }

@@ -89,31 +89,33 @@ static int check_addresses(const struct order *o, const struct lookup *addresses
     const char *silent = NULL;
     bool reached = false;
     if (addresses->n == 0)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "DNS has no address for %.100s: add an A record for a member, such as %s",
-                       o->row.host, o->members.values[0]);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "no DNS record for %.100s: add an A record that points to a node, such as %s",
+            o->row.host, o->members.values[0]);
     if (!has_public(addresses) && !o->keys.issuer.acme.url)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "DNS gives the private address %s, which the CA cannot reach: use "
-                       "'certificate: cluster', or --dns-hook or --dns-resolver of 'wherry ingress "
-                       "set'",
-                       addresses->values[0]);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "the name resolves to private address %s, which the CA cannot reach: use 'certificate: "
+            "cluster', or 'wherry ingress set' with --dns-hook or --dns-resolver",
+            addresses->values[0]);
     for (size_t i = 0; i < addresses->n; i++) {
         const char *address = addresses->values[i];
         enum sight sight = look_http(o, address, "wherry", o->cluster);
         if (sight == SIGHT_WRONG)
             return err_set(err, ERR_UNAVAILABLE,
-                           "DNS gives %s, where another server answers on port 80: change that %s "
-                           "record",
+                           "the name resolves to %s, where another server answers on port 80: "
+                           "change that %s record",
                            address, strchr(address, ':') ? "AAAA" : "A");
         reached |= sight == SIGHT_RIGHT;
         silent = sight == SIGHT_NONE ? address : silent;
     }
     if (silent && (!reached || o->misses < STRICT_MISSES))
-        return err_set(err, ERR_UNAVAILABLE,
-                       "DNS gives %s, where port 80 does not answer: open it. If it is open from "
-                       "outside only: 'wherry ingress set --dns-check off'",
-                       silent);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "the name resolves to %s, where port 80 is not responding: open the port; if it is "
+            "only reachable from outside, run 'wherry ingress set --dns-check off'",
+            silent);
     return 0;
 }
 
@@ -123,16 +125,16 @@ static int check_zone(const struct order *o, bool no_check, struct err *err)
     const struct acme_settings *s = &o->keys.issuer.acme;
     if (!s->zone)
         return err_set(err, ERR_NOTFOUND,
-                       "a wildcard needs DNS-01: 'wherry ingress set' with --dns-zone or "
-                       "--dns-hook, or your own certificate");
+                       "a wildcard certificate requires DNS-01: run 'wherry ingress set' with "
+                       "--dns-zone or --dns-hook, or use your own certificate");
     cleanup_free char *name = str_printf("_acme-challenge.%s", base_name(o));
     cleanup_free char *target = str_printf("%s.%s", base_name(o), s->zone);
     if (look_dns(s->resolver, name, "CNAME", target) != SIGHT_RIGHT)
-        return err_set(err, ERR_NOTFOUND, "add this record to DNS: %s. CNAME %s.", name, target);
+        return err_set(err, ERR_NOTFOUND, "add this DNS record: %s. CNAME %s.", name, target);
     if (!no_check && look_dns(s->resolver, s->zone, "TXT", o->cluster) != SIGHT_RIGHT)
         return err_set(err, ERR_UNAVAILABLE,
-                       "questions about %.80s do not reach this cluster: give it NS records that "
-                       "name members, and open UDP port 53 there",
+                       "DNS queries for %.80s do not reach this cluster: add NS records that point "
+                       "to nodes, and open UDP port 53 on them",
                        s->zone);
     return 0;
 }
@@ -193,14 +195,15 @@ static int run_hook(const struct order *o, const char *action, const char *name,
     int rv =
         child_run(argv, str_or_empty(o->keys.secrets.hook), HOOK_MS, &o->cancel, &said, &said, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, ERR_FAILED, "the leader lacks the program in the DNS hook's #! line");
+        return err_set(err, ERR_FAILED,
+                       "the interpreter in the DNS hook's #! line is not installed on the leader");
     if (rv <= 0)
-        return rv < 0 ? err_wrap(err, "the DNS hook") : 0;
+        return rv < 0 ? err_wrap(err, "DNS hook") : 0;
     /* Its words may hold a token, and viewers see the problem. */
     buf_consume(&said, said.len > HOOK_WORDS_MAX ? said.len - HOOK_WORDS_MAX : 0);
-    log_warn("acme", "the DNS hook said at '%s %s': %s", action, name, said.data);
+    log_warn("acme", "DNS hook output for '%s %s': %s", action, name, said.data);
     return err_set(err, ERR_FAILED,
-                   "the DNS hook ended with status %d; its output is in the leader's log", rv);
+                   "the DNS hook exited with status %d; its output is in the leader's log", rv);
 }
 
 /* Returns the first of @servers that still lacks the proof in the end, or NULL. A member that does
@@ -242,7 +245,7 @@ static int present_by_hook(const struct order *o, struct err *err)
     const char *late = await_proof(o, &servers, name, HOOK_MS, HOOK_POLL_MS);
     if (late)
         return err_set(err, ERR_FAILED,
-                       "%d minutes after the DNS hook ran, %s lacks the TXT record %s",
+                       "%d minutes after the DNS hook ran, %s still has no TXT record %s",
                        HOOK_MS / 60000, *late ? late : "the resolver", name);
     return 0;
 }

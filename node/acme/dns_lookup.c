@@ -50,7 +50,7 @@ static int take_answer(const ldns_pkt *answer, const char *name, ldns_rr_type ty
     ldns_pkt_rcode code = ldns_pkt_get_rcode(answer);
     if (code != LDNS_RCODE_NOERROR && code != LDNS_RCODE_NXDOMAIN) {
         cleanup_free char *word = ldns_pkt_rcode2str(code);
-        return err_set(err, ERR_UNAVAILABLE, "DNS answers %s for %.100s", word, name);
+        return err_set(err, ERR_UNAVAILABLE, "DNS returned %s for %.100s", word, name);
     }
     for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(answer)); i++) {
         ldns_rr *record = ldns_rr_list_rr(ldns_pkt_answer(answer), i);
@@ -71,7 +71,7 @@ int dns_lookup_records(const char *server, const char *name, const char *type, s
         ldns_resolver_send(&answer, resolver, owner, number, LDNS_RR_CLASS_IN, LDNS_RD);
     int rv = answer
                  ? take_answer(answer, name, number, out, err)
-                 : err_set(err, ERR_UNAVAILABLE, "the resolver gives no answer for %.100s", name);
+                 : err_set(err, ERR_UNAVAILABLE, "no response from the resolver for %.100s", name);
     ldns_pkt_free(answer);
     ldns_rdf_deep_free(owner);
     ldns_resolver_deep_free(resolver);

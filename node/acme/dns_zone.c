@@ -201,7 +201,7 @@ void acme_zone_on_change(struct acme_zone *zone)
     listen_at_others(zone, &issuer);
     if (rv < 0) {
         zone->problem =
-            str_printf("it cannot answer for %s on UDP port 53: %s", zone->apex, uv_strerror(rv));
+            str_printf("cannot serve DNS zone %s on UDP port 53: %s", zone->apex, uv_strerror(rv));
         uv_timer_start(&zone->timer, on_timer, AGAIN_MS, 0);
     }
 }

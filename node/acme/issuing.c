@@ -103,7 +103,7 @@ static void on_stored(void *arg, const struct change_result *result)
     else
         w->site->pause_ms = order_now_ms(&w->order) + renewal_pause_ms(++w->site->misses);
     if (code != 0 && code != ERR_CONFLICT && !w->order.cancel)
-        log_warn("acme", "store the certificate of %s: %s", w->site->host, result->err.msg);
+        log_warn("acme", "store the certificate for %s: %s", w->site->host, result->err.msg);
     work_end(w);
 }
 
@@ -267,7 +267,7 @@ static void on_heir(void *arg, const struct err *failed, const struct reply *rep
         return;
     if (str_equal(status.key, "held") && is_locked(s) &&
         consensus_transfer_to(s->daemon->consensus, s->heir) == 0) {
-        log_info("acme", "a locked leader gets no certificates: handing on to %s",
+        log_info("acme", "a locked leader cannot order certificates: transferring leadership to %s",
                  node_label(s->daemon, s->heir).text);
         s->heir_ms = clock_boot_ms() + HANDED_MS;
     }

@@ -78,7 +78,8 @@ static int await(struct order *o, struct acme *acme, const char *url, const char
             return rv;
         int64_t wait_ms = MAX(pause_ms, acme->retry_after_ms);
         if (clock_boot_ms() + wait_ms > end_ms || !order_sleep(o, wait_ms))
-            return err_set(err, ERR_TIMEOUT, "the CA is slow: the order is still %s", status);
+            return err_set(err, ERR_TIMEOUT, "timed out waiting for the CA: the order is still %s",
+                           status);
     }
 }
 
@@ -112,7 +113,7 @@ static int place(struct order *o, struct acme *acme, struct err *err)
         return rv;
     const char *location = str_or_empty(http_client_header(&acme->answer, "location"));
     if (!*location)
-        return err_set(err, ERR_DENIED, "the CA does not say where our order is");
+        return err_set(err, ERR_DENIED, "the CA did not return an order URL");
     o->row.order_url = str_copy(location);
     return 0;
 }
@@ -165,7 +166,7 @@ static int authorize(struct order *o, struct acme *acme, struct err *err)
     if (rv == 0 && is_in(acme->json, "pending")) {
         json_auto_t *challenge = json_incref(find_challenge(o, acme->json));
         if (!challenge)
-            return err_set(err, ERR_DENIED, "the CA does not offer the challenge %s",
+            return err_set(err, ERR_DENIED, "the CA does not offer the %s challenge",
                            o->row.thumbprint ? "http-01" : "dns-01");
         if (!o->row.thumbprint && !o->row.txt) {
             cleanup_free char *thumbprint = acme_thumbprint(&o->keys);
@@ -182,7 +183,7 @@ static int authorize(struct order *o, struct acme *acme, struct err *err)
         return await(o, acme, o->row.order_url, "pending", err);
     json_t *problem = json_object_get(find_challenge(o, acme->json), "error");
     return problem ? acme_problem(problem, ERR_DENIED, err)
-                   : err_set(err, ERR_DENIED, "the CA calls the authorization '%.30s'",
+                   : err_set(err, ERR_DENIED, "the CA reports authorization status '%.30s'",
                              acme_text(acme->json, "status"));
 }
 
@@ -203,30 +204,32 @@ static int download(struct order *o, struct acme *acme, struct buf *pem, struct 
     cleanup_site_cert struct site_cert cert = {0};
     json_t *problem = json_object_get(acme->json, "error");
     if (is_in(acme->json, "ready") || is_in(acme->json, "pending")) /* a replica that lags */
-        return err_set(err, ERR_TIMEOUT, "the CA is slow: the order is not finalized yet");
+        return err_set(err, ERR_TIMEOUT,
+                       "timed out waiting for the CA: the order is not finalized yet");
     if (!is_in(acme->json, "valid"))
         return problem ? acme_problem(problem, ERR_DENIED, err)
-                       : err_set(err, ERR_DENIED, "the CA calls the order '%.30s'",
+                       : err_set(err, ERR_DENIED, "the CA reports order status '%.30s'",
                                  acme_text(acme->json, "status"));
     int rv = post(o, acme, acme_text(acme->json, "certificate"), NULL, err);
     if (rv == ERR_NOTFOUND) /* it was issued, and another would count against the limits */
-        return err_set(err, ERR_TIMEOUT, "the CA is slow: it does not find the new certificate");
+        return err_set(err, ERR_TIMEOUT,
+                       "timed out waiting for the CA: the new certificate is not available yet");
     if (rv < 0)
         return rv;
     buf_puts(pem, str_or_empty(acme->answer.body.data));
     if (site_cert_read(pem->data, o->row.host, order_now_ms(o), &cert, err) < 0)
-        return err_wrap(err, "the CA's answer is unusable");
+        return err_wrap(err, "invalid response from the CA");
     const char *source = acme_url(&o->keys.issuer.acme);
     if (str_equal(source, ACME_STAGING) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "staging works, but browsers trust only the old certificate; go back with "
-                       "'wherry ingress set --acme letsencrypt'");
+                       "staging works, but browsers trust only the old certificate; switch back "
+                       "with 'wherry ingress set --acme letsencrypt'");
     if (str_equal(o->row.source, source) &&
         site_cert_loses_trust(o->row.chain, cert.chain, order_now_ms(o)))
         return err_set(err, ERR_DENIED,
-                       "the leader trusts the old certificate but not the CA's new one; is its "
-                       "ca-certificates up to date?");
+                       "the leader trusts the old certificate but not the CA's new one; check that "
+                       "its ca-certificates package is up to date");
     order_install(o, &cert, ORIGIN_ACME, source);
     return 0;
 }

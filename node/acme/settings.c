@@ -29,9 +29,9 @@ static int put_url(struct acme_settings *s, const char *value, struct err *err)
     else if (str_equal(value, "letsencrypt-staging"))
         value = ACME_STAGING;
     if (*value && (!str_starts(value, "https://") || strchr(value, '@')))
-        return err_set(err, ERR_INVALID,
-                       "give the https URL of a CA's directory, 'letsencrypt' or "
-                       "'letsencrypt-staging'");
+        return err_set(
+            err, ERR_INVALID,
+            "expected the https URL of an ACME directory, 'letsencrypt' or 'letsencrypt-staging'");
     /* These belong to one CA. A request sets them again after the URL. */
     if (!str_equal(str_or_empty(s->url), value)) {
         put(&s->ca, "");
@@ -45,7 +45,7 @@ static int put_email(struct acme_settings *s, const char *value, struct err *err
 {
     const char *at = strchr(value, '@');
     if (*value && (!at || at == value || !strchr(at, '.') || strpbrk(value, ",?<>:")))
-        return err_set(err, ERR_INVALID, "give one address, such as ops@example.org");
+        return err_set(err, ERR_INVALID, "expected one email address, such as ops@example.org");
     return put(&s->email, value);
 }
 
@@ -55,7 +55,8 @@ static int put_binding(struct site_keys *keys, const char *value, struct err *er
     const char *colon = strrchr(value, ':');
     if (*value &&
         (!colon || colon == value || !base64_decode(colon + 1, &key) || key.len < MAC_KEY_MIN))
-        return err_set(err, ERR_INVALID, "give ID:KEY, with the key in base64 as the CA shows it");
+        return err_set(err, ERR_INVALID,
+                       "expected ID:KEY, with the key in base64 as provided by the CA");
     cleanup_free char *id = str_printf("%.*s", colon ? (int)(colon - value) : 0, value);
     bytes_set(&keys->secrets.eab_key, key.data, key.len);
     return put(&keys->issuer.acme.eab_id, id);
@@ -65,7 +66,8 @@ static int put_zone(struct acme_settings *s, const char *value, struct err *err)
 {
     cleanup_free char *name = NULL;
     if (*value && (record_check_name(value, &name, err) < 0 || *name == '*' || !strchr(name, '.')))
-        return err_set(err, ERR_INVALID, "give a name of its own, such as acme.example.org");
+        return err_set(err, ERR_INVALID,
+                       "expected a dedicated domain name, such as acme.example.org");
     return put(&s->zone, str_or_empty(name));
 }
 
@@ -75,7 +77,7 @@ static int put_word(struct site_keys *keys, const char *name, const char *value,
     struct in6_addr address;
     for (size_t i = 0; value[i]; i++)
         if (value[i] <= ' ' || value[i] > '~' || i == WORD_MAX)
-            return err_set(err, ERR_INVALID, "give at most %d characters of ASCII, without blanks",
+            return err_set(err, ERR_INVALID, "expected at most %d ASCII characters, without spaces",
                            WORD_MAX);
     if (str_equal(name, "acme"))
         return put_url(s, value, err);
@@ -89,12 +91,12 @@ static int put_word(struct site_keys *keys, const char *name, const char *value,
         return put_zone(s, value, err);
     if (str_equal(name, "dns-resolver"))
         return *value && !netip_parse(value, &address)
-                   ? err_set(err, ERR_INVALID, "give an IP address, without a port")
+                   ? err_set(err, ERR_INVALID, "expected an IP address without a port")
                    : put(&s->resolver, value);
     if (!str_equal(name, "dns-check"))
-        return err_set(err, ERR_INVALID, "there is no such setting");
+        return err_set(err, ERR_INVALID, "no such setting");
     if (*value && !str_equal(value, "on") && !str_equal(value, "off"))
-        return err_set(err, ERR_INVALID, "give 'on' or 'off'");
+        return err_set(err, ERR_INVALID, "expected 'on' or 'off'");
     s->no_check = str_equal(value, "off");
     return 0;
 }
@@ -103,7 +105,8 @@ static int put_ca(struct acme_settings *s, const char *pem, struct err *err)
 {
     X509 *cert = NULL;
     if (strstr(pem, "PRIVATE KEY") || (*pem && cert_from_pem(pem, &cert, err) < 0))
-        return err_set(err, ERR_INVALID, "give a file with certificates in PEM, and no key");
+        return err_set(err, ERR_INVALID,
+                       "expected a file with PEM certificates and no private key");
     X509_free(cert);
     return put(&s->ca, pem);
 }
@@ -112,7 +115,7 @@ static int put_file(struct site_keys *keys, bool is_hook, const char *value, str
 {
     cleanup_secret struct buf plain = BUF_INIT;
     if (strlen(value) > ISSUER_FILE_MAX)
-        return err_set(err, ERR_TOOBIG, "the file has more than %d bytes", ISSUER_FILE_MAX);
+        return err_set(err, ERR_TOOBIG, "the file is too large (limit %d bytes)", ISSUER_FILE_MAX);
     for (const char *at = value + (str_starts(value, "\xef\xbb\xbf") ? 3 : 0); *at; at++)
         if (!str_starts(at, "\r\n"))
             buf_putc(&plain, *at);
@@ -120,7 +123,8 @@ static int put_file(struct site_keys *keys, bool is_hook, const char *value, str
     if (!is_hook)
         return put_ca(&keys->issuer.acme, text, err);
     if (*text && !str_starts(text, "#!"))
-        return err_set(err, ERR_INVALID, "give a script whose first line is like #!/bin/sh");
+        return err_set(err, ERR_INVALID,
+                       "expected a script that starts with a line such as #!/bin/sh");
     keys->issuer.acme.has_hook = *text;
     return put(&keys->secrets.hook, text);
 }

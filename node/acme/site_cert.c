@@ -104,7 +104,7 @@ int site_cert_issue(const char *ca, const char *ca_key, const char *host, int64_
     }
     X509_free(signer);
     EVP_PKEY_free(signer_key);
-    return rv < 0 ? err_wrap(err, "the site CA") : 0;
+    return rv < 0 ? err_wrap(err, "site CA") : 0;
 }
 
 int site_cert_request(const char *key, const char *host, struct buf *out, struct err *err)

@@ -58,21 +58,23 @@ static int parse(const char *pem, struct bundle *b, struct err *err)
     for (const char *at = text.data; (at = strstr(at, "BEGIN CERTIFICATE-")); at++)
         begun++;
     if (begun == 0)
-        return err_set(err, ERR_INVALID, "it holds no certificate in PEM");
+        return err_set(err, ERR_INVALID, "no PEM certificate found");
     b->n = cert_list_from_pem(text.data, b->certs, CHAIN_MAX, NULL);
     if (b->n != begun)
-        return err_set(err, ERR_INVALID, "a certificate is damaged, or there are more than %d",
-                       CHAIN_MAX);
+        return err_set(err, ERR_INVALID,
+                       "a certificate is corrupt, or there are too many (limit %d)", CHAIN_MAX);
     BIO *bio = BIO_new_mem_buf(text.data, -1);
     b->key = PEM_read_bio_PrivateKey(bio, NULL, NULL, no_phrase);
     BIO_free(bio);
     if (!b->key && strstr(text.data, "ENCRYPTED"))
-        return err_set(err, ERR_INVALID, "its key has a pass phrase; 'openssl pkey' removes it");
-    if (!b->key)
         return err_set(err, ERR_INVALID,
-                       "it holds no private key; join both: cat fullchain.pem privkey.pem");
+                       "the private key has a passphrase; remove it with 'openssl pkey'");
+    if (!b->key)
+        return err_set(
+            err, ERR_INVALID,
+            "no private key found; combine certificate and key: cat fullchain.pem privkey.pem");
     if (EVP_PKEY_get_security_bits(b->key) < SECURITY_BITS_MIN)
-        return err_set(err, ERR_INVALID, "its key of %d bits is too weak for browsers",
+        return err_set(err, ERR_INVALID, "the %d-bit key is too weak for browsers",
                        EVP_PKEY_get_bits(b->key));
     return 0;
 }
@@ -106,11 +108,11 @@ static int check_leaf(X509 *leaf, const char *host, int64_t now_ms, struct site_
     unsigned flags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
     char date[40];
     if (X509_check_host(leaf, host, 0, flags, NULL) != 1)
-        return err_set(err, ERR_INVALID, "%.100s is not among the certificate's alternative names",
-                       host);
+        return err_set(err, ERR_INVALID,
+                       "%.100s is not among the certificate's subject alternative names", host);
     if (X509_check_purpose(leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
         !ASN1_TIME_check(X509_get0_notBefore(leaf)) || !ASN1_TIME_check(X509_get0_notAfter(leaf)))
-        return err_set(err, ERR_INVALID, "the certificate is not valid for servers");
+        return err_set(err, ERR_INVALID, "the certificate is not valid for server authentication");
     cert_dates(leaf, &cert->from_ms, &cert->until_ms);
     cert->from_ms *= 1000;
     cert->until_ms *= 1000;
@@ -128,9 +130,9 @@ static int assemble(struct bundle *b, const char *host, int64_t now_ms, struct s
     struct buf chain = BUF_INIT;
     int n = sort_chain(b);
     if (n == 0)
-        return err_set(err, ERR_INVALID, "the key does not belong to the certificate");
+        return err_set(err, ERR_INVALID, "the private key does not match the certificate");
     if (n == 1 && b->n > 1)
-        return err_set(err, ERR_INVALID, "the rest of the chain did not sign the certificate");
+        return err_set(err, ERR_INVALID, "the certificate is not signed by the rest of the chain");
     int rv = check_leaf(b->certs[0], host, now_ms, cert, err);
     if (rv < 0)
         return rv;
@@ -141,9 +143,10 @@ static int assemble(struct bundle *b, const char *host, int64_t now_ms, struct s
     cert->chain = buf_take(&chain);
     cert->key = cert_key_to_pem(b->key);
     if (strlen(cert->chain) + strlen(cert->key) > CERTIFICATE_PEM_MAX)
-        return err_set(err, ERR_INVALID,
-                       "chain and key have more than %d bytes; leave out the root",
-                       CERTIFICATE_PEM_MAX);
+        return err_set(
+            err, ERR_INVALID,
+            "the chain and key are too large (limit %d bytes); omit the root certificate",
+            CERTIFICATE_PEM_MAX);
     return 0;
 }
 

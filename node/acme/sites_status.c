@@ -57,16 +57,16 @@ static char *advice_for(const struct want *want, const struct certificate *row, 
     char time[40];
     clock_format(row->retry_ms, time, sizeof(time));
     if (want->origin == ORIGIN_SECRET)
-        return str_copy("deploy with a new certificate in its secret");
+        return str_copy("put a new certificate in its secret and deploy again");
     if (row->retry_ms > now_ms)
-        return str_printf("the next try is at %.5s UTC; 'wherry ingress renew %s%s%s' tries now",
+        return str_printf("next retry at %.5s UTC; run 'wherry ingress renew %s%s%s' to retry now",
                           time + strlen("2026-01-02T"), quote, want->host, quote);
     if (row->problem)
-        return str_printf("it is tried again; 'wherry ingress check %s%s%s' shows more", quote,
-                          want->host, quote);
+        return str_printf("it will be retried; run 'wherry ingress check %s%s%s' for details",
+                          quote, want->host, quote);
     return str_copy(row->chain && row->origin == ORIGIN_STAND_IN
                         ? ""
-                        : "it takes a leader that is not locked to get certificates");
+                        : "ordering certificates requires an unlocked leader");
 }
 
 void sites_diagnose(struct daemon *d, const struct caller *caller, struct health_reply *to)
@@ -129,8 +129,8 @@ static int check_route(struct daemon *d, const struct acme_settings *settings,
         return check_secret(d, route, adds, err);
     if (origin == ORIGIN_ACME && route->host[0] == '*' && !settings->zone && !settings->has_hook)
         return err_set(err, ERR_INVALID,
-                       "a wildcard needs DNS-01: first 'wherry ingress set' with --dns-zone or "
-                       "--dns-hook, or give 'certificate: SECRET'");
+                       "a wildcard certificate requires DNS-01: first run 'wherry ingress set' "
+                       "with --dns-zone or --dns-hook, or set 'certificate: SECRET'");
     return 0;
 }
 
@@ -143,7 +143,7 @@ int sites_check_deploy(struct daemon *d, const struct deploy_request *request,
         const struct spec *spec = &request->services[i].spec;
         for (size_t k = 0; k < spec->routes_n; k++)
             if (check_route(d, &issuer.acme, &spec->routes[k], adds, err) < 0)
-                return err_wrap(err, "the certificate of %.80s", spec->routes[k].host);
+                return err_wrap(err, "certificate for %.80s", spec->routes[k].host);
     }
     return 0;
 }

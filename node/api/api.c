@@ -59,8 +59,8 @@ static void say_to_member(struct api_call *c, const struct reply *reply)
         return;
     struct err err;
     struct reply failed = {.id = reply->id, .index = reply->index};
-    err_set(&err, rv, "an answer of %zu KiB to n%lld: %s", message.len >> 10, (long long)c->from,
-            err_text(rv));
+    err_set(&err, rv, "cannot send a %zu KiB reply to n%lld: %s", message.len >> 10,
+            (long long)c->from, err_text(rv));
     reply_set_err(&failed, &err);
     buf_reset(&message);
     record_encode(&reply_type, &failed, &message);
@@ -200,12 +200,12 @@ static void on_barrier(void *arg, const struct err *failed)
     if ((verb->flags & VERB_CATCH_UP) && err.code != ERR_CANCELED)
         err = (struct err){0};
     if (w->call->over)
-        err_set(&err, ERR_CANCELED, "the call was cut");
+        err_set(&err, ERR_CANCELED, "the request was canceled");
     if (err.code == ERR_UNAVAILABLE && space_is_short(w->call->daemon))
-        err_set(
-            &err, ERR_UNAVAILABLE,
-            "the disk of %.63s is full and its copy is behind: ask another member, or make room",
-            w->call->daemon->name);
+        err_set(&err, ERR_UNAVAILABLE,
+                "the disk of %.63s is full and its cluster state is out of date: use another node, "
+                "or free disk space",
+                w->call->daemon->name);
     if (err.code == ERR_UNAVAILABLE && (verb->flags & VERB_READ))
         err.reason = REASON_STATE_NOT_CURRENT;
     if (err.code != 0)
@@ -228,7 +228,8 @@ static void run_after_barrier(struct api_call *c, void *request)
     if (read_barrier_wait(c->daemon->reach->read, timeout_ms, on_barrier, waiting) == 0)
         return;
     struct err err;
-    err_set(&err, ERR_BUSY, "%d reads wait on this member already: try again", READ_WAITING_MAX);
+    err_set(&err, ERR_BUSY, "too many pending reads on this node (limit %d): try again",
+            READ_WAITING_MAX);
     on_barrier(waiting, &err);
 }
 
@@ -243,7 +244,7 @@ static void pass_image_call(struct api_call *c, const void *request)
             memcpy(&node, (const char *)request + type->fields[i].offset, sizeof(node));
     if (!call_elsewhere(c, node, request, IMAGE_JOB_WAIT_MS))
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "%s is a witness and has no images: call another member (-H ADDRESS)",
+                      "%s is a witness and has no images: use another node (-H ADDRESS)",
                       c->daemon->name);
 }
 
@@ -256,22 +257,22 @@ void api_dispatch(struct api_call *c, const struct call *call)
     c->brief = call->brief;
     audit_log_begin(c, call);
     if (d->stopping) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
         return;
     }
     if (!c->verb) {
-        api_fail_with(c, ERR_UNSUPPORTED, "this member does not know the verb '%.60s'",
+        api_fail_with(c, ERR_UNSUPPORTED, "this node does not support API method '%.60s'",
                       str_or_empty(call->verb));
         return;
     }
     if (c->from && !(c->verb->flags & VERB_MEMBERS)) {
-        api_fail_with(c, ERR_DENIED, "%s is not for members to call", c->verb->name);
+        api_fail_with(c, ERR_DENIED, "%s cannot be called by other nodes", c->verb->name);
         return;
     }
     if ((c->verb->flags & VERB_LOCAL) && !c->local) {
         api_fail_with(
             c, ERR_DENIED,
-            "%s works on the machine's own socket only: there, '--context local' calls it",
+            "%s is only available on the node's local socket: run it there with '--context local'",
             c->verb->name);
         return;
     }
@@ -285,15 +286,15 @@ void api_dispatch(struct api_call *c, const struct call *call)
     }
     if (!(c->verb->flags & VERB_ANYTIME) && !d->waiters) {
         api_fail_with(c, ERR_UNAVAILABLE,
-                      "this machine is not a member of a cluster yet: 'wherry init' founds one, "
-                      "'wherry join ADDRESS --token T' joins one");
+                      "this node is not part of a cluster: run 'wherry init' to create one, or "
+                      "'wherry join ADDRESS --token T' to join one");
         return;
     }
     if (!(c->verb->flags & VERB_ANYTIME) && d->removed) {
-        api_fail_with(c, ERR_DENIED,
-                      "this machine was removed from the cluster: stop its daemon, delete %s and "
-                      "join anew",
-                      d->data_dir);
+        api_fail_with(
+            c, ERR_DENIED,
+            "this node was removed from the cluster: stop its daemon, delete %s and join again",
+            d->data_dir);
         return;
     }
     if (!(c->verb->flags & VERB_ANYTIME) && d->is_copy) {
@@ -314,7 +315,7 @@ void api_dispatch(struct api_call *c, const struct call *call)
     static const unsigned char empty_map = 0x80;
     const void *body = call->body.len ? call->body.data : &empty_map;
     if (record_decode(type, body, call->body.len ? call->body.len : 1, true, request, &err) < 0) {
-        err_wrap(&err, "the request of %s", c->verb->name);
+        err_wrap(&err, "invalid %s request", c->verb->name);
         api_fail(c, &err);
     } else if (d->witness && str_starts(c->verb->name, "image.")) {
         pass_image_call(c, request);
@@ -335,7 +336,7 @@ static void identify(struct api_call *c, const struct call *call)
     struct daemon *d = c->daemon;
     struct err err;
     if (!d->verbs->callers) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this machine is not a member of a cluster");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is not part of a cluster");
         return;
     }
     int rv = callers_admit(d->verbs->callers, c, call, &err);
@@ -394,7 +395,7 @@ void api_on_member_call(struct daemon *d, int64_t from, const void *data, size_t
     struct call call;
     struct err err;
     if (record_decode(&call_type, data, len, false, &call, &err) < 0) {
-        log_warn("bus", "n%lld sent a damaged call: %s", (long long)from, err.msg);
+        log_warn("bus", "n%lld sent a malformed request: %s", (long long)from, err.msg);
         return;
     }
     struct api_call *c = mem_alloc(1, sizeof(*c));
@@ -406,14 +407,14 @@ void api_on_member_call(struct daemon *d, int64_t from, const void *data, size_t
     c->caller.trusted = !*str_or_empty(call.token);
     c->counted = quota_take(&d->verbs->quota, from);
     if (!c->counted)
-        api_fail_with(c, ERR_BUSY, "%d calls of this member wait already: try again",
+        api_fail_with(c, ERR_BUSY, "too many pending requests from this node (limit %d): try again",
                       QUOTA_CALLS_MAX);
     else if (str_equal(call.verb, "member.alive"))
         on_served(c, &(struct reply){0});
     else if (str_equal(call.verb, "member.propose"))
         propose_on_call(d->member->propose, from, &call, on_served, c);
     else if (str_equal(call.verb, "member.read_index") && member_is_down(d, from))
-        api_fail_with(c, ERR_UNAVAILABLE, "this member counts as down: it is not heard yet");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is marked as down: no heartbeat received yet");
     else if (str_equal(call.verb, "member.read_index"))
         read_barrier_on_call(d->reach->read, on_served, c);
     else if (str_equal(call.verb, "member.repair") &&

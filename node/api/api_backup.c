@@ -109,7 +109,7 @@ void api_backup_list(struct api_call *c, const void *request)
         return;
     cleanup_free char *folder = backup_schedule_folder(c->daemon);
     if (c->daemon->verbs->backup_readers == READERS_MAX) {
-        api_fail_with(c, ERR_BUSY, "folder %s does not answer those who asked before; try again",
+        api_fail_with(c, ERR_BUSY, "directory %s is not responding to earlier requests; try again",
                       folder);
         return;
     }
@@ -187,7 +187,7 @@ void api_restore(struct api_call *c, const void *request)
     const struct restore_request *r = request;
     unsigned char raw[8];
     if (!hex_decode(str_or_empty(r->upload), raw, sizeof(raw))) {
-        api_fail_with(c, ERR_INVALID, "not an upload");
+        api_fail_with(c, ERR_INVALID, "invalid upload ID");
         return;
     }
     cleanup_free char *path = str_printf("%s/upload/%s", c->daemon->data_dir, r->upload);

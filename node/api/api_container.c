@@ -270,7 +270,7 @@ static void work_signal(struct container_work *w)
     const char *name = str_or_empty(r->signal);
     int number = *name ? container_signal_number(name) : SIGKILL;
     if (number == 0)
-        err_set(&w->err, ERR_INVALID, "there is no signal '%.40s'", name);
+        err_set(&w->err, ERR_INVALID, "invalid signal: %.40s", name);
     else
         container_signal(w->runtime, w->target.id, number, &w->err);
 }
@@ -284,14 +284,14 @@ static void work_update(struct container_work *w)
 {
     const struct container_update_request *r = w->request;
     if (r->io_n > IO_LIMITS_MAX || r->set <= 0 || r->set >= 2 * CONTAINER_UPDATE_IO) {
-        err_set(&w->err, ERR_INVALID, "no limits that this member knows");
+        err_set(&w->err, ERR_INVALID, "no limits given that this node supports");
         return;
     }
     struct io_spec io[IO_KINDS][IO_LIMITS_MAX];
     size_t n[IO_KINDS] = {0};
     for (size_t i = 0; i < r->io_n; i++) {
         if (r->io[i].kind < 0 || r->io[i].kind >= IO_KINDS || r->io[i].value <= 0) {
-            err_set(&w->err, ERR_INVALID, "io: no kind of limit that this member knows");
+            err_set(&w->err, ERR_INVALID, "io: this node does not support this type of limit");
             return;
         }
         io[r->io[i].kind][n[r->io[i].kind]++] =

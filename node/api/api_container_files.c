@@ -90,11 +90,11 @@ static int open_upload(const struct daemon *d, const char *id, int *ret_fd, stru
 {
     unsigned char raw[8];
     if (!hex_decode(str_or_empty(id), raw, sizeof(raw)))
-        return err_set(err, ERR_INVALID, "no copy has this id");
+        return err_set(err, ERR_INVALID, "invalid copy ID");
     cleanup_free char *path = str_printf("%s/upload/%s", d->data_dir, id);
     *ret_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (*ret_fd < 0)
-        return err_set(err, ERR_NOTFOUND, "this copy is not here any more: begin anew");
+        return err_set(err, ERR_NOTFOUND, "the copy no longer exists: start again");
     return 0;
 }
 
@@ -137,7 +137,7 @@ static void run_copy_out(struct container_job *job)
         open(job->upload_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     struct stat st;
     if (fd < 0) {
-        err_errno(&job->err, errno, "make a file for the copy");
+        err_errno(&job->err, errno, "create a file for the copy");
         return;
     }
     struct copy_form form = {*str_or_empty(r->name) ? r->name : NULL, r->bare};
@@ -159,7 +159,7 @@ static void run_copy_in(struct container_job *job)
     const struct container_copy_in_request *r = job->request;
     cleanup_close int fd = open(job->upload_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
-        err_set(&job->err, ERR_NOTFOUND, "the archive is not here any more: begin anew");
+        err_set(&job->err, ERR_NOTFOUND, "the archive no longer exists: start again");
     else
         container_copy_in(job->runtime, job->target.id, str_or_empty(r->path), fd, r->owners,
                           container_job_progress, job, &job->err);

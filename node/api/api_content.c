@@ -70,21 +70,21 @@ static int check_set(struct api_call *c, const struct content_set_request *r, st
     if (exists && *str_or_empty(newest.stack))
         rv = err_set_reason(err, ERR_EXISTS,
                             r->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS,
-                            name, "%s %s belongs to stack %s: change its file and deploy that",
+                            name,
+                            "%s %s belongs to stack %s: edit its Compose file and deploy again",
                             word, name, newest.stack);
     else if (exists && !r->update)
         rv = err_set_reason(
             err, ERR_EXISTS,
             r->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS, name,
-            "there is a %s %s already; give it another content with 'wherry %s update %s "
-            "FILE'",
-            word, name, word, name);
+            "%s %s already exists; run 'wherry %s update %s FILE' to change its content", word,
+            name, word, name);
     else if (!exists && r->update)
         rv = err_set_reason(
             err, ERR_NOTFOUND,
             r->kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG, name,
-            "there is no %s %.100s; make it with 'wherry %s create %.100s FILE'", word, name, word,
-            name);
+            "%s %.100s not found; run 'wherry %s create %.100s FILE' to create it", word, name,
+            word, name);
     if (exists)
         record_release(&content_type, &newest);
     return rv;
@@ -221,7 +221,7 @@ void api_content_list(struct api_call *c, const void *request)
     if (*wanted && reply.contents_n == 0)
         api_fail_reason(c, ERR_NOTFOUND,
                         r->kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG,
-                        wanted, "there is no %s %.100s", content_kind_names[r->kind], wanted);
+                        wanted, "no such %s: %.100s", content_kind_names[r->kind], wanted);
     else
         api_reply(c, &reply);
     record_release(&content_list_reply_type, &reply);

@@ -61,7 +61,7 @@ static int why_unplaced(struct daemon *d, int64_t service_id, struct err *err)
             unplaced_explain(&plan.unplaced[i], &text);
     plan_release(&plan);
     view_release(&view);
-    return text.len ? err_set(err, ERR_CONFLICT, "cannot place the container: %s", text.data)
+    return text.len ? err_set(err, ERR_CONFLICT, "cannot schedule the container: %s", text.data)
                     : WAITING;
 }
 
@@ -78,18 +78,20 @@ static int judge(const struct acting *w, const struct service *s, const struct t
     if (!makes && action != SOLO_STOP && action != SOLO_REMOVE)
         return 0;
     if (s->id == 0)
-        return action == SOLO_CREATE ? err_set(err, ERR_CONFLICT, "it was removed meanwhile") : 0;
+        return action == SOLO_CREATE
+                   ? err_set(err, ERR_CONFLICT, "the container was removed in the meantime")
+                   : 0;
     if (t->id == 0 && action == SOLO_STOP)
         return 0;
     if (t->id == 0)
         return makes && clock_boot_ms() - w->since_ms > PLACE_MS ? why_unplaced(d, s->id, err)
                                                                  : WAITING;
     if (store_get(d->store, TABLE_NODE, t->node_id, &node) == 0 && node.status != NODE_UP)
-        return action == SOLO_REMOVE
-                   ? 0
-                   : err_set(err, ERR_FAILED,
-                             "the container's member %s is down; it catches up when it is back",
-                             node.name);
+        return action == SOLO_REMOVE ? 0
+                                     : err_set(err, ERR_FAILED,
+                                               "the container's node %s is down; the change will "
+                                               "be applied when it is back",
+                                               node.name);
     if (starts(w) && t->run >= w->run && t->state != TASK_STARTING)
         return reason_is_failed_start(reason)
                    ? err_set_reason(err, ERR_FAILED, reason, NULL, "%s", message)
@@ -123,7 +125,7 @@ static bool poll_task(void *arg, bool last)
         return false;
     if (rv == WAITING) {
         err_set(&w->err, ERR_TIMEOUT,
-                "the container's member is not done yet: see 'wherry ps " SOLO_STACK "'");
+                "timed out waiting for the container's node: see 'wherry ps " SOLO_STACK "'");
         fail(w, &w->err);
     } else if (rv < 0 && w->action == SOLO_CREATE && !d->stopping) {
         propose_change(d->member->propose, CHANGE_SOLO_ACT,
@@ -169,7 +171,7 @@ static void on_checked(void *arg, const struct err *err, const char *warning)
     if (err->code != 0)
         fail(w, err);
     else if (c->daemon->stopping)
-        fail(w, &(struct err){.code = ERR_UNAVAILABLE, .msg = "this member is stopping"});
+        fail(w, &(struct err){.code = ERR_UNAVAILABLE, .msg = "this node is shutting down"});
     else
         propose_request(c->daemon->member->propose, &c->caller, CHANGE_SOLO_ACT, &change,
                         c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
@@ -198,7 +200,7 @@ void docker_run_act(struct api_call *c, const struct change_solo_act *change)
     struct err err = {0};
     if (!d->waiters) {
         api_fail_with(c, ERR_INVALID,
-                      "networks and published ports need a cluster: run 'wherry init', or use "
+                      "networks and published ports require a cluster: run 'wherry init', or use "
                       "--network host");
         return;
     }

@@ -55,12 +55,11 @@ int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err)
     char text[DIGEST_HEX + 1];
     if (*member && store_find(d->store, TABLE_NODE, member, &node) < 0)
         return err_set(err, ERR_INVALID,
-                       SOLO_NODE_LABEL ": there is no member '%.63s' ('wherry node ls' lists them)",
-                       member);
+                       SOLO_NODE_LABEL ": no such node: %.63s (see 'wherry node ls')", member);
     if (standalone_has(d->task->standalone, str_or_empty(spec->solo.name)))
         return err_set_reason(
             err, ERR_EXISTS, REASON_CONTAINER_EXISTS, spec->solo.name,
-            "Conflict. The container name \"/%s\" is already in use by a container of %s",
+            "Conflict. The container name \"/%s\" is already in use by a container on %s",
             spec->solo.name, d->name);
     if (*member || (spec->constraints_n == 0 && needs_this_member(d, spec)))
         pin(spec, *member ? member : d->name);

@@ -18,7 +18,7 @@ void api_exec(struct api_call *c, const void *request)
     const struct exec_request *r = request;
     char id[40];
     if (r->argv_n == 0)
-        api_fail_with(c, ERR_INVALID, "no command was given");
+        api_fail_with(c, ERR_INVALID, "no command specified");
     else if (enter_find(c, r->task_id, r->container, r->node, r->privileged, r, id))
         session_exec(c->daemon->session->sessions, c, id, r);
 }
@@ -47,7 +47,7 @@ static struct session *find_session(struct api_call *c, const char *id, int64_t 
         s = session_adopt(all, c, str_or_empty(id), place);
     }
     if (!s)
-        api_fail_with(c, ERR_NOTFOUND, "the session is over");
+        api_fail_with(c, ERR_NOTFOUND, "the session is closed");
     return s;
 }
 

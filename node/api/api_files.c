@@ -71,13 +71,13 @@ static bool may_serve(struct api_call *c, const char *stack, bool needs_disk)
 {
     struct daemon *d = c->daemon;
     if (stack && !caller_sees(&c->caller, stack))
-        api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%.63s'", stack);
+        api_fail_with(c, ERR_DENIED, "this token has no access to stack '%.63s'", stack);
     else if (d->witness && needs_disk) /* "unavailable" makes a context turn to its next member */
-        api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and keeps no files: call another member",
+        api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and stores no files: use another node",
                       d->name);
     else if (store_level(d->store) < FILES_LEVEL)
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "files can be sent once all members are upgraded; 'wherry node ls' shows "
+                      "sending files requires all nodes to be upgraded; see 'wherry node ls' for "
                       "their versions");
     else
         return true;
@@ -197,7 +197,7 @@ static void begin_set(struct api_call *c, const struct files_request *r, struct 
         valid = fileset_is_digest(r->blobs[i].digest) && r->blobs[i].size > 0 &&
                 r->blobs[i].size <= FILESET_BYTES_MAX;
     if (!valid)
-        api_fail_with(c, ERR_INVALID, "not a set of files");
+        api_fail_with(c, ERR_INVALID, "invalid file set");
     else if (may_serve(c, NULL, true))
         jobs_run(jobs, work, on_done, work_new(c, r));
 }
@@ -238,7 +238,7 @@ static void work_put(void *arg)
     if (fd >= 0)
         image_files_put(w->daemon->runtime, r->digest, fd, blobs, r->blobs_n, &w->err);
     else
-        err_set(&w->err, ERR_NOTFOUND, "the upload is not here any more; try again");
+        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists; try again");
 }
 
 void api_files_put(struct api_call *c, const void *request)
@@ -325,7 +325,7 @@ void api_files_compare(struct api_call *c, const void *request)
         return;
     struct work *w = work_new(c, r);
     if (!fileset_is_digest(r->digest) || r->parts_n > FILES_PARTS_MAX)
-        err_set(&w->err, ERR_INVALID, "not a set of files, or more than %d mounts of it",
+        err_set(&w->err, ERR_INVALID, "invalid file set, or too many mounts of it (limit %d)",
                 FILES_PARTS_MAX);
     else if (*volume && (store_find(d->store, TABLE_VOLUME, volume, &w->volume) < 0 ||
                          !is_of_stack(d->store, &w->volume, stack) ||

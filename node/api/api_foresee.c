@@ -47,7 +47,7 @@ static void done(void *arg)
         api_reply(f->call, &f->reply);
     else
         api_fail_with(f->call, ERR_UNSUPPORTED,
-                      "this would take too many steps to be foreseen; nothing was changed");
+                      "the change has too many steps to preview; nothing was changed");
     record_release(&plan_reply_type, &f->reply);
     store_free(f->before);
     store_free(f->copy);
@@ -65,7 +65,7 @@ static int scale(struct api_call *c, struct store *copy, const struct dry_run_re
     int rv = 0;
     if (!name.service || name.slot || !caller_sees(&c->caller, name.stack))
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, r->name,
-                            "there is no service '%.130s' ('wherry ls' lists them)", r->name);
+                            "no such service: %.130s (see 'wherry ls')", r->name);
     if (rv == 0)
         rv = foresee_apply(copy, clock_wall_ms(), CHANGE_SERVICE_SCALE, &change, err);
     object_name_release(&name);
@@ -77,8 +77,7 @@ static int drain(struct store *copy, const struct dry_run_request *r, struct err
     struct node node;
     if (store_find(copy, TABLE_NODE, str_or_empty(r->name), &node) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(r->name),
-                              "there is no node '%.60s' ('wherry node ls' lists them)",
-                              str_or_empty(r->name));
+                              "no such node: %.60s (see 'wherry node ls')", str_or_empty(r->name));
     struct change_node_update change = {
         .node_id = node.id, .set_availability = true, .node = {.availability = AVAILABLE_DRAIN}};
     record_release(&node_type, &node);
@@ -98,8 +97,7 @@ void api_service_foresee(struct api_call *c, const void *request)
     else if (rv == 0 && str_equal(r->action, "drain"))
         rv = drain(copy, r, &err);
     else if (rv == 0)
-        rv = err_set(&err, ERR_INVALID, "'%.40s' is nothing that can be foreseen",
-                     str_or_empty(r->action));
+        rv = err_set(&err, ERR_INVALID, "cannot preview action '%.40s'", str_or_empty(r->action));
     if (rv < 0) {
         api_fail(c, &err);
         if (before)

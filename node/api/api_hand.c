@@ -18,11 +18,11 @@ static bool find_service(struct api_call *c, const char *text, struct service *r
     }
     cleanup_free char *title = str_printf("%s.%s", name.stack, str_or_empty(name.service));
     if (!name.service || name.slot != 0)
-        api_fail_with(c, ERR_INVALID, "'%.60s' is not a service: STACK.SERVICE is", text);
+        api_fail_with(c, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE", text);
     else if (!caller_sees(&c->caller, name.stack) ||
              store_find(c->daemon->store, TABLE_SERVICE, title, ret) < 0)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, text,
-                        "there is no service '%.130s' ('wherry ls' lists them)", text);
+                        "no such service: %.130s (see 'wherry ls')", text);
     else
         found = true;
     object_name_release(&name);
@@ -37,8 +37,8 @@ static void set_rollout(struct api_call *c, const struct service *s, bool resume
     bool paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
     bool going = s->rollout == ROLLOUT_UPDATING || s->rollout == ROLLOUT_ROLLING_BACK;
     if (resume ? !paused : !going) {
-        api_fail_with(c, ERR_CONFLICT, "service %s.%s: there is no rollout that is %s", s->stack,
-                      s->name, resume ? "paused" : "under way");
+        api_fail_with(c, ERR_CONFLICT, "service %s.%s: no rollout is %s", s->stack, s->name,
+                      resume ? "paused" : "in progress");
         return;
     }
     enum rollout_state state = back     ? resume ? ROLLOUT_ROLLING_BACK : ROLLOUT_ROLLBACK_PAUSED
@@ -69,11 +69,12 @@ static void cancel_run(struct api_call *c, const struct service *s, int64_t numb
     if (found == 1)
         api_propose(c, CHANGE_JOB_END, &change);
     else if (found == 0)
-        api_fail_with(c, ERR_NOTFOUND, "no run of %s.%s is under way", s->stack, s->name);
+        api_fail_with(c, ERR_NOTFOUND, "job %s.%s has no run in progress", s->stack, s->name);
     else
-        api_fail_with(c, ERR_INVALID,
-                      "%zu runs of %s.%s are under way: say which ('wherry job runs %s.%s')", found,
-                      s->stack, s->name, s->stack, s->name);
+        api_fail_with(
+            c, ERR_INVALID,
+            "%zu runs of %s.%s are in progress: specify one (see 'wherry job runs %s.%s')", found,
+            s->stack, s->name, s->stack, s->name);
 }
 
 static void act(struct api_call *c, const struct service_act_request *r, const struct service *s)
@@ -105,7 +106,7 @@ static void act(struct api_call *c, const struct service_act_request *r, const s
     } else if (strcmp(action, "pause") == 0 || strcmp(action, "resume") == 0) {
         set_rollout(c, s, strcmp(action, "resume") == 0);
     } else {
-        api_fail_with(c, ERR_INVALID, "'%.40s' is nothing that can be done to a service", action);
+        api_fail_with(c, ERR_INVALID, "invalid service action '%.40s'", action);
     }
 }
 
@@ -187,19 +188,20 @@ static void move(struct api_call *c, const struct task_move_request *r,
     struct change_task_move change = {.node_id = -1, .reason = (char *)(uintptr_t)CAUSE_MANUAL};
     struct node node;
     if (!name->service || name->slot == 0) {
-        api_fail_with(c, ERR_INVALID, "'%.60s' is not a task: STACK.SERVICE.SLOT is", r->name);
+        api_fail_with(c, ERR_INVALID, "invalid task name '%.60s': expected STACK.SERVICE.SLOT",
+                      r->name);
         return;
     }
     change.task_id = caller_sees(&c->caller, name->stack) ? task_of(store, name) : 0;
     if (change.task_id == 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, r->name,
-                        "there is no task '%.60s' that is to run", r->name);
+                        "no such task: %.60s (or it is not meant to be running)", r->name);
         return;
     }
     if (*str_or_empty(r->node)) {
         if (store_find(store, TABLE_NODE, r->node, &node) < 0) {
-            api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, r->node,
-                            "there is no member '%.60s'", r->node);
+            api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, r->node, "no such node: %.60s",
+                            r->node);
             return;
         }
         change.node_id = node.id;

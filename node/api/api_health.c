@@ -84,14 +84,14 @@ static void explain_outside(const struct daemon *d, struct buf *out)
     if (d->is_copy)
         copy_explain(d, out);
     else if (d->removed)
-        buf_printf(out,
-                   "this machine was removed from the cluster: stop its daemon, delete %s and join "
-                   "anew",
-                   d->data_dir);
+        buf_printf(
+            out,
+            "this node was removed from the cluster: stop its daemon, delete %s and join again",
+            d->data_dir);
     else if (repair_text(d))
         buf_puts(out, repair_text(d));
     else if (d->consensus && consensus_is_cut_off(d->consensus))
-        buf_puts(out, "the cluster was recovered without this member: it must join anew");
+        buf_puts(out, "the cluster was recovered without this node: it must join again");
 }
 
 static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
@@ -228,10 +228,9 @@ static void describe_time(struct daemon *d, struct health_reply *reply)
     if (ahead_ms <= CLOCK_FAR_MS)
         return;
     clocks_put_offset(ahead_ms, &text);
-    diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "",
-                 "nothing has to be done",
-                 "the cluster's state is from the future, %s: a clock was wrong once; events are "
-                 "dated by it until that time has come",
+    diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "", "no action needed",
+                 "the cluster state has a timestamp in the future (%s) because a clock was wrong; "
+                 "events carry that timestamp until the real time catches up",
                  text.data);
 }
 
@@ -308,7 +307,7 @@ static void conclude(struct asking *a)
     struct view view;
     struct plan plan = {0};
     if (d->stopping) {
-        api_fail_with(a->call, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(a->call, ERR_UNAVAILABLE, "this node is shutting down");
         asking_free(a);
         return;
     }
@@ -336,8 +335,8 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
         record_decode(&health_reply_type, reply->body.data, reply->body.len, false, &answer->reply,
                       &err);
     if (err.code != 0)
-        answer->silence = str_copy(err.code == ERR_UNAVAILABLE ? "it cannot be reached"
-                                   : err.code == ERR_TIMEOUT   ? "it does not answer in time"
+        answer->silence = str_copy(err.code == ERR_UNAVAILABLE ? "it is unreachable"
+                                   : err.code == ERR_TIMEOUT   ? "it is not responding"
                                                                : err.msg);
     if (--answer->asking->waiting == 0)
         conclude(answer->asking);

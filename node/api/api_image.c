@@ -131,14 +131,15 @@ static int check_room(const char *dir, bool first, struct err *err)
 {
     struct statvfs fs;
     if (first && clean_uploads(dir, false) >= UPLOADS_MAX)
-        return err_set(err, ERR_BUSY, "%d archives are being uploaded already; try again",
+        return err_set(err, ERR_BUSY, "too many archive uploads in progress (limit %d); try again",
                        UPLOADS_MAX);
     if (statvfs(dir, &fs) < 0)
-        return err_errno(err, errno, "look at %s", dir);
+        return err_errno(err, errno, "stat %s", dir);
     if ((uint64_t)fs.f_bavail * fs.f_frsize < UPLOAD_LEAVES_FREE)
-        return err_set(err, ERR_NOSPACE,
-                       "the disk of %s has only %llu MB left; free some ('wherry image rm')", dir,
-                       (unsigned long long)(((uint64_t)fs.f_bavail * fs.f_frsize) >> 20));
+        return err_set(
+            err, ERR_NOSPACE,
+            "the disk of %s has only %llu MB free; free up space (see 'wherry image rm')", dir,
+            (unsigned long long)(((uint64_t)fs.f_bavail * fs.f_frsize) >> 20));
     return 0;
 }
 
@@ -150,12 +151,14 @@ static int write_piece(const char *path, const struct upload_request *r, bool fi
     struct stat st;
     if (fd < 0 && errno == ENOENT)
         return err_set(err, ERR_NOTFOUND,
-                       "the upload was given up, for its caller was silent; begin again");
+                       "the upload expired because the client was idle; start again");
     if (fd < 0 || fstat(fd, &st) < 0)
         return err_errno(err, errno, "upload");
     if (r->offset != st.st_size)
-        return err_set(err, ERR_CONFLICT, "the upload has %lld bytes, the next piece is for %lld",
-                       (long long)st.st_size, (long long)r->offset);
+        return err_set(
+            err, ERR_CONFLICT,
+            "upload offset mismatch: %lld bytes received, but the next chunk starts at %lld",
+            (long long)st.st_size, (long long)r->offset);
     if (lseek(fd, 0, SEEK_END) < 0)
         return err_errno(err, errno, "upload");
     int rv = fd_write_all(fd, r->data.data, r->data.len);
@@ -173,7 +176,7 @@ void api_upload(struct api_call *c, const void *request)
     struct err err = {0};
     if (r->data.len > UPLOAD_PIECE_MAX || (!first && !upload_id_is_valid(r->id)) ||
         (first && r->offset != 0)) {
-        api_fail_with(c, ERR_INVALID, "not a piece of an upload");
+        api_fail_with(c, ERR_INVALID, "invalid upload chunk");
         return;
     }
     random_bytes(raw, sizeof(raw));
@@ -207,7 +210,7 @@ void api_image_load(struct api_call *c, const void *request)
 {
     const struct image_load_request *r = request;
     if (!upload_id_is_valid(r->upload)) {
-        api_fail_with(c, ERR_INVALID, "not an upload");
+        api_fail_with(c, ERR_INVALID, "invalid upload ID");
         return;
     }
     cleanup_free char *path = str_printf("%s/upload/%s", c->daemon->data_dir, r->upload);
@@ -222,7 +225,7 @@ static void begin_transfer(struct api_call *c, const struct image_transfer *tran
     char job[IMAGE_JOB_ID];
     struct err err;
     int rv = transfer->plain_http_n > PLAIN_HTTP_MAX
-                 ? err_set(&err, ERR_INVALID, "at most %d registries can be named", PLAIN_HTTP_MAX)
+                 ? err_set(&err, ERR_INVALID, "too many registries (limit %d)", PLAIN_HTTP_MAX)
                  : image_job_transfer(c->daemon, transfer, job, &err);
     answer_job(c, rv, job, &err);
 }

@@ -74,7 +74,7 @@ void api_ingress_inspect(struct api_call *c, const void *request)
     cleanup_of(cluster) struct cluster cluster = {0};
     (void)request;
     if (store_get(c->daemon->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        api_fail_with(c, ERR_UNAVAILABLE, "this member has no state yet");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet");
     else
         api_reply(c, &cluster.ingress);
 }
@@ -103,7 +103,7 @@ static char *stack_of(const struct api_call *c, const struct routes *routes, con
 static void fail_unknown(struct api_call *c, const char *host)
 {
     api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SITE, str_or_empty(host),
-                    "no service has the host '%.100s'; see 'wherry ingress ls'",
+                    "no service uses host name '%.100s'; see 'wherry ingress ls'",
                     str_or_empty(host));
 }
 
@@ -131,8 +131,8 @@ void api_ingress_weight(struct api_call *c, const void *request)
         const char *name = str_or_empty(r->weights[i].service), *dot = strchr(name, '.');
         cleanup_free char *stack = str_printf("%.*s", (int)strcspn(name, "."), name);
         if (!dot || (change.stack && !str_equal(change.stack, stack))) {
-            api_fail_with(c, ERR_INVALID, "'%.100s': name services of one stack, as STACK.SERVICE",
-                          name);
+            api_fail_with(c, ERR_INVALID,
+                          "'%.100s': expected services of a single stack, as STACK.SERVICE", name);
             return;
         }
         if (!change.stack)

@@ -84,7 +84,7 @@ void api_job_list(struct api_call *c, const void *request)
         api_reply(c, &reply);
     else
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_JOB, r->name,
-                        "there is no job '%.130s' ('wherry job ls' lists them)", r->name);
+                        "no such job: %.130s (see 'wherry job ls')", r->name);
     record_release(&job_list_reply_type, &reply);
     record_free_list(&service_type, services, n);
     dues_free(dues);

@@ -51,7 +51,7 @@ void api_lock_set(struct api_call *c, const void *request)
     } else if (str_equal(r->to, "rotate")) {
         action = KEYCHANGE_LOCK_ROTATE;
     } else {
-        api_fail_with(c, ERR_INVALID, "a lock is set to on, off or rotate, not '%.40s'",
+        api_fail_with(c, ERR_INVALID, "invalid lock setting '%.40s': expected on, off or rotate",
                       str_or_empty(r->to));
         return;
     }
@@ -68,11 +68,12 @@ void api_lock_key(struct api_call *c, const void *request)
     cleanup_secret struct buf text = BUF_INIT;
     (void)request;
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
         return;
     }
     if (!cluster.keys.locked)
-        err_set(&err, ERR_NOTFOUND, "the lock is off: 'wherry lock on' makes an unlock key");
+        err_set(&err, ERR_NOTFOUND,
+                "the lock is off: run 'wherry lock on' to create an unlock key");
     else if (keys_current(d->trust->keys, &key, &err) == 0)
         seal_open(key, "unlock key", "", &cluster.keys.unlock, &text, &err);
     record_release(&cluster_type, &cluster);
@@ -157,7 +158,7 @@ void api_ca_inspect(struct api_call *c, const void *request)
     struct err err = {0};
     (void)request;
     if (store_get(c->daemon->store, TABLE_CLUSTER, 1, &cluster) < 0) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
         return;
     }
     int rv = describe_ca(c->daemon, &cluster, &info, &err);

@@ -115,7 +115,7 @@ static bool poll_logs(void *arg, bool last)
     struct log_wait *w = arg;
     if (w->daemon->stopping && !w->fresh) {
         /* No job may be started any more. */
-        api_fail_with(w->call, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(w->call, ERR_UNAVAILABLE, "this node is shutting down");
         w->over = true;
         if (!w->reading)
             free_wait(w);
@@ -170,7 +170,7 @@ static void read_kept(struct api_call *c, const struct logs_request *r)
     const struct stopped_log *log = find_kept(c->daemon, r->task_id);
     struct service service;
     if (!log || !service_of(c, log, &service)) {
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
                         (long long)r->task_id);
         return;
     }
@@ -254,7 +254,7 @@ void api_logs(struct api_call *c, const void *request)
         there = false;
     }
     if (!there) {
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
                         (long long)r->task_id);
         return;
     }

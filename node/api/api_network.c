@@ -185,8 +185,8 @@ void api_network_list(struct api_call *c, const void *request)
     record_free_list(&service_type, users.services, users.services_n);
     record_free_list(&task_type, users.tasks, users.tasks_n);
     if (*wanted && reply.networks_n == 0)
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, wanted,
-                        "there is no network %.130s", wanted);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, wanted, "no such network: %.130s",
+                        wanted);
     else
         api_reply(c, &reply);
     record_release(&network_list_reply_type, &reply);

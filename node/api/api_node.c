@@ -130,7 +130,7 @@ static bool get_node(struct api_call *c, const char *name, struct node *ret)
     if (find_node(c->daemon, str_or_empty(name), ret) == 0)
         return true;
     api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(name),
-                    "there is no node '%.80s' ('wherry node ls' lists them)", str_or_empty(name));
+                    "no such node: %.80s (see 'wherry node ls')", str_or_empty(name));
     return false;
 }
 
@@ -213,7 +213,8 @@ void api_node_set(struct api_call *c, const void *request)
     while (availability_names[value] && !str_equal(availability_names[value], r->availability))
         value++;
     if (!availability_names[value]) {
-        api_fail_with(c, ERR_INVALID, "'%.40s' is not active, pause or drain",
+        api_fail_with(c, ERR_INVALID,
+                      "invalid availability '%.40s': expected active, pause or drain",
                       str_or_empty(r->availability));
         return;
     }

@@ -21,12 +21,13 @@ static int check_rules(const struct notifier_rules *rules, struct err *err)
 {
     struct zone zone = {0};
     if (rules->after_ms < AFTER_MIN_MS || rules->after_ms > AFTER_MAX_MS)
-        return err_set(err, ERR_INVALID, "--after must be from 1s to 24h");
+        return err_set(err, ERR_INVALID, "--after must be between 1s and 24h");
     if (alerts_is_quiet(rules->quiet, &zone, 0) < 0)
-        return err_set(err, ERR_INVALID, "--quiet-hours %.40s: give two times, as in 22:00-07:00",
+        return err_set(err, ERR_INVALID,
+                       "invalid --quiet-hours '%.40s': expected a time range, such as 22:00-07:00",
                        rules->quiet);
     if (rules->wake && !*str_or_empty(rules->quiet))
-        return err_set(err, ERR_INVALID, "--wake needs --quiet-hours");
+        return err_set(err, ERR_INVALID, "--wake requires --quiet-hours");
     int rv = zone_load(str_or_empty(rules->time_zone), &zone, err);
     zone_release(&zone);
     return rv;
@@ -88,7 +89,7 @@ void api_notify_test(struct api_call *c, const void *request)
     cleanup_of(notifier) struct notifier row = {0};
     if (store_find(c->daemon->store, TABLE_NOTIFIER, str_or_empty(r->name), &row) < 0)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER, r->name,
-                        "there is no such notifier ('wherry notify ls' lists them)");
+                        "no such notifier (see 'wherry notify ls')");
     else
         delivery_send(c->daemon, &(struct delivery_request){&row, &(struct notice){0},
                                                             .cb = on_tested, .arg = c});

@@ -116,13 +116,13 @@ static int check_request(const struct registry_set_request *r, struct err *err)
     size_t password = strlen(str_or_empty(r->password));
     if (!registry_name_is_valid(name))
         return err_set(err, ERR_INVALID,
-                       "'%.100s' is no registry: HOST or HOST:PORT, in lower case, without "
-                       "https:// and path",
+                       "invalid registry '%.100s': expected HOST or HOST:PORT in lower case, "
+                       "without https:// or a path",
                        name);
     if (r->set_login && *str_or_empty(r->username) && password == 0)
         return err_set(err, ERR_INVALID, "the password for %s is empty", name);
     if (password > REGISTRY_PASSWORD_MAX)
-        return err_set(err, ERR_TOOBIG, "the password for %s is longer than %d bytes", name,
+        return err_set(err, ERR_TOOBIG, "the password for %s is too long (limit %d bytes)", name,
                        REGISTRY_PASSWORD_MAX);
     return 0;
 }
@@ -140,7 +140,7 @@ static void finish(struct setting *s)
     struct registry *registry = &s->change.registry;
     const struct seal_key *key;
     if (s->err.code == 0 && c->daemon->stopping)
-        err_set(&s->err, ERR_CANCELED, "this member is stopping");
+        err_set(&s->err, ERR_CANCELED, "this node is shutting down");
     if (s->err.code == 0 && s->password && keys_current(c->daemon->trust->keys, &key, &s->err) == 0)
         registries_seal(key, registry->name, s->password, &registry->password);
     if (s->err.code != 0) {
@@ -150,7 +150,7 @@ static void finish(struct setting *s)
                                                  .expected_index = s->change.expected_index};
         api_propose(c, CHANGE_REGISTRY_REMOVE, &removal);
     } else if (is_idle(registry)) {
-        api_fail_with(c, ERR_INVALID, "nothing is to be set for registry %s", registry->name);
+        api_fail_with(c, ERR_INVALID, "no settings given for registry %s", registry->name);
     } else {
         registry->id = 0; /* not for the change, as times and indexes */
         registry->created_ms = registry->modified_ms = 0;
@@ -177,7 +177,7 @@ static void check_login(struct setting *s)
     s->runtime = d->runtime;
     if (!d->runtime) {
         err_set(&s->err, ERR_UNSUPPORTED,
-                "%s is a witness and cannot ask a registry: call another member (-H ADDRESS)",
+                "%s is a witness and cannot contact registries: use another node (-H ADDRESS)",
                 d->name);
         finish(s);
         return;
@@ -204,7 +204,7 @@ void api_registry_set(struct api_call *c, const void *request)
     else
         registry->name = str_copy(r->name);
     if (r->set_login && !*str_or_empty(r->username) && !*str_or_empty(registry->username))
-        err_set(&s->err, ERR_NOTFOUND, "nobody is logged in to %.80s", r->name);
+        err_set(&s->err, ERR_NOTFOUND, "not logged in to %.80s", r->name);
     merge(s, r);
     /* Before the registry is asked: without the key the answer would be of no use. */
     if (s->err.code == 0 && s->password)
@@ -223,7 +223,7 @@ void api_registry_remove(struct api_call *c, const void *request)
     struct registry registry;
     if (store_find(c->daemon->store, TABLE_REGISTRY, str_or_empty(r->name), &registry) < 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, str_or_empty(r->name),
-                        "nothing is set for registry '%.80s' ('wherry registry ls' lists them)",
+                        "no settings for registry '%.80s' (see 'wherry registry ls')",
                         str_or_empty(r->name));
         return;
     }

@@ -76,10 +76,9 @@ static int read_filter(const struct picture *p, const char *text, struct object_
             return 0;
     bool service = ret->service;
     object_name_release(ret);
-    return err_set_reason(err, ERR_NOTFOUND,
-                          service ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK, text,
-                          "there is no %s '%s' ('wherry ls' lists the services)",
-                          service ? "service" : "stack", text);
+    return err_set_reason(
+        err, ERR_NOTFOUND, service ? REASON_NO_SUCH_SERVICE : REASON_NO_SUCH_STACK, text,
+        "no such %s: %s (run 'wherry ls' to list services)", service ? "service" : "stack", text);
 }
 
 /* --- services --------------------------------------------------------------------------------- */
@@ -293,7 +292,7 @@ void api_service_inspect(struct api_call *c, const void *request)
     picture_read(c, &p);
     int rv = read_filter(&p, r->name, &name, &err);
     if (rv == 0 && (!name.service || name.slot))
-        rv = err_set(&err, ERR_INVALID, "'%.60s' is not a service: STACK.SERVICE is",
+        rv = err_set(&err, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE",
                      str_or_empty(r->name));
     for (size_t i = 0; rv == 0 && i < p.view.services_n; i++) {
         struct service_info info;
@@ -325,7 +324,7 @@ static const char *message_of(const struct task *t, const struct node *node)
 {
     if (!node || node->status == NODE_UP || task_is_terminal(t->state))
         return t->message;
-    return t->desired == DESIRED_END ? "its node is down; it ends there when the node returns"
+    return t->desired == DESIRED_END ? "its node is down; it will be stopped when the node is back"
                                      : "its node is down";
 }
 
@@ -343,9 +342,7 @@ static const char *target_of(const struct picture *p, const struct task *t)
     const struct node *to = t->move_to > 0 ? node_of(p, t->move_to) : NULL;
     if (t->move_to == 0)
         return "";
-    return t->move_to < 0 ? "another member"
-           : to           ? str_or_empty(to->name)
-                          : "a member that is gone";
+    return t->move_to < 0 ? "another member" : to ? str_or_empty(to->name) : "a removed node";
 }
 
 static void describe_task(const struct picture *p, const struct task *t, const struct service *s,

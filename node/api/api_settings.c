@@ -12,7 +12,7 @@ void api_cluster_inspect(struct api_call *c, const void *request)
     struct cluster cluster;
     (void)request;
     if (store_get(c->daemon->store, TABLE_CLUSTER, 1, &cluster) < 0) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
         return;
     }
     struct cluster_info info = {.cluster = cluster.uuid,

@@ -133,15 +133,16 @@ void api_ingress_address(struct api_call *c, const void *request)
         const char *given = str_or_empty(r->addresses[a.n]);
         if (a.n == ISSUER_ADDRESSES_MAX || !netip_parse(given, &a.list[a.n])) {
             api_fail_with(c, ERR_INVALID,
-                          "'%.60s': give up to %d IP addresses like 192.0.2.10, or 'off'", given,
-                          ISSUER_ADDRESSES_MAX);
+                          "invalid value '%.60s': expected up to %d IP addresses such as "
+                          "192.0.2.10, or 'off'",
+                          given, ISSUER_ADDRESSES_MAX);
             return;
         }
         for (size_t i = 0; i < issuer.addresses_n; i++)
             a.moves_already[a.n] |= str_equal(issuer.addresses[i], netip_text(&a.list[a.n], text));
     }
     if (c->daemon->stopping)
-        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
     else
         jobs_run(c->daemon->call_jobs, check_addresses, store_addresses, mem_copy(&a, sizeof(a)));
 }
@@ -154,7 +155,8 @@ void api_site_renew(struct api_call *c, const void *request)
     cleanup_of(certificate) struct certificate row = {0};
     store_find(c->daemon->store, TABLE_CERTIFICATE, str_or_empty(r->name), &row);
     if (row.origin == ORIGIN_SECRET && !row.problem)
-        api_fail_with(c, ERR_INVALID, "%.100s has its own certificate: deploy a new one", row.host);
+        api_fail_with(c, ERR_INVALID, "%.100s uses a custom certificate: deploy a new one",
+                      row.host);
     else
         api_propose(c, CHANGE_CERTIFICATE_RENEW,
                     &(struct change_certificate_renew){.host = r->name});
@@ -195,7 +197,7 @@ void api_site_inspect(struct api_call *c, const void *request)
         find_route(c, wildcard, &reply);
     if (!reply.host) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_SITE, host,
-                        "no service has the host %.100s; see 'wherry ingress ls'", host);
+                        "no service uses host name %.100s; see 'wherry ingress ls'", host);
         return;
     }
     store_find(d->store, TABLE_CERTIFICATE, reply.host, &row);

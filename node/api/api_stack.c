@@ -185,7 +185,7 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
     struct api_call *c = w->call;
     struct err err = *failed;
     if (err.code == 0 && c->over)
-        err_set(&err, ERR_CANCELED, "the call was cut");
+        err_set(&err, ERR_CANCELED, "the request was canceled");
     if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
         sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0) {
         api_fail(c, &err);
@@ -312,7 +312,7 @@ void api_plan(struct api_call *c, const void *request)
 {
     const struct deploy_request *r = request;
     if (!caller_sees(&c->caller, str_or_empty(r->name))) {
-        api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%.63s'",
+        api_fail_with(c, ERR_DENIED, "this token has no access to stack '%.63s'",
                       str_or_empty(r->name));
         return;
     }
@@ -344,7 +344,8 @@ void api_scale(struct api_call *c, const void *request)
         return;
     }
     if (!name.service || name.slot != 0) {
-        api_fail_with(c, ERR_INVALID, "'%.60s' is not a service: STACK.SERVICE is", r->name);
+        api_fail_with(c, ERR_INVALID, "invalid service name '%.60s': expected STACK.SERVICE",
+                      r->name);
     } else {
         struct change_service_scale change = {
             .stack = name.stack, .service = name.service, .replicas = r->replicas};

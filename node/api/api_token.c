@@ -78,7 +78,7 @@ bool api_token_make(struct api_call *c, const struct token_request *r, token_mad
     char maker[TOKEN_MAKER_MAX];
     char title[80];
     if (r->ttl_ms < 0 || r->ttl_ms > (int64_t)TTL_DAYS_MAX * DAY_MS) {
-        err_set(err, ERR_INVALID, "the time to live must be from 0 to %d days", TTL_DAYS_MAX);
+        err_set(err, ERR_INVALID, "the time to live must be between 0 and %d days", TTL_DAYS_MAX);
         return false;
     }
     int64_t ttl = r->ttl_ms == 0 && r->kind == TOKEN_JOIN ? DAY_MS : r->ttl_ms;
@@ -178,7 +178,7 @@ static bool find_token(struct api_call *c, const char *name, struct token *ret)
     record_free_list(&token_type, tokens, n);
     if (!found)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TOKEN, name,
-                        "there is no token '%.80s' ('wherry token ls' lists them)", name);
+                        "no such token: %.80s (see 'wherry token ls')", name);
     return found;
 }
 

@@ -28,10 +28,10 @@ static int check_link(struct daemon *d, const char *token, struct err *err)
     if (!assets[0].path)
         return err_set(err, ERR_UNSUPPORTED, ASSETS_MISSING);
     if (!d->page->listen || str_starts(d->page->listen, "unix:"))
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "%.63s has no HTTP port: give its daemon a free one, as in --http 127.0.0.1:7480",
-            d->name);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%.63s has no HTTP port: start its daemon with a free one, such as --http "
+                       "127.0.0.1:7480",
+                       d->name);
     int rv = token ? caller_from_token(d->store, token, daemon_now_ms(d), &holder, err) : 0;
     caller_release(&holder);
     return rv;
@@ -95,8 +95,7 @@ void api_compose_inspect(struct api_call *c, const void *request)
     struct err err;
     if (!caller_sees(&c->caller, name) ||
         store_find(c->daemon->store, TABLE_STACK, name, &stack) < 0) {
-        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "stack %.63s does not exist",
-                        name);
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.63s", name);
         return;
     }
     /* Any deployer could have sent these bytes: unreadable ones count as none. */

@@ -120,12 +120,12 @@ static void set_missing(struct work *w)
     const struct known *k = find_known(w, w->name);
     if (k && k->elsewhere)
         err_set_reason(&w->err, ERR_NOTFOUND, REASON_VOLUME_ON_OTHER_NODE, w->name,
-                       "there is no volume '%.130s' on %.63s: it is on %.63s, so add --node %.63s",
+                       "volume '%.130s' not found on %.63s: it is on %.63s, so add --node %.63s",
                        w->name, w->node, k->elsewhere, k->elsewhere);
     else
         err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, w->name,
-                       "there is no volume '%.130s' on %.63s ('wherry volume ls' lists them)",
-                       w->name, w->node);
+                       "volume '%.130s' not found on %.63s (see 'wherry volume ls')", w->name,
+                       w->node);
 }
 
 /* --- the course of a call --------------------------------------------------------------------- */
@@ -290,7 +290,7 @@ void api_volume_inspect(struct api_call *c, const void *request)
 {
     const struct volume_request *r = request;
     if (!*str_or_empty(r->volume)) {
-        api_fail_with(c, ERR_INVALID, "no volume was named");
+        api_fail_with(c, ERR_INVALID, "no volume specified");
         return;
     }
     struct work *w = begin(c, r->node, r->volume, r, work_list);
@@ -324,8 +324,8 @@ void api_volume_create(struct api_call *c, const void *request)
     const struct volume_request *r = request;
     if (is_anonymous(str_or_empty(r->volume)) || !volume_name_ok(str_or_empty(r->volume))) {
         api_fail_with(c, ERR_INVALID,
-                      "'%.140s' is no name for a volume: 1 to 128 of a-z, A-Z, 0-9, _ . -, not as "
-                      "those of containers are called (t1-0, c-web-0)",
+                      "invalid volume name '%.140s': use 1 to 128 of a-z, A-Z, 0-9, _ . -; names "
+                      "such as t1-0 and c-web-0 are reserved",
                       str_or_empty(r->volume));
         return;
     }
@@ -347,10 +347,9 @@ void api_volume_create(struct api_call *c, const void *request)
     if (!w)
         return;
     if (r->options_n + r->labels_n > 0 && !is_in_touch(c->daemon)) {
-        err_set(
-            &w->err, ERR_UNAVAILABLE,
-            "options and labels of volumes are kept by the cluster, which this machine is in no "
-            "touch with");
+        err_set(&w->err, ERR_UNAVAILABLE,
+                "volume options and labels are stored in the cluster, and this node is not "
+                "connected to one");
         work_end(w);
         return;
     }
@@ -374,9 +373,9 @@ static int check_unused(const struct volume_state *v, struct err *err)
     if (v->users_n == 0)
         return 0;
     bool task = v->users[0][0] == 't';
-    return err_set(err, ERR_CONFLICT, "volume %.130s is used by container %.40s%s: %s first",
+    return err_set(err, ERR_CONFLICT, "volume %.130s is in use by container %.40s%s: %s first",
                    v->name, v->users[0], v->users_n > 1 ? " and others" : "",
-                   task ? "remove its service" : "'wherry container rm' it");
+                   task ? "remove its service" : "run 'wherry container rm' on it");
 }
 
 /* May the data go that the cluster's services have here? */
@@ -387,13 +386,13 @@ static int check_state(const struct work *w, const char *name, struct err *err)
         return 0;
     if (k->home && k->services_n > 0)
         return err_set(err, ERR_CONFLICT,
-                       "volume %.100s is the data of service %.80s, which has its home here: "
-                       "--force deletes it all the same",
+                       "volume %.100s contains the data of service %.80s, which is pinned to this "
+                       "node: use --force to remove it anyway",
                        name, k->services[0]);
     if (w->out_of_touch)
         return err_set(err, ERR_UNAVAILABLE,
-                       "volume %.100s is of the cluster, which this member is not in touch with "
-                       "now, so it cannot tell who needs it: --force deletes it all the same",
+                       "cannot check whether volume %.100s is needed: this node has lost contact "
+                       "with the cluster; use --force to remove it anyway",
                        name);
     return 0;
 }
@@ -406,8 +405,8 @@ static int check_snapshots(const struct work *w, const char *name, struct err *e
     int rv = volume_snapshots(w->runtime, name, &list, &n, err);
     if (rv == 0 && n > 0 && !w->force)
         rv = err_set(err, ERR_CONFLICT,
-                     "volume %.100s has %zu snapshot%s, which would go too: remove them, or say "
-                     "--force",
+                     "volume %.100s has %zu snapshot%s, which would be deleted too: remove them "
+                     "first, or use --force",
                      name, n, n == 1 ? "" : "s");
     for (size_t i = 0; i < n && rv == 0; i++)
         rv = volume_snapshot_remove(w->runtime, name, list[i].name, err);
@@ -434,7 +433,7 @@ static bool may_delete(struct api_call *c)
 {
     if (!c->daemon->task->standalone || !standalone_is_creating(c->daemon->task->standalone))
         return true;
-    api_fail_with(c, ERR_BUSY, "a container is being made on this machine: try again");
+    api_fail_with(c, ERR_BUSY, "a container is being created on this node: try again");
     return false;
 }
 
@@ -442,7 +441,7 @@ void api_volume_remove(struct api_call *c, const void *request)
 {
     const struct volume_remove_request *r = request;
     if (!*str_or_empty(r->volume)) {
-        api_fail_with(c, ERR_INVALID, "no volume was named");
+        api_fail_with(c, ERR_INVALID, "no volume specified");
         return;
     }
     if (r->row_only && c->daemon->waiters) {
@@ -479,8 +478,8 @@ static void work_prune(struct work *w)
     int64_t entries = ENTRIES_MAX;
     if (w->all && w->known_n > 0 && w->out_of_touch) {
         err_set(&w->err, ERR_UNAVAILABLE,
-                "this member is not in touch with its cluster, so it cannot tell which volumes "
-                "services need: without --all only anonymous ones are deleted");
+                "cannot check which volumes services need: this node has lost contact with the "
+                "cluster; omit --all to remove only anonymous volumes");
         return;
     }
     if (volume_list(w->runtime, NULL, false, &volumes, &n, &w->err) < 0)

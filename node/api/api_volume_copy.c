@@ -24,7 +24,7 @@ static void run_pack(struct container_job *job)
         open(job->upload_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     struct stat st;
     if (fd < 0) {
-        err_errno(&job->err, errno, "make a file for the archive");
+        err_errno(&job->err, errno, "create a file for the archive");
         return;
     }
     if (volume_copy_out(job->runtime, r->volume, r->snapshot, fd, container_job_room(job),
@@ -39,14 +39,15 @@ static void run_unpack(struct container_job *job)
     cleanup_close int fd = open(job->upload_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char digest[DIGEST_TEXT];
     if (fd < 0) {
-        err_set(&job->err, ERR_NOTFOUND, "the archive is not here any more: begin anew");
+        err_set(&job->err, ERR_NOTFOUND, "the archive no longer exists: start again");
         return;
     }
     if (digest_file_text(fd, digest, &job->err) < 0)
         return;
     if (*str_or_empty(r->digest) && strcmp(r->digest, digest) != 0)
-        err_set(&job->err, ERR_CORRUPT, "the archive was damaged on its way: it is %s, not %.71s",
-                digest, r->digest);
+        err_set(&job->err, ERR_CORRUPT,
+                "the archive was corrupted in transit: its digest is %s, expected %.71s", digest,
+                r->digest);
     else
         volume_copy_in(job->runtime, r->volume, fd, r->replace, container_job_progress, job,
                        &job->err);
@@ -56,7 +57,7 @@ static bool is_named(struct api_call *c, const char *volume)
 {
     if (volume_name_ok(str_or_empty(volume)))
         return true;
-    api_fail_with(c, ERR_INVALID, "'%.140s' is no name of a volume", str_or_empty(volume));
+    api_fail_with(c, ERR_INVALID, "invalid volume name '%.140s'", str_or_empty(volume));
     return false;
 }
 
@@ -68,9 +69,10 @@ static bool is_ours(struct api_call *c, const char *name)
         store_find(c->daemon->store, TABLE_VOLUME, str_or_empty(name), &volume) < 0 ||
         !*str_or_empty(volume.folder) || volume.home_node_id == 0)
         return true;
-    api_fail_with(c, ERR_UNSUPPORTED,
-                  "volume %.70s is your folder %.100s: copy or restore that with your own tools",
-                  name, volume.folder);
+    api_fail_with(
+        c, ERR_UNSUPPORTED,
+        "volume %.70s is the host directory %.100s: copy or restore it with your own tools", name,
+        volume.folder);
     return false;
 }
 
@@ -87,7 +89,8 @@ bool api_volume_is_folder(struct api_call *c, const char *name)
     record_free_list(&volume_type, volumes, n);
     if (mounted)
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "volume %.130s has a type: its content is in what they mount, not with it",
+                      "volume %.130s has a 'type' option: its data is in the mounted file system, "
+                      "not in the volume",
                       name);
     return !mounted && is_ours(c, name);
 }
@@ -113,8 +116,7 @@ static bool find_member(struct api_call *c, const char *name, int64_t *ret)
     struct node node;
     if (store_find(c->daemon->store, TABLE_NODE, str_or_empty(name), &node) < 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, str_or_empty(name),
-                        "there is no node '%.80s' ('wherry node ls' lists them)",
-                        str_or_empty(name));
+                        "no such node: %.80s (see 'wherry node ls')", str_or_empty(name));
         return false;
     }
     *ret = node.id;

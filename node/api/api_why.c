@@ -60,19 +60,19 @@ static char *title_of(const struct service *s, int64_t slot)
 
 static void look_at_service(struct asking *a, const struct service *s)
 {
-    cleanup_free char *go_on = str_printf("'wherry rollout resume %s.%s' goes on, 'wherry rollback "
-                                          "%s.%s' goes back",
-                                          s->stack, s->name, s->stack, s->name);
-    cleanup_free char *start = str_printf("'wherry start %s.%s'", s->stack, s->name);
+    cleanup_free char *go_on = str_printf(
+        "run 'wherry rollout resume %s.%s' to continue, or 'wherry rollback %s.%s' to roll back",
+        s->stack, s->name, s->stack, s->name);
+    cleanup_free char *start = str_printf("run 'wherry start %s.%s'", s->stack, s->name);
     bool paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
     if (s->removed)
         add(a, title_of(s, 0), "", "removing", REASON_REMOVING,
-            str_copy("its tasks are being ended"), "");
+            str_copy("its tasks are being stopped"), "");
     else if (s->stopped)
         add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
     else if (paused)
         add(a, title_of(s, 0), "", "paused", REASON_ROLLOUT_PAUSED,
-            str_printf("its rollout: %s", str_or_empty(s->rollout_message)), go_on);
+            str_printf("rollout: %s", str_or_empty(s->rollout_message)), go_on);
     else if (s->rollout == ROLLOUT_ROLLED_BACK && *str_or_empty(s->rollout_message) &&
              strcmp(s->rollout_message, CAUSE_MANUAL) != 0)
         add(a, title_of(s, 0), "", "rolled back", REASON_ROLLED_BACK, str_copy(s->rollout_message),
@@ -116,8 +116,8 @@ static char *cause_of(const struct task *t, const struct node *node)
     if (t->desired == DESIRED_END)
         return str_printf("it is being stopped%s%s", *message ? ": " : "", message);
     if (t->run > 1)
-        return str_printf("%s; restarted %" PRId64 " times", *message ? message : "it ends",
-                          t->run - 1);
+        return str_printf("%s; restarted %" PRId64 " times",
+                          *message ? message : "it keeps exiting", t->run - 1);
     return str_copy(*message ? message : task_state_names[t->state]);
 }
 
@@ -147,8 +147,8 @@ static void look_at_tasks(struct asking *a, const struct service *s)
             (well && !down && t->desired == DESIRED_RUN) || t->state == TASK_ENDED)
             continue;
         bool ran = t->run > 0 && t->desired == DESIRED_RUN && !down;
-        cleanup_free char *advice = str_printf(
-            "'wherry logs %s.%s.%" PRId64 "' shows what it wrote", t->stack, t->service, t->slot);
+        cleanup_free char *advice =
+            str_printf("see 'wherry logs %s.%s.%" PRId64 "'", t->stack, t->service, t->slot);
         const char *state = t->desired == DESIRED_READY         ? "successor"
                             : t->desired == DESIRED_END         ? "stopping"
                             : t->state == TASK_RUNNING && !well ? task_health_names[t->health]
@@ -190,7 +190,7 @@ void api_service_why(struct api_call *c, const void *request)
         api_reply(c, &a.reply);
     else
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, r->name,
-                        "there is no '%.130s' ('wherry ls' lists the services)", r->name);
+                        "'%.130s' not found (run 'wherry ls' to list services)", r->name);
     record_release(&why_reply_type, &a.reply);
     plan_release(&a.plan);
     view_release(&a.view);

@@ -99,15 +99,12 @@ static int check_contact(const struct callers *callers, struct err *err)
     if (away == INT64_MAX)
         return err_set(
             err, ERR_UNAVAILABLE,
-            "this member has not reached a leader since its daemon started, so it serves "
-            "only its own socket: it cannot know which tokens were taken back. Call "
-            "another member");
-    return err_set(
-        err, ERR_UNAVAILABLE,
-        "this member has been out of contact with a leader for %lld s, so it serves only "
-        "its own socket: it cannot know which tokens were taken back. Call another "
-        "member",
-        (long long)(away / 1000));
+            "this node has not reached a leader since its daemon started, so it cannot check for "
+            "revoked tokens and serves only its local socket; use another node");
+    return err_set(err, ERR_UNAVAILABLE,
+                   "this node has had no contact with a leader for %lld s, so it cannot check for "
+                   "revoked tokens and serves only its local socket; use another node",
+                   (long long)(away / 1000));
 }
 
 /* A number for the secret that a connection showed. */
@@ -147,7 +144,7 @@ static void look(struct callers *callers)
     struct err stale = {0};
     struct err gone;
     bool served = check_contact(callers, &stale) == 0;
-    err_set(&gone, ERR_DENIED, "the token was taken back, or has expired");
+    err_set(&gone, ERR_DENIED, "the token was revoked or has expired");
     for (struct api_call *c = callers->watched, *next; c; c = next) {
         next = c->next;
         if (!caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))
@@ -244,10 +241,10 @@ static void log_failure(struct callers *callers, const char *source, const struc
         return;
     }
     if (callers->suppressed)
-        log_warn("api", "refused a call from %s: %s (and %d other calls before it)", source,
+        log_warn("api", "rejected a request from %s: %s (and %d earlier requests)", source,
                  err->msg, callers->suppressed);
     else
-        log_warn("api", "refused a call from %s: %s", source, err->msg);
+        log_warn("api", "rejected a request from %s: %s", source, err->msg);
     callers->logged_ms = now;
     callers->suppressed = 0;
 }
@@ -348,15 +345,15 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
     }
     if (rv == ERR_INVALID && !*str_or_empty(call->token))
         err_set(err, ERR_DENIED,
-                "a token is needed: 'wherry token create' on a member prints one; 'wherry login' "
-                "keeps it");
+                "a token is required: run 'wherry token create' on a node, then save it with "
+                "'wherry login'");
     else if (rv == ERR_INVALID)
         err->code = ERR_DENIED;
     char source[SOURCE_TEXT];
     str_fill(source, sizeof(source),
              c->server       ? server_source(c->server)
              : c->http_reply ? c->http_source
-                             : "another member");
+                             : "another node");
     refuse_later(callers, c, call, source, err);
     return ERR_DENIED;
 }

@@ -165,7 +165,7 @@ static void add_held(struct check *check, const char *node, const struct network
             continue;
         }
         if (check->held++ < TOLD_MAX)
-            buf_printf(&check->told, "%sport %lld/%s is held by %s on %s",
+            buf_printf(&check->told, "%sport %lld/%s is in use by %s on %s",
                        check->told.len ? "; " : "", (long long)p->port, p->udp ? "udp" : "tcp",
                        str_or_empty(p->holder), node);
     }
@@ -178,7 +178,7 @@ static void finish(struct check *check, const struct err *err)
         const struct network_port *p = &check->request.ports[i];
         if (*str_or_empty(p->address) && !check->present[i])
             warning =
-                str_printf("no member has the address %.64s: port %lld stays closed until one does",
+                str_printf("no node has the address %.64s: port %lld stays closed until one does",
                            p->address, (long long)p->port);
     }
     check->cb(check->arg, err, warning);
@@ -197,7 +197,7 @@ static void answered(struct check *check)
     if (--check->waiting > 0)
         return;
     if (check->held)
-        err_set(&err, ERR_CONFLICT, "%s%s: publish others, or stop those",
+        err_set(&err, ERR_CONFLICT, "%s%s: publish different ports, or stop what is using them",
                 check->told.len ? check->told.data : "",
                 check->held > TOLD_MAX ? "; and more" : "");
     if (check->again && !check->held)

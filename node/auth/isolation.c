@@ -46,7 +46,7 @@ int isolation_apply(struct store *store, const struct caller *caller,
             continue;
         vm_refuse(key, err);
         if (rule)
-            err_wrap(err, "the cluster isolates %s", rule);
+            err_wrap(err, "the cluster enforces VM isolation for %s", rule);
         return err_wrap(err, "service %.63s.%.63s", str_or_empty(request->name),
                         str_or_empty(service->name));
     }
@@ -60,8 +60,8 @@ int isolation_check(struct store *store, const struct caller *caller, const char
     if (!rule || options_have_vm(&spec->options))
         return 0;
     return err_set(err, ERR_DENIED,
-                   "the cluster isolates %s, and this revision has no virtual machine: deploy its "
-                   "file again",
+                   "the cluster enforces VM isolation for %s, but this revision does not run in a "
+                   "VM: deploy its Compose file again",
                    rule);
 }
 
@@ -77,7 +77,7 @@ int isolation_apply_one(struct store *store, const struct caller *caller, const 
     if (!key)
         return 0;
     vm_refuse(key, err);
-    return err_wrap(err, "the cluster isolates %s", rule);
+    return err_wrap(err, "the cluster enforces VM isolation for %s", rule);
 }
 
 int isolation_check_enter(struct store *store, const struct caller *caller, const char *stack,
@@ -95,7 +95,7 @@ int isolation_check_build(struct store *store, const struct caller *caller, cons
     if (!rule)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "the cluster isolates %s, and builds have no virtual machine: build the image "
-                   "elsewhere and push it to a registry",
+                   "the cluster enforces VM isolation for %s, but builds do not run in a VM: build "
+                   "the image elsewhere and push it to a registry",
                    rule);
 }

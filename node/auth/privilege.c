@@ -50,18 +50,18 @@ int privilege_check(const struct spec *spec, const char *service, struct err *er
         const char *what;
     } asks[] = {
         {o->privileged, "privileged: true"},
-        {has_privileged(spec->post_start, spec->post_start_n), "a privileged post_start"},
-        {has_privileged(spec->pre_stop, spec->pre_stop_n), "a privileged pre_stop"},
-        {adds_capability(o), "cap_add: of a capability that containers do not have"},
+        {has_privileged(spec->post_start, spec->post_start_n), "a privileged post_start hook"},
+        {has_privileged(spec->pre_stop, spec->pre_stop_n), "a privileged pre_stop hook"},
+        {adds_capability(o), "cap_add: with a non-default capability"},
         {o->devices_n > 0, "devices:"},
         {o->device_rules_n > 0, "device_cgroup_rules:"},
-        {*str_or_empty(o->seccomp) != '\0', "a seccomp profile of its own"},
+        {*str_or_empty(o->seccomp) != '\0', "a custom seccomp profile"},
         {o->network_host, "network_mode: host"},
         {str_equal(o->pid, "host"), "pid: host"},
         {str_equal(o->ipc, "host"), "ipc: host"},
         {str_equal(o->uts, "host"), "uts: host"},
         {str_equal(o->cgroup, "host"), "cgroup: host"},
-        {has_priority(o), "ulimits: of rtprio or nice"},
+        {has_priority(o), "ulimits: with rtprio or nice"},
         {o->oom_score_adj < 0, "a negative oom_score_adj"},
         {o->oom_kill_disable, "oom_kill_disable: true"},
         {covers_system(spec), "a mount over /proc, /sys or /dev"},
@@ -71,8 +71,8 @@ int privilege_check(const struct spec *spec, const char *service, struct err *er
     for (size_t i = 0; i < ARRAY_SIZE(asks); i++)
         if (asks[i].asks)
             return err_set(err, ERR_DENIED,
-                           "service %.63s has %s, and with that more of its machine than a "
-                           "container has: only an admin may deploy this",
+                           "service %.63s has %s, which gives it extra access to the host: "
+                           "deploying it requires the admin role",
                            str_or_empty(service), asks[i].what);
     return 0;
 }

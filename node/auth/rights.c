@@ -76,15 +76,16 @@ int caller_from_token(struct store *store, const char *text, int64_t now_ms,
     hex_encode(secret_hash, sizeof(secret_hash), hex);
     if (store_find(store, TABLE_TOKEN, hex, &token) < 0)
         return err_set(err, ERR_DENIED,
-                       "this token is not (or no longer) good for calls; an admin makes another "
-                       "with 'wherry token create'");
+                       "this token is invalid or was revoked; ask an admin to create one with "
+                       "'wherry token create'");
     if (token.kind != TOKEN_CALL)
         rv = err_set(err, ERR_DENIED,
-                     "this token is for joining, not for calls; an admin makes one for calls with "
+                     "this is a join token, not an API token; ask an admin to create one with "
                      "'wherry token create'");
     else if (caller_token_is_over(store, &token, now_ms))
-        rv = err_set(err, ERR_DENIED,
-                     "this token has expired; an admin makes another with 'wherry token create'");
+        rv = err_set(
+            err, ERR_DENIED,
+            "this token has expired; ask an admin to create a new one with 'wherry token create'");
     if (rv < 0)
         record_release(&token_type, &token);
     else
@@ -131,12 +132,13 @@ int rights_check_verb(const struct caller *caller, const struct verb *verb, stru
     enum token_role needed = role_for(verb);
     if (caller->token.role > needed)
         return err_set(err, ERR_DENIED,
-                       "this takes a token of role %s; the one given is a %s's (%s)",
+                       "this requires the %s role, but the token has the %s role (%s)",
                        token_role_names[needed], token_role_names[caller->token.role], verb->name);
     if (caller->token.stacks_n > 0 && !(verb->flags & VERB_SCOPED))
-        return err_set(err, ERR_DENIED,
-                       "%s is about more than a stack; this token is for some stacks only",
-                       verb->name);
+        return err_set(
+            err, ERR_DENIED,
+            "%s is a cluster-wide operation, but this token is limited to specific stacks",
+            verb->name);
     return 0;
 }
 
@@ -147,7 +149,7 @@ static int check_stack(const struct caller *caller, const char *stack, struct er
     if (caller_sees(caller, str_or_empty(stack)))
         return 0;
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK, str_or_empty(stack),
-                          "stack %.63s does not exist", str_or_empty(stack));
+                          "no such stack: %.63s", str_or_empty(stack));
 }
 
 static int check_service(const struct caller *caller, const char *stack, const char *service,
@@ -157,7 +159,7 @@ static int check_service(const struct caller *caller, const char *stack, const c
         return 0;
     cleanup_free char *title = str_printf("%s.%s", str_or_empty(stack), str_or_empty(service));
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
-                          "service %.63s.%.63s does not exist", str_or_empty(stack),
+                          "no such service: %.63s.%.63s", str_or_empty(stack),
                           str_or_empty(service));
 }
 
@@ -167,7 +169,7 @@ int rights_check_folder(const struct caller *caller, const char *volume, const c
     if (!*str_or_empty(folder) || caller->trusted || caller->token.role == TOKEN_ADMIN)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "volume %.80s is the folder %.80s of a member: only an admin may deploy this",
+                   "volume %.80s is the host directory %.80s: deploying it requires the admin role",
                    str_or_empty(volume), folder);
 }
 
@@ -202,7 +204,8 @@ static int check_volume(struct store *store, const struct caller *caller, const 
     }
     record_release(&volume_type, &volume);
     return sees ? 0
-                : err_set(err, ERR_DENIED, "volume %.100s is not of a stack that this token is for",
+                : err_set(err, ERR_DENIED,
+                          "volume %.100s does not belong to a stack that this token can access",
                           name);
 }
 
@@ -219,8 +222,8 @@ static int check_mounts(struct store *store, const struct caller *caller, const 
         const struct mount_spec *mount = &service->spec.mounts[i];
         if (is_of_machine(mount))
             rv = err_set(err, ERR_DENIED,
-                         "service %.63s mounts %.80s of its machine, and with that anything on it: "
-                         "only an admin may deploy this; use a volume",
+                         "service %.63s mounts host path %.80s, which can give it full access to "
+                         "the host: deploying it requires the admin role; use a volume instead",
                          str_or_empty(service->name), str_or_empty(mount->source));
         else if (mount->kind == MOUNT_VOLUME)
             rv = check_volume(store, caller, stack, mount->source, err);
@@ -261,15 +264,14 @@ static int check_rollout(struct store *store, const struct caller *caller,
     struct service service;
     if (change->state != ROLLOUT_UPDATING && change->state != ROLLOUT_PAUSED &&
         change->state != ROLLOUT_ROLLBACK_PAUSED && change->state != ROLLOUT_ROLLING_BACK)
-        return err_set(err, ERR_DENIED, "only a leader says that a rollout is over");
+        return err_set(err, ERR_DENIED, "only the leader can mark a rollout as finished");
     if (store_get(store, TABLE_SERVICE, change->service_id, &service) < 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
-                              "there is no such service");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL, "no such service");
     /* From a pause of the way on, going back is a rollback, which is checked as one. */
     int rv = check_service(caller, service.stack, service.name, err);
     if (rv == 0 && change->state == ROLLOUT_ROLLING_BACK &&
         service.rollout != ROLLOUT_ROLLBACK_PAUSED)
-        rv = err_set(err, ERR_DENIED, "its rollout is not paused on the way back");
+        rv = err_set(err, ERR_DENIED, "the service has no paused rollback");
     record_release(&service_type, &service);
     return rv;
 }
@@ -279,8 +281,7 @@ static int check_move(struct store *store, const struct caller *caller,
 {
     struct task task;
     if (store_get(store, TABLE_TASK, change->task_id, &task) < 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL,
-                              "there is no such task");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "no such task");
     int rv = check_service(caller, task.stack, task.service, err);
     record_release(&task_type, &task);
     return rv;
@@ -291,8 +292,7 @@ static int check_of(struct store *store, const struct caller *caller, int64_t se
 {
     struct service service;
     if (store_get(store, TABLE_SERVICE, service_id, &service) < 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL,
-                              "there is no such service");
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, NULL, "no such service");
     int rv = check_service(caller, service.stack, service.name, err);
     record_release(&service_type, &service);
     return rv;
@@ -302,7 +302,7 @@ static int check_job_start(struct store *store, const struct caller *caller,
                            const struct change_job_start *change, struct err *err)
 {
     if (change->scheduled_ms != 0 || change->skip)
-        return err_set(err, ERR_DENIED, "only a leader says what a schedule asks for");
+        return err_set(err, ERR_DENIED, "only the leader can start or skip scheduled runs");
     return check_of(store, caller, change->service_id, err);
 }
 
@@ -311,9 +311,9 @@ static int check_job_end(struct store *store, const struct caller *caller,
 {
     struct job_run run;
     if (change->state != JOB_CANCELED)
-        return err_set(err, ERR_DENIED, "only a leader says how a run ended");
+        return err_set(err, ERR_DENIED, "only the leader can set the result of a run");
     if (store_get(store, TABLE_JOB_RUN, change->job_id, &run) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no such run");
+        return err_set(err, ERR_NOTFOUND, "no such run");
     int rv = check_of(store, caller, run.service_id, err);
     record_release(&job_run_type, &run);
     return rv;
@@ -335,8 +335,8 @@ static int check_secrets(struct store *store, const struct caller *caller,
         record_release(&content_type, &content);
         if (by_hand)
             return err_set(err, ERR_DENIED,
-                           "service %.63s has the secret %.100s, which is of no stack that this "
-                           "token is for",
+                           "service %.63s uses secret %.100s, which does not belong to a stack "
+                           "that this token can access",
                            str_or_empty(service->name), source);
     }
     return 0;
@@ -348,8 +348,8 @@ static int check_own_volume(struct store *store, const struct caller *caller, co
 {
     if (pair_get(volume->options, volume->options_n, "type"))
         return err_set(err, ERR_DENIED,
-                       "volume %.100s has driver_opts with a type, and with that what its machine "
-                       "can mount: only an admin may deploy this",
+                       "volume %.100s sets a type in driver_opts, which can mount anything the "
+                       "host can: deploying it requires the admin role",
                        str_or_empty(volume->name));
     if (rights_check_folder(caller, volume->name, volume->folder, err) < 0)
         return ERR_DENIED;
@@ -362,9 +362,9 @@ static int check_own_network(const struct deploy_network *network, struct err *e
     if (!network->lan.on)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "network %.100s has the driver macvlan, and with that any address of the "
-                   "machines' own link: only an admin may deploy this, or make it with 'wherry "
-                   "network create --macvlan' for others to use",
+                   "network %.100s uses the macvlan driver, which can claim any address on the "
+                   "nodes' LAN: deploying it requires the admin role; an admin can also create it "
+                   "for others with 'wherry network create --macvlan'",
                    str_or_empty(network->name));
 }
 
@@ -373,7 +373,7 @@ static int check_deploy(struct store *store, const struct caller *caller,
 {
     const char *stack = str_or_empty(change->name);
     if (!caller_sees(caller, stack))
-        return err_set(err, ERR_DENIED, "this token is for other stacks than '%.63s'", stack);
+        return err_set(err, ERR_DENIED, "this token has no access to stack '%.63s'", stack);
     int rv = 0;
     for (size_t i = 0; i < change->volumes_n && rv == 0; i++)
         rv = check_volume(store, caller, stack, change->volumes[i], err);
@@ -402,12 +402,13 @@ static int check_by_hand(const struct caller *caller, int kind, const void *body
         return check_stack(caller, add->content.stack, err);
     if (caller->token.stacks_n > 0)
         return err_set(err, ERR_DENIED,
-                       "this token is for some stacks only, and this would be for all");
+                       "this change is cluster-wide, but this token is limited to specific stacks");
     if (kind == CHANGE_VOLUME_CREATE &&
         pair_get(volume->volume.options, volume->volume.options_n, "type"))
-        return err_set(err, ERR_DENIED, "only an admin may make a volume of a type");
+        return err_set(err, ERR_DENIED,
+                       "creating a volume with a 'type' option requires the admin role");
     if (kind == CHANGE_NETWORK_CREATE && network->network.lan.on)
-        return err_set(err, ERR_DENIED, "only an admin may make a macvlan network");
+        return err_set(err, ERR_DENIED, "creating a macvlan network requires the admin role");
     return 0;
 }
 
@@ -443,8 +444,8 @@ static int check_repository(struct store *store, const struct caller *caller, co
         if (follows(str_or_empty(services[i].spec.image), &pushed) &&
             rights_check_enter(caller, &services[i].spec, false, &why) < 0)
             rv = err_set(err, ERR_DENIED,
-                         "%.63s.%.63s uses this image and can reach its machine: only an admin may "
-                         "push or remove its tags",
+                         "%.63s.%.63s uses this image and has access to the host: pushing or "
+                         "removing its tags requires the admin role",
                          str_or_empty(services[i].stack), str_or_empty(services[i].name));
     record_free_list(&service_type, services, n);
     return rv;
@@ -465,7 +466,7 @@ static int check_pushed(struct store *store, const struct caller *caller, int ki
 
 static int refuse_change(const struct caller *caller, int kind, struct err *err)
 {
-    return err_set(err, ERR_DENIED, "a token of role %s does not allow the change %s",
+    return err_set(err, ERR_DENIED, "a token with the %s role cannot make the change %s",
                    token_role_names[caller->token.role], change_name(kind));
 }
 
@@ -540,18 +541,19 @@ int rights_check_enter(const struct caller *caller, const struct spec *spec, boo
     if (caller->trusted || caller->token.role == TOKEN_ADMIN)
         return 0;
     if (caller->token.role != TOKEN_DEPLOYER)
-        return err_set(err, ERR_DENIED, "a token of role %s may not go into containers",
+        return err_set(err, ERR_DENIED, "a token with the %s role cannot access containers",
                        token_role_names[caller->token.role]);
     if (privileged)
-        return err_set(err, ERR_DENIED, "only an admin may run a command with all capabilities");
+        return err_set(err, ERR_DENIED, "running a privileged command requires the admin role");
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (is_of_machine(&spec->mounts[i]))
             return err_set(err, ERR_DENIED,
-                           "this container mounts %.80s of its machine, and with that anything on "
-                           "it: only an admin may go into it",
+                           "this container mounts host path %.80s, which can give it full access "
+                           "to the host: accessing it requires the admin role",
                            str_or_empty(spec->mounts[i].source));
     struct err why;
     if (privilege_check(spec, "this", &why) == 0)
         return 0;
-    return err_set(err, ERR_DENIED, "only an admin may go into this container: %.180s", why.msg);
+    return err_set(err, ERR_DENIED, "accessing this container requires the admin role: %.180s",
+                   why.msg);
 }

@@ -149,7 +149,7 @@ static void make_done(void *arg)
     copy->state = m->state;
     if (m->err.code != 0) {
         copy_release(copy);
-        err_wrap(&m->err, "the copy of the state");
+        err_wrap(&m->err, "copy the cluster state");
     }
     record_release(&backup_header_type, &m->header);
     m->cb(m->arg, &m->err, id);
@@ -185,8 +185,8 @@ int backups_take(struct backups *b, backup_ready_cb cb, void *arg, struct err *e
         place++;
     if (place == BACKUP_COPIES_MAX)
         return err_set(err, ERR_BUSY,
-                       "this member holds %d backups already that are being fetched; try again in "
-                       "a minute, or ask another member",
+                       "too many backups are being downloaded from this node (limit %d); try again "
+                       "in a minute, or use another node",
                        BACKUP_COPIES_MAX);
     struct copy *copy = &b->copies[place];
     random_bytes(raw, sizeof(raw));
@@ -203,7 +203,8 @@ int backups_take(struct backups *b, backup_ready_cb cb, void *arg, struct err *e
                                        .version = str_copy(WHERRY_VERSION)};
     store_snapshot(d->store, &m->state);
     if (m->state.len > BACKUP_STATE_MAX)
-        err_set(&m->err, ERR_TOOBIG, "%zu bytes are more than a backup holds", m->state.len);
+        err_set(&m->err, ERR_TOOBIG, "the cluster state is too large to back up (%zu bytes)",
+                m->state.len);
     uv_timer_start(&b->timer, on_timer, LOOK_MS, LOOK_MS);
     jobs_run(d->jobs, make_work, make_done, m);
     return 0;
@@ -225,11 +226,11 @@ int backups_read(struct backups *b, const char *id, int64_t offset, const void *
     struct copy *copy = find(b, id);
     if (!copy)
         return err_set(err, ERR_NOTFOUND,
-                       "this member does not have that backup (any more): start it again");
+                       "backup not found on this node, or expired: start the backup again");
     size_t begin = copy->begin.len;
     size_t size = begin + copy->state.len;
     if (offset < 0 || (uint64_t)offset > size)
-        return err_set(err, ERR_INVALID, "the backup has %zu bytes", size);
+        return err_set(err, ERR_INVALID, "invalid offset: the backup is %zu bytes long", size);
     size_t at = (size_t)offset;
     const char *from = at < begin ? copy->begin.data + at : copy->state.data + (at - begin);
     size_t len = at < begin ? begin - at : size - at;
@@ -244,7 +245,7 @@ int backups_claim(struct backups *b, const char *id, struct buf *out, struct err
 {
     struct copy *copy = find(b, id);
     if (!copy)
-        return err_set(err, ERR_NOTFOUND, "the copy of the state is gone");
+        return err_set(err, ERR_NOTFOUND, "the copy of the cluster state no longer exists");
     buf_append(out, copy->begin.data, copy->begin.len);
     buf_append(out, copy->state.data, copy->state.len);
     copy_release(copy);

@@ -25,7 +25,7 @@ int backup_folder_list(const char *folder, const char *node, struct backup_file 
     size_t n = 0;
     DIR *dir = opendir(folder);
     if (!dir && errno != ENOENT)
-        return err_errno(err, errno, "open folder %s", folder);
+        return err_errno(err, errno, "open directory %s", folder);
     for (struct dirent *e; dir && (e = readdir(dir));) {
         struct backup_file file = {0};
         struct stat st;
@@ -70,11 +70,10 @@ static int check_folder(const char *folder, bool make, struct err *err)
     if (make)
         return file_mkdirs(folder, 0700, err) < 0 ? err->code : file_sync_parent(folder, err);
     if (stat(folder, &st) < 0 && errno == ENOENT)
-        return err_set(err, ERR_NOTFOUND,
-                       "there is no folder %s: make it, or mount what belongs there", folder);
+        return err_set(err, ERR_NOTFOUND, "directory %s not found: create or mount it", folder);
     if (stat(folder, &st) < 0)
-        return err_errno(err, errno, "open folder %s", folder);
-    return S_ISDIR(st.st_mode) ? 0 : err_set(err, ERR_INVALID, "%s is not a folder", folder);
+        return err_errno(err, errno, "open directory %s", folder);
+    return S_ISDIR(st.st_mode) ? 0 : err_set(err, ERR_INVALID, "%s is not a directory", folder);
 }
 
 /* @ret_max: what all backups of a member may take. */
@@ -82,7 +81,7 @@ static int check_room(const char *folder, size_t len, int64_t *ret_max, struct e
 {
     struct statvfs fs;
     if (statvfs(folder, &fs) < 0)
-        return err_errno(err, errno, "ask for the room in %s", folder);
+        return err_errno(err, errno, "check free space in %s", folder);
     int64_t tenth = (int64_t)(fs.f_blocks * fs.f_frsize / 10);
     int64_t spare = tenth < BACKUP_SPARE_BYTES ? tenth : BACKUP_SPARE_BYTES;
     int64_t room = (int64_t)(fs.f_bavail * fs.f_frsize);
@@ -91,8 +90,8 @@ static int check_room(const char *folder, size_t len, int64_t *ret_max, struct e
         return 0;
     return err_set(
         err, ERR_NOSPACE,
-        "the disk of %s is too full for %.1f MiB: %.1f are free, and %.1f are to stay so", folder,
-        (double)len / MIB, (double)room / MIB, (double)spare / MIB);
+        "not enough space in %s for %.1f MiB: %.1f MiB free, of which %.1f MiB must stay free",
+        folder, (double)len / MIB, (double)room / MIB, (double)spare / MIB);
 }
 
 /* Only the newest of this cluster stay. @written is there whatever the others' names say. */
@@ -103,7 +102,7 @@ static void remove_old(const char *folder, const struct backup_file *written, in
     size_t n, ours = 0;
     struct err err;
     if (backup_folder_list(folder, written->node, &files, &n, &err) < 0) {
-        log_warn("backup", "older backups are not removed: %s", err.msg);
+        log_warn("backup", "cannot remove old backups: %s", err.msg);
         return;
     }
     for (size_t i = 0; i < n; i++)

@@ -77,7 +77,7 @@ static void failed(struct backup_schedule *s, const struct err *err)
 {
     s->retry_ms = clock_boot_ms() + backup_retry_ms(++s->failures);
     if (err->code != s->error.code || s->anew)
-        log_warn("backup", "no backup was written, and it is tried again: %s", err->msg);
+        log_warn("backup", "backup failed, will retry: %s", err->msg);
     set_error(s, err);
 }
 
@@ -89,8 +89,8 @@ static void notice_silence(struct backup_schedule *s)
         s->error.code == ERR_TIMEOUT)
         return;
     cleanup_free char *folder = backup_schedule_folder(s->daemon);
-    err_set(&err, ERR_TIMEOUT, "folder %s does not answer", folder);
-    log_warn("backup", "no backup is written: %s", err.msg);
+    err_set(&err, ERR_TIMEOUT, "directory %s is not responding", folder);
+    log_warn("backup", "cannot write a backup: %s", err.msg);
     set_error(s, &err);
 }
 
@@ -116,7 +116,7 @@ static void use_policy(struct backup_schedule *s, const struct backup_policy *po
     if (s->off)
         set_error(s, &(struct err){0});
     else if (zone_load(policy->zone, &s->zone, &err) < 0)
-        log_warn("backup", "backups are written by UTC: %s", err.msg);
+        log_warn("backup", "using UTC for the backup schedule: %s", err.msg);
 }
 
 static void read_policy(struct backup_schedule *s)
@@ -192,7 +192,8 @@ static void write_done(void *arg)
     if (w->err.code != 0) {
         failed(s, &w->err);
     } else {
-        log_info("backup", "%s/%s has the state at index %" PRId64, w->folder, name, w->file.index);
+        log_info("backup", "%s/%s contains the cluster state at index %" PRId64, w->folder, name,
+                 w->file.index);
         settled(s);
     }
     work_free(w);
@@ -346,7 +347,7 @@ void backup_schedule_explain(struct daemon *d, struct buf *out)
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)
         if (*str_or_empty(nodes[i].backup_error))
-            buf_printf(out, "%s has no new backup of the state, and tries again: %s\n",
+            buf_printf(out, "%s failed to back up the cluster state and will retry: %s\n",
                        nodes[i].name, nodes[i].backup_error);
     record_free_list(&node_type, nodes, n);
 }

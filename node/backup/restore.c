@@ -106,7 +106,7 @@ static int become_member(struct restoring *r, struct err *err)
 {
     struct daemon *d = r->daemon;
     if (d->stopping)
-        return err_set(err, ERR_CANCELED, "this daemon is stopping");
+        return err_set(err, ERR_CANCELED, "the daemon is shutting down");
     int rv = join_forget_founding(d, err);
     if (rv == 0)
         rv = identity_set_member(d->identity, r->refound.cluster.uuid, 1, err);
@@ -114,7 +114,7 @@ static int become_member(struct restoring *r, struct err *err)
         return rv;
     rv = daemon_start_member(d, false, err);
     if (rv < 0) {
-        err_wrap(err, "the cluster is restored, but the daemon must be started again");
+        err_wrap(err, "the cluster was restored, but the daemon must be restarted");
         daemon_stop(d, rv, err);
         return rv;
     }
@@ -139,21 +139,21 @@ static int check_free(struct daemon *d, struct err *err)
 {
     cleanup_free char *raft = str_printf("%s/raft", d->data_dir);
     if (identity_is_member(d->identity))
-        return err_set(
-            err, ERR_EXISTS,
-            "this machine is a member of cluster %.8s already: a backup is restored on a "
-            "machine that is in no cluster",
-            identity_cluster(d->identity));
+        return err_set(err, ERR_EXISTS,
+                       "this node is already part of cluster %.8s: a backup can only be restored "
+                       "on a node that is not in a cluster",
+                       identity_cluster(d->identity));
     if (d->join->joining)
-        return err_set(err, ERR_BUSY, "this machine is joining or restoring a cluster right now");
+        return err_set(err, ERR_BUSY, "this node is already joining or restoring a cluster");
     if (daemon_find_address(d, err) < 0)
         return err->code;
     if (d->witness)
-        return err_set(err, ERR_INVALID,
-                       "a witness cannot be the first member of a cluster: start this daemon "
-                       "without --witness");
+        return err_set(
+            err, ERR_INVALID,
+            "a witness cannot be the first node of a cluster: start this daemon without --witness");
     if (file_exists(raft))
-        return err_set(err, ERR_EXISTS, "%s is of an earlier cluster: move it away first", raft);
+        return err_set(err, ERR_EXISTS, "%s belongs to a previous cluster: move it away first",
+                       raft);
     return 0;
 }
 

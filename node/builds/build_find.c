@@ -75,10 +75,11 @@ static void look_here(const struct search *s, const struct build_wish *wish,
     if (*str_or_empty(s->request.node) && !str_equal(s->request.node, s->self))
         return;
     if (!platform) {
-        found->problem = str_printf("%s is not %.40s", s->self, str_or_empty(wish->platforms[0]));
+        found->problem = str_printf("the platform of %s is not %.40s", s->self,
+                                    str_or_empty(wish->platforms[0]));
     } else if (builder_lacks()) {
-        found->problem =
-            str_printf("%s lacks %s (apt install buildah slirp4netns)", s->self, builder_lacks());
+        found->problem = str_printf("%s is missing %s (apt install buildah slirp4netns)", s->self,
+                                    builder_lacks());
     } else if (room <= 0) {
         found->problem = str_printf("the disk of %s is nearly full", s->self);
     } else {
@@ -207,7 +208,8 @@ void builds_find(struct api_call *c, const void *request)
     if ((d->witness && pass_on(c, r)) || !builds_admit(c, r->stack))
         return;
     if (r->wishes_n > WISHES_MAX) {
-        api_fail_with(c, ERR_TOOBIG, "a stack builds at most %d images", WISHES_MAX);
+        api_fail_with(c, ERR_TOOBIG, "too many images to build in one stack (limit %d)",
+                      WISHES_MAX);
         return;
     }
     bool active =

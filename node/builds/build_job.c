@@ -104,7 +104,7 @@ static void begin_copy(struct build_job *job)
     exchange_ask(x, job->second, 0, "image.pull", &image_pull_request_type, &pull, COPY_MS);
     struct exchange_answer *answer = exchange_next(x, COPY_MS);
     if (!answer || answer->err.code != 0)
-        on_line(job, "warning: no second member took a copy of the image");
+        on_line(job, "warning: the image was not copied to a second node");
     if (answer)
         exchange_answer_free(answer);
     exchange_close(x);

@@ -20,17 +20,17 @@ enum {
 bool builds_admit(struct api_call *c, const char *stack)
 {
     if (!name_is_valid(str_or_empty(stack)))
-        api_fail_with(c, ERR_INVALID, "a build needs the name of its stack");
+        api_fail_with(c, ERR_INVALID, "a build requires a stack name");
     else if (!caller_sees(&c->caller, stack))
-        api_fail_with(c, ERR_DENIED, "this token is for other stacks than '%s'", stack);
+        api_fail_with(c, ERR_DENIED, "this token has no access to stack '%s'", stack);
     else if (c->daemon->stopping)
-        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
     else if (!c->daemon->runtime)
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "%s is a witness and has no images: call another member (-H ADDRESS)",
+                      "%s is a witness and has no images: use another node (-H ADDRESS)",
                       c->daemon->name);
     else if (store_level(c->daemon->store) < BUILD_LEVEL)
-        api_fail_with(c, ERR_UNSUPPORTED, "builds need release 0.9 on all members");
+        api_fail_with(c, ERR_UNSUPPORTED, "builds require version 0.9 or later on all nodes");
     else
         return true;
     return false;
@@ -51,15 +51,15 @@ static int check_order(const struct caller *caller, const struct build_order *or
     struct build_limits usual = builder_defaults();
     if (!order->image || !has_keys(recipe->folders, recipe->folders_n) ||
         !has_keys(recipe->images, recipe->images_n))
-        return err_set(err, ERR_INVALID, "a build's image and its contexts need names");
+        return err_set(err, ERR_INVALID, "a build's image and contexts must have names");
     if (order->tags_n + order->secrets_n + order->ssh_n + order->cache_from_n > LIST_MAX)
-        return err_set(err, ERR_TOOBIG, "a build has at most %d tags, secrets, keys and caches",
-                       LIST_MAX);
+        return err_set(err, ERR_TOOBIG,
+                       "too many tags, secrets, keys or caches in a build (limit %d)", LIST_MAX);
     if (caller->trusted || caller->token.role == TOKEN_ADMIN)
         return 0;
     if (order->limits.memory_bytes > usual.memory_bytes ||
         order->limits.disk_bytes > usual.disk_bytes || order->limits.time_ms > usual.time_ms)
-        return err_set(err, ERR_DENIED, "only an admin may raise the limits of a build");
+        return err_set(err, ERR_DENIED, "raising build limits requires the admin role");
     return 0;
 }
 
@@ -93,7 +93,7 @@ void builds_start(struct api_call *c, const void *request)
     if (id)
         api_reply(c, &(struct build_start_reply){.id = id});
     else
-        api_fail_with(c, ERR_BUSY, "too many builds wait on %s; try again", c->daemon->name);
+        api_fail_with(c, ERR_BUSY, "too many builds are queued on %s; try again", c->daemon->name);
 }
 
 struct reading {
@@ -110,7 +110,7 @@ static void on_look(uv_timer_t *timer)
     cleanup_of(build_read_reply) struct build_read_reply reply = {0};
     struct build_job *job = build_job_find(r->request.id);
     if (!job || !caller_sees(&c->caller, build_job_stack(job)))
-        api_fail_with(c, ERR_NOTFOUND, "%s has lost the build, perhaps in a restart; try again",
+        api_fail_with(c, ERR_NOTFOUND, "build not found on %s, which may have restarted; try again",
                       c->daemon->name);
     else if (build_job_read(job, &r->request, &reply) || clock_boot_ms() >= r->until_ms ||
              c->daemon->stopping)

@@ -66,12 +66,14 @@ int object_name_parse(const char *text, struct object_name *ret, struct err *err
         size_t digits = strspn(slot, "0123456789");
         name.slot = digits <= SLOT_DIGITS_MAX ? strtoll(slot, NULL, 10) : 0;
         if (slot[digits] || name.slot < 1)
-            return err_set(err, ERR_INVALID, "'%.100s' is no task: STACK.SERVICE.NUMBER is", text);
+            return err_set(err, ERR_INVALID,
+                           "invalid task name '%.100s': expected STACK.SERVICE.NUMBER", text);
     }
     if (!name_is_valid(copy) || (service && !name_is_valid(service)))
-        return err_set(err, ERR_INVALID,
-                       "'%.100s' is not STACK, STACK.SERVICE or STACK.SERVICE.NUMBER",
-                       str_or_empty(text));
+        return err_set(
+            err, ERR_INVALID,
+            "invalid name '%.100s': expected STACK, STACK.SERVICE or STACK.SERVICE.NUMBER",
+            str_or_empty(text));
     name.stack = str_copy(copy);
     name.service = str_copy(service);
     *ret = name;

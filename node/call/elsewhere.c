@@ -51,7 +51,7 @@ bool call_elsewhere(struct api_call *c, const char *name, const void *request, i
         return false;
     if (!d->waiters || !d->store || store_find(d->store, TABLE_NODE, name, &node) < 0) {
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
-                        "there is no node '%.80s' ('wherry node ls' lists them)", name);
+                        "no such node: %.80s (see 'wherry node ls')", name);
         return true;
     }
     int64_t id = node.id;
@@ -70,7 +70,7 @@ bool call_goes_on(struct api_call *c, int64_t node, const void *request, int64_t
             return false;
         api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and runs no containers", d->name);
     } else if (!d->reach->forward) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this machine is not a member of a cluster");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is not part of a cluster");
     } else {
         send_on(c, node, request, wait_ms);
     }

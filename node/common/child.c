@@ -23,6 +23,6 @@ int child_run(const char *const *argv, const char *input, int64_t timeout_ms,
     buf_puts(errors, "");
     int rv = process_communicate(&process, &io, &limits, err);
     if (rv == ERR_TIMEOUT)
-        return err_set(err, ERR_TIMEOUT, "it took more than %" PRId64 " s", timeout_ms / 1000);
+        return err_set(err, ERR_TIMEOUT, "timed out after %" PRId64 " s", timeout_ms / 1000);
     return rv;
 }

@@ -66,15 +66,16 @@ static int read_answer(const struct buf *out, struct http_client_response *ret, 
     if (str_starts(out->data, "error "))
         return read_error(out->data + strlen("error "), err);
     if (!str_starts(out->data, "answer "))
-        return err_set(err, ERR_UNKNOWN,
-                       "wherry-image ended without a result; is it of the same release as wherry?");
+        return err_set(
+            err, ERR_UNKNOWN,
+            "wherry-image exited without a result; check that it is the same version as wherry");
     char *at;
     long status = strtol(out->data + strlen("answer "), &at, 10);
     size_t headers_len = strtoul(at, &at, 10);
     size_t body_len = strtoul(at, &at, 10);
     size_t left = out->len - (size_t)(at - out->data);
     if (headers_len >= left || body_len >= left - headers_len)
-        return err_set(err, ERR_UNKNOWN, "the answer of wherry-image is cut short");
+        return err_set(err, ERR_UNKNOWN, "truncated response from wherry-image");
     *ret = (struct http_client_response){.status = (int)status};
     buf_append(&ret->headers, at + 1, headers_len);
     buf_append(&ret->body, at + 1 + headers_len, body_len);
@@ -101,7 +102,7 @@ int http_client_send(const struct http_client_request *request,
         log_warn("request", "wherry-image exited with status %d: %.*s", rv,
                  (int)strcspn(errors.data, "\n"), errors.data);
     if (rv == ERR_TIMEOUT)
-        return err_set(err, ERR_UNKNOWN, "no answer in %" PRId64 " s", timeout_ms / 1000);
+        return err_set(err, ERR_UNKNOWN, "no response within %" PRId64 " s", timeout_ms / 1000);
     return rv < 0 ? rv : read_answer(&out, ret_answer, err);
 }
 

@@ -36,7 +36,7 @@ static void on_prepare(uv_prepare_t *handle)
     s->seen.over_20ms += busy_us > 20000;
     s->seen.over_100ms += busy_us > 100000;
     if (busy_us > STALL_LOG_MS * 1000)
-        log_warn("loop", "one turn took %lld ms", (long long)(busy_us / 1000));
+        log_warn("loop", "one event loop iteration took %lld ms", (long long)(busy_us / 1000));
 }
 
 /* libuv forgets how long it slept when a signal interrupts it, so the sleep would count as work.

@@ -24,8 +24,8 @@ static char *path_of(const struct daemon *d)
 void copy_explain(const struct daemon *d, struct buf *out)
 {
     buf_printf(out,
-               "another machine with the identity of n%lld is running%s%s: this disk is a copy; to "
-               "make this machine a member of its own stop the daemon, delete %s and join",
+               "another node with the identity of n%lld is running%s%s: this disk is a clone; to "
+               "add this one as a separate node, stop the daemon, delete %s and join again",
                (long long)d->id, d->copy_host[0] ? " at " : "", d->copy_host, d->data_dir);
 }
 
@@ -62,7 +62,7 @@ void copy_on_refused(struct daemon *d, int64_t by, const char *host)
         return;
     d->is_copy = true;
     str_fill(d->copy_host, sizeof(d->copy_host), host);
-    log_error("members", "%s refuses us", node_label(d, by).text);
+    log_error("members", "%s rejected this node", node_label(d, by).text);
     say(d);
     buf_printf(&text, "%s%s\n", head, host);
     if (file_write(path, text.data, text.len, 0600, &err) < 0)

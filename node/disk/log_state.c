@@ -35,10 +35,11 @@ int log_state_load(const char *data_dir, const struct identity *identity,
     int n = sscanf(str_or_empty(text.data), "wherry-raft %d %63s %" SCNd64 " %" SCNd64 " %15s%n",
                    &version, cluster, &node, &raft, kind, &end);
     if (n >= 1 && version != VERSION)
-        return err_set(err, ERR_UNSUPPORTED, "%s has version %d and this build knows %d", path,
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s has format version %d, but this build supports version %d", path,
                        version, VERSION);
     if (n != 5 || raft <= 0 || strcmp(text.data + end, "\n") != 0)
-        return err_set(err, ERR_CORRUPT, "%s is damaged", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt", path);
     if (!str_equal(cluster, identity_cluster(identity)) || node != state.raft_id)
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
@@ -47,7 +48,7 @@ int log_state_load(const char *data_dir, const struct identity *identity,
                 .raft_id = raft, .kind = (enum log_state_kind)i, .written = true};
             return 0;
         }
-    return err_set(err, ERR_CORRUPT, "%s is damaged: '%s' is no state of a log", path, kind);
+    return err_set(err, ERR_CORRUPT, "%s is corrupt: invalid log state '%s'", path, kind);
 }
 
 int log_state_save(const char *data_dir, const struct identity *identity, int64_t raft_id,

@@ -56,9 +56,10 @@ static int load(struct patient *p, const char *data_dir, bool recover, struct er
     cleanup_free char *identity_dir = str_printf("%s/identity", data_dir);
     cleanup_free char *member = str_printf("%s/member", identity_dir);
     if (!file_exists(member))
-        return err_set(err, ERR_NOTFOUND,
-                       "%s is not the data folder of a member of a cluster (--data names another)",
-                       data_dir);
+        return err_set(
+            err, ERR_NOTFOUND,
+            "%s is not the data directory of a cluster node (use --data to specify another)",
+            data_dir);
     p->raft_dir = str_printf("%s/raft", data_dir);
     check(uv_loop_init(&p->loop) == 0);
     p->store = store_new();
@@ -69,8 +70,9 @@ static int load(struct patient *p, const char *data_dir, bool recover, struct er
     if (rv < 0)
         return rv;
     if (state.kind == LOG_REPAIR || (state.written && state.kind == LOG_NEW))
-        return err_set(err, ERR_UNAVAILABLE,
-                       "this member has no log of its own yet, or gave it up: recover another one");
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "this node has no Raft log yet, or has discarded it: recover from another node");
     struct consensus_config config = {.loop = &p->loop,
                                       .dir = p->raft_dir,
                                       .id = identity_node_id(p->identity),
@@ -85,9 +87,10 @@ static int load(struct patient *p, const char *data_dir, bool recover, struct er
     if (rv == 0)
         rv = consensus_start(&config, &p->consensus, err);
     if (rv == ERR_BUSY)
-        return err_set(err, ERR_BUSY, "the daemon of %s runs: stop it first", data_dir);
+        return err_set(err, ERR_BUSY, "a daemon is running on %s: stop it first", data_dir);
     if (rv == ERR_NOTFOUND || (rv == 0 && consensus_last_index(p->consensus) == 0))
-        return err_set(err, ERR_NOTFOUND, "%s holds no log: this member has nothing to go on from",
+        return err_set(err, ERR_NOTFOUND,
+                       "%s contains no Raft log: this node has nothing to recover from",
                        p->raft_dir);
     return rv;
 }
@@ -206,7 +209,7 @@ int recover_act(const char *data_dir, struct recover_report *ret, struct err *er
         uv_run(&p.loop, UV_RUN_ONCE);
     if (rv == 0 && p.failure.code != 0) {
         *err = p.failure;
-        rv = err_wrap(err, "the recovery was not finished, repeat it");
+        rv = err_wrap(err, "recovery did not finish, run it again");
     }
     if (rv == 0)
         describe(&p, ret);

@@ -398,7 +398,7 @@ void dns_listen(struct dns *dns)
     check(uv_ip4_addr(NETWORK_GATEWAY, 53, &address) == 0);
     int rv = dns_listen_at(dns, &address);
     if (rv < 0 && !dns->complained)
-        log_warn("dns", "listen on " NETWORK_GATEWAY ":53: %s; names do not work in containers",
+        log_warn("dns", "listen on " NETWORK_GATEWAY ":53: %s; DNS will not work in containers",
                  uv_strerror(rv));
     dns->complained |= rv < 0;
 }

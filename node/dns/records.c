@@ -27,7 +27,8 @@ int record_check_name(const char *name, char **ret_name, struct err *err)
                 ldns_str2rdf_dname(&parsed, lower) == LDNS_STATUS_OK;
     ldns_rdf_deep_free(parsed);
     if (!fine) {
-        err_set(err, ERR_INVALID, "'%.100s' is no name of DNS: labels of at most 63 with dots",
+        err_set(err, ERR_INVALID,
+                "invalid DNS name '%.100s': expected dot-separated labels of at most 63 characters",
                 str_or_empty(name));
         free(lower);
         return ERR_INVALID;
@@ -43,7 +44,7 @@ static const struct {
     {"A", "an IPv4 address"},
     {"AAAA", "an IPv6 address"},
     {"CNAME", "a name"},
-    {"TXT", "text, in quotes if it has blanks"},
+    {"TXT", "text, quoted if it contains spaces"},
     {"SRV", "PRIORITY WEIGHT PORT NAME"},
     {"MX", "PREFERENCE NAME"},
 };
@@ -83,7 +84,8 @@ int record_check(const char *name, const char *type, const char *value, char **r
     if (record_check_name(name, &lower, err) < 0)
         return err->code;
     if (!form)
-        return err_set(err, ERR_INVALID, "'%.20s' is none of A, AAAA, CNAME, TXT, SRV and MX",
+        return err_set(err, ERR_INVALID,
+                       "invalid record type '%.20s': expected A, AAAA, CNAME, TXT, SRV or MX",
                        str_or_empty(type));
     cleanup_free char *text = quoted(upper, str_or_empty(value));
     bool txt = strcmp(upper, "TXT") == 0;
@@ -95,7 +97,7 @@ int record_check(const char *name, const char *type, const char *value, char **r
     ldns_rdf_deep_free(origin);
     ldns_rr_free(parsed);
     if (!fine)
-        return err_set(err, ERR_INVALID, "'%.100s' is no value of a record %s: %s is",
+        return err_set(err, ERR_INVALID, "invalid value '%.100s' for %s record: expected %s",
                        str_or_empty(value), upper, form);
     if (ret_name)
         *ret_name = steal(&lower);

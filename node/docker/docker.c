@@ -87,7 +87,8 @@ static int open_socket(struct docker *docker, struct err *err)
     cleanup_free char *path = docker_socket_path(docker->daemon->run_dir);
     cleanup_free char *address = str_printf("unix:%s", path);
     if (str_equal(path, "/run/docker.sock"))
-        return err_set(err, ERR_EXISTS, "%s is Docker's: give --run a folder of its own", path);
+        return err_set(err, ERR_EXISTS, "%s belongs to Docker: use a separate directory for --run",
+                       path);
     if (listen_at(docker, address, false, err) < 0)
         return err->code;
     /* As for the daemon's own socket, the group root is not enough. */
@@ -119,7 +120,7 @@ void docker_free(struct docker *docker)
         if (docker->requests->events.on_close)
             docker_abort(docker->requests);
         else
-            docker_refuse(docker->requests, 503, "this member is stopping");
+            docker_refuse(docker->requests, 503, "this node is shutting down");
     }
     if (docker->socket)
         http_stop(docker->socket);

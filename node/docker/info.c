@@ -162,13 +162,13 @@ static void membership(struct docker_request *q)
                                               {"unlock", "unlock"}, {"unlockkey", "lock"}};
     if (q->daemon->waiters && (str_equal(q->name, "init") || str_equal(q->name, "join"))) {
         docker_refuse(q, 503,
-                      "This node is already part of a swarm: it is a member of a Wherry cluster");
+                      "This node is already part of a swarm: it belongs to a Wherry cluster");
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
         if (str_equal(q->name, commands[i][0])) {
             docker_refuse(q, 501,
-                          "the cluster itself is not managed through Docker's API: use 'wherry %s'",
+                          "the cluster cannot be managed through the Docker API: use 'wherry %s'",
                           commands[i][1]);
             return;
         }

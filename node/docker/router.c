@@ -129,8 +129,8 @@ static void on_admitted(struct docker_request *q, const struct err *err, const v
     (void)arg;
     if (err && err->code == ERR_DENIED)
         docker_refuse(q, 403,
-                      "this certificate is unknown, expired or revoked: 'wherry docker cert' makes "
-                      "a new one");
+                      "this certificate is unknown, expired or revoked: run 'wherry docker cert' "
+                      "to create a new one");
     else if (err || caller_from_token(q->daemon->store, token, daemon_now_ms(q->daemon), &q->caller,
                                       &why) < 0)
         docker_fail(q, err ? err : &why);
@@ -144,7 +144,7 @@ static void admit(struct docker_request *q)
     q->caller.trusted = http_is_local(q->http);
     q->caller.secret = q->caller.trusted ? NULL : docker_client_token(q->http);
     if (d->stopping)
-        docker_refuse(q, 503, "this member is stopping");
+        docker_refuse(q, 503, "this node is shutting down");
     else if (!q->caller.trusted)
         docker_call(q, "cluster.inspect", NULL, on_admitted, NULL);
     else if ((q->route->flags & DOCKER_ANYTIME) || (d->waiters && !consensus_leader(d->consensus)))

@@ -10,18 +10,20 @@ static void no_plugins(struct docker_request *q)
 static void plugins(struct docker_request *q)
 {
     docker_refuse(q, str_equal(http_method(q->http), "GET") ? 404 : 501,
-                  "Wherry has no plugins: networks, NFS volumes and logs are built in");
+                  "plugins are not supported: networking, NFS volumes and logging are built in");
 }
 
 static void checkpoints(struct docker_request *q)
 {
-    docker_refuse(q, 501,
-                  "checkpoints are not part of this API: use 'wherry container checkpoint'");
+    docker_refuse(
+        q, 501,
+        "checkpoints are not supported through this API: use 'wherry container checkpoint'");
 }
 
 static void websocket(struct docker_request *q)
 {
-    docker_refuse(q, 501, "Wherry does not attach by WebSocket: use POST /containers/ID/attach");
+    docker_refuse(q, 501,
+                  "attaching over WebSocket is not supported: use POST /containers/ID/attach");
 }
 
 const struct docker_route docker_missing_routes[] = {

@@ -39,9 +39,10 @@ static int parse_address(const char *listen, struct sockaddr_storage *ret, sockl
             return 0;
         }
     }
-    return err_set(err, ERR_INVALID,
-                   "--http %.80s: not ADDRESS:PORT, such as 127.0.0.1:7480, unix:PATH or off",
-                   listen);
+    return err_set(
+        err, ERR_INVALID,
+        "invalid --http '%.80s': expected ADDRESS:PORT (such as 127.0.0.1:7480), unix:PATH or off",
+        listen);
 }
 
 static int check_path(const char *path, struct err *err)
@@ -49,7 +50,8 @@ static int check_path(const char *path, struct err *err)
     struct sockaddr_un address;
     if (path[0] == '/' && strlen(path) < sizeof(address.sun_path))
         return 0;
-    return err_set(err, ERR_INVALID, "--http unix:%.100s: not an absolute path of at most %zu",
+    return err_set(err, ERR_INVALID,
+                   "invalid --http 'unix:%.100s': expected an absolute path of at most %zu bytes",
                    path, sizeof(address.sun_path) - 1);
 }
 
@@ -87,7 +89,7 @@ static int open_unix(const char *path, int *ret_fd, struct err *err)
     memcpy(address.sun_path, path, strlen(path) + 1);
     *ret_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (*ret_fd < 0)
-        return err_errno(err, errno, "make a socket");
+        return err_errno(err, errno, "create a socket");
     unlink(path);
     /* Not by umask, which other threads and their children would get too. */
     if (fchmod(*ret_fd, 0600) < 0)
@@ -97,7 +99,7 @@ static int open_unix(const char *path, int *ret_fd, struct err *err)
         return err_errno(err, errno, "set the mode of %s", path);
     const struct group *group = getgrnam("wherry");
     if (rv == 0 && group && chown(path, 0, group->gr_gid) < 0)
-        log_warn("http", "give %s to the group wherry: %s", path, strerror(errno));
+        log_warn("http", "change the group of %s to wherry: %s", path, strerror(errno));
     return rv;
 }
 
@@ -112,7 +114,7 @@ int http_open_socket(const char *listen_at, int *ret_fd, struct err *err)
         return err->code;
     *ret_fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (*ret_fd < 0)
-        return err_errno(err, errno, "make a socket");
+        return err_errno(err, errno, "create a socket");
     setsockopt(*ret_fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     return listen_on(*ret_fd, (const struct sockaddr *)&address, len, listen_at, err);
 }

@@ -25,7 +25,7 @@ static void on_tls_error(struct http_connection *c, int rv)
         c->at_end = true;
     } else if (plain && !c->request) {
         SSL_free(steal(&c->tls));
-        http_refuse(http_request_new(c), 400, ERR_INVALID, "this port speaks TLS: use https://");
+        http_refuse(http_request_new(c), 400, ERR_INVALID, "this port requires TLS: use https://");
     } else if (why != SSL_ERROR_WANT_READ) {
         c->broken = true;
     }

@@ -60,11 +60,11 @@ static void parse(struct http_connection *c, struct http_request *r)
     if (rv == 0 && r->has_head && !had_head)
         begin_body(c, r);
     if (rv == ERR_TOOBIG) {
-        reject(r, 431, ERR_TOOBIG, "a request has at most 48 kB of headers");
+        reject(r, 431, ERR_TOOBIG, "request headers are too large (limit 48 kB)");
     } else if (rv < 0) {
-        reject(r, 400, ERR_INVALID, "this is not a valid HTTP/1.1 request");
+        reject(r, 400, ERR_INVALID, "invalid HTTP/1.1 request");
     } else if (r->has_head && is_too_big(r)) {
-        reject(r, 413, ERR_TOOBIG, "a request has at most 1 MiB");
+        reject(r, 413, ERR_TOOBIG, "the request is too large (limit 1 MiB)");
     } else if (!r->handed && (r->whole || r->upload)) {
         r->handed = true;
         c->http->config.on_request(c->http->config.arg, r);

@@ -116,7 +116,7 @@ void blob_patch(void *blobs, const struct peers_patch *job)
     patch(&p, blobs_runtime(blobs), have);
     if (p.done == job->size && p.received < job->size)
         log_info("image",
-                 "blob %.19s... came from %s as a difference: %" PRId64 " of %" PRId64 " bytes",
+                 "received blob %.19s... from %s as a delta: %" PRId64 " of %" PRId64 " bytes",
                  job->digest, p.holder->name, p.received, job->size);
     exchange_close(p.exchange);
     free(p.window);

@@ -55,7 +55,7 @@ static struct blob_holder *holder(const struct transfer *t, int64_t id)
 static const char *name_of(const struct transfer *t, int64_t id)
 {
     const struct blob_holder *h = holder(t, id);
-    return h ? h->name : "a member";
+    return h ? h->name : "a node";
 }
 
 static void add_holders(struct transfer *t)
@@ -76,7 +76,7 @@ static int read_at(struct transfer *t, int64_t offset, size_t len, struct err *e
         if (n < 0 && errno == EINTR)
             continue;
         if (n <= 0)
-            return err_errno(err, n < 0 ? errno : EIO, "read a blob that arrives");
+            return err_errno(err, n < 0 ? errno : EIO, "read incoming blob");
         got += (size_t)n;
     }
     t->block.len = len;
@@ -91,7 +91,7 @@ static int write_at(struct transfer *t, int64_t offset, const unsigned char *dat
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
-            return err_errno(err, errno, "write a blob that arrives");
+            return err_errno(err, errno, "write incoming blob");
         put += (size_t)n;
     }
     return 0;
@@ -244,7 +244,7 @@ static int get_pieces(struct transfer *t, struct err *err)
         blob_plan_expire(&t->plan, clock_boot_ms());
         /* Where one was to send all, and cannot, the next one is. */
         if (blob_plan_is_stuck(&t->plan) && !(t->plan.solo && blob_plan_solo(&t->plan)))
-            return err_set(err, ERR_NOTFOUND, "no member that has it answers any more");
+            return err_set(err, ERR_NOTFOUND, "the nodes that have it stopped responding");
         ask_pieces(t);
         struct exchange_answer *a = exchange_next(t->exchange, TICK_MS);
         int rv = 0;
@@ -264,7 +264,7 @@ static int get_pieces(struct transfer *t, struct err *err)
 
 static void ban(struct transfer *t, int64_t id)
 {
-    log_warn("image", "%s sent wrong bytes of blob %.19s...: its copy is damaged", name_of(t, id),
+    log_warn("image", "%s sent invalid data for blob %.19s...: its copy is corrupt", name_of(t, id),
              t->search->digest);
     blob_plan_ban(&t->plan, id);
     blob_search_ban(t->search, id);
@@ -305,7 +305,7 @@ static int run(struct transfer *t, struct err *err)
         }
         after_wrong(t);
     }
-    return err_set(err, ERR_CORRUPT, "its bytes were wrong %d times", ATTEMPTS_MAX);
+    return err_set(err, ERR_CORRUPT, "digest verification failed %d times", ATTEMPTS_MAX);
 }
 
 /* The start of a blob is worth keeping, unless it may be wrong or of another one. */
@@ -316,7 +316,7 @@ static void give_up(struct transfer *t)
             blob_search_ban(t->search, t->plan.peers[i].id);
     int64_t keep = t->doubt || t->search->size < 0 ? 0 : blob_plan_prefix(&t->plan);
     if (ftruncate(t->fd, keep) < 0)
-        log_warn("image", "a part of a blob is left as it is: %s", strerror(errno));
+        log_warn("image", "cannot truncate partial blob: %s", strerror(errno));
 }
 
 int blob_transfer(struct blobs *blobs, struct blob_search *s, int fd, peers_progress_cb progress,
@@ -331,10 +331,10 @@ int blob_transfer(struct blobs *blobs, struct blob_search *s, int fd, peers_prog
     int64_t size = s->size >= 0 ? s->size : s->holders[0].size;
     struct stat st;
     if (fstat(fd, &st) < 0)
-        return err_errno(err, errno, "look at a blob that arrives");
+        return err_errno(err, errno, "stat incoming blob");
     /* Without a known size nothing says that what is there is of this blob. */
     if ((s->size < 0 || st.st_size > size) && ftruncate(fd, st.st_size = 0) < 0)
-        return err_errno(err, errno, "empty a blob that arrives");
+        return err_errno(err, errno, "truncate incoming blob");
     blob_plan_init(&t.plan, size, st.st_size);
     add_holders(&t);
     t.exchange = exchange_open(blobs_exchanges(blobs));
@@ -345,7 +345,7 @@ int blob_transfer(struct blobs *blobs, struct blob_search *s, int fd, peers_prog
     if (rv < 0)
         give_up(&t);
     else if (ftruncate(fd, size) < 0)
-        rv = err_errno(err, errno, "end a blob that arrived");
+        rv = err_errno(err, errno, "truncate received blob");
     exchange_close(t.exchange);
     digest_free(t.hash);
     buf_release(&t.block);

@@ -101,7 +101,7 @@ static void work_ranges(void *arg)
     for (size_t i = 0; i < r->ranges_n && q->err.code == 0; i++) {
         const struct blob_range *range = &r->ranges[i];
         if (!range_fits(r, i, data.len))
-            err_set(&q->err, ERR_INVALID, "the ranges are too many or too long");
+            err_set(&q->err, ERR_INVALID, "too many ranges, or ranges too long");
         else
             image_blob_read(q->runtime, r->digest, range->offset, (size_t)range->len, &data,
                             &q->err);
@@ -145,7 +145,7 @@ static void work_token_ranges(void *arg)
         const struct blob_range *range = &r->ranges[i];
         if (!range_fits(r, i, data.len) || range->offset < 0 ||
             range->offset > (int64_t)window.len - range->len)
-            err_set(&q->err, ERR_INVALID, "the ranges are too many, or not in the window");
+            err_set(&q->err, ERR_INVALID, "too many ranges, or a range outside the window");
         else
             buf_append(&data, window.data + range->offset, (size_t)range->len);
     }
@@ -225,7 +225,7 @@ static int check_load(struct question *q)
     }
     bool read = q->type == &blob_read_request_type;
     if (all >= QUESTIONS_MAX || (read && (reads >= READS_MAX || of_member >= MEMBER_READS_MAX)))
-        return refuse(q, ERR_BUSY, "enough is asked of this member already");
+        return refuse(q, ERR_BUSY, "this node is serving too many requests");
     return 0;
 }
 
@@ -234,10 +234,10 @@ static int check_have(struct question *q)
     const struct blob_have_request *r = &q->request.have;
     struct daemon *d = q->blobs->daemon;
     if (r->digests_n > BLOB_HAVE_MAX)
-        return refuse(q, ERR_TOOBIG, "too many blobs are asked for at once");
+        return refuse(q, ERR_TOOBIG, "too many blobs requested at once");
     for (size_t i = 0; i < r->digests_n; i++)
         if (!image_digest_valid(str_or_empty(r->digests[i])))
-            return refuse(q, ERR_INVALID, "that is no digest");
+            return refuse(q, ERR_INVALID, "invalid digest");
     q->found.blobs = mem_alloc(r->digests_n, sizeof(*q->found.blobs));
     q->found.blobs_n = r->digests_n;
     for (size_t i = 0; i < r->digests_n; i++)
@@ -250,7 +250,7 @@ static int check_read(struct question *q, int64_t max)
 {
     const struct blob_read_request *r = &q->request.read;
     if (!image_digest_valid(str_or_empty(r->digest)) || r->offset < 0 || r->len < 1 || r->len > max)
-        return refuse(q, ERR_INVALID, "that is no piece of a blob");
+        return refuse(q, ERR_INVALID, "invalid blob range");
     return 0;
 }
 
@@ -258,9 +258,9 @@ static int begin(struct question *q, const struct call *call)
 {
     struct daemon *d = q->blobs->daemon;
     if (d->stopping)
-        return refuse(q, ERR_UNAVAILABLE, "this member is stopping");
+        return refuse(q, ERR_UNAVAILABLE, "this node is shutting down");
     if (is_witness(d, q->from))
-        return refuse(q, ERR_DENIED, "images are not for witnesses");
+        return refuse(q, ERR_DENIED, "witnesses cannot fetch images");
     int rv = record_decode(q->type, call->body.data, call->body.len, false, &q->request, &q->err);
     if (rv == 0)
         rv = check_load(q);

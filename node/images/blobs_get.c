@@ -72,7 +72,7 @@ static void take_found(struct blob_search *s, const struct exchange_answer *a,
         h->size = found->size;
         str_fill(h->name, sizeof(h->name), a->name);
     } else if (found->whole && !sized) {
-        log_warn("image", "%s has a blob %.19s... of %lld bytes, which is not its size", a->name,
+        log_warn("image", "%s has blob %.19s... with the wrong size (%lld bytes)", a->name,
                  s->digest, (long long)found->size);
     }
     if (is_left_out(s, a->from))
@@ -168,7 +168,7 @@ static bool is_under_way(struct blob_search *s, struct waiting *w)
     if (now_ms - w->since_ms < STALL_MS)
         return true;
     for (size_t i = 0; i < s->fetchers_n && i < BLOB_PEERS_MAX; i++) {
-        log_info("image", "n%lld does not get on with blob %.19s...; not waited for any more",
+        log_info("image", "n%lld is making no progress on blob %.19s...; no longer waiting for it",
                  (long long)s->fetchers[i], s->digest);
         leave_out(s, s->fetchers[i]);
     }
@@ -203,8 +203,7 @@ static int on_blob(void *arg, const char *digest, int64_t size, bool wanted, int
                 return 0;
             if (rv != ERR_NOTFOUND && rv != ERR_CORRUPT)
                 return err_set_from(err, &why, rv, "%s", why.msg);
-            log_info("image", "blob %.19s... does not come from other members: %s", digest,
-                     why.msg);
+            log_info("image", "cannot fetch blob %.19s... from other nodes: %s", digest, why.msg);
             if (++failures < BLOB_PEERS_MAX)
                 continue; /* those that failed are banned; others may be left */
         }
@@ -214,7 +213,7 @@ static int on_blob(void *arg, const char *digest, int64_t size, bool wanted, int
             continue;
         }
         if (!wanted || claim(blobs, s))
-            return err_set(err, ERR_NOTFOUND, "no other member has blob %.19s...", digest);
+            return err_set(err, ERR_NOTFOUND, "no other node has blob %.19s...", digest);
         if (!pause_for(progress, progress_arg, 0, AGAIN_MS))
             return err_set(err, ERR_CANCELED, "canceled");
     }
@@ -289,7 +288,7 @@ static int on_resolve(void *arg, const char *name, char ret_digest[72], struct e
         if (is_better(&all[i], &all[best]))
             best = i;
     if (n == 0)
-        return err_set(err, ERR_NOTFOUND, "no other member has image %.150s", name);
+        return err_set(err, ERR_NOTFOUND, "no other node has image %.150s", name);
     str_fill(ret_digest, IMAGE_DIGEST_SIZE, all[best].digest);
     return 0;
 }

@@ -78,7 +78,8 @@ bool fileset_gc_work(const struct fileset_gc *care, struct daemon *d)
     for (size_t i = 0; care->keeper && i < care->digests_n && on_progress(d, ""); i++)
         failed += image_files_fetch(d->runtime, care->digests[i], on_progress, d, &err) < 0;
     if (failed > 0)
-        log_info("image", "%zu sets of deployed files are not here yet: %s", failed, err.msg);
+        log_info("image", "%zu sets of deployed files have not been fetched yet: %s", failed,
+                 err.msg);
     return failed == 0;
 }
 

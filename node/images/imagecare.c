@@ -129,7 +129,7 @@ static void done_keep(void *arg)
     struct keep_job *job = arg;
     struct imagecare *care = job->care;
     if (job->err.code != 0)
-        log_warn("image", "which images services need was not noted: %s", job->err.msg);
+        log_warn("image", "cannot record which images services need: %s", job->err.msg);
     care->keeping = false;
     care->files_again = care->fetching;
     if (care->has_files && !care->fetching && !care->stopping) {
@@ -206,12 +206,12 @@ static void done_room(void *arg)
     care->clearing = false;
     care->is_short = job->still_short;
     if (job->pruned.n > 0)
-        log_info("image", "the disk was short: %zu unused images gave %lld MB", job->pruned.n,
-                 (long long)(job->pruned.bytes / 1000000));
+        log_info("image", "low disk space: removed %zu unused images, freeing %lld MB",
+                 job->pruned.n, (long long)(job->pruned.bytes / 1000000));
     if (job->err.code != 0)
-        log_warn("image", "cannot make room on a short disk: %s", job->err.msg);
+        log_warn("image", "disk space is low and cannot be freed: %s", job->err.msg);
     if (job->still_short && (!care->told_ms || now - care->told_ms > TELL_MS)) {
-        log_warn("image", "the disk of %s is short, and no unused image is left to delete",
+        log_warn("image", "low disk space in %s, and no unused images are left to remove",
                  care->daemon->data_dir);
         care->told_ms = now;
     }

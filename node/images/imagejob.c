@@ -109,7 +109,7 @@ static void work(void *arg)
 {
     struct image_job *j = arg;
     if (atomic_load(j->giving_up)) {
-        err_set(&j->err, ERR_CANCELED, "this member is stopping");
+        err_set(&j->err, ERR_CANCELED, "this node is shutting down");
         return;
     }
     switch (j->kind) {
@@ -173,7 +173,7 @@ static int check_room(struct err *err)
     for (const struct image_job *j = jobs; j; j = j->next)
         n += !j->done;
     if (n >= WAITING_MAX)
-        return err_set(err, ERR_BUSY, "%zu images are being loaded or pulled already", n);
+        return err_set(err, ERR_BUSY, "%zu images are already being loaded or pulled", n);
     return 0;
 }
 
@@ -296,7 +296,7 @@ static bool try_answer(struct progress_wait *w, bool last)
     struct job_progress reply = {0};
     char text[160];
     if (!j) {
-        api_fail_with(w->call, ERR_NOTFOUND, "there is no job %s (any more)", w->id);
+        api_fail_with(w->call, ERR_NOTFOUND, "no such job: %s (it may have expired)", w->id);
         return true;
     }
     pthread_mutex_lock(&j->lock);

@@ -133,11 +133,12 @@ static void begin(struct api_call *c, const struct image_save_request *r)
 {
     unsigned char raw[ID_BYTES];
     if (saves_n >= SAVES_MAX) {
-        api_fail_with(c, ERR_BUSY, "%d archives are being saved already; try again", SAVES_MAX);
+        api_fail_with(c, ERR_BUSY, "too many archives are being saved (limit %d); try again",
+                      SAVES_MAX);
         return;
     }
     if (r->names_n == 0 || r->names_n > NAMES_MAX || r->offset != 0) {
-        api_fail_with(c, ERR_INVALID, "between 1 and %d images go into an archive", NAMES_MAX);
+        api_fail_with(c, ERR_INVALID, "an archive must contain between 1 and %d images", NAMES_MAX);
         return;
     }
     struct save *s = mem_alloc(1, sizeof(*s));
@@ -159,11 +160,11 @@ void image_save(struct api_call *c, const struct image_save_request *r)
     }
     struct save *s = find(r->id);
     if (!s && !r->done) {
-        api_fail_with(c, ERR_NOTFOUND, "there is no archive %.40s (any more): save it anew", r->id);
+        api_fail_with(c, ERR_NOTFOUND, "archive %.40s not found or expired: save it again", r->id);
         return;
     }
     if (s && s->busy) {
-        api_fail_with(c, ERR_BUSY, "a piece of archive %.40s is being read", r->id);
+        api_fail_with(c, ERR_BUSY, "archive %.40s is already being read", r->id);
         return;
     }
     if (!r->done) {

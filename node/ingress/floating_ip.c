@@ -150,7 +150,7 @@ static void claim(const struct floating_ip *f, int64_t to)
 
 static void give_up(struct floating_ip *f, const char *why)
 {
-    log_info("ingress", "giving up the moving address: %s", why);
+    log_info("ingress", "releasing the floating IP: %s", why);
     f->holder = f->ticks = 0;
     set_link(f, &f->addresses, 0, false);
 }
@@ -186,9 +186,9 @@ static void on_tick(uv_timer_t *timer)
 {
     struct floating_ip *f = timer->data;
     if (holds(f) && !is_fit(f))
-        give_up(f, f->problem.code ? f->problem.msg : "this member does not serve the sites");
+        give_up(f, f->problem.code ? f->problem.msg : "this node is not serving the sites");
     if (!holds(f) && is_fit(f) && f->ticks >= SILENT_TICKS && f->ticks >= patience_ticks(f)) {
-        log_info("ingress", "taking the moving address");
+        log_info("ingress", "acquiring the floating IP");
         f->holder = f->daemon->id;
         f->since_ms = CLAIM_LEADERLESS;
         f->ticks = 0;
@@ -211,7 +211,7 @@ void floating_ip_on_message(struct floating_ip *f, int64_t from, const void *dat
     int64_t since_ms = (int64_t)le64toh(message);
     if (holds(f) && (since_ms < f->since_ms || (since_ms == f->since_ms && from < f->holder))) {
         claim(f, from); /* so that it tells the neighbours again */
-        give_up(f, "another member holds it");
+        give_up(f, "another node holds it");
     }
     if (holds(f) || since_ms != CLAIM_LAST_RESORT || is_last_resort(f) || !is_fit(f))
         f->ticks = 0;
@@ -229,8 +229,8 @@ void floating_ip_diagnose(const struct floating_ip *f, struct health_reply *to)
     if (f && f->problem.code)
         diagnose_add(to, REASON_FLOATING_IP_FAILED,
                      floating_ip_holder(f) ? FINDING_NOTE : FINDING_WARNING, "member",
-                     f->daemon->name, "'wherry ingress address' shows who holds it",
-                     "it cannot hold the moving address: %s", f->problem.msg);
+                     f->daemon->name, "run 'wherry ingress address' to see which node holds it",
+                     "it cannot hold the floating IP: %s", f->problem.msg);
 }
 
 /* --- the state -------------------------------------------------------------------------------- */

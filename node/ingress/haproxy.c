@@ -70,7 +70,7 @@ int haproxy_ask(const struct runtime *rt, const char *command, struct buf *out, 
     cleanup_free char *path = haproxy_path(rt, "control");
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (!str_fill(there.sun_path, sizeof(there.sun_path), path))
-        return err_set(err, ERR_INVALID, "%.150s is too long for a socket", path);
+        return err_set(err, ERR_INVALID, "socket path %.150s is too long", path);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) < 0 ||
         connect(fd, (const struct sockaddr *)&there, sizeof(there)) < 0)
@@ -81,9 +81,9 @@ int haproxy_ask(const struct runtime *rt, const char *command, struct buf *out, 
         char piece[16384];
         n = read(fd, piece, sizeof(piece));
         if (n < 0 && errno != EINTR)
-            return err_errno(err, errno == EAGAIN ? ETIMEDOUT : errno, "HAProxy does not answer");
+            return err_errno(err, errno == EAGAIN ? ETIMEDOUT : errno, "HAProxy is not responding");
         if (out->len > TEXT_MAX)
-            return err_set(err, ERR_TOOBIG, "HAProxy's answer is too long");
+            return err_set(err, ERR_TOOBIG, "HAProxy's response is too long");
         if (n > 0)
             buf_append(out, piece, (size_t)n);
     }
@@ -108,7 +108,7 @@ int haproxy_tell(const struct runtime *rt, const char *expected, struct err *err
     const char *text = str_or_empty(answer.data);
     if (*expected ? strstr(text, expected) != NULL : strspn(text, " ") == answer.len)
         return 0;
-    return err_set(err, ERR_FAILED, "HAProxy refused '%.15s': %s", command.data, text);
+    return err_set(err, ERR_FAILED, "HAProxy rejected '%.15s': %s", command.data, text);
 }
 
 /* --- the process ----------------------------------------------------------------------------- */
@@ -169,7 +169,7 @@ pid_t haproxy_pid(const struct runtime *rt, struct err *err)
     const char *line = strstr(str_or_empty(info.data), "\nPid: ");
     pid_t pid = line ? atoi(line + strlen("\nPid: ")) : 0;
     if (pid <= 0 || !cgroup_contains(group, pid)) /* root is going to signal it */
-        return err_set(err, ERR_CORRUPT, "HAProxy (pid %d) is not in the cgroup %s", pid, group);
+        return err_set(err, ERR_CORRUPT, "HAProxy (pid %d) is not in cgroup %s", pid, group);
     return pid;
 }
 
@@ -180,7 +180,7 @@ int haproxy_prepare(const struct runtime *rt, struct err *err)
     cleanup_free struct listener *list = NULL;
     size_t n = 0;
     if (!find_program())
-        return err_set(err, ERR_NOTFOUND, "HAProxy is not installed: 'apt install haproxy'");
+        return err_set(err, ERR_NOTFOUND, "HAProxy is not installed: run 'apt install haproxy'");
     if (listeners_read(&list, &n, err) < 0)
         return err->code;
     for (size_t i = 0; i < n; i++) {
@@ -191,8 +191,9 @@ int haproxy_prepare(const struct runtime *rt, struct err *err)
         if (cgroup_kill(rt, group, 0) > 0)
             return cgroup_clear(rt, group, END_MS, err) < 0 ? err->code : haproxy_prepare(rt, err);
         listener_holder(&list[i], holder);
-        return err_set(err, ERR_BUSY, "port %d is held by %s: stop it, or give it another port",
-                       list[i].port, holder);
+        return err_set(err, ERR_BUSY,
+                       "port %d is in use by %s: stop it, or move it to another port", list[i].port,
+                       holder);
     }
     return file_mkdirs(folder, 0711, err) < 0 ? err->code : file_mkdirs(jail, 0555, err);
 }
@@ -252,7 +253,7 @@ pid_t haproxy_start(const struct runtime *rt, pid_t old, struct err *err)
     if (rename(fresh, control) < 0)
         return err_errno(err, errno, "rename %s", fresh);
     pid_t pid = haproxy_pid(rt, err);
-    return pid ? pid : err_set(err, ERR_FAILED, "HAProxy ended right after its start");
+    return pid ? pid : err_set(err, ERR_FAILED, "HAProxy exited immediately after starting");
 }
 
 int haproxy_remove(const struct runtime *rt, struct err *err)

@@ -63,7 +63,7 @@ int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_cer
             if (send_one(rt, file, &wanted[i], is_listed, err) == 0)
                 has = true;
             else
-                rv = err_wrap(err, "certificate of %s", wanted[i].host);
+                rv = err_wrap(err, "certificate for %s", wanted[i].host);
         }
         if (has)
             buf_printf(&list, "%s %s\n", file, wanted[i].host);

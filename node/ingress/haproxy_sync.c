@@ -140,7 +140,7 @@ static int replace_map(const struct runtime *rt, const char *name, const char *l
     if (haproxy_ask(rt, prepare, &answer, err) < 0)
         return err->code;
     if (!str_starts(answer.data, created))
-        return err_set(err, ERR_FAILED, "HAProxy refused '%s': %s", prepare, answer.data);
+        return err_set(err, ERR_FAILED, "HAProxy rejected '%s': %s", prepare, answer.data);
     long version = atol(answer.data + strlen(created));
     while (*lines) {
         size_t len = strnlen(lines, PAYLOAD_MAX);

@@ -77,7 +77,7 @@ static void on_ended(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     if (!ingress->running) { /* else it may be a reload */
-        log_warn("ingress", "HAProxy ended; starting it again");
+        log_warn("ingress", "HAProxy exited; restarting it");
         ingress->memory.pid = 0;
     }
     unwatch(ingress);
@@ -142,7 +142,7 @@ static void note_result(struct ingress *ingress, const struct ingress_job *job)
     if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
         log_warn("ingress", "%s", job->err.msg);
     else if (job->err.code == 0 && ingress->problem.code != 0)
-        log_info("ingress", "in order again");
+        log_info("ingress", "working again");
     ingress->problem = job->err;
     ingress->memory = job->memory;
     ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;

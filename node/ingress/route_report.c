@@ -19,8 +19,8 @@ static int check_content(const struct route_rules *rules, const struct content *
     const char *base = str_or_empty(content->base);
     if (content->kind == CONTENT_CONFIG && str_equal(rules->page, base) &&
         content->data.len > ROUTE_PAGE_MAX)
-        return err_set(err, ERR_TOOBIG, "maintenance page %s has %zu bytes; the limit is %d", base,
-                       content->data.len, ROUTE_PAGE_MAX);
+        return err_set(err, ERR_TOOBIG, "maintenance page %s is too large (%zu bytes, limit %d)",
+                       base, content->data.len, ROUTE_PAGE_MAX);
     if (content->kind == CONTENT_SECRET && str_equal(rules->auth, base) &&
         route_read_users((const char *)content->data.data, content->data.len, &users, err) < 0)
         return err_wrap(err, "secret %s", base);
@@ -50,11 +50,11 @@ static void judge_route(const struct route *route, const char *blocked, struct h
     const struct service *service = route->shares->service;
     cleanup_free char *title = str_printf("%s.%s", service->stack, service->name);
     cleanup_free char *url = route_url(route->spec);
-    cleanup_free char *resume = str_printf("wherry ingress resume %s", route->spec->host);
+    cleanup_free char *resume = str_printf("run 'wherry ingress resume %s'", route->spec->host);
     if (blocked)
         diagnose_add(to, REASON_SITE_BLOCKED, FINDING_WARNING, "service", title,
-                     "remove that service or those ports, and the ingress takes over", "%s is %s",
-                     url, blocked);
+                     "remove that service or those ports so that the ingress can take over",
+                     "%s is %s", url, blocked);
     else if (route->problem.code != 0)
         diagnose_add(to, REASON_SITE_ERROR, FINDING_WARNING, "service", title, "", "%s: %s", url,
                      route->problem.msg);
@@ -72,7 +72,8 @@ void route_report_health(struct daemon *d, const struct caller *caller, struct h
     if (*problem && (caller->trusted || caller->token.stacks_n == 0))
         diagnose_add(to, ingress_serves(d->ingress) ? REASON_INGRESS_OUTDATED : REASON_INGRESS_DOWN,
                      FINDING_WARNING, "member", d->name, "", "%s: %s",
-                     ingress_serves(d->ingress) ? "its ingress is behind" : "it serves no web site",
+                     ingress_serves(d->ingress) ? "its ingress configuration is out of date"
+                                                : "it is not serving any sites",
                      problem);
     for (size_t i = 0; i < routes.n; i++)
         if (caller_sees(caller, routes.items[i].shares->service->stack))

@@ -65,13 +65,13 @@ int route_read_users(const char *text, size_t len, struct buf *out, struct err *
         if (*line == '\0' || *line == '#')
             continue;
         if (++users > ROUTE_LIST_MAX)
-            return err_set(err, ERR_INVALID, "more than %d users", ROUTE_LIST_MAX);
+            return err_set(err, ERR_INVALID, "too many users (limit %d)", ROUTE_LIST_MAX);
         if (route_user_validate(line, &why) == 0)
             buf_printf(out, "%s\n", line);
         else if (rv == 0)
             rv = err_set(err, ERR_INVALID, "line %d: %s", number, why.msg);
     }
-    return users ? rv : err_set(err, ERR_INVALID, "it has no line USER:HASH");
+    return users ? rv : err_set(err, ERR_INVALID, "no USER:HASH line found");
 }
 
 static void open_users(struct daemon *d, struct route *route)
@@ -100,7 +100,7 @@ static void open_page(struct daemon *d, struct route *route)
     int rv =
         contents_of(d, &(struct spec){.configs = &ref, .configs_n = 1}, &files, &route->problem);
     if (rv == 0 && files.files->data.len > ROUTE_PAGE_MAX)
-        err_set(&route->problem, ERR_TOOBIG, "maintenance page %s is larger than %d bytes",
+        err_set(&route->problem, ERR_TOOBIG, "maintenance page %s is too large (limit %d bytes)",
                 ref.source, ROUTE_PAGE_MAX);
     else if (rv == 0)
         buf_append(&route->page, files.files->data.data, files.files->data.len);

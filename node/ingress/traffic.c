@@ -84,17 +84,17 @@ static const struct series {
     const char *label;
     bool milliseconds;
 } series[] = {
-    {"requests_total", "counter", "Answers of this member, by route and status.", .column = 39,
+    {"requests_total", "counter", "Responses sent by this node, by route and status.", .column = 39,
      .label = ",code=\"1xx\""},
     {"requests_total", .column = 40, .label = ",code=\"2xx\""},
     {"requests_total", .column = 41, .label = ",code=\"3xx\""},
     {"requests_total", .column = 42, .label = ",code=\"4xx\""},
     {"requests_total", .column = 43, .label = ",code=\"5xx\""},
-    {"requests_active", "gauge", "Requests and websockets under way.", .column = 4},
-    {"received_bytes_total", "counter", "Bytes of requests.", .column = 8},
-    {"sent_bytes_total", "counter", "Bytes of answers.", .column = 9},
-    {"tasks", "gauge", "Tasks that this member sends requests to.", .column = 19},
-    {"response_seconds", "gauge", "Time until a task answers: mean of the last 1024 requests.",
+    {"requests_active", "gauge", "Requests and WebSocket connections in progress.", .column = 4},
+    {"received_bytes_total", "counter", "Request bytes received.", .column = 8},
+    {"sent_bytes_total", "counter", "Response bytes sent.", .column = 9},
+    {"tasks", "gauge", "Tasks that this node sends requests to.", .column = 19},
+    {"response_seconds", "gauge", "Task response time, averaged over the last 1024 requests.",
      .column = 60, .milliseconds = true},
 };
 

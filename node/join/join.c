@@ -106,7 +106,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 {
     int rv = daemon_start_member(d, bootstrap, err);
     if (rv < 0) {
-        err_wrap(err, "this machine is a member now, but its daemon must be started again");
+        err_wrap(err, "this node is now part of the cluster, but its daemon must be restarted");
         daemon_stop(d, rv, err);
     }
     return rv;
@@ -115,19 +115,18 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 static int prepare_founding(struct daemon *d, const char *pool, struct err *err)
 {
     if (identity_is_member(d->identity))
-        return err_set(
-            err, ERR_EXISTS,
-            "this machine is a member of cluster %.8s already ('wherry status'); 'wherry "
-            "token' makes what another machine joins it with",
-            identity_cluster(d->identity));
+        return err_set(err, ERR_EXISTS,
+                       "this node is already part of cluster %.8s (see 'wherry status'); to add "
+                       "another node, get a join token with 'wherry token'",
+                       identity_cluster(d->identity));
     if (d->join->joining)
-        return err_set(err, ERR_BUSY, "this machine is joining a cluster right now");
+        return err_set(err, ERR_BUSY, "this node is already joining a cluster");
     if (daemon_find_address(d, err) < 0)
         return err->code;
     if (d->witness)
         return err_set(err, ERR_INVALID,
-                       "a witness cannot be the first member of a cluster: start this daemon "
-                       "without --witness, or found the cluster on another machine");
+                       "a witness cannot be the first node of a cluster: start this daemon without "
+                       "--witness, or create the cluster on another machine");
     /* What apply would refuse later must not begin: nothing could be undone then. */
     if (pool_check(*pool ? pool : POOL_DEFAULT, err) < 0)
         return err->code;
@@ -170,10 +169,10 @@ void join_resume_founding(struct daemon *d)
     if (!file_exists(path))
         return;
     if (file_read(path, 64, &pool, &err) < 0) {
-        log_warn("members", "the founding of the cluster cannot go on: %s", err.msg);
+        log_warn("members", "cannot resume creating the cluster: %s", err.msg);
         return;
     }
-    log_info("members", "the founding of the cluster goes on");
+    log_info("members", "resuming cluster creation");
     struct founding *f = mem_alloc(1, sizeof(*f));
     f->daemon = d;
     propose_cluster(f, str_or_empty(pool.data));
@@ -219,7 +218,7 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
     struct welcome w = {0};
     j->daemon->join->joining = false;
     if (err.code == 0 && j->daemon->stopping)
-        err_set(&err, ERR_CANCELED, "this daemon is stopping");
+        err_set(&err, ERR_CANCELED, "the daemon is shutting down");
     if (err.code == 0 && record_decode(&welcome_type, data, len, false, &w, &err) == 0)
         become_member(j->daemon, &w, &err);
     record_release(&welcome_type, &w);
@@ -242,27 +241,25 @@ static int check_may_join(struct daemon *d, const char *address, const char *tok
     if (identity_is_member(d->identity))
         return err_set(
             err, ERR_EXISTS,
-            "this machine is a member of cluster %.8s already: 'wherry leave' takes it out; if "
-            "that fails, have another member remove it ('wherry node rm'), then stop this daemon "
-            "and "
-            "delete %.80s",
+            "this node is already part of cluster %.8s: run 'wherry leave' first; if that fails, "
+            "run 'wherry node rm' on another node, then stop this daemon and delete %.80s",
             identity_cluster(d->identity), d->data_dir);
     if (d->join->joining)
-        return err_set(err, ERR_BUSY, "this machine is joining a cluster already");
+        return err_set(err, ERR_BUSY, "this node is already joining a cluster");
     int rv = token_parse(token, &kind, ca_hash, secret, err);
     if (rv < 0)
         return rv;
     if (kind != TOKEN_JOIN)
-        return err_set(
-            err, ERR_INVALID,
-            "this token is for calls, not for joining; 'wherry token' on a member prints "
-            "one to join with");
+        return err_set(err, ERR_INVALID,
+                       "this is an API token, not a join token; run 'wherry token' on a cluster "
+                       "node to get one");
     if (daemon_find_address(d, err) < 0)
         return err->code;
     if (is_own(d, address))
-        return err_set(err, ERR_INVALID,
-                       "%.60s is this machine itself: give the address of a member of the cluster",
-                       address);
+        return err_set(
+            err, ERR_INVALID,
+            "%.60s is this node's own address: specify the address of a node in the cluster",
+            address);
     return daemon_start_bus(d, err);
 }
 
@@ -388,7 +385,7 @@ static void log_refused(const struct bus_stranger *stranger)
         suppressed++;
         return;
     }
-    log_warn("members", "refused to let %s join: its token is not good (and %d before it)",
+    log_warn("members", "rejected a join request from %s: invalid token (and %d earlier requests)",
              bus_stranger_source(stranger), suppressed);
     logged_ms = now;
     suppressed = 0;
@@ -410,8 +407,8 @@ static bool poll_token(void *arg, bool last)
         return false;
     struct err err;
     err_set(&err, ERR_DENIED,
-            "the join token is not known to this cluster, or has expired; get one with wherry "
-            "token");
+            "the join token is invalid for this cluster or has expired; get a new one with 'wherry "
+            "token'");
     log_refused(a->stranger);
     admission_refuse(a->stranger, &err);
     admitting_free(a);
@@ -427,14 +424,16 @@ static int check_address(struct daemon *d, const struct node *node, struct err *
     str_fill(text, sizeof(text), str_or_empty(node->address));
     text[strcspn(text, ":")] = '\0';
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "the member asked has no state yet: try again");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the contacted node has no cluster state yet: try again");
     int rv = 0;
     if (inet_pton(AF_INET, text, &ip) != 1)
-        rv = err_set(err, ERR_INVALID, "'%.40s' is not an IPv4 address", text);
+        rv = err_set(err, ERR_INVALID, "invalid IPv4 address '%.40s'", text);
     else if (pool_contains(cluster.pool, ip))
-        rv = err_set(err, ERR_CONFLICT,
-                     "this machine's address %s lies in %s, the range of the cluster's networks",
-                     text, cluster.pool);
+        rv = err_set(
+            err, ERR_CONFLICT,
+            "this node's address %s is inside %s, the address pool of the cluster's networks", text,
+            cluster.pool);
     record_release(&cluster_type, &cluster);
     return rv;
 }
@@ -461,7 +460,7 @@ void join_on_stranger(struct daemon *d, struct bus_stranger *stranger,
     unsigned char ca_hash[32];
     unsigned char secret_hash[32];
     if (!d->waiters || d->stopping || d->removed)
-        err_set(&err, ERR_UNAVAILABLE, "the machine asked is no member of a cluster itself");
+        err_set(&err, ERR_UNAVAILABLE, "the contacted node is not part of a cluster");
     else if (record_decode(&admission_type, data, len, false, &a, &err) == 0 &&
              !answer_member(d, stranger, &a, public_key) &&
              token_parse(str_or_empty(a.token), &kind, ca_hash, secret_hash, &err) == 0 &&

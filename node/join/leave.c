@@ -59,7 +59,7 @@ static void end(struct leave *l)
 
 static void give_up(struct leave *l, const struct err *err)
 {
-    log_warn("members", "this machine stays in the cluster: %s", err->msg);
+    log_warn("members", "this node remains in the cluster: %s", err->msg);
     answer(l, err);
     end(l);
 }
@@ -69,7 +69,7 @@ static void note_left(struct leave *l)
 {
     struct err err = {0};
     cleanup_free char *path = left_path(l->daemon->data_dir);
-    log_info("members", "this machine left the cluster; its containers end");
+    log_info("members", "this node left the cluster; stopping its containers");
     if (file_write(path, "", 0, 0600, &err) < 0)
         log_warn("members", "%s", err.msg);
     l->state = LEAVE_EMPTY;
@@ -95,7 +95,7 @@ static void on_timer(uv_timer_t *timer)
     struct daemon *d = l->daemon;
     struct err err;
     if (d->stopping) {
-        err_set(&err, ERR_CANCELED, "the daemon is stopping");
+        err_set(&err, ERR_CANCELED, "the daemon is shutting down");
         answer(l, &err);
         end(l);
         return;
@@ -104,7 +104,7 @@ static void on_timer(uv_timer_t *timer)
         note_left(l); /* the others were quicker than the answer */
     /* What was proposed has its own time: given up earlier it could still be done. */
     if (l->state == LEAVE_LEAD && clock_boot_ms() >= l->deadline_ms) {
-        err_set(&err, ERR_TIMEOUT, "no other member took the leadership");
+        err_set(&err, ERR_TIMEOUT, "no other node took over as leader");
         give_up(l, &err);
         return;
     }
@@ -133,11 +133,11 @@ static void on_timer(uv_timer_t *timer)
 int leave_check(const struct daemon *d, struct err *err)
 {
     if (d->leave)
-        return err_set(err, ERR_BUSY, "this machine is leaving already");
+        return err_set(err, ERR_BUSY, "this node is already leaving the cluster");
     if (store_count(d->store, TABLE_NODE) < 2)
         return err_set(err, ERR_INVALID,
-                       "this is the last member: with it the cluster ends. To give it up, remove "
-                       "its stacks, stop the daemon and delete %s",
+                       "the last node cannot leave the cluster; to delete the cluster, remove its "
+                       "stacks, stop the daemon and delete %s",
                        d->data_dir);
     return 0;
 }
@@ -190,6 +190,6 @@ int leave_resume(const char *data_dir, struct err *err)
     cleanup_free char *going = str_printf("%s/identity.left", data_dir);
     if (!file_exists(path))
         return file_remove_tree(going, err);
-    log_info("members", "this machine left its cluster: what is left of that is removed");
+    log_info("members", "this node left its cluster: removing the remaining cluster data");
     return leave_forget(data_dir, err);
 }

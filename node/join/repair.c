@@ -47,7 +47,8 @@ static void set_waiting(struct repair *r, const struct err *err)
 {
     r->waiting = *err;
     snprintf(r->text, sizeof(r->text),
-             "this member cannot use its log and asks the others for a new one: %s (%s)",
+             "this node cannot use its Raft log and is requesting a new one from the other nodes: "
+             "%s (%s)",
              r->waiting.msg, r->why.msg);
     if (r->said_ms && clock_boot_ms() - r->said_ms < SAY_MS)
         return;
@@ -77,12 +78,11 @@ static int replace_log(struct daemon *d, int64_t raft_id, struct err *err)
         log_state_set_aside(d->data_dir, &aside, err) < 0)
         return err->code;
     if (aside)
-        log_warn(
-            "repair",
-            "the damaged log was set aside as %s (the last two are kept; delete them when they "
-            "are of no use)",
-            aside);
-    log_info("repair", "starting with an empty log as raft's member %" PRId64, raft_id);
+        log_warn("repair",
+                 "moved the corrupt Raft log to %s (the last two are kept; delete them when no "
+                 "longer needed)",
+                 aside);
+    log_info("repair", "starting with an empty log as Raft server %" PRId64, raft_id);
     return daemon_start_member(d, false, err);
 }
 
@@ -99,7 +99,8 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
         if (w.code != 0)
             err_set(&err, err_from_wire((long)w.code), "%.200s", str_or_empty(w.message));
         else if (w.raft_id <= 0)
-            err_set(&err, ERR_UNSUPPORTED, "the member asked does not know how: upgrade it");
+            err_set(&err, ERR_UNSUPPORTED,
+                    "the contacted node does not support log repair: upgrade it");
     }
     if (err.code != 0) {
         set_waiting(r, &err);
@@ -120,7 +121,7 @@ static void on_timer(uv_timer_t *timer)
     if (r->asking >= ASKED_MAX || r->asking >= r->peers.members_n)
         return;
     if (!identity_ca_hash(d->identity, ca_hash)) {
-        err_set(&err, ERR_CORRUPT, "the cluster's CA is not known");
+        err_set(&err, ERR_CORRUPT, "the cluster's CA is unknown");
         set_waiting(r, &err);
         return;
     }
@@ -149,8 +150,7 @@ int repair_begin(struct daemon *d, struct err *err)
         struct err why = *err;
         return err_set_from(
             err, &why, why.code,
-            "%.150s; no other member has a copy: 'wherry restore FILE' starts anew from "
-            "a backup",
+            "%.150s; no other node has a copy: run 'wherry restore FILE' to restore from a backup",
             why.msg);
     }
     struct repair *r = mem_alloc(1, sizeof(*r));
@@ -160,7 +160,7 @@ int repair_begin(struct daemon *d, struct err *err)
     random_bytes(r->request_id, sizeof(r->request_id));
     log_error("repair", "%s", err->msg);
     struct err begin;
-    err_set(&begin, ERR_UNAVAILABLE, "%zu can be asked", peers.members_n);
+    err_set(&begin, ERR_UNAVAILABLE, "nodes to contact: %zu", peers.members_n);
     set_waiting(r, &begin);
     uv_timer_init(&d->loop, &r->timer);
     r->timer.data = r;
@@ -188,7 +188,7 @@ static int clear_for(struct daemon *d, int64_t raft_id, struct err *err)
     if (log_state_set_aside(d->data_dir, &aside, err) < 0)
         return err->code;
     if (aside)
-        log_warn("repair", "the damaged log was set aside as %s", aside);
+        log_warn("repair", "moved the corrupt Raft log to %s", aside);
     return 0;
 }
 
@@ -199,15 +199,16 @@ int repair_log(struct daemon *d, int64_t *ret_raft_id, bool *ret_expected, struc
         return err->code;
     if (state.kind == LOG_REPAIR) {
         d->join->log_damaged = true;
-        return err_set(err, ERR_CORRUPT, "'wherry node repair' asked for it");
+        return err_set(err, ERR_CORRUPT, "requested by 'wherry node repair'");
     }
     if (state.written && state.kind == LOG_NEW && clear_for(d, state.raft_id, err) < 0)
         return err->code;
     cleanup_free char *cut_off = str_printf("%s/raft/cut-off", d->data_dir);
     if (file_exists(cut_off)) {
         d->join->log_damaged = true;
-        return err_set(err, ERR_CORRUPT,
-                       "the cluster was recovered without this member, whose log contradicts it");
+        return err_set(
+            err, ERR_CORRUPT,
+            "the cluster was recovered without this node, whose Raft log now conflicts with it");
     }
     *ret_raft_id = state.raft_id;
     *ret_expected = state.kind == LOG_KEPT;
@@ -245,13 +246,13 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
     struct err err = {0};
     struct node node;
     if (!daemon_is_synced(d)) {
-        err_set(&err, ERR_UNAVAILABLE, "%s is not in touch with a leader", d->name);
+        err_set(&err, ERR_UNAVAILABLE, "%s has no contact with a leader", d->name);
     } else if (bus_is_connected(d->bus, a->node.id)) {
         /* A copied disk with a damaged log must not take the other one's place. */
-        err_set(&err, ERR_BUSY, "%s is connected to %s and at work", node_label(d, a->node.id).text,
-                d->name);
+        err_set(&err, ERR_BUSY, "%s is still running and connected to %s",
+                node_label(d, a->node.id).text, d->name);
     } else if (store_get(d->store, TABLE_NODE, a->node.id, &node) < 0) {
-        err_set(&err, ERR_NOTFOUND, "id n%" PRId64 " is no member any more", a->node.id);
+        err_set(&err, ERR_NOTFOUND, "node n%" PRId64 " is no longer in the cluster", a->node.id);
     } else {
         struct change_node_renew change = {.node_id = node.id, .public_key = *public_key};
         bool proves = node.public_key.len == public_key->len &&
@@ -262,7 +263,7 @@ void repair_answer(struct daemon *d, struct bus_stranger *stranger, const struct
                            PROPOSE_TIMEOUT_MS / 2, on_renewed, stranger);
             return;
         }
-        err_set(&err, ERR_DENIED, "%s has another key", node_label(d, a->node.id).text);
+        err_set(&err, ERR_DENIED, "%s has a different key", node_label(d, a->node.id).text);
     }
     w.code = -err.code;
     w.message = err.msg;

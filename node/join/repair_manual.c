@@ -63,7 +63,7 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
     if (err.code == 0)
         reply_get_err(reply, &err);
     else /* it may have handed over and left for a new log itself */
-        err_set_from(&err, failed, failed->code, "the leader did not answer (%.120s): try again",
+        err_set_from(&err, failed, failed->code, "the leader did not respond (%.120s): try again",
                      failed->msg);
     if (err.code == ERR_NOTLEADER) /* or not yet */
         uv_timer_start(&r->timer, on_timer, POLL_MS, POLL_MS);
@@ -87,7 +87,8 @@ static void on_timer(uv_timer_t *timer)
     struct err err;
     if (d->stopping || clock_boot_ms() >= r->deadline_ms) {
         err_set(&err, ERR_UNAVAILABLE,
-                "no other member leads, and only a leader can let this one's log go");
+                "no other node is the leader, and only a leader can approve discarding this node's "
+                "Raft log");
         end(r, &err);
     } else if (leader == d->id && !r->handing) {
         r->handing = true;
@@ -107,10 +108,10 @@ void repair_manually(struct daemon *d, repair_cb cb, void *arg)
         return;
     }
     if (!d->waiters)
-        err_set(&err, ERR_UNAVAILABLE, "this machine is not a member of a cluster");
+        err_set(&err, ERR_UNAVAILABLE, "this node is not part of a cluster");
     else if (!daemon_is_synced(d))
         err_set(&err, ERR_UNAVAILABLE,
-                "the others have no leader that this member knows: its log may be needed");
+                "this node has no contact with a leader: its Raft log may still be needed");
     else
         members_can_spare(d, d->id, &err);
     if (err.code != 0) {

@@ -62,7 +62,7 @@ static const struct zone *zone_of(struct dues *dues, const char *name)
     *known = (struct known_zone){.name = str_copy(name)};
     known->missing = zone_load(name, &known->zone, &err) < 0;
     if (known->missing)
-        log_error("leader", "jobs scheduled in it do not run: %s", err.msg);
+        log_error("leader", "jobs scheduled in this time zone will not run: %s", err.msg);
     return known->missing ? NULL : &known->zone;
 }
 

@@ -22,7 +22,7 @@ static void say_solos(struct daemon *d, const struct node *node, bool all, const
         cleanup_of(spec) struct spec spec = {0};
         if (tasks[i].desired == DESIRED_RUN && (all || !tasks[i].ready) &&
             store_task_spec(d->store, &tasks[i], &spec) == 0 && spec_is_solo(&spec))
-            buf_printf(out, "The container %s %s %s.\n", spec.solo.name, fate, node->name);
+            buf_printf(out, "Container %s %s %s.\n", spec.solo.name, fate, node->name);
     }
     record_free_list(&task_type, tasks, n);
 }
@@ -40,23 +40,23 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
     bool was_lost = now.up < now.quorum;
     if (then.up < then.quorum && !was_lost)
         buf_printf(out,
-                   "Without %s no more changes are possible: of the %zu voter%s that remain %zu "
-                   "would be up, and %zu must be.\n",
+                   "Without %s the cluster loses quorum and cannot accept changes: of the %zu "
+                   "remaining voter%s, %zu would be up and %zu must be up.\n",
                    node->name, then.voters, plural(then.voters), then.up, then.quorum);
     else if (then.losable == 0 && (now.losable > 0 || node->status == NODE_UP))
         buf_printf(out,
-                   "Without %s the cluster has %zu voter%s, of which %zu must be up: when one more "
-                   "is lost, no more changes are possible (now %zu more may be lost).\n",
+                   "Without %s the cluster has %zu voter%s, of which %zu must be up: losing one "
+                   "more would block all changes (it can currently lose %zu).\n",
                    node->name, then.voters, plural(then.voters), then.quorum, now.losable);
     struct volume *volumes;
     size_t n;
     store_list(d->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
     for (size_t i = 0; i < n; i++)
         if (volumes[i].home_node_id == node->id)
-            buf_printf(out,
-                       "The content of volume %s is on %s: the cluster would begin with an "
-                       "empty one.\n",
-                       volumes[i].name, node->name);
+            buf_printf(
+                out,
+                "The data of volume %s is on %s: the cluster would start with an empty volume.\n",
+                volumes[i].name, node->name);
     record_free_list(&volume_type, volumes, n);
     say_solos(d, node, true, "would lose its files, which are on", out);
 }
@@ -72,14 +72,17 @@ void impact_of_shape(struct daemon *d, struct buf *out)
         voters_full += s.all[i].in_raft && s.all[i].role == ROLE_VOTER && !s.all[i].witness;
     }
     if (now.up < now.quorum)
-        buf_printf(out, "%zu of %zu voters are up, and %zu must be: no changes are possible.\n",
+        buf_printf(out,
+                   "No quorum: %zu of %zu voters are up and %zu must be up, so the cluster cannot "
+                   "accept changes.\n",
                    now.up, now.voters, now.quorum);
     else if (now.losable == 0 && full == 2 && voters_full == 1)
-        buf_puts(out, "Of two members one votes, the other has a copy of the state: when the voter "
-                      "is lost no changes are possible. A third member, or a witness ('wherry node "
-                      "--witness'), lets the cluster survive the loss of any one.\n");
+        buf_puts(out,
+                 "Only one of the two nodes is a voter; the other keeps a copy of the state. If "
+                 "the voter is lost, the cluster cannot accept changes. Add a third node or a "
+                 "witness ('wherry node --witness') to survive the loss of any one node.\n");
     else if (now.losable == 0 && now.voters > 1)
-        buf_puts(out, "When one more voter is lost no changes are possible.\n");
+        buf_puts(out, "If one more voter is lost, the cluster cannot accept changes.\n");
     standings_release(&s);
 }
 
@@ -109,7 +112,7 @@ static void explain(const struct view *view, const struct unplaced *u, struct bu
     const struct service *s = service_of(view, u->service_id);
     if (!s || spec_is_solo(&s->spec))
         return;
-    buf_printf(out, "%s.%s.%" PRId64 " would stop, with nowhere to go: ", s->stack, s->name,
+    buf_printf(out, "%s.%s.%" PRId64 " would stop and cannot be rescheduled: ", s->stack, s->name,
                u->slot);
     unplaced_explain(u, out);
     buf_puts(out, ".\n");
@@ -140,7 +143,7 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     for (size_t i = 0; i < plan.unplaced_n; i++)
         if (had_slot(view.tasks, view.tasks_n, &plan.unplaced[i], node->id))
             explain(&view, &plan.unplaced[i], out);
-    say_solos(d, node, false, "does not move, and keeps running on", out);
+    say_solos(d, node, false, "will not be moved, and keeps running on", out);
     plan_release(&plan);
     free(nodes);
     free(tasks);

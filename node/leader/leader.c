@@ -118,7 +118,7 @@ static void on_step(void *arg, const struct change_result *result)
     /* A late step is refused as it should be: the next round sees why. */
     if (code != 0 && code != ERR_CONFLICT && code != ERR_NOTFOUND && code != ERR_CANCELED &&
         code != ERR_NOTLEADER)
-        log_warn("leader", "a step was refused: %s", result->err.msg);
+        log_warn("leader", "a scheduler step was rejected: %s", result->err.msg);
     if (code != 0)
         l->refused = true;
     if (l->outstanding > 0 || !l->ready)

@@ -36,7 +36,7 @@ void pin_architectures(struct runtime *rt, const char *image, const char *digest
     if (recall(digest, ret))
         return;
     if (image_architectures(rt, image, digest, ret, &err) < 0) {
-        log_warn("image", "the architectures of an image are not known: %s", err.msg);
+        log_warn("image", "cannot determine the architectures of an image: %s", err.msg);
         return;
     }
     pthread_mutex_lock(&lock);

@@ -39,11 +39,11 @@ enum pin_way pin_decide(const struct spec *wanted, const struct spec *deployed, 
 static char *warn(const char *image, const struct pin_found *found, bool of_members)
 {
     if (of_members)
-        return str_printf("%.200s; what the members have under that name is used",
+        return str_printf("%.200s; using the image that the nodes have under that name",
                           found->refusal->msg);
     if (found->refusal)
         return str_printf("tag not resolved, replicas may differ: %.200s", found->refusal->msg);
-    return str_printf("tag not resolved, replicas may differ: no member has %.150s", image);
+    return str_printf("tag not resolved, replicas may differ: no node has %.150s", image);
 }
 
 int pin_conclude(const char *image, enum pin_way way, const struct pin_found *found,

@@ -155,7 +155,7 @@ static void work(void *arg)
     if (image_resolve(l->runtime, l->image, digest, &err) < 0)
         digest[0] = '\0';
     else if (!image_digest_valid(digest))
-        err_set(&err, ERR_CORRUPT, "%.120s: the registry's answer is no digest", l->image);
+        err_set(&err, ERR_CORRUPT, "%.120s: the registry returned an invalid digest", l->image);
     pthread_mutex_lock(&l->lock);
     l->err = err;
     if (err.code == 0)
@@ -261,7 +261,7 @@ static void take_found(struct lookup *l, struct pin_found *found, struct err *er
     *err = l->err;
     pthread_mutex_unlock(&l->lock);
     if (!l->done && !*found->registry)
-        err_set(err, ERR_TIMEOUT, "%.150s: its registry did not answer within %d s", l->image,
+        err_set(err, ERR_TIMEOUT, "%.150s: the registry did not respond within %d s", l->image,
                 PINS_MS / 1000);
     if (l->ask && !is_answer(err->code))
         note_silent(l, err);
@@ -275,9 +275,10 @@ static int refuse(const struct deploy_spec *service, const struct err *why, stru
         return err_set_from(err, why, why->code, "service %.63s: %.160s",
                             str_or_empty(service->name), why->msg);
     /* What the registry said may be cut, what to do is not. */
-    return err_set_from(err, why, why->code,
-                        "service %.40s: %.110s; if it is private: 'wherry registry login %.40s'",
-                        str_or_empty(service->name), why->msg, registry);
+    return err_set_from(
+        err, why, why->code,
+        "service %.40s: %.110s; if it is private, run 'wherry registry login %.40s'",
+        str_or_empty(service->name), why->msg, registry);
 }
 
 static int conclude_one(struct pins *p, size_t i, struct err *err)
@@ -295,8 +296,8 @@ static int conclude_one(struct pins *p, size_t i, struct err *err)
         return refuse(service, &why, err);
     add_warning(p, warning);
     if (l->done && l->hidden)
-        add_warning(p, str_printf("%s: the pushed image is used, not the one loaded later; 'wherry "
-                                  "image rm --pushed' removes its tag",
+        add_warning(p, str_printf("%s: using the pushed image, not the one loaded later; remove "
+                                  "the pushed tag with 'wherry image rm --pushed'",
                                   l->image));
     if (*digest)
         rv = pin_name(l->image, digest, &service->spec.image_digest, &why);
@@ -308,7 +309,7 @@ static void conclude(struct pins *p)
     struct err err = {0};
     uv_timer_stop(&p->timer);
     if (p->daemon->stopping)
-        err_set(&err, ERR_CANCELED, "this member is stopping");
+        err_set(&err, ERR_CANCELED, "this node is shutting down");
     for (size_t i = 0; i < p->deploy->services_n && err.code == 0; i++)
         if (p->of_service[i] && p->of_service[i]->way != PIN_STAYS)
             conclude_one(p, i, &err);
@@ -383,7 +384,7 @@ static struct lookup *ask(struct pins *p, const struct spec *spec, enum pin_way 
         l->ask = false;
     else if (!may_ask && way != PIN_MEMBERS)
         err_set(&l->err, ERR_UNAVAILABLE,
-                "%.120s: no registry is asked for those who may not deploy", l->image);
+                "%.120s: querying the registry requires permission to deploy", l->image);
     LIST_ADD(p->lookups) = l;
     return l;
 }
@@ -396,14 +397,12 @@ static void keep_update(struct pins *p, struct spec *spec, const struct spec *de
         !str_equal(deployed->auto_update.base, spec->image))
         return;
     if (!*str_or_empty(spec->auto_update.schedule)) {
-        add_warning(
-            p,
-            str_printf(
-                "%s goes back to %s, since x-wherry.update is off; to keep it, name it in the file",
-                deployed->image, spec->image));
+        add_warning(p, str_printf("%s reverts to %s because x-wherry.update is off; to keep it, "
+                                  "set it in the Compose file",
+                                  deployed->image, spec->image));
         return;
     }
-    add_warning(p, str_printf("%s was updated automatically, and stays at %s", spec->image,
+    add_warning(p, str_printf("%s was updated automatically and stays at %s", spec->image,
                               deployed->image));
     spec->auto_update.base = spec->image;
     spec->image = str_copy(deployed->image);
@@ -430,14 +429,14 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     if (known)
         record_release(&service_type, &deployed);
     if (digest && !*digest)
-        add_warning(p, str_printf("%.120s: replicas are not bound to one digest, and may differ; "
-                                  "'wherry deploy --pull' binds them",
+        add_warning(p, str_printf("%.120s: replicas are not pinned to a digest and may differ; run "
+                                  "'wherry deploy --pull' to pin them",
                                   str_or_empty(spec->image)));
     if (way != PIN_STAYS && d->runtime)
         p->of_service[i] = ask(p, spec, way, may_ask);
     else if (way != PIN_STAYS)
         add_warning(p, str_printf("%.120s: tag not resolved, replicas may differ: %s is a witness; "
-                                  "deploy through another member (-H ADDRESS)",
+                                  "deploy through another node (-H ADDRESS)",
                                   str_or_empty(spec->image), d->name));
 }
 

@@ -75,8 +75,8 @@ static int pick(struct taken *taken, const char *stack, struct deploy_spec *serv
         }
         if (port->published == 0)
             return err_set(err, ERR_EXISTS,
-                           "%.130s: no port from %" PRId64 " to %" PRId64
-                           " is free; publish another",
+                           "%.130s: no free port from %" PRId64 " to %" PRId64
+                           "; publish a different one",
                            title, port->pick_from, port->pick_to);
         taken->by[port->protocol][port->published] = true;
     }

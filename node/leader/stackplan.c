@@ -26,8 +26,8 @@ static void describe_digest(const struct spec *a, const struct spec *b, struct b
     if (*str_or_empty(b->built.source))
         buf_printf(out, "%sa new build", out->len ? ", " : "");
     else if (str_equal(a->image, b->image))
-        buf_printf(out, "%simage %s now is %s", out->len ? ", " : "", b->image,
-                   *str_or_empty(b->image_digest) ? digest : "what each node finds");
+        buf_printf(out, "%simage %s is now %s", out->len ? ", " : "", b->image,
+                   *str_or_empty(b->image_digest) ? digest : "resolved by each node");
 }
 
 /* "command" and "command_set", which says that there is one, are one thing, and are neighbours. */
@@ -102,20 +102,20 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
     } else if (new->removed) {
         add(reply, "remove", object, "", "");
     } else if (!is_named(deploy, new->name)) {
-        add(reply, "leave", object, "", "not in the file; --prune removes it");
+        add(reply, "leave", object, "", "not in the file; use --prune to remove it");
         return;
     } else if (new->revision != old->revision) {
         cleanup_buf struct buf changed = BUF_INIT;
         differences(&spec_type, &old->spec, &new->spec, &changed);
         if (spec_change_at(LEVEL_KNOWN, &old->spec, &new->spec) < SPEC_REPLACE)
-            buf_puts(&changed, "; no task is replaced");
+            buf_puts(&changed, "; no tasks are replaced");
         add(reply, "update", object, "", changed.data);
     } else if (new->spec.replicas != old->spec.replicas) {
         snprintf(detail, sizeof(detail), "%lld -> %lld replicas", (long long)old->spec.replicas,
                  (long long)new->spec.replicas);
         add(reply, "scale", object, "", detail);
     } else if (new->modified_index != old->modified_index) {
-        add(reply, "update", object, "", "settings that restart nothing");
+        add(reply, "update", object, "", "settings that need no restart");
         reply->items[reply->items_n - 1].settings_only = true;
     } else {
         add(reply, "keep", object, "", "");

@@ -106,11 +106,11 @@ static void say(struct clocks *c)
         return;
     c->said = c->judgement.wrong;
     if (!c->said) {
-        log_info("clock", "this machine's clock is right again");
+        log_info("clock", "this node's clock is correct again");
         return;
     }
     clocks_put_offset(-c->judgement.reference_ms, &text);
-    log_warn("clock", "this machine's clock is %s: set it, by NTP best", text.data);
+    log_warn("clock", "this node's clock is %s: correct it, preferably with NTP", text.data);
 }
 
 /* We lead with a wrong clock: another voter is to. The next attempt asks another one. */
@@ -123,7 +123,8 @@ static void hand_on(struct clocks *c)
     standings_release(&s);
     if (c->last_heir == 0)
         return;
-    log_warn("clock", "a member with a wrong clock does not lead: handing on to id n%lld",
+    log_warn("clock",
+             "a node with a wrong clock cannot be the leader: transferring leadership to n%lld",
              (long long)c->last_heir);
     consensus_transfer_to(d->consensus, c->last_heir);
 }
@@ -195,7 +196,7 @@ void clocks_on_message(struct clocks *c, int64_t from, const void *data, size_t 
     struct tell t;
     struct err err;
     if (record_decode(&tell_type, data, len, false, &t, &err) < 0) {
-        log_warn("bus", "n%lld sent a damaged time: %s", (long long)from, err.msg);
+        log_warn("bus", "n%lld sent a malformed time message: %s", (long long)from, err.msg);
         return;
     }
     if (!t.answer) {
@@ -255,7 +256,7 @@ static void warn_of(const struct clocks *c, int64_t id, struct buf *out)
     daemon_node_name(c->daemon, id, name, sizeof(name));
     buf_printf(out, "the clock of %s is ", name);
     clocks_put_offset(offset, out);
-    buf_puts(out, ": set it, by NTP best; until then it does not lead\n");
+    buf_puts(out, ": correct it, preferably with NTP; until then the node cannot be the leader\n");
 }
 
 /* The state's time never goes back: it waits for the day that it once was. */
@@ -264,10 +265,10 @@ static void warn_of_state(const struct clocks *c, struct buf *out)
     int64_t ahead_ms = store_time_ms(c->daemon->store) - daemon_now_ms(c->daemon);
     if (ahead_ms <= CLOCK_FAR_MS)
         return;
-    buf_puts(out, "the cluster's state is from the future, ");
+    buf_puts(out, "the cluster state has a timestamp in the future, ");
     clocks_put_offset(ahead_ms, out);
-    buf_puts(out, ": a clock was wrong when it was written; until that time is reached, events and "
-                  "what else is written are dated by it\n");
+    buf_puts(out, ": a clock was wrong when it was written; events and other changes carry that "
+                  "timestamp until the real time catches up\n");
 }
 
 void clocks_warn(const struct clocks *c, struct buf *out)

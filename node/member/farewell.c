@@ -66,11 +66,12 @@ static void on_proposed(void *arg, const struct change_result *result)
     f->proposing = false;
     f->done = result->err.code == 0;
     if (!f->done)
-        log_warn("members", "%s this machine: %s", f->back ? "activate" : "drain", result->err.msg);
+        log_warn("members", "cannot %s this node: %s", f->back ? "activate" : "drain",
+                 result->err.msg);
     if (!f->done || !f->back)
         return;
     cleanup_free char *path = drained_path(d);
-    log_info("members", "this machine takes tasks again");
+    log_info("members", "this node accepts tasks again");
     if (unlink(path) < 0 && errno != ENOENT)
         log_warn("members", "%s: %s", path, strerror(errno));
     farewell_end(d);
@@ -101,7 +102,7 @@ static void on_timer(uv_timer_t *timer)
     if ((!f->done || left > 0) && !late)
         return;
     if (late && left > 0)
-        log_warn("members", "not drained in time: %lld tasks are left", (long long)left);
+        log_warn("members", "drain timed out: %lld tasks remaining", (long long)left);
     else
         log_info("members", "drained");
     daemon_stop(d, 0, NULL);
@@ -149,12 +150,12 @@ bool farewell_begin(struct daemon *d)
     if (!active || !has_heirs(d))
         return false;
     if (file_write(path, "", 0, 0600, &err) < 0) {
-        log_warn("members", "not drained: %s", err.msg);
+        log_warn("members", "drain failed: %s", err.msg);
         return false;
     }
     farewell_end(d);
     log_info("members",
-             "draining before the stop, for %lld s at most; a second signal stops at once",
+             "draining for up to %lld s before shutdown; send a second signal to stop immediately",
              (long long)timeout_ms / 1000);
     begin(d, false, LOOK_MS)->deadline_ms = clock_boot_ms() + timeout_ms;
     return true;

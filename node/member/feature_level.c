@@ -44,14 +44,14 @@ static bool has_laggard(struct daemon *d, int level, char *who, size_t size)
 int feature_level_check(struct daemon *d, const struct change *change, struct err *err)
 {
     int active = store_level(d->store);
-    char who[128] = "they do now, try again";
+    char who[128] = "they do now, so try again";
     if (active >= LEVEL_KNOWN || change->kind == CHANGE_LEVEL_RAISE)
         return 0;
     int level = change_level(change);
     if (level <= active)
         return 0;
     has_laggard(d, level, who, sizeof(who));
-    return err_set(err, ERR_UNAVAILABLE, "this waits until all members know it: %s", who);
+    return err_set(err, ERR_UNAVAILABLE, "all nodes must support this feature first: %s", who);
 }
 
 static void on_raised(void *arg, const struct change_result *result)
@@ -59,9 +59,10 @@ static void on_raised(void *arg, const struct change_result *result)
     struct daemon *d = arg;
     d->member->raising_level = false;
     if (result->err.code == 0)
-        log_info("members", "all members know level %d: it is in use", store_level(d->store));
+        log_info("members", "all nodes support feature level %d: it is now enabled",
+                 store_level(d->store));
     else if (result->err.code != ERR_CANCELED && result->err.code != ERR_NOTLEADER)
-        log_warn("members", "the level was not raised: %s", result->err.msg);
+        log_warn("members", "cannot raise the feature level: %s", result->err.msg);
 }
 
 void feature_level_step(struct daemon *d)

@@ -46,12 +46,12 @@ static void on_timer(uv_timer_t *timer)
     struct daemon *d = h->daemon;
     int64_t now = clock_boot_ms();
     if (consensus_leader(d->consensus) != d->id) {
-        log_info("raft", "leadership handed on after %lld ms", (long long)(now - h->begin_ms));
+        log_info("raft", "leadership transferred after %lld ms", (long long)(now - h->begin_ms));
         end(h);
         return;
     }
     if (now - h->begin_ms >= HANDOVER_MS) {
-        log_warn("raft", "nobody took the leadership within %d ms", HANDOVER_MS);
+        log_warn("raft", "no node took over as leader within %d ms", HANDOVER_MS);
         end(h);
         return;
     }

@@ -156,7 +156,7 @@ static void on_judged(void *arg, const struct change_result *result)
     struct judgement *j = arg;
     if (result->err.code != 0 && result->err.code != ERR_CANCELED &&
         result->err.code != ERR_NOTLEADER)
-        log_warn("leader", "status of n%lld was not written: %s", (long long)j->id,
+        log_warn("leader", "cannot record the status of n%lld: %s", (long long)j->id,
                  result->err.msg);
     seen_of(j->heartbeat, j->id)->reporting = false;
     free(j);
@@ -312,7 +312,7 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
     struct beat beat;
     struct err err;
     if (record_decode(&beat_type, data, len, false, &beat, &err) < 0) {
-        log_warn("bus", "n%lld sent a damaged heartbeat: %s", (long long)from, err.msg);
+        log_warn("bus", "n%lld sent a malformed heartbeat: %s", (long long)from, err.msg);
         return;
     }
     int64_t now = clock_boot_ms();

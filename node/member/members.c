@@ -118,14 +118,14 @@ static void on_configured(void *arg, int code)
         }
     }
     if (code != 0 && code != ERR_CANCELED && code != ERR_NOTLEADER)
-        log_warn("members", "a change of raft's configuration%s failed: %s",
+        log_warn("members", "Raft configuration change%s failed: %s",
                  m->assigning ? " (a role)" : "", err_text(code));
     m->assigning = 0;
 }
 
 static void assign(struct members *m, int64_t id, enum consensus_role role)
 {
-    log_info("members", "%s becomes a %s", node_label(m->daemon, id).text,
+    log_info("members", "making %s a %s", node_label(m->daemon, id).text,
              role == ROLE_VOTER ? "voter" : "standby");
     m->changing = true;
     m->assigning = id;
@@ -165,9 +165,10 @@ static void steer(struct members *m)
         break;
     case SHAPE_REMOVE:
         if (next.id > 0)
-            log_info("members", "%s leaves", node_label(d, next.id).text);
+            log_info("members", "removing %s from the Raft configuration",
+                     node_label(d, next.id).text);
         else
-            log_info("members", "raft's member %lld leaves: its log is no more",
+            log_info("members", "removing Raft server %lld: its log no longer exists",
                      (long long)-next.id);
         m->changing = true;
         consensus_remove(d->consensus, next.id, on_configured, m);
@@ -190,7 +191,7 @@ static void on_described(void *arg, const struct change_result *result)
     m->describe_again = false;
     m->describe_ms = clock_boot_ms() + DESCRIBE_RETRY_MS;
     if (result->err.code != 0 && result->err.code != ERR_CANCELED)
-        log_warn("members", "our description was not written: %s", result->err.msg);
+        log_warn("members", "cannot update this node's record: %s", result->err.msg);
 }
 
 /* Which OCI runtimes work is found out in the first moments, and belongs into the row. */
@@ -218,7 +219,7 @@ static void describe(struct members *m)
     /* What is not ours to say. */
     merged.id = row.id;
     if (!str_equal(merged.name, row.name)) {
-        log_warn("members", "this machine joined as '%s' and keeps that name, not '%s'", row.name,
+        log_warn("members", "this node joined as '%s' and keeps that name; ignoring '%s'", row.name,
                  merged.name);
         free(merged.name);
         merged.name = str_copy(row.name);
@@ -283,7 +284,7 @@ void members_wake(struct members *m)
         uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
 }
 
-#define REJOIN "to use it again stop this daemon, delete %s and join anew"
+#define REJOIN "to use it again, stop this daemon, delete %s and join again"
 
 static char *removed_path(const struct daemon *d)
 {
@@ -298,7 +299,7 @@ struct members *members_new(struct daemon *d)
     m->expelled = removal_check_new(d);
     d->removed = file_exists(path);
     if (d->removed)
-        log_error("members", "this machine was removed from the cluster; " REJOIN, d->data_dir);
+        log_error("members", "this node was removed from the cluster; " REJOIN, d->data_dir);
     uv_timer_init(&d->loop, &m->timer);
     m->timer.data = m;
     uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
@@ -389,7 +390,7 @@ static void note_removed(struct daemon *d)
     if (!d->leave)
         log_error(
             "members",
-            "this machine was removed from the cluster: its containers end; after that, " REJOIN,
+            "this node was removed from the cluster: stopping its containers; afterwards, " REJOIN,
             d->data_dir);
     if (file_write(path, "", 0, 0600, &err) < 0)
         log_warn("members", "%s", err.msg);
@@ -422,8 +423,8 @@ static int check_turn(struct members *m, int64_t id, struct err *err)
     standings_release(&s);
     return may ? 0
                : err_set(err, ERR_BUSY,
-                         "another member comes or goes at this moment: try again when 'wherry node "
-                         "ls' shows it done");
+                         "another node is joining or leaving: try again when 'wherry node ls' "
+                         "shows it has finished");
 }
 
 /* Have the member give up its vote first, if the others need it. */
@@ -441,10 +442,11 @@ static int check_vote(struct members *m, const struct change_node_remove *remova
         m->retiring_ms = clock_boot_ms() + GOING_MS;
         members_wake(m);
     }
-    return needed ? err_set(err, ERR_BUSY,
-                            "the cluster needs this member's vote, and no other has taken it over "
-                            "yet: try again when 'wherry node ls' shows another member up")
-                  : 0;
+    return needed
+               ? err_set(err, ERR_BUSY,
+                         "the cluster needs this node as a voter, and no other node has replaced "
+                         "it yet: try again when 'wherry node ls' shows another node up")
+               : 0;
 }
 
 int members_check_going(struct members *m, const struct change *change, struct err *err)
@@ -477,15 +479,15 @@ int members_can_spare(struct daemon *d, int64_t id, struct err *err)
     if (up >= voters / 2 + 1)
         return 0;
     return err_set(err, ERR_UNAVAILABLE,
-                   "%zu of %zu voters are up and in touch without this one, which is no majority: "
-                   "they could not give it a new log",
+                   "no quorum without this node: only %zu of %zu voters are up and connected, so "
+                   "they could not give it a new Raft log",
                    up, voters);
 }
 
 int members_let_go(struct members *m, int64_t from, struct err *err)
 {
     if (!consensus_is_ready(m->daemon->consensus))
-        return err_set(err, ERR_NOTLEADER, "this member does not lead (any more): try again");
+        return err_set(err, ERR_NOTLEADER, "this node is not the leader: try again");
     if (check_turn(m, from, err) < 0 || members_can_spare(m->daemon, from, err) < 0)
         return err->code;
     m->going_ms = clock_boot_ms() + LET_GO_MS;

@@ -47,10 +47,11 @@ int pool_check(const char *pool, struct err *err)
     struct ifaddrs *list;
     if (!parse(pool, &base, &mask))
         return err_set(err, ERR_INVALID,
-                       "'%.40s' is no range of IPv4 addresses of /8 to /18, like 10.192.0.0/10",
+                       "invalid address pool '%.40s': expected an IPv4 range from /8 to /18, such "
+                       "as 10.192.0.0/10",
                        pool);
     if (getifaddrs(&list) < 0)
-        return err_errno(err, errno, "list this machine's addresses");
+        return err_errno(err, errno, "list this node's addresses");
     int rv = 0;
     for (struct ifaddrs *i = list; i && rv == 0; i = i->ifa_next) {
         if (!i->ifa_addr || !i->ifa_netmask || i->ifa_addr->sa_family != AF_INET)
@@ -60,8 +61,8 @@ int pool_check(const char *pool, struct err *err)
         /* They meet when they agree in what the shorter prefix fixes. */
         if (((own ^ base) & mask & own_mask) == 0)
             rv = err_set(err, ERR_CONFLICT,
-                         "the range %s for the cluster's networks meets the network that %s is in: "
-                         "give another one with --pool",
+                         "the cluster's address pool %s overlaps the network of interface %s: "
+                         "choose another with --pool",
                          pool, i->ifa_name);
     }
     freeifaddrs(list);

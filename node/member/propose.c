@@ -68,7 +68,7 @@ enum {
     MEMBERS_MAX = 256,
 };
 
-#define TOO_BIG "the change is larger than one entry may be (1 MiB): split the stack"
+#define TOO_BIG "the change is too large for one log entry (limit 1 MiB): split the stack"
 
 /* What a leader answers to a forwarded change. */
 struct proposed {
@@ -134,24 +134,24 @@ static void end_unknown(struct proposal *q)
     else if (q->refused.code != 0 && !q->maybe_done)
         result.err = q->refused;
     else if (q->owner->stopping && !q->maybe_done)
-        err_set(&result.err, ERR_CANCELED, "this member is stopping");
+        err_set(&result.err, ERR_CANCELED, "this node is shutting down");
     else if (!q->maybe_done && q->state == PROPOSAL_WAITING && is_leaders_own((int)q->change.kind))
-        err_set(&result.err, ERR_NOTLEADER, "this member does not lead any more");
+        err_set(&result.err, ERR_NOTLEADER, "this node is no longer the leader");
     else if (q->maybe_done || q->state != PROPOSAL_WAITING)
         err_set(&result.err, ERR_UNKNOWN,
-                "outcome unknown: contact with the leader was lost; look before you repeat it");
+                "outcome unknown: lost contact with the leader; check whether the change was "
+                "applied before you retry");
     else if (d->removed)
         err_set(&result.err, ERR_DENIED,
-                "this machine was removed from the cluster: stop its daemon, delete %s and join "
-                "again",
+                "this node was removed from the cluster: stop its daemon, delete %s and join again",
                 d->data_dir);
     else if (consensus_leader(d->consensus) == 0)
         err_set(&result.err, ERR_UNAVAILABLE,
-                "the cluster has no leader now: too few voters can be reached ('wherry status')");
+                "the cluster has no leader: too few voters are reachable (see 'wherry status')");
     else if (q->busy.code != 0)
         result.err = q->busy;
     else
-        err_set(&result.err, ERR_UNAVAILABLE, "the leader cannot be reached from this member");
+        err_set(&result.err, ERR_UNAVAILABLE, "the leader is unreachable from this node");
     complete(q, &result);
 }
 
@@ -230,7 +230,7 @@ static int check_here(const struct proposal *q, struct err *err)
     if (space_check(d, err) < 0)
         return err->code;
     if (!caller_is_valid(d->store, &q->caller, daemon_now_ms(d)))
-        return err_set(err, ERR_DENIED, "the token was taken back, or has expired");
+        return err_set(err, ERR_DENIED, "the token was revoked or has expired");
     if (rights_check_change(d->store, &q->caller, (int)q->change.kind, q->change.body, err) < 0)
         return err->code;
     int rv = feature_level_check(d, &q->change, err);
@@ -455,21 +455,23 @@ static int check_sender(struct store *store, const struct change *change, int64_
     struct node node;
     /* One that was removed stays on the bus a moment, to learn of it. */
     if (store_get(store, TABLE_NODE, from, &node) < 0)
-        return err_set(err, ERR_DENIED, "n%lld is no member any more", (long long)from);
+        return err_set(err, ERR_DENIED, "n%lld is no longer in the cluster", (long long)from);
     bool holder = !node.witness;
     record_release(&node_type, &node);
     if (!holder && (change->kind == CHANGE_KEY_SET || change->kind == CHANGE_CA_ROTATE ||
                     change->kind == CHANGE_CA_FINISH || change->kind == CHANGE_ISSUER_SET))
-        return err_set(err, ERR_DENIED, "n%lld is a witness and may not change the cluster's keys",
+        return err_set(err, ERR_DENIED, "n%lld is a witness and cannot change the cluster's keys",
                        (long long)from);
     if (is_leaders_own((int)change->kind) || change->kind == CHANGE_CLUSTER_INIT)
-        return err_set(err, ERR_DENIED, "n%lld may not speak for the leader", (long long)from);
+        return err_set(err, ERR_DENIED, "n%lld cannot make changes reserved for the leader",
+                       (long long)from);
     if (change->kind == CHANGE_TASK_REPORT &&
         ((const struct change_task_report *)change->body)->node_id != from)
-        return err_set(err, ERR_DENIED, "n%lld may not report for another node", (long long)from);
+        return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
     const struct change_node_update *update = change->body;
     if (change->kind == CHANGE_NODE_UPDATE && update->set_self && update->node_id != from)
-        return err_set(err, ERR_DENIED, "n%lld may not describe another node", (long long)from);
+        return err_set(err, ERR_DENIED, "n%lld cannot update another node's record",
+                       (long long)from);
     return 0;
 }
 

@@ -100,7 +100,7 @@ static void on_up_to_date(void *arg, const struct err *err)
         record_release(&node_type, &node);
         admission_answer(q->stranger, &(struct welcome){0});
     } else {
-        err_set(&gone, ERR_NOTFOUND, "n%lld is no member any more", (long long)q->id);
+        err_set(&gone, ERR_NOTFOUND, "n%lld is no longer in the cluster", (long long)q->id);
         admission_refuse(q->stranger, &gone);
     }
     free(q);
@@ -118,7 +118,7 @@ void removal_check_answer(struct daemon *d, struct bus_stranger *stranger, int64
         if (read_barrier_wait(d->reach->read, READ_TIMEOUT_MS, on_up_to_date, q) == 0)
             return;
         free(q);
-        err_set(&err, ERR_BUSY, "this member has too many questions to answer: try again");
+        err_set(&err, ERR_BUSY, "this node has too many pending requests: try again");
         admission_refuse(stranger, &err);
         return;
     }
@@ -128,7 +128,7 @@ void removal_check_answer(struct daemon *d, struct bus_stranger *stranger, int64
     if (known) {
         admission_answer(stranger, &(struct welcome){0});
     } else {
-        err_set(&err, ERR_DENIED, "n%lld has another key", (long long)id);
+        err_set(&err, ERR_DENIED, "n%lld has a different key", (long long)id);
         admission_refuse(stranger, &err);
     }
 }

@@ -70,8 +70,8 @@ static void give_up_reserve(const struct daemon *d, int64_t free_bytes)
 {
     cleanup_free char *path = reserve_path(d);
     if (unlink(path) == 0)
-        log_warn("space", "%s has %" PRId64 " MiB free: the reserve of %d MiB is given up",
-                 d->data_dir, free_bytes / MIB, SPACE_RESERVE_BYTES / MIB);
+        log_warn("space", "%s has %" PRId64 " MiB free: releasing the %d MiB reserve", d->data_dir,
+                 free_bytes / MIB, SPACE_RESERVE_BYTES / MIB);
 }
 
 /* Where the file system cannot allocate without writing there is none. */
@@ -100,7 +100,7 @@ static void make_spare(struct space *s, int64_t free_bytes)
     cleanup_free char *path = spare_path(s->daemon);
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 || fallocate(fd, 0, 0, size) < 0)
-        log_info("space", "no spare room is kept in %s: %s", path, strerror(errno));
+        log_info("space", "cannot reserve spare disk space in %s: %s", path, strerror(errno));
 }
 
 void space_make_room(const struct daemon *d)
@@ -155,7 +155,7 @@ static void hand_on(struct space *s)
     }
     s->heir = heir;
     s->transfers += s->transfers < TRANSFERS;
-    log_info("space", "leadership is handed to id n%" PRId64 ", which has room", heir);
+    log_info("space", "transferring leadership to n%" PRId64 ", which has free disk space", heir);
     consensus_transfer_to(d->consensus, heir);
 }
 
@@ -175,11 +175,11 @@ static void on_timer(uv_timer_t *timer)
         consensus_set_no_room(d->consensus, is_short);
         if (is_short)
             log_warn("space",
-                     "%s has %" PRId64 " MiB free and %" PRId64
-                     " MiB are needed: this member takes no changes until there is room",
+                     "%s has %" PRId64 " MiB free but needs %" PRId64
+                     " MiB: this node accepts no changes until space is freed",
                      d->data_dir, free_bytes / MIB, need / MIB);
         else
-            log_info("space", "%s has %" PRId64 " MiB free: this member takes changes again",
+            log_info("space", "%s has %" PRId64 " MiB free: this node accepts changes again",
                      d->data_dir, free_bytes / MIB);
         heartbeat_now(d->member->heartbeat);
     }
@@ -202,7 +202,7 @@ void space_release_spare(struct daemon *d)
     if (!s->is_short || truncate(path, 0) < 0)
         return;
     unlink(path);
-    log_warn("space", "%s is given up, so that this member can take changes", path);
+    log_warn("space", "deleted %s so that this node can accept changes", path);
     s->spare_bytes = 0;
     on_timer(&s->timer);
 }
@@ -231,10 +231,11 @@ int space_check(const struct daemon *d, struct err *err)
     if (!s || !s->is_short)
         return 0;
     if (s->transfers < TRANSFERS)
-        return err_set(err, ERR_BUSY, "leadership is being handed on");
+        return err_set(err, ERR_BUSY, "a leadership transfer is in progress");
     return err_set(err, ERR_NOSPACE,
-                   "no changes for now: the leader %s has %" PRId64 " MiB free in %s and needs "
-                   "%" PRId64 ", and no other voter can lead: make room there",
+                   "cannot accept changes: leader %s has %" PRId64
+                   " MiB free in %s but needs %" PRId64
+                   " MiB, and no other voter can take over; free disk space there",
                    d->name, s->free_bytes / MIB, d->data_dir, (needed(d) + SPACE_MORE_BYTES) / MIB);
 }
 
@@ -259,16 +260,16 @@ void space_explain(struct daemon *d, struct buf *out)
     size_t n;
     if (space_is_short(d))
         buf_printf(out,
-                   "The disk of %s is full: %" PRId64 " MiB are free in %s, and %" PRId64
-                   " are needed. This member takes no changes until there is room.\n",
+                   "The disk of %s is full: %" PRId64 " MiB free in %s, %" PRId64
+                   " MiB needed. This node accepts no changes until space is freed.\n",
                    d->name, d->member->space->free_bytes / MIB, d->data_dir,
                    (needed(d) + SPACE_MORE_BYTES) / MIB);
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)
         if (nodes[i].id != d->id && heartbeat_is_short(d->member->heartbeat, nodes[i].id))
             buf_printf(out,
-                       "The disk of %s is full: %" PRId64 " MiB are free where its log is. It "
-                       "takes no changes until there is room.\n",
+                       "The disk of %s is full: %" PRId64
+                       " MiB free for its Raft log. It accepts no changes until space is freed.\n",
                        nodes[i].name,
                        heartbeat_free_bytes(d->member->heartbeat, nodes[i].id) / MIB);
     record_free_list(&node_type, nodes, n);

@@ -23,11 +23,12 @@ int witness_open(struct daemon *d, struct err *err)
     d->witness = d->options.witness;
     if (file_exists(member)) {
         if (d->options.witness && !was)
-            return err_set(err, ERR_INVALID,
-                           "this machine joined its cluster as a full member and cannot be a "
-                           "witness: start it without --witness, 'wherry leave', and join anew");
+            return err_set(
+                err, ERR_INVALID,
+                "this node joined its cluster as a full node and cannot become a witness: start it "
+                "without --witness, run 'wherry leave', and join again");
         if (!d->options.witness && was)
-            log_info("node", "this machine joined as a witness, and is one");
+            log_info("node", "this node joined as a witness and remains one");
         d->witness = was;
     }
     return d->witness ? file_lock(lock, &d->lock_fd, err) : 0;

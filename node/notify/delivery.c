@@ -95,7 +95,7 @@ static void on_sent(void *arg)
     struct courier *c = arg;
     struct delivery *delivery = &c->mark.delivery;
     if (c->err.code == ERR_UNKNOWN)
-        err_wrap(&c->err, "it may not have arrived");
+        err_wrap(&c->err, "it may not have been delivered");
     log_write(c->err.code ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, "notify", "'%s' to %s: %s",
               c->notice.title, c->notifier.name, c->err.code ? c->err.msg : "sent");
     if (c->mark.notifier_id == 0 || !c->daemon->consensus) {
@@ -130,7 +130,7 @@ static void work(void *arg)
 {
     struct courier *c = arg;
     if (atomic_load(&c->daemon->giving_up)) {
-        err_set(&c->err, ERR_CANCELED, "this member is stopping");
+        err_set(&c->err, ERR_CANCELED, "this node is shutting down");
         return;
     }
     set_marker(c->marker, c->notice.problems_n > 0);

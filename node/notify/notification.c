@@ -62,7 +62,7 @@ static char *make_text(const struct notice *n)
             buf_printf(&text, "%s\n\n", part.data);
     }
     if (count == 0)
-        buf_puts(&text, "Messages about problems will arrive here.\n\n");
+        buf_puts(&text, "Notifications about problems will be sent here.\n\n");
     if (left_out > 0)
         buf_printf(&text, "And %zu more: see 'wherry status'.\n\n", left_out);
     buf_printf(&text, "Sent by %s of cluster %.8s.", n->member, n->cluster);
@@ -97,16 +97,18 @@ static int check_mailbox(const char *mailbox, struct err *err)
 {
     if (is_one_word(mailbox) && strchr(mailbox, '@') && !strpbrk(mailbox, "<>,;\""))
         return 0;
-    return err_set(err, ERR_INVALID, "'%.80s' is not one mail address, such as ops@example.com",
-                   mailbox);
+    return err_set(
+        err, ERR_INVALID,
+        "invalid email address '%.80s': expected a single address, such as ops@example.com",
+        mailbox);
 }
 
 static int check_mail(const struct notify_address *a, struct err *err)
 {
     if (a->to_n == 0)
-        return err_set(err, ERR_INVALID, "mail needs a recipient: give --to ADDRESS");
+        return err_set(err, ERR_INVALID, "mail requires a recipient: use --to ADDRESS");
     if (*str_or_empty(a->secret) && !*str_or_empty(a->username))
-        return err_set(err, ERR_INVALID, "a password needs its user: give -u USER");
+        return err_set(err, ERR_INVALID, "a password requires a user name: use -u USER");
     for (size_t i = 0; i < a->to_n; i++)
         if (check_mailbox(str_or_empty(a->to[i]), err) < 0)
             return err->code;
@@ -120,20 +122,21 @@ static int check_web(enum notifier_kind kind, const struct notify_address *a, co
     const char *room = a->to_n == 1 ? str_or_empty(a->to[0]) : "";
     if (kind == NOTIFIER_MATRIX && (*room != '!' || !*str_or_empty(a->secret)))
         return err_set(err, ERR_INVALID,
-                       "matrix needs the room's id (--to '!abc:example.com') and an access token "
+                       "matrix requires a room ID (--to '!abc:example.com') and an access token "
                        "(--secret-stdin)");
     if (kind == NOTIFIER_TELEGRAM && (!*room || !strstr(path, "/bot")))
         return err_set(
             err, ERR_INVALID,
-            "telegram needs https://api.telegram.org/botTOKEN and the chat's id (--to ID)");
+            "telegram requires https://api.telegram.org/botTOKEN and a chat ID (--to ID)");
     if (kind == NOTIFIER_NTFY && strlen(path) < 2)
-        return err_set(err, ERR_INVALID, "ntfy needs a topic: https://HOST/TOPIC");
+        return err_set(err, ERR_INVALID, "ntfy requires a topic: https://HOST/TOPIC");
     if (*str_or_empty(a->from) || (!has_room && a->to_n > 0))
         return err_set(err, ERR_INVALID,
-                       "--from is for mail, and --to for mail, matrix and telegram; this is %s",
+                       "--from applies only to mail, and --to only to mail, matrix and telegram; "
+                       "this notifier is %s",
                        notifier_kind_names[kind]);
     if (!*str_or_empty(a->username) && !is_one_word(a->secret))
-        return err_set(err, ERR_INVALID, "the token has a space or a control character");
+        return err_set(err, ERR_INVALID, "the token contains a space or a control character");
     return 0;
 }
 
@@ -150,15 +153,16 @@ int notification_check_address(enum notifier_kind kind, const struct notify_addr
     host = at ? at + 1 : host;
     if (host == path || strlen(url) > URL_MAX || !is_one_word(url))
         return err_set(err, ERR_INVALID,
-                       "the URL must begin with %ss://HOST or %s://HOST, and have no spaces "
-                       "('wherry help notify add' has examples)",
+                       "the URL must start with %ss://HOST or %s://HOST and contain no spaces (see "
+                       "'wherry help notify add' for examples)",
                        scheme, scheme);
     if (*str_or_empty(a->ca) && !strstr(a->ca, "-----BEGIN CERTIFICATE-----"))
-        return err_set(err, ERR_INVALID, "--ca: the file holds no certificate in PEM");
+        return err_set(err, ERR_INVALID, "--ca: the file contains no PEM certificate");
     cleanup_buf struct buf all = BUF_INIT;
     record_encode(&notify_address_type, a, &all);
     if (all.len > NOTIFIER_ADDRESS_MAX)
-        return err_set(err, ERR_TOOBIG, "URL, secret and CA are longer than %d bytes",
+        return err_set(err, ERR_TOOBIG,
+                       "the URL, secret and CA together are too long (limit %d bytes)",
                        NOTIFIER_ADDRESS_MAX);
     int rv = kind == NOTIFIER_MAIL ? check_mail(a, err) : check_web(kind, a, path, err);
     if (rv == 0)

@@ -201,7 +201,7 @@ static int judge_answer(const struct http_client_response *answer, struct err *e
             *c = ' ';
     /* A gateway that gave up waiting has passed the request on. */
     return err_set(err, answer->status == 504 ? ERR_UNKNOWN : ERR_FAILED,
-                   "the server answers HTTP status %d%s%s", answer->status, *words ? ": " : "",
+                   "the server returned HTTP status %d%s%s", answer->status, *words ? ": " : "",
                    words);
 }
 

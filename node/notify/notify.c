@@ -127,10 +127,14 @@ static void tell_quorum(struct notify *n, const struct notifier *row, struct wat
         (n->no_quorum && count_ahead(d, &missing) > 0) ||
         (!row->rules.wake && is_quiet(d, &row->rules)) || !lane_enter(&w->quorum))
         return;
-    buf_printf(&text, "%s finds no leader, so it can make no changes; what runs goes on", d->name);
+    buf_printf(
+        &text,
+        "%s cannot find a leader and cannot make changes; running containers are not affected",
+        d->name);
     if (missing.len > 0)
         buf_printf(&text, ". It cannot reach %.300s", missing.data);
-    char advice[] = "bring the others back; 'wherry help recover' if they are lost for good";
+    char advice[] =
+        "bring the other nodes back; if they are permanently lost, see 'wherry help recover'";
     struct alert alert = {.level = (char[]){FINDING_BROKEN},
                           .kind = (char[]){"cluster"},
                           .text = text.data,

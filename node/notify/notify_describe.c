@@ -26,7 +26,8 @@ void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_i
                                  .alerts_n = n->delivery.alerts_n};
     if (notifier_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&
         llabs(now_ms - info.at_ms) > SENDING_MAX_MS)
-        err_set(&err, ERR_UNKNOWN, "it may not have arrived: the member that sent it was lost");
+        err_set(&err, ERR_UNKNOWN,
+                "it may not have been delivered: the node that was sending it was lost");
     if (err.code != 0) {
         info.state = DELIVERY_FAILED;
         info.problem = err.msg;
@@ -46,7 +47,7 @@ void notify_diagnose(struct daemon *d, struct health_reply *to)
         if (rows[i].address.data.len == 0 ||
             (*str_or_empty(info.problem) && info.state != DELIVERY_FAILED))
             diagnose_add(to, REASON_NOTIFIER_FAILING, FINDING_WARNING, "notifier", info.name,
-                         "'wherry notify ls' says why", "notifications do not reach %s",
+                         "see 'wherry notify ls' for the reason", "notifications to %s are failing",
                          str_or_empty(info.host));
     }
     record_free_list(&notifier_type, rows, n);

@@ -121,7 +121,7 @@ void oci_work(struct oci_request *q, oci_step_cb work, oci_step_cb next)
         jobs_run(holders_jobs(q->daemon), run, go_on, q);
         return;
     }
-    err_set(&q->err, ERR_UNAVAILABLE, "this member is stopping");
+    err_set(&q->err, ERR_UNAVAILABLE, "this node is shutting down");
     go_on(q);
 }
 
@@ -162,8 +162,9 @@ void oci_call(struct oci_request *q, const char *verb, const void *request, oci_
     cleanup_free char *token = token_of(q->http);
     cleanup_buf struct buf body = BUF_INIT;
     if (!*token && !http_is_local(q->http)) { /* every client begins so: it is not slowed down */
-        oci_refuse(q, 401, "UNAUTHORIZED",
-                   "log in with any name, and a token as the password ('wherry token create')");
+        oci_refuse(
+            q, 401, "UNAUTHORIZED",
+            "log in with any user name and a token as the password (see 'wherry token create')");
         return;
     }
     struct oci_call *c = mem_alloc(1, sizeof(*c));
@@ -277,17 +278,18 @@ static void route(struct oci_request *q, const char *path)
         q->unknown = e->unknown;
         if (*e->path == '/' && !q->repository)
             oci_refuse(q, 400, "NAME_INVALID",
-                       "a name is lower-case letters and digits, joined by '.', '_', '-' or '/'");
+                       "invalid name: expected lower-case letters and digits, separated by '.', "
+                       "'_', '-' or '/'");
         else
             oci_call(q, "push.login", &(struct push_login_request){e->writes}, e->handler);
         return;
     }
     if (!allowed.data) {
-        oci_refuse(q, 404, "UNSUPPORTED", "a registry has no such path");
+        oci_refuse(q, 404, "UNSUPPORTED", "no such registry endpoint");
         return;
     }
     http_add_header(q->http, "Allow", allowed.data);
-    oci_refuse(q, 405, "UNSUPPORTED", "this path takes only %s", allowed.data);
+    oci_refuse(q, 405, "UNSUPPORTED", "this path only allows %s", allowed.data);
 }
 
 bool oci_is_asked(const struct http_request *r)

@@ -25,7 +25,7 @@ bool oci_take_digest(struct oci_request *q, const char *digest)
     if (digest && image_digest_valid(digest))
         return str_fill(q->blob.digest, sizeof(q->blob.digest), digest);
     oci_refuse(q, 400, "DIGEST_INVALID",
-               "a digest is sha256: and 64 lower-case hexadecimal digits");
+               "invalid digest: expected sha256: followed by 64 lower-case hexadecimal digits");
     return false;
 }
 
@@ -71,7 +71,7 @@ static void on_found(struct oci_request *q)
         q->offset = first >= 0 ? first : last < size ? size - last : 0;
     if (part && q->offset >= q->end) {
         oci_header(q, "Content-Range", "bytes */%" PRId64, size);
-        oci_refuse(q, 416, "SIZE_INVALID", "the blob has %" PRId64 " bytes", size);
+        oci_refuse(q, 416, "SIZE_INVALID", "the blob is %" PRId64 " bytes long", size);
         return;
     }
     if (part)
@@ -114,7 +114,7 @@ void oci_blob_get(struct oci_request *q)
     if (!oci_take_digest(q, q->last))
         return;
     if (q->viewer && !is_in_repository(q))
-        oci_refuse(q, 404, q->unknown, "%s has no such blob", q->name);
+        oci_refuse(q, 404, q->unknown, "no such blob in %s", q->name);
     else
         oci_work(q, work_find, on_found);
 }
@@ -193,7 +193,7 @@ static void on_open(struct oci_request *q)
     } else if (!is_next_chunk(q)) {
         add_progress(q);
         oci_refuse(q, 416, "BLOB_UPLOAD_INVALID",
-                   "Content-Range must begin at %" PRId64 " and be as long as the body",
+                   "Content-Range must start at %" PRId64 " and match the length of the body",
                    q->upload.size);
     } else {
         q->on_client = receive_more;

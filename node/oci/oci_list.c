@@ -53,7 +53,7 @@ void oci_tags(struct oci_request *q)
 {
     oci_read_rows(q, '@');
     if (q->rows_n == 0) {
-        oci_refuse(q, 404, q->unknown, "nothing was pushed to %s", q->name);
+        oci_refuse(q, 404, q->unknown, "nothing has been pushed to %s", q->name);
         return;
     }
     oci_read_rows(q, ':');

@@ -30,7 +30,7 @@ void oci_manifest_get(struct oci_request *q)
     cleanup_free char *name = full_name(q);
     struct pushed row;
     if (store_find(q->daemon->store, TABLE_PUSHED, name, &row) < 0) {
-        oci_refuse(q, 404, q->unknown, "%s%.130s was not pushed to this cluster", q->name,
+        oci_refuse(q, 404, q->unknown, "%s%.130s has not been pushed to this cluster", q->name,
                    name + strlen(q->repository));
         return;
     }
@@ -59,7 +59,7 @@ static void on_stored(struct oci_request *q)
 static void receive_more(struct oci_request *q)
 {
     if (q->in.len > IMAGE_DOCUMENT_MAX) {
-        oci_refuse(q, 413, "SIZE_INVALID", "a manifest has at most 4 MiB");
+        oci_refuse(q, 413, "SIZE_INVALID", "the manifest is too large (limit 4 MiB)");
     } else if (q->whole) {
         cleanup_free char *name = full_name(q);
         cleanup_free char *host = str_copy(http_header(q->http, "Host"));

@@ -52,7 +52,7 @@ static void write_done(void *arg)
         write_if_changed(a);
     } else {
         /* The next change of the table tries again. */
-        log_warn("members", "the list of members was not written: %s", job->err.msg);
+        log_warn("members", "cannot write the node list: %s", job->err.msg);
         record_release(&peers_type, &job->peers);
     }
     free(job->dir);
@@ -306,7 +306,8 @@ void addresses_on_message(struct addresses *a, int64_t from, const void *data, s
 {
     struct book_page page = {0};
     struct err err = {0};
-    int rv = len > PAGE_MAX ? err_set(&err, ERR_TOOBIG, "more than %d bytes of addresses", PAGE_MAX)
+    int rv = len > PAGE_MAX ? err_set(&err, ERR_TOOBIG,
+                                      "the address list is too large (limit %d bytes)", PAGE_MAX)
                             : record_decode(&book_page_type, data, len, false, &page, &err);
     cleanup_free struct signed_record *fresh = mem_alloc(page.records_n + 1, sizeof(*fresh));
     struct book_page news = {.records = fresh};
@@ -323,8 +324,8 @@ void addresses_on_message(struct addresses *a, int64_t from, const void *data, s
     int64_t now = clock_boot_ms();
     if (rv < 0 && now >= a->warn_ms) {
         a->warn_ms = now + WARN_EVERY_MS;
-        log_warn("members", "%s sent addresses that are not believed: %s",
-                 node_label(a->daemon, from).text, err.msg);
+        log_warn("members", "rejected addresses sent by %s: %s", node_label(a->daemon, from).text,
+                 err.msg);
     }
     if (news.records_n > 0) {
         keep_records(&a->peers, &a->dialled);
@@ -349,11 +350,11 @@ struct addresses *addresses_new(struct daemon *d)
         record_copy(&peers_type, &a->stored, &a->dialled);
         give_to_bus(a, &a->dialled);
     } else if (rv != ERR_NOTFOUND) {
-        log_warn("members", "the list of members cannot be used: %s", err.msg);
+        log_warn("members", "cannot load the node list: %s", err.msg);
     }
     if (!is_own(a)) {
         if (a->peers.self.record.len > 0)
-            log_info("members", "this machine has a new address: %s", d->address);
+            log_info("members", "this node has a new address: %s", d->address);
         sign_own(a, own_sequence(a));
     }
     return a;

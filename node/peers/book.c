@@ -11,13 +11,15 @@ static const char word[] = "wherry address 1";
 static int check_addresses(const struct whereabouts *w, struct err *err)
 {
     if (w->addresses_n == 0 || w->addresses_n > BOOK_ADDRESSES_MAX)
-        return err_set(err, ERR_CORRUPT, "a record of addresses has %zu of them", w->addresses_n);
+        return err_set(err, ERR_CORRUPT,
+                       "an address record has an invalid number of addresses (%zu)",
+                       w->addresses_n);
     for (size_t i = 0; i < w->addresses_n; i++) {
         struct address split;
         union socket_address sa;
         if (address_split(str_or_empty(w->addresses[i]), NULL, &split, err) < 0 ||
             address_numeric(&split, &sa, err) < 0)
-            return err_set(err, ERR_CORRUPT, "a record of addresses has one that is none");
+            return err_set(err, ERR_CORRUPT, "an address record contains an invalid address");
     }
     return 0;
 }
@@ -26,13 +28,14 @@ int book_read(const struct bytes *record, struct whereabouts *ret, struct err *e
 {
     struct whereabouts w;
     if (record->len > BOOK_RECORD_MAX)
-        return err_set(err, ERR_TOOBIG, "a record of addresses has more than %d bytes",
+        return err_set(err, ERR_TOOBIG, "an address record is too large (limit %d bytes)",
                        BOOK_RECORD_MAX);
     int rv = record_decode(&whereabouts_type, record->data, record->len, false, &w, err);
     if (rv < 0)
         return rv;
     if (w.node_id <= 0 || w.sequence <= 0 || w.sequence == INT64_MAX)
-        rv = err_set(err, ERR_CORRUPT, "a record of addresses is of no member");
+        rv = err_set(err, ERR_CORRUPT,
+                     "an address record has an invalid node ID or sequence number");
     else
         rv = check_addresses(&w, err);
     if (rv < 0)
@@ -85,12 +88,12 @@ int book_offer(struct known_peer *peer, const char *cluster, const struct signed
     if (rv < 0)
         return rv;
     if (w.node_id != peer->id || !str_equal(w.cluster, cluster))
-        rv = err_set(err, ERR_DENIED, "a record of addresses is of another member or cluster");
+        rv = err_set(err, ERR_DENIED, "an address record belongs to another node or cluster");
     else if (!is_newer(peer, &w, &offered->record))
         rv = 0;
     else if (!signature_is_good(&peer->public_key, word, offered->record.data, offered->record.len,
                                 &offered->signature))
-        rv = err_set(err, ERR_DENIED, "a record of addresses is not signed by n%" PRId64, peer->id);
+        rv = err_set(err, ERR_DENIED, "an address record is not signed by n%" PRId64, peer->id);
     else
         rv = 1;
     record_release(&whereabouts_type, &w);

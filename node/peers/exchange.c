@@ -164,7 +164,7 @@ static void on_async(uv_async_t *async)
         struct exchange_answer *failed = NULL;
         if (send_ask(all->daemon, ask) == 0 && ask->to) {
             failed = new_answer(ask, ask->to);
-            err_set(&failed->err, ERR_UNAVAILABLE, "member %s is not connected",
+            err_set(&failed->err, ERR_UNAVAILABLE, "node %s is not connected",
                     node_label(all->daemon, ask->to).text);
         }
         deliver(ask->exchange, failed);

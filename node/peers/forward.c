@@ -112,7 +112,7 @@ static void look_for_silence(struct forward *f, int64_t now)
             continue;
         cleanup_free char *name = name_of(f, p->to);
         err_set(&p->failed, ERR_TIMEOUT,
-                "member %s does not answer: its daemon hangs, or nothing reaches it", name);
+                "node %s is not responding: its daemon is hung or unreachable", name);
     }
 }
 
@@ -124,7 +124,7 @@ static void on_timer(uv_timer_t *timer)
     for (struct pending *p; (p = take(f, is_over, now));) {
         struct err err = p->failed;
         if (err.code == 0)
-            err_set(&err, ERR_TIMEOUT, "member %s did not answer in time",
+            err_set(&err, ERR_TIMEOUT, "node %s did not respond in time",
                     node_label(f->daemon, p->to).text);
         complete(f, p, &err, NULL);
     }
@@ -156,7 +156,7 @@ void forward_free(struct forward *f)
 {
     struct err err;
     /* Who was asked may have done it. */
-    err_set(&err, ERR_UNKNOWN, "this member is stopping");
+    err_set(&err, ERR_UNKNOWN, "this node is shutting down");
     for (struct pending *p; (p = take(f, any, 0));)
         complete(f, p, &err, NULL);
     unresponsive_release(&f->silence);
@@ -167,9 +167,9 @@ static void cannot_send(const struct forward *f, struct pending *p, int code)
 {
     cleanup_free char *name = name_of(f, p->to);
     if (code == ERR_UNAVAILABLE)
-        err_set(&p->failed, code, "member %s cannot be reached", name);
+        err_set(&p->failed, code, "node %s is unreachable", name);
     else
-        err_set(&p->failed, code, "member %s cannot be asked: %s", name, err_text(code));
+        err_set(&p->failed, code, "cannot send a request to node %s: %s", name, err_text(code));
 }
 
 int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int64_t timeout_ms,
@@ -210,7 +210,7 @@ void forward_cancel(struct forward *f, int64_t id)
 {
     for (struct pending *p = f->pending; p; p = p->next)
         if (p->id == id && p->failed.code == 0)
-            err_set(&p->failed, ERR_UNKNOWN, "the answer of member %s is not waited for",
+            err_set(&p->failed, ERR_UNKNOWN, "stopped waiting for a reply from node %s",
                     node_label(f->daemon, p->to).text);
 }
 
@@ -219,14 +219,14 @@ void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t 
     struct reply reply;
     struct err err = {0};
     if (record_decode(&reply_type, data, len, false, &reply, &err) < 0) {
-        log_warn("bus", "%s sent a damaged reply: %s", node_label(f->daemon, from).text, err.msg);
+        log_warn("bus", "%s sent a malformed reply: %s", node_label(f->daemon, from).text, err.msg);
         return;
     }
     unresponsive_heard(&f->silence, from, clock_boot_ms());
     struct pending *p = take(f, has_id, reply.id);
     if (p && p->to != from) {
-        log_warn("bus", "%s answered a call that went to %s", node_label(f->daemon, from).text,
-                 node_label(f->daemon, p->to).text);
+        log_warn("bus", "%s replied to a request that was sent to %s",
+                 node_label(f->daemon, from).text, node_label(f->daemon, p->to).text);
         p->next = f->pending;
         f->pending = p;
         f->pending_n++;
@@ -239,7 +239,7 @@ void forward_on_reply(struct forward *f, int64_t from, const void *data, size_t 
 void forward_on_down(struct forward *f, int64_t id)
 {
     struct err err;
-    err_set(&err, ERR_UNKNOWN, "the connection to member %s broke", node_label(f->daemon, id).text);
+    err_set(&err, ERR_UNKNOWN, "lost the connection to node %s", node_label(f->daemon, id).text);
     for (struct pending *p; (p = take(f, goes_to, id));)
         complete(f, p, &err, NULL);
 }

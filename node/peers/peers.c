@@ -61,21 +61,21 @@ int peers_decode(const void *data, size_t len, struct peers *ret_peers, struct e
     const unsigned char *p = data;
     unsigned char hash[DIGEST_BYTES];
     if (len < HEADER_BYTES || memcmp(p, magic, sizeof(magic)) != 0)
-        return err_set(err, ERR_CORRUPT, "it is no list of members");
+        return err_set(err, ERR_CORRUPT, "not a node list");
     if (get_le(p + 4, 4) != VERSION)
-        return err_set(err, ERR_UNSUPPORTED, "it is of a later version");
+        return err_set(err, ERR_UNSUPPORTED, "written by a newer version");
     if (get_le(p + 8, 8) != len - HEADER_BYTES)
-        return err_set(err, ERR_CORRUPT, "it was cut short");
+        return err_set(err, ERR_CORRUPT, "the file is truncated");
     digest_of(p + HEADER_BYTES, len - HEADER_BYTES, hash);
     if (memcmp(hash, p + 16, sizeof(hash)) != 0)
-        return err_set(err, ERR_CORRUPT, "its checksum is wrong");
+        return err_set(err, ERR_CORRUPT, "checksum mismatch");
     struct peers peers;
     int rv = record_decode(&peers_type, p + HEADER_BYTES, len - HEADER_BYTES, false, &peers, err);
     if (rv < 0)
         return rv;
     if (peers.members_n > PEERS_MAX) {
         record_release(&peers_type, &peers);
-        return err_set(err, ERR_CORRUPT, "it has more than %d members", PEERS_MAX);
+        return err_set(err, ERR_CORRUPT, "too many nodes (limit %d)", PEERS_MAX);
     }
     *ret_peers = peers;
     return 0;
@@ -97,6 +97,7 @@ int peers_save(const char *dir, const struct peers *peers, struct err *err)
     cleanup_buf struct buf data = BUF_INIT;
     peers_encode(peers, &data);
     if (data.len > PEERS_FILE_MAX)
-        return err_set(err, ERR_TOOBIG, "%s would have more than %d bytes", path, PEERS_FILE_MAX);
+        return err_set(err, ERR_TOOBIG, "%s would be too large (limit %d bytes)", path,
+                       PEERS_FILE_MAX);
     return file_write(path, data.data, data.len, 0600, err);
 }

@@ -69,18 +69,17 @@ static void explain(const struct read_barrier *b, struct err *err)
 {
     struct daemon *d = b->daemon;
     if (b->stopping || d->stopping)
-        err_set(err, ERR_CANCELED, "this member is stopping");
+        err_set(err, ERR_CANCELED, "this node is shutting down");
     else if (d->removed)
         err_set(err, ERR_DENIED,
-                "this machine was removed from the cluster: stop its daemon, delete %s and join "
-                "again",
+                "this node was removed from the cluster: stop its daemon, delete %s and join again",
                 d->data_dir);
     else if (consensus_leader(d->consensus) == 0)
         err_set(err, ERR_UNAVAILABLE,
-                "the cluster has no leader now: too few voters can be reached ('wherry status')");
+                "the cluster has no leader: too few voters are reachable (see 'wherry status')");
     else
         err_set(err, ERR_UNAVAILABLE,
-                "the leader did not confirm in time that it leads ('wherry status')");
+                "the leader did not confirm its leadership in time (see 'wherry status')");
 }
 
 /* End those of @list for which it is time, or all. */

@@ -46,14 +46,15 @@ static char *warning_of(const struct commit *m)
     const char *all = m->adopted.architectures;
     cleanup_free char *list = str_printf(",%s,", all);
     if (m->adopted.unpacking.code != 0)
-        return str_printf("it is stored, but cannot be run: %s", m->adopted.unpacking.msg);
+        return str_printf("the image was stored, but cannot be run: %s", m->adopted.unpacking.msg);
     for (size_t i = 0; i < m->nodes_n; i++) {
         cleanup_free char *own = str_printf(",%s,", str_or_empty(m->nodes[i].arch));
         if (!*all || (!m->nodes[i].witness && strstr(list, own)))
             return NULL;
     }
-    return str_printf("it is for %s, which no member has; build it with --platform linux/%s", all,
-                      image_host_architecture());
+    return str_printf(
+        "the image is for %s, which matches no node; build it with --platform linux/%s", all,
+        image_host_architecture());
 }
 
 static void on_done(void *arg)
@@ -137,11 +138,12 @@ static void ask_next(void *arg)
             m->second = n;
     }
     if (d->stopping)
-        err_set(&m->err, ERR_UNAVAILABLE, "this member is stopping");
+        err_set(&m->err, ERR_UNAVAILABLE, "this node is shutting down");
     else if (m->err.code == 0 && !alone && !m->second)
         err_set(&m->err, ERR_FAILED,
-                "no second member can store the image (%.160s); 'wherry image load' needs only one",
-                m->refusal.code ? m->refusal.msg : "all others are down");
+                "cannot store the image on a second node (%.160s); 'wherry image load' needs only "
+                "one node",
+                m->refusal.code ? m->refusal.msg : "all other nodes are down");
     if (m->err.code != 0) {
         on_done(m);
     } else if (!m->second) {

@@ -81,7 +81,7 @@ int holders_find(struct daemon *d, struct held_blob *blob, struct err *err)
     blob->copies = 0;
     ask(d, blob, 1, true, before);
     if (!blob->holder)
-        return err_set(err, ERR_NOTFOUND, "no member that is up has %s", blob->digest);
+        return err_set(err, ERR_NOTFOUND, "no available node has %s", blob->digest);
     return 0;
 }
 
@@ -96,7 +96,7 @@ static int read_remote(struct daemon *d, int64_t member, const struct blob_read_
         a = exchange_next(x, 200);
     exchange_close(x);
     if (!a)
-        return err_set(err, ERR_UNAVAILABLE, "this member is stopping");
+        return err_set(err, ERR_UNAVAILABLE, "this node is shutting down");
     *err = a->err;
     if (err->code == 0 &&
         record_decode(&blob_read_reply_type, a->body.data, a->body.len, false, &reply, err) == 0 &&
@@ -126,7 +126,7 @@ int holders_read(struct daemon *d, struct held_blob *blob, int64_t offset, int64
             nanosleep(&(struct timespec){.tv_nsec = BUSY_MS * 1000000L}, NULL);
         else if (++tries == READ_TRIES || holders_find(d, blob, NULL) < 0)
             return err_set(err, ERR_UNAVAILABLE, "read %.19s: %.200s", blob->digest,
-                           rv < 0 ? why.msg : "it is cut short");
+                           rv < 0 ? why.msg : "it is truncated");
     }
 }
 
@@ -144,5 +144,5 @@ int holders_document(struct daemon *d, const char *digest, struct buf *out, stru
         if (rv < 0 || str_equal(found, digest))
             return rv;
     }
-    return err_set(err, ERR_CORRUPT, "manifest %.72s is damaged; push the image again", digest);
+    return err_set(err, ERR_CORRUPT, "manifest %.72s is corrupt; push the image again", digest);
 }

@@ -35,13 +35,13 @@ bool push_admit(struct api_call *c)
 {
     struct daemon *d = c->daemon;
     if (d->stopping)
-        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
     else if (d->witness)
-        api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and has no images: use another member",
+        api_fail_with(c, ERR_UNAVAILABLE, "%s is a witness and has no images: use another node",
                       d->name);
     else if (store_level(d->store) < PUSHED_LEVEL)
         api_fail_with(c, ERR_UNSUPPORTED,
-                      "images can be pushed once all members are upgraded; 'wherry node ls' shows "
+                      "pushing images requires all nodes to be upgraded; see 'wherry node ls' for "
                       "their versions");
     else
         return true;
@@ -80,7 +80,7 @@ void push_login(struct api_call *c, const void *request)
 {
     const struct push_login_request *r = request;
     if (r->writes && !c->caller.trusted && c->caller.token.role == TOKEN_VIEWER)
-        api_fail_with(c, ERR_DENIED, "a viewer's token can only pull; log in with a deployer's");
+        api_fail_with(c, ERR_DENIED, "a viewer token can only pull; log in with a deployer token");
     else if (push_admit(c))
         api_reply(c, &(struct empty){0});
 }
@@ -153,7 +153,7 @@ void push_offer(struct api_call *c, const void *request)
         rights_check_change(c->daemon->store, &c->caller, CHANGE_PUSHED_ADD, &planned, &err) < 0)
         api_fail(c, &err);
     else if (r->layers_n > IMAGE_LAYERS_MAX)
-        api_fail_with(c, ERR_TOOBIG, "an image has at most %d layers", IMAGE_LAYERS_MAX);
+        api_fail_with(c, ERR_TOOBIG, "the image has too many layers (limit %d)", IMAGE_LAYERS_MAX);
     else if (push_admit(c)) /* apart, so that two members never wait for each other's threads */
         jobs_run(c->from ? c->daemon->call_jobs : holders_jobs(c->daemon), work_offer, on_done,
                  work_new(c, r));
@@ -245,7 +245,7 @@ void push_remove(struct api_call *c, const void *request)
     }
     if (w->rows_n == 0) {
         err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, given,
-                       "%.150s was not pushed ('wherry image ls --pushed')", given);
+                       "no such pushed image: %.150s (see 'wherry image ls --pushed')", given);
         on_done(w);
         return;
     }

@@ -89,9 +89,9 @@ static int copy_run(struct receiving *w, int fd, const struct push_run *run,
                                                      &w->data, NULL) == 0 &&
                                          w->data.len == len;
         if (!whole)
-            return err_set(&w->err, ERR_CONFLICT, "a part of the blob cannot be read; try again");
+            return err_set(&w->err, ERR_CONFLICT, "cannot read part of the blob; try again");
         if (!push_goes_on(w->daemon, ""))
-            return err_set(&w->err, ERR_UNAVAILABLE, "this member is stopping");
+            return err_set(&w->err, ERR_UNAVAILABLE, "this node is shutting down");
         if (image_upload_write(rt, to, w->data.data, len, &w->err) < 0)
             return w->err.code;
     }
@@ -109,7 +109,7 @@ static void work_blob(void *arg)
     struct stat st;
     unlink(path);
     if (fd < 0 || fstat(fd, &st) < 0) {
-        err_set(&w->err, ERR_NOTFOUND, "the upload is not here any more; try again");
+        err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists; try again");
         return;
     }
     if (image_upload_open(rt, NULL, &to, &w->err) < 0)
@@ -130,7 +130,7 @@ void push_blob(struct api_call *c, const void *request)
     unsigned char id[UPLOAD_ID_BYTES];
     if (!hex_decode(str_or_empty(r->upload), id, sizeof(id)) || r->runs_n > PUSH_RUNS_MAX ||
         (r->runs_n > 0 && !image_digest_valid(str_or_empty(r->similar))))
-        api_fail_with(c, ERR_INVALID, "not an upload");
+        api_fail_with(c, ERR_INVALID, "invalid upload");
     else
         begin(c, r, work_blob);
 }

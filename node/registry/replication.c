@@ -42,7 +42,7 @@ static void copy_here(struct daemon *d, const char *name)
     struct image_adopted adopted;
     struct err err;
     if (image_adopt(d->runtime, name, &listener, &adopted, &err) == 0)
-        log_info("image", "%s had only one copy left and was copied here", name);
+        log_info("image", "%s had only one copy left; copied it to this node", name);
     else
         log_warn("image", "%s has only one copy left: %s", name, err.msg);
 }
@@ -73,7 +73,7 @@ static void on_unlisted(void *arg, const struct change_result *result)
 {
     (void)arg;
     if (result->err.code != 0)
-        log_debug("image", "pruned images stay listed for now: %s", result->err.msg);
+        log_debug("image", "cannot remove pruned images from the list yet: %s", result->err.msg);
 }
 
 static void on_counted(void *arg)

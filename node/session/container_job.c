@@ -64,7 +64,7 @@ static void work(void *arg)
 {
     struct entry *e = arg;
     if (atomic_load(e->giving_up))
-        err_set(&e->job.err, ERR_CANCELED, "this member is stopping");
+        err_set(&e->job.err, ERR_CANCELED, "this node is shutting down");
     else
         e->job.run(&e->job);
     if (e->job.upload_path && (e->deletes || e->job.err.code != 0))
@@ -105,7 +105,7 @@ static int check_room(struct err *err)
         n += !e->done;
     if (n < RUNNING_MAX)
         return 0;
-    return err_set(err, ERR_BUSY, "%zu copies and commits are under way already: try again", n);
+    return err_set(err, ERR_BUSY, "%zu copies and commits are already in progress: try again", n);
 }
 
 void container_job_begin(struct api_call *c, const void *request, const char *upload, bool writes,
@@ -125,7 +125,7 @@ void container_job_start(struct api_call *c, const void *request,
     struct err err;
     cleanup_free char *dir = str_printf("%s/upload", d->data_dir);
     if (upload && !hex_decode(upload, raw, sizeof(raw))) {
-        api_fail_with(c, ERR_INVALID, "not an upload");
+        api_fail_with(c, ERR_INVALID, "invalid upload ID");
         return;
     }
     if (check_room(&err) < 0 || (writes && file_mkdirs(dir, 0700, &err) < 0)) {
@@ -184,7 +184,7 @@ static bool poll_job(void *arg, bool last)
     if (e && !e->done && !last)
         return false;
     if (!e) {
-        api_fail_with(l->call, ERR_NOTFOUND, "there is no such job (any more)");
+        api_fail_with(l->call, ERR_NOTFOUND, "no such job (it may have expired)");
         free(l);
         return true;
     }

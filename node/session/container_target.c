@@ -79,9 +79,10 @@ static int try_short(struct api_call *c, const struct task *tasks, size_t n,
         if (!str_equal(t->service, name->stack))
             continue;
         if (found && !str_equal(found->stack, t->stack))
-            return err_set(err, ERR_INVALID,
-                           "'%.63s.%s' may be of %.63s or %.63s: write it in full", name->stack,
-                           name->service, found->stack, t->stack);
+            return err_set(
+                err, ERR_INVALID,
+                "'%.63s.%s' is ambiguous between stacks %.63s and %.63s: use the full name",
+                name->stack, name->service, found->stack, t->stack);
         found = t;
     }
     if (!found)
@@ -120,13 +121,14 @@ static int find_task(struct api_call *c, const char *text, struct task *ret, str
     if (rv < 0)
         ; /* it may be several */
     else if (several)
-        rv = err_set(err, ERR_INVALID, "'%.80s' has several tasks: name one, as in %.80s.%lld",
-                     text, text, (long long)best->slot);
+        rv =
+            err_set(err, ERR_INVALID, "'%.80s' has multiple tasks: specify one, such as %.80s.%lld",
+                    text, text, (long long)best->slot);
     else if (best)
         record_copy(&task_type, best, ret);
     else
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, text,
-                            "there is no task '%.100s' ('wherry ps' lists them)", text);
+                            "no such task: %.100s (see 'wherry ps')", text);
     record_free_list(&task_type, tasks, n);
     object_name_release(&name);
     return rv;
@@ -156,10 +158,9 @@ bool container_target_of(struct api_call *c, const char *id, struct container_ta
 
 static int not_here(struct api_call *c, const char *text, struct err *err)
 {
-    return err_set_reason(
-        err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, text,
-        "there is no container '%.60s' on %.63s ('wherry container ls' lists them)", text,
-        c->daemon->name);
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, text,
+                          "container '%.60s' not found on %.63s (see 'wherry container ls')", text,
+                          c->daemon->name);
 }
 
 /* An id, or the beginning of one, among the containers of this machine. */
@@ -184,8 +185,8 @@ static int find_id(struct api_call *c, const char *text, struct container_target
     }
     image_strings_free(ids);
     if (n > 1)
-        return err_set(err, ERR_INVALID, "%zu containers begin with '%.60s': give more of the id",
-                       n, text);
+        return err_set(err, ERR_INVALID, "%zu containers match '%.60s': use a longer ID prefix", n,
+                       text);
     if (n == 0)
         return not_here(c, text, err);
     *ret = found;
@@ -201,7 +202,7 @@ static int find_here(struct api_call *c, const char *text, struct container_targ
         return err_set(err, ERR_UNSUPPORTED, "%.63s is a witness and has no containers",
                        c->daemon->name);
     if (!*text)
-        return err_set(err, ERR_INVALID, "no container was named");
+        return err_set(err, ERR_INVALID, "no container specified");
     bool solo = task_of_solo(c->daemon, text, &task);
     if (!solo && !strchr(text, '.'))
         return find_id(c, text, ret, err);
@@ -263,7 +264,7 @@ static int find_node(struct daemon *d, const char *name, int64_t *ret_id, struct
     }
     if (rv < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, name,
-                              "there is no node '%.80s' ('wherry node ls' lists them)", name);
+                              "no such node: %.80s (see 'wherry node ls')", name);
     *ret_id = node.id;
     record_release(&node_type, &node);
     return 0;

@@ -122,7 +122,7 @@ static bool poll_wait(void *arg, bool last)
     struct wait *w = arg;
     if (w->daemon->stopping && !w->fresh) {
         /* No job may be started any more, and none is waited for. */
-        api_fail_with(w->work.call, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(w->work.call, ERR_UNAVAILABLE, "this node is shutting down");
         w->over = true;
         if (!w->running)
             on_looked(w);

@@ -15,7 +15,7 @@ enum {
 
 static void fail_gone(struct api_call *c, int64_t task_id)
 {
-    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld is gone",
+    api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, NULL, "task %lld no longer exists",
                     (long long)task_id);
 }
 
@@ -59,7 +59,7 @@ bool enter_container(struct api_call *c, const char *id, bool privileged)
         bool may = caller_sees(&c->caller, task.stack);
         if (!may)
             api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
-                            "there is no container %.40s", id);
+                            "no such container: %.40s", id);
         may = may && enter_task(c, &task, privileged);
         record_release(&task_type, &task);
         return may;
@@ -67,7 +67,7 @@ bool enter_container(struct api_call *c, const char *id, bool privileged)
     bool all =
         c->caller.trusted || (c->caller.token.role == TOKEN_ADMIN && c->caller.token.stacks_n == 0);
     if (!all)
-        api_fail_with(c, ERR_DENIED, "only an admin may go into a container that is no task's");
+        api_fail_with(c, ERR_DENIED, "accessing a standalone container requires the admin role");
     return all;
 }
 
@@ -84,7 +84,7 @@ bool enter_find(struct api_call *c, int64_t task_id, const char *container, cons
     }
     if (task_id == 0) {
         if (!*str_or_empty(container)) {
-            api_fail_with(c, ERR_INVALID, "%s names no task and no container", c->verb->name);
+            api_fail_with(c, ERR_INVALID, "%s requires a task or a container", c->verb->name);
             return false;
         }
         if (call_elsewhere(c, node, request, START_MS) ||

@@ -274,7 +274,7 @@ static void watch(struct session *s)
 static void end_now(struct session *s)
 {
     struct err err;
-    err_set(&err, ERR_NOTFOUND, "the session is over");
+    err_set(&err, ERR_NOTFOUND, "the session is closed");
     if (s->exec && s->fd >= 0)
         attach_send(s->fd, &(struct shim_message){.kind = SHIM_END});
     discard(s, &err);
@@ -284,7 +284,7 @@ void session_on_connected(struct session *s, int fd, const struct err *err)
 {
     struct daemon *d = s->all->daemon;
     struct err stopping;
-    err_set(&stopping, ERR_UNAVAILABLE, "this member is stopping");
+    err_set(&stopping, ERR_UNAVAILABLE, "this node is shutting down");
     s->fd = fd;
     if (fd < 0 || d->stopping) {
         discard(s, fd < 0 ? err : &stopping);
@@ -334,7 +334,7 @@ struct sessions *sessions_new(struct daemon *d)
 void sessions_stop(struct sessions *all)
 {
     struct err err;
-    err_set(&err, ERR_UNAVAILABLE, "this member is stopping");
+    err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
     for (struct session *s = all->list, *next; s; s = next) {
         next = s->next;
         if (s->phase == SESSION_CONNECTING) {
@@ -402,14 +402,15 @@ void session_write(struct session *s, struct api_call *c, const struct session_w
 {
     if (r->place < 0 || r->input.len > SESSION_INPUT_MAX || r->rows < 0 || r->rows > UINT16_MAX ||
         r->columns < 0 || r->columns > UINT16_MAX) {
-        api_fail_with(c, ERR_INVALID, "session.write: more than %d bytes, or no size of a terminal",
+        api_fail_with(c, ERR_INVALID,
+                      "session.write: input too large (limit %d bytes), or invalid terminal size",
                       SESSION_INPUT_MAX);
         return;
     }
     if (s->writer.call)
         answer_writer(s);
     if (s->phase != SESSION_CONNECTING && (uint64_t)r->place > s->taken) {
-        api_fail_with(c, ERR_INVALID, "session.write: there is no input before this");
+        api_fail_with(c, ERR_INVALID, "session.write: earlier input is missing");
         return;
     }
     record_release(&session_write_request_type, &s->writing);

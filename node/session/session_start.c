@@ -56,7 +56,7 @@ static int start_exec(struct start_job *job)
     /* A retry finds it there. */
     cleanup_free char *known = exec_owner(job->runtime, job->container, job->name);
     if (known && !str_equal(known, job->owner))
-        return err_set(&job->err, ERR_EXISTS, "another command has this name");
+        return err_set(&job->err, ERR_EXISTS, "this name is in use by another command");
     if (known)
         return 0;
     return exec_start(job->runtime, job->container, job->name, &spec, &job->err);
@@ -69,7 +69,7 @@ static void connect_exec(struct start_job *job)
     if (!job->starts) {
         cleanup_free char *owner = exec_owner(job->runtime, job->container, job->name);
         if (!owner || !str_equal(owner, job->owner)) {
-            err_set(&job->err, ERR_NOTFOUND, "the session is over");
+            err_set(&job->err, ERR_NOTFOUND, "the session is closed");
             return;
         }
     }
@@ -161,12 +161,12 @@ static struct session *begin(struct sessions *all, struct api_call *c, const cha
     char owner[24];
     session_owner(c, owner, sizeof(owner));
     if (session_find(all, id)) {
-        api_fail_with(c, ERR_BUSY, "this command is being started");
+        api_fail_with(c, ERR_BUSY, "this command is already starting");
         return NULL;
     }
     if (!has_room(all, owner)) {
         api_fail_with(c, ERR_BUSY,
-                      "%d sessions are open on this member, or %d of one token: end some",
+                      "too many open sessions (limit %d per node, %d per token): close some",
                       SESSIONS_MAX, SESSIONS_EACH_MAX);
         return NULL;
     }
@@ -184,7 +184,7 @@ void session_exec(struct sessions *all, struct api_call *c, const char *containe
     char id[80];
     if (!exec_name_ok(request->name) || request->rows < 0 || request->rows > UINT16_MAX ||
         request->columns < 0 || request->columns > UINT16_MAX) {
-        api_fail_with(c, ERR_INVALID, "exec.start: no name, or no size of a terminal");
+        api_fail_with(c, ERR_INVALID, "exec.start: invalid name or terminal size");
         return;
     }
     snprintf(id, sizeof(id), "%s/%s", container, request->name);

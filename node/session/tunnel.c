@@ -155,7 +155,7 @@ void tunnel_read(struct tunnels *all, struct api_call *call, const struct port_r
 {
     struct tunnel *t = find(all, call, r->tunnel);
     if (!t) {
-        api_fail_with(call, ERR_NOTFOUND, "the tunnel is over");
+        api_fail_with(call, ERR_NOTFOUND, "the tunnel is closed");
         return;
     }
     if (t->reader)
@@ -191,7 +191,7 @@ void tunnel_write(struct tunnels *all, struct api_call *call, const struct port_
 {
     struct tunnel *t = find(all, call, r->tunnel);
     if (!t) {
-        api_fail_with(call, ERR_NOTFOUND, "the tunnel is over");
+        api_fail_with(call, ERR_NOTFOUND, "the tunnel is closed");
         return;
     }
     cleanup_free struct port_taken *taken = mem_alloc(r->connections_n + 1, sizeof(*taken));
@@ -204,7 +204,7 @@ void tunnel_write(struct tunnels *all, struct api_call *call, const struct port_
             tunnel_remove(c);
             connection_free(c);
             if (starter)
-                api_fail_with(starter, ERR_CANCELED, "it was ended meanwhile");
+                api_fail_with(starter, ERR_CANCELED, "it was closed in the meantime");
         } else if (c) {
             connection_send(c, in);
             taken[reply.connections_n++] = (struct port_taken){.connection = c->number,
@@ -248,7 +248,7 @@ static void on_timer(uv_timer_t *timer)
         if (t->reader && now >= t->until_ms)
             look(t, true);
         if (!t->reader && now - t->used_ms >= TUNNEL_IDLE_MS) {
-            err_set(&err, ERR_NOTFOUND, "the tunnel is over");
+            err_set(&err, ERR_NOTFOUND, "the tunnel is closed");
             discard(t, &err);
         }
     }
@@ -274,7 +274,7 @@ void tunnel_connect(struct tunnels *all, struct api_call *c, const char *contain
 {
     char owner[24];
     if (!name_ok(r->tunnel) || r->port < 0 || r->port > UINT16_MAX) {
-        api_fail_with(c, ERR_INVALID, "port.connect: no name of a tunnel, or no port");
+        api_fail_with(c, ERR_INVALID, "port.connect: invalid tunnel name or port");
         return;
     }
     session_owner(c, owner, sizeof(owner));
@@ -283,12 +283,12 @@ void tunnel_connect(struct tunnels *all, struct api_call *c, const char *contain
     if (known && known->phase == CONNECTION_OPEN) { /* a retry */
         api_reply(c, &(struct port_connect_reply){.node_id = all->daemon->id});
     } else if (known) {
-        api_fail_with(c, ERR_BUSY, "this connection is being made");
+        api_fail_with(c, ERR_BUSY, "this connection is already being opened");
     } else if (!has_room(all, owner)) {
-        api_fail_with(c, ERR_BUSY,
-                      "%d connections into containers stand on this member, or %d of one token: "
-                      "end some",
-                      TUNNEL_CONNECTIONS_MAX, TUNNEL_CONNECTIONS_EACH_MAX);
+        api_fail_with(
+            c, ERR_BUSY,
+            "too many open connections to containers (limit %d per node, %d per token): close some",
+            TUNNEL_CONNECTIONS_MAX, TUNNEL_CONNECTIONS_EACH_MAX);
     } else {
         t = t ? t : tunnel_new(all, r->tunnel, owner);
         t->used_ms = clock_boot_ms();
@@ -300,7 +300,7 @@ void tunnel_end(struct tunnels *all, struct api_call *c, const struct port_reque
 {
     struct tunnel *t = find(all, c, r->tunnel);
     struct err err;
-    err_set(&err, ERR_NOTFOUND, "the tunnel is over");
+    err_set(&err, ERR_NOTFOUND, "the tunnel is closed");
     if (t)
         discard(t, &err);
     api_reply(c, &(struct empty){0});
@@ -318,7 +318,7 @@ struct tunnels *tunnels_new(struct daemon *d)
 void tunnels_stop(struct tunnels *all)
 {
     struct err err;
-    err_set(&err, ERR_UNAVAILABLE, "this member is stopping");
+    err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
     while (all->list)
         discard(all->list, &err);
 }

@@ -62,7 +62,7 @@ void connection_tick(struct connection *c, int64_t now_ms)
     struct err err;
     if (c->phase != CONNECTION_CONNECTING || now_ms < c->until_ms)
         return;
-    err_set(&err, ERR_FAILED, "what listens there accepts no connection");
+    err_set(&err, ERR_FAILED, "the listening process is not accepting connections");
     fail(c, &err);
 }
 

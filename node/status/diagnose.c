@@ -50,14 +50,16 @@ static const char *date(int64_t ms, char out[DATE_TEXT])
 static void judge_disk(const struct diagnose_self *s, struct health_reply *to)
 {
     if (s->disk_full)
-        diagnose_add(to, REASON_DISK_FULL, FINDING_WARNING, "member", s->name, "make room there",
-                     "its disk is full: %" PRId64 " MiB are free in %s, %" PRId64
-                     " are needed; it takes no changes until there is room",
+        diagnose_add(to, REASON_DISK_FULL, FINDING_WARNING, "member", s->name,
+                     "free disk space on that node",
+                     "its disk is full: %" PRId64 " MiB free in %s, %" PRId64
+                     " MiB needed; it accepts no changes until space is freed",
                      s->disk_free_bytes / MIB, s->data_dir, s->disk_needed_bytes / MIB);
     else if (s->images_short)
-        diagnose_add(to, REASON_DISK_LOW, FINDING_WARNING, "member", s->name, "make room there",
-                     "its disk gets full: %" PRId64
-                     " MiB are free in %s, and no unused image is left to delete",
+        diagnose_add(to, REASON_DISK_LOW, FINDING_WARNING, "member", s->name,
+                     "free disk space on that node",
+                     "its disk is nearly full: %" PRId64
+                     " MiB free in %s, and no unused images are left to remove",
                      s->disk_free_bytes / MIB, s->data_dir);
 }
 
@@ -65,8 +67,8 @@ static void judge_backup(const struct diagnose_self *s, struct health_reply *to)
 {
     if (*str_or_empty(s->backup))
         diagnose_add(to, REASON_BACKUP_FAILED, FINDING_WARNING, "member", s->name,
-                     "it is tried again; 'wherry backup schedule' says when and where",
-                     "it has no new backup of the state: %s", s->backup);
+                     "it will be retried; see 'wherry backup schedule' for the time and location",
+                     "it failed to back up the cluster state: %s", s->backup);
 }
 
 static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
@@ -75,18 +77,19 @@ static void judge_keys(const struct diagnose_self *s, struct health_reply *to)
     int64_t lasts = s->cert_until_ms - s->cert_from_ms;
     if (str_equal(s->key, "locked"))
         diagnose_add(to, REASON_NODE_LOCKED, FINDING_WARNING, "member", s->name,
-                     "'wherry unlock' there opens it",
-                     "locked since it started: it can open no secrets");
+                     "run 'wherry unlock' on that node",
+                     "locked since it started: it cannot decrypt secrets");
     else if (str_equal(s->key, "missing"))
-        diagnose_add(to, REASON_CLUSTER_KEY_MISSING, FINDING_WARNING, "member", s->name,
-                     "members that have it give it: see that one is up and not locked",
-                     "it does not have the cluster key yet");
+        diagnose_add(
+            to, REASON_CLUSTER_KEY_MISSING, FINDING_WARNING, "member", s->name,
+            "it gets the key from other nodes: make sure one that has it is up and unlocked",
+            "it does not have the cluster key yet");
     /* It is renewed when two thirds of its time are over. */
     if (s->cert_until_ms > 0 && s->now_ms > s->cert_until_ms - lasts / 6)
-        diagnose_add(to, REASON_NODE_CERTIFICATE_EXPIRING, FINDING_WARNING, "member", s->name,
-                     "its log says why; 'wherry ca inspect' shows the certificates",
-                     "its certificate was not renewed, and ends on %s",
-                     date(s->cert_until_ms, text));
+        diagnose_add(
+            to, REASON_NODE_CERTIFICATE_EXPIRING, FINDING_WARNING, "member", s->name,
+            "check its log for the reason; run 'wherry ca inspect' to see the certificates",
+            "its certificate was not renewed and expires on %s", date(s->cert_until_ms, text));
 }
 
 /* What containers send takes plain routes where there are some, else the tunnel; what comes by a
@@ -96,21 +99,20 @@ static void judge_way(const struct network_way *way, int64_t now_ms, struct heal
     bool first = strcmp(str_or_empty(way->from), str_or_empty(way->to)) < 0;
     cleanup_free char *pair = str_printf("%s, %s", first ? way->from : way->to,
                                          first ? way->to : way->from); /* as the other says it */
-    const char *how = "'wherry network status' shows all ways; 4789/udp must get through";
+    const char *how = "make sure 4789/udp is open; see 'wherry network status' for all paths";
     bool tried = way->since_ms > 0 || way->lost_percent == 100;
     int64_t lost = way->plain ? way->plain_lost_percent : way->lost_percent;
     if (!way->up && !way->plain && tried)
         diagnose_add(to, REASON_CONTAINERS_UNREACHABLE, FINDING_BROKEN, "network", pair, how,
-                     "containers of one do not reach those of the other");
+                     "containers on one node cannot reach containers on the other");
     else if (!way->up && tried)
-        diagnose_add(
-            to, REASON_PUBLISHED_PORTS_UNREACHABLE, FINDING_BROKEN, "network", pair,
-            "4789/udp must get through, both ways: 'wherry check-host' on them knows their "
-            "firewalls",
-            "published ports of one do not lead to containers of the other");
+        diagnose_add(to, REASON_PUBLISHED_PORTS_UNREACHABLE, FINDING_BROKEN, "network", pair,
+                     "open 4789/udp in both directions; run 'wherry check-host' on both nodes to "
+                     "check their firewalls",
+                     "published ports on one node do not reach containers on the other");
     else if ((way->up || way->plain) && lost >= LOST_PERCENT && now_ms - way->since_ms > LOSS_MS)
         diagnose_add(to, REASON_PACKET_LOSS, FINDING_WARNING, "network", pair, how,
-                     "%" PRId64 " %% of the packets between them are lost", lost);
+                     "%" PRId64 "%% packet loss between them", lost);
 }
 
 void diagnose_member(const struct diagnose_self *self, struct health_reply *to)
@@ -131,8 +133,8 @@ void diagnose_member(const struct diagnose_self *self, struct health_reply *to)
 void diagnose_closed(const char *name, struct health_reply *to)
 {
     diagnose_add(to, REASON_NODE_PORT_CLOSED, FINDING_WARNING, "member", name,
-                 "7400/tcp must get through between members, both ways",
-                 "other members cannot connect to it, so it may be cut off when they restart");
+                 "open 7400/tcp between nodes, in both directions",
+                 "other nodes cannot connect to it, so it may be cut off when they restart");
 }
 
 void diagnose_ports(struct health_reply *to)
@@ -145,7 +147,7 @@ void diagnose_ports(struct health_reply *to)
                 !str_equal(f->about, m->name) || !*str_or_empty(m->firewall))
                 continue;
             free(f->advice);
-            f->advice = str_printf("run there: %s", m->firewall);
+            f->advice = str_printf("run on that node: %s", m->firewall);
         }
 }
 
@@ -155,32 +157,33 @@ static void judge_quorum(const struct diagnose_cluster *c, struct health_reply *
 {
     const struct shape_strength *s = &c->strength;
     if (!c->led && c->voters_reached >= s->quorum)
-        diagnose_add(to, REASON_ELECTING_LEADER, FINDING_BROKEN, "cluster", "",
-                     "a new one is elected in about a second",
-                     "no leader now, so no changes are possible; what runs goes on");
+        diagnose_add(
+            to, REASON_ELECTING_LEADER, FINDING_BROKEN, "cluster", "",
+            "a new leader should be elected in about a second",
+            "no leader right now, so no changes are possible; running containers are not affected");
     else if (!c->led && s->voters == 0)
         diagnose_add(to, REASON_WAITING_FOR_STATE, FINDING_WARNING, "cluster", "",
-                     "if it lasts: 7400/tcp must get through between members, both ways",
-                     "%s has joined, and waits for the state", c->asked);
+                     "if this persists, open 7400/tcp between nodes, in both directions",
+                     "%s has joined and is waiting for the cluster state", c->asked);
     else if (!c->led)
         diagnose_add(to, REASON_NO_LEADER, FINDING_BROKEN, "cluster", "",
-                     "bring the others back; 'wherry help connect' is for addresses that changed, "
-                     "'wherry help recover' for voters that are lost for good",
-                     "no leader, so no changes are possible; what runs goes on. %s reaches %zu of "
-                     "%zu voters, and %zu are needed",
+                     "bring the other nodes back; see 'wherry help connect' if addresses changed, "
+                     "or 'wherry help recover' if voters are permanently lost",
+                     "no leader, so no changes are possible; running containers are not affected. "
+                     "%s can reach %zu of %zu voters, and a quorum is %zu",
                      c->asked, c->voters_reached, s->voters, s->quorum);
     else if (s->losable == 0 && c->pair)
         diagnose_add(to, REASON_SINGLE_VOTER, FINDING_NOTE, "cluster", "",
-                     "a third member, or a witness ('wherry node --witness'), lets the cluster "
-                     "survive the loss of any one",
-                     "of two members one votes, the other has a copy of the state: when the voter "
-                     "is lost no changes are possible");
+                     "add a third node or a witness ('wherry node --witness') to survive the loss "
+                     "of any one node",
+                     "only one of the two nodes is a voter, the other keeps a copy of the state: "
+                     "if the voter is lost, no changes are possible");
     else if (s->losable == 0 && s->voters > 1 && s->up == s->voters)
         diagnose_add(to, REASON_ADDING_VOTER, FINDING_NOTE, "cluster", "", "",
-                     "%zu voters: another member gets a vote in a moment", s->voters);
+                     "%zu voters: another node will become a voter shortly", s->voters);
     else if (s->losable == 0 && s->voters > 1)
         diagnose_add(to, REASON_QUORUM_AT_RISK, FINDING_WARNING, "cluster", "", "",
-                     "%zu of %zu voters are up: the loss of one more stops changes", s->up,
+                     "%zu of %zu voters are up: losing one more would block all changes", s->up,
                      s->voters);
 }
 
@@ -205,7 +208,7 @@ static void put_volumes(const struct diagnose_cluster *c, int64_t node_id, struc
         n += c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]);
     for (size_t i = 0; i < c->volumes_n && said < NAMED_MAX; i++)
         if (c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]))
-            buf_printf(out, "%s%s", said++ == 0 ? "; it has the content of " : ", ",
+            buf_printf(out, "%s%s", said++ == 0 ? "; it stores the data of " : ", ",
                        c->volumes[i].name);
     if (n > said)
         buf_printf(out, " and %zu more volumes", n - said);
@@ -217,17 +220,18 @@ static void judge_clock(const struct health_member *m, struct health_reply *to)
     if (m->clock_offset_ms == 0)
         return;
     clocks_put_offset(m->clock_offset_ms, &text);
-    diagnose_add(to, REASON_CLOCK_SKEW, FINDING_WARNING, "member", m->name, "set it, by NTP best",
-                 "the clock of %s is %s; until it is right %s does not lead", m->name, text.data,
-                 m->name);
+    diagnose_add(to, REASON_CLOCK_SKEW, FINDING_WARNING, "member", m->name,
+                 "correct its clock, preferably with NTP",
+                 "the clock of %s is %s; until it is corrected, %s cannot be the leader", m->name,
+                 text.data, m->name);
 }
 
 static void judge_down(const struct diagnose_cluster *c, size_t i, struct health_reply *to)
 {
     const struct health_member *m = &c->members[i];
     cleanup_buf struct buf text = BUF_INIT;
-    cleanup_free char *advice =
-        str_printf("start its daemon; 'wherry node rm %s' if it is lost for good", m->name);
+    cleanup_free char *advice = str_printf(
+        "start its daemon, or run 'wherry node rm %s' if it is permanently lost", m->name);
     buf_puts(&text, "down for ");
     put_duration(c->now_ms > m->since_ms ? c->now_ms - m->since_ms : 0, &text);
     put_volumes(c, c->nodes[i].id, &text);
@@ -238,22 +242,22 @@ static void judge_member(const struct diagnose_cluster *c, size_t i, struct heal
 {
     const struct health_member *m = &c->members[i];
     bool down = !str_equal(m->status, "up");
-    cleanup_free char *activate = str_printf("'wherry node activate %s'", m->name);
+    cleanup_free char *activate = str_printf("run 'wherry node activate %s'", m->name);
     judge_clock(m, to);
     if (str_equal(m->role, "cut off"))
         diagnose_add(to, REASON_NODE_CUT_OFF, FINDING_WARNING, "member", m->name,
-                     "have it join anew", "the cluster was recovered without it");
+                     "join it to the cluster again", "the cluster was recovered without it");
     else if (down && c->led)
         judge_down(c, i, to);
     else if (*str_or_empty(m->silence) && c->now_ms - m->since_ms > DIAGNOSE_SETTLED_MS)
         diagnose_add(to, REASON_NODE_UNREACHABLE, FINDING_WARNING, "member", m->name,
-                     "look at its daemon, and at 7400/tcp between them",
-                     "%s hears nothing from it: %s", c->asked, m->silence);
+                     "check its daemon, and that 7400/tcp is open between the nodes",
+                     "%s gets no response from it: %s", c->asked, m->silence);
     else if (str_equal(m->role, "joining"))
         diagnose_add(to, REASON_NODE_JOINING, FINDING_NOTE, "member", m->name, "", "it is joining");
     if (str_equal(m->availability, "drain"))
         diagnose_add(to, REASON_NODE_DRAINED, FINDING_NOTE, "member", m->name, activate,
-                     "drained: its tasks go elsewhere");
+                     "drained: its tasks are moved to other nodes");
     else if (str_equal(m->availability, "pause"))
         diagnose_add(to, REASON_NODE_PAUSED, FINDING_NOTE, "member", m->name, activate,
                      "paused: it gets no new tasks");
@@ -263,11 +267,12 @@ static void judge_releases(const struct diagnose_cluster *c, struct health_reply
 {
     for (size_t i = 1; i < c->members_n; i++)
         if (!str_equal(c->members[i].version, c->members[0].version)) {
-            diagnose_add(to, REASON_VERSION_MISMATCH, FINDING_NOTE, "cluster", "",
-                         "upgrade the others: what is new is there once all have it",
-                         "%s has version %s, %s has %s", c->members[0].name,
-                         str_or_empty(c->members[0].version), c->members[i].name,
-                         str_or_empty(c->members[i].version));
+            diagnose_add(
+                to, REASON_VERSION_MISMATCH, FINDING_NOTE, "cluster", "",
+                "upgrade the other nodes: new features are enabled once all nodes are upgraded",
+                "%s has version %s, %s has %s", c->members[0].name,
+                str_or_empty(c->members[0].version), c->members[i].name,
+                str_or_empty(c->members[i].version));
             return;
         }
 }
@@ -277,11 +282,11 @@ static void judge_restored(const struct diagnose_cluster *c, struct health_reply
 {
     for (size_t i = 0; i < c->volumes_n; i++)
         if (*str_or_empty(c->volumes[i].home_name))
-            diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume",
-                         c->volumes[i].name,
-                         "let that machine join, or restore the volume ('wherry help volume')",
-                         "its content is on %s, which has not joined since the restore",
-                         c->volumes[i].home_name);
+            diagnose_add(
+                to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", c->volumes[i].name,
+                "join that node to the cluster, or restore the volume (see 'wherry help volume')",
+                "its data is on %s, which has not joined since the restore",
+                c->volumes[i].home_name);
 }
 
 static void judge_authority(const struct diagnose_cluster *c, struct health_reply *to)
@@ -289,12 +294,13 @@ static void judge_authority(const struct diagnose_cluster *c, struct health_repl
     char text[DATE_TEXT];
     if (c->ca_until_ms > 0 && c->now_ms > c->ca_until_ms - 90 * day_ms)
         diagnose_add(to, REASON_CA_EXPIRING, FINDING_WARNING, "cluster", "",
-                     "'wherry ca rotate' makes another",
-                     "the certificate of the cluster's CA ends on %s", date(c->ca_until_ms, text));
+                     "run 'wherry ca rotate' to create a new one",
+                     "the cluster's CA certificate expires on %s", date(c->ca_until_ms, text));
     if (c->ca_changing)
-        diagnose_add(to, REASON_CA_ROTATING, FINDING_NOTE, "cluster", "",
-                     "'wherry ca rotate --finish' when no token of before is in use",
-                     "the CA is being changed: the one before is still trusted");
+        diagnose_add(
+            to, REASON_CA_ROTATING, FINDING_NOTE, "cluster", "",
+            "run 'wherry ca rotate --finish' once no tokens from before the rotation are in use",
+            "CA rotation in progress: the previous CA is still trusted");
 }
 
 /* Those that were made for long. */
@@ -309,7 +315,7 @@ static void judge_tokens(const struct diagnose_cluster *c, struct health_reply *
         if (t->kind == TOKEN_CALL && t->expires_ms > 0 && left > 0 && left < 7 * day_ms &&
             t->expires_ms - t->created_ms >= 14 * day_ms)
             diagnose_add(to, REASON_TOKEN_EXPIRING, FINDING_NOTE, "token", name,
-                         "'wherry token create' makes another", "it ends on %s",
+                         "run 'wherry token create' to create a new one", "it expires on %s",
                          date(t->expires_ms, text));
     }
 }

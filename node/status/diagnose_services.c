@@ -74,10 +74,9 @@ static void look(const struct plan *plan, struct looked *l)
 static void put_count(const struct looked *l, struct buf *out)
 {
     if (l->well == 0)
-        buf_puts(out, "no task runs: ");
+        buf_puts(out, "no tasks running: ");
     else
-        buf_printf(out, "%" PRId64 " of %" PRId64 " tasks %s: ", l->well, l->wanted,
-                   l->well == 1 ? "runs" : "run");
+        buf_printf(out, "%" PRId64 " of %" PRId64 " tasks running: ", l->well, l->wanted);
 }
 
 /* The volume that keeps the service on a member that is down, and that one's name; NULL: none. */
@@ -92,7 +91,7 @@ static const struct volume *find_lost_volume(const struct looked *l, const char 
                 is_up(l->view, v->home_node_id))
                 continue;
             const struct node *home = node_of(l->view, v->home_node_id);
-            *ret_home = home ? home->name : "a member that is gone";
+            *ret_home = home ? home->name : "a removed node";
             return v;
         }
     return NULL;
@@ -104,10 +103,10 @@ static void say_waits(const struct looked *l, struct health_reply *to)
     const struct volume *lost = find_lost_volume(l, &home);
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *advice =
-        lost ? str_printf("it goes on when %s is back; if that is lost for good, restore the "
-                          "volume from a backup",
+        lost ? str_printf("it resumes when %s is back; if that node is permanently lost, restore "
+                          "the volume from a backup",
                           home)
-             : str_printf("'wherry why %s' says it member by member", l->name);
+             : str_printf("run 'wherry why %s' to see the reason for each node", l->name);
     put_count(l, &text);
     if (lost)
         buf_printf(&text, "its volume %s is on %s, which is down", lost->name, home);
@@ -125,15 +124,14 @@ static void say_fails(const struct looked *l, struct health_reply *to)
     const char *message = str_or_empty(t->message);
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *advice =
-        t->run > 0
-            ? str_printf("'wherry logs %s.%" PRId64 "' shows what it wrote", l->name, t->slot)
-            : str_printf("'wherry why %s' says more", l->name);
+        t->run > 0 ? str_printf("see 'wherry logs %s.%" PRId64 "'", l->name, t->slot)
+                   : str_printf("run 'wherry why %s' for details", l->name);
     put_count(l, &text);
     buf_printf(&text, "%s.%" PRId64 " on %s ", l->name, t->slot, node ? node->name : "?");
     if (t->health == HEALTH_UNHEALTHY)
         buf_puts(&text, "is unhealthy");
     else if (t->state == TASK_FAILED)
-        buf_puts(&text, "gave up");
+        buf_puts(&text, "failed and will not be restarted");
     else
         buf_printf(&text, "failed %" PRId64 " times", t->attempts);
     if (*message)
@@ -146,11 +144,11 @@ static void say_starts(const struct looked *l, struct health_reply *to)
 {
     cleanup_buf struct buf text = BUF_INIT;
     if (l->well > 0)
-        buf_printf(&text, "%" PRId64 " of %" PRId64 " tasks run, ", l->well, l->wanted);
+        buf_printf(&text, "%" PRId64 " of %" PRId64 " tasks running, ", l->well, l->wanted);
     if (l->after)
         unplaced_explain(l->after, &text);
     else
-        buf_puts(&text, l->well > 0 ? "the others are on their way" : "starting");
+        buf_puts(&text, l->well > 0 ? "the others are starting" : "starting");
     diagnose_add(to, l->after ? unplaced_reason(l->after) : REASON_STARTING, FINDING_NOTE,
                  "service", l->name, "", "%s", text.data);
 }
@@ -161,13 +159,14 @@ static void say_rollout(const struct service *s, const char *name, struct health
     const char *message = str_or_empty(s->rollout_message);
     bool by_hand = strcmp(message, CAUSE_MANUAL) == 0;
     cleanup_free char *advice = str_printf(
-        "'wherry rollout resume %s' goes on, 'wherry rollback %s' goes back", name, name);
+        "run 'wherry rollout resume %s' to continue, or 'wherry rollback %s' to roll back", name,
+        name);
     if (s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED)
         diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
                      name, advice, "its rollout is paused: %s", message);
     else if (s->rollout == ROLLOUT_ROLLED_BACK && *message && !by_hand)
         diagnose_add(to, REASON_ROLLED_BACK, FINDING_WARNING, "service", name,
-                     "deploy it again when that is mended", "its last rollout went back: %s",
+                     "fix the problem and deploy again", "its last rollout was rolled back: %s",
                      message);
 }
 
@@ -184,7 +183,7 @@ static bool say_job(const struct view *view, const struct service *s, const char
     }
     if (!last || last->state != JOB_FAILED)
         return false;
-    cleanup_free char *advice = str_printf("'wherry logs %s' shows what it wrote", name);
+    cleanup_free char *advice = str_printf("see 'wherry logs %s'", name);
     diagnose_add(to, REASON_JOB_FAILED, FINDING_WARNING, "service", name, advice,
                  "its last run failed: %s", str_or_empty(last->message));
     return true;
@@ -194,20 +193,20 @@ static void judge(const struct view *view, const struct plan *plan, const struct
                   struct health_reply *to)
 {
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
-    cleanup_free char *start = str_printf("'wherry start %s'", name);
+    cleanup_free char *start = str_printf("run 'wherry start %s'", name);
     struct looked l = {.view = view, .service = s, .name = name};
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)))
         return;
     if (s->stopped) {
-        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped by hand");
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
         return;
     }
     to->services_wanted++;
     say_rollout(s, name, to);
     if (*str_or_empty(s->spec.auto_update.schedule) && *str_or_empty(s->auto_update.problem))
         diagnose_add(to, REASON_UPDATE_CHECK_FAILED, FINDING_WARNING, "service", name,
-                     "it tries again within 15 minutes; 'wherry image outdated' asks now",
-                     "cannot look for a newer image: %s", s->auto_update.problem);
+                     "it will retry within 15 minutes; run 'wherry image outdated' to check now",
+                     "cannot check for a newer image: %s", s->auto_update.problem);
     look(plan, &l);
     bool job_failed = mode_is_job(s->spec.mode) && say_job(view, s, name, to);
     if (l.waits)

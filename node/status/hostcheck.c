@@ -69,7 +69,7 @@ static void check_kernel(struct host_checks *checks)
     if (major > KERNEL_MAJOR || (major == KERNEL_MAJOR && minor >= KERNEL_MINOR))
         say(checks, "kernel", ok, REASON_OK, "Linux %s, %s", name.release, name.machine);
     else
-        say(checks, "kernel", failed, REASON_KERNEL_TOO_OLD, "Linux %s: 5.10 or newer is needed",
+        say(checks, "kernel", failed, REASON_KERNEL_TOO_OLD, "Linux %s: 5.10 or newer is required",
             name.release);
 }
 
@@ -93,7 +93,7 @@ static void check_overlay(struct host_checks *checks)
         say(checks, "overlayfs", ok, REASON_OK, "there");
     else
         say(checks, "overlayfs", failed, REASON_OVERLAYFS_MISSING,
-            "this kernel has none: images cannot be mounted; load the module overlay");
+            "not available in this kernel, so images cannot be mounted; load the overlay module");
 }
 
 /* Where the kernel's command line is written. Raspberry Pis have it in a file of the boot
@@ -104,7 +104,7 @@ static const char *command_line_place(void)
     for (size_t i = 0; i < ARRAY_SIZE(files); i++)
         if (access(files[i], F_OK) == 0)
             return files[i];
-    return "the kernel's command line";
+    return "the kernel command line";
 }
 
 static void check_cgroups(struct host_checks *checks)
@@ -118,12 +118,12 @@ static void check_cgroups(struct host_checks *checks)
             continue;
         if (strcmp(controllers[i], "memory") == 0)
             say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
-                "the controller memory is missing: add 'cgroup_enable=memory cgroup_memory=1' to "
-                "%s and boot again",
+                "the memory controller is missing: add 'cgroup_enable=memory cgroup_memory=1' to "
+                "%s and reboot",
                 command_line_place());
         else
             say(checks, "control groups", failed, REASON_CGROUP_CONTROLLER_MISSING,
-                "the controller %s is missing: limits would not hold", controllers[i]);
+                "the %s controller is missing: limits would not be enforced", controllers[i]);
         return;
     }
     say(checks, "control groups", ok, REASON_OK, "version %d", two ? 2 : 1);
@@ -148,7 +148,7 @@ static int try_network(struct err *err)
     struct sockaddr_in *alone = (struct sockaddr_in *)(void *)&mask.ifr_netmask;
     *alone = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr = {INADDR_BROADCAST}};
     if (unshare(CLONE_NEWNET) < 0)
-        return err_set(err, ERR_DENIED, "a network namespace cannot be made");
+        return err_set(err, ERR_DENIED, "cannot create a network namespace");
     cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &up) < 0 || ioctl(fd, SIOCSIFADDR, &given) < 0 ||
         ioctl(fd, SIOCSIFNETMASK, &mask) < 0)
@@ -180,11 +180,11 @@ static void check_network(struct host_checks *checks)
         waitpid(child, &status, 0);
     if (child > 0 && status == 0)
         say(checks, "network", ok, REASON_OK,
-            "nftables, VXLAN, routes by rules: tried in a namespace");
+            "nftables, VXLAN and policy routing work in a test namespace");
     else
         say(checks, "network", failed, REASON_KERNEL_NETWORK_MISSING,
-            "%s: the kernel lacks a part (nf_tables, vxlan)",
-            *err.msg ? err.msg : "it was not tried");
+            "%s: a kernel feature is missing (nf_tables, vxlan)",
+            *err.msg ? err.msg : "not tested");
 }
 
 /* --- programs, disk, time ------------------------------------------------------------------ */
@@ -208,7 +208,7 @@ static void check_runtimes(struct host_checks *checks)
         say(checks, "OCI runtime", ok, REASON_OK, "%s", path);
     else
         say(checks, "OCI runtime", failed, REASON_OCI_RUNTIME_MISSING,
-            "neither crun nor runc is there: install one ('apt install crun')");
+            "neither crun nor runc is installed: install one ('apt install crun')");
 }
 
 static void check_disk(struct host_checks *checks, const char *data_dir)
@@ -220,9 +220,9 @@ static void check_disk(struct host_checks *checks, const char *data_dir)
     unsigned long mb = (unsigned long)(disk.f_bavail * disk.f_frsize >> 20);
     if (mb < DISK_WARN_MB)
         say(checks, "disk", warning, REASON_DISK_LOW,
-            "%lu MiB are free at %s: images and logs take some GiB", mb, path);
+            "only %lu MiB free in %s: images and logs need several GiB", mb, path);
     else
-        say(checks, "disk", ok, REASON_OK, "%lu GiB are free at %s", mb >> 10, path);
+        say(checks, "disk", ok, REASON_OK, "%lu GiB free in %s", mb >> 10, path);
 }
 
 static void check_time(struct host_checks *checks)
@@ -230,10 +230,10 @@ static void check_time(struct host_checks *checks)
     struct timex t = {0};
     if (adjtimex(&t) == TIME_ERROR || (t.status & STA_UNSYNC))
         say(checks, "time", warning, REASON_CLOCK_NOT_SYNCHRONIZED,
-            "the clock is not kept by anything: certificates and schedules go by it ('apt install "
-            "chrony', or systemd-timesyncd)");
+            "the clock is not synchronized: certificates and schedules depend on it ('apt install "
+            "chrony', or use systemd-timesyncd)");
     else
-        say(checks, "time", ok, REASON_OK, "the clock is kept");
+        say(checks, "time", ok, REASON_OK, "the clock is synchronized");
 }
 
 /* --- this machine among others ------------------------------------------------------------- */
@@ -246,7 +246,7 @@ static void check_name(struct host_checks *checks)
         say(checks, "name", ok, REASON_OK, "%s", name);
     else
         say(checks, "name", warning, REASON_INVALID_NODE_NAME,
-            "'%.100s' is no name for a member: 'wherry node --name NAME'", name);
+            "'%.100s' is not a valid node name: use 'wherry node --name NAME'", name);
 }
 
 static void check_address(struct host_checks *checks)
@@ -272,8 +272,9 @@ static void check_address(struct host_checks *checks)
         const struct in6_addr mapped = netip_from4(four);
         if (!netprefix_contains(&pool, &mapped))
             continue;
-        say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
-            "%s has %s, which is in " POOL ": found the cluster with 'wherry init --pool RANGE'",
+        say(checks, "container addresses", warning, REASON_ADDRESS_POOL_OVERLAP,
+            "%s has address %s, which is inside " POOL
+            ": create the cluster with 'wherry init --pool RANGE'",
             a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));
     }
     freeifaddrs(list);
@@ -287,10 +288,10 @@ static void check_ports(struct host_checks *checks)
         const char *what;
         bool needed;
     } ports[] = {
-        {IPPROTO_TCP, 7400, "7400/tcp, for the other members", true},
-        {IPPROTO_TCP, 7401, "7401/tcp, for command lines elsewhere", true},
-        {IPPROTO_UDP, 4789, "4789/udp, for VXLAN", true},
-        {IPPROTO_TCP, 7480, "7480/tcp, for the HTTP API", false},
+        {IPPROTO_TCP, 7400, "7400/tcp (traffic between nodes)", true},
+        {IPPROTO_TCP, 7401, "7401/tcp (remote CLI access)", true},
+        {IPPROTO_UDP, 4789, "4789/udp (VXLAN)", true},
+        {IPPROTO_TCP, 7480, "7480/tcp (HTTP API)", false},
     };
     struct listener *list = NULL;
     size_t n = 0, free_n = 0;
@@ -311,11 +312,11 @@ static void check_ports(struct host_checks *checks)
             free_n++;
         else
             say(checks, "ports", ports[i].needed ? failed : warning, REASON_PORT_IN_USE,
-                "%s, is held by %s", ports[i].what, holder);
+                "%s is in use by %s", ports[i].what, holder);
     }
     if (free_n == ARRAY_SIZE(ports))
         say(checks, "ports", ok, REASON_OK,
-            "7400, 7401, 7480 and 4789/udp are free, or the daemon's");
+            "7400, 7401, 7480 and 4789/udp are free or in use by the daemon");
     free(list);
 }
 
@@ -327,7 +328,7 @@ static void check_firewall(struct host_checks *checks)
     char advice[FOREIGN_TEXT], port[FOREIGN_TEXT];
     if (netlink_open(NETLINK_NETFILTER, &nl, &err) < 0 ||
         other_firewalls_scan(nl, true, &foreign, &err) < 0) {
-        say(checks, "firewall", warning, REASON_CHECK_FAILED, "its rules cannot be read: %s",
+        say(checks, "firewall", warning, REASON_CHECK_FAILED, "cannot read the firewall rules: %s",
             err.msg);
         return;
     }
@@ -340,10 +341,12 @@ static void check_firewall(struct host_checks *checks)
     else if (*port)
         say(checks, "firewall", warning,
             strstr(port, "nft ") ? REASON_NFTABLES_BLOCKS_NODES : REASON_FIREWALL_BLOCKS_NODES,
-            "other members cannot connect to this one, unless they are let in already: %s", port);
+            /* 'machine add' of 0.9.0 matches the first two words. */
+            "other members cannot connect to this node unless a rule already allows them: %s",
+            port);
     else
-        say(checks, "firewall", ok, REASON_OK, "nothing drops what members and containers send%s",
-            foreign.docker ? "; Docker's rules leave room for it" : "");
+        say(checks, "firewall", ok, REASON_OK, "no rules drop node or container traffic%s",
+            foreign.docker ? "; Docker's rules allow it" : "");
 }
 
 void hostcheck(const char *data_dir, struct host_checks *ret)
@@ -352,7 +355,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     check_kernel(ret);
     if (geteuid() != 0) {
         say(ret, "rights", failed, REASON_NOT_ROOT,
-            "the daemon runs as root, and so does this: sudo");
+            "the daemon and this check must run as root: use sudo");
         return;
     }
     check_overlay(ret);

@@ -358,10 +358,10 @@ static void note_oom_kills(struct agent *a, int64_t kills)
 static void say_killed(const struct agent *a, char *out, size_t size)
 {
     int64_t grace = grace_ms(a);
-    snprintf(out, size, "killed, as it did not end within %lld%s of %s%s",
+    snprintf(out, size, "killed: did not exit within %lld%s of %s%s",
              (long long)(grace % 1000 ? grace : grace / 1000), grace % 1000 ? "ms" : "s",
              *a->stop.signal ? a->stop.signal : "its stop signal",
-             a->stop.unheard ? ", which does not reach its program ('init: true' helps)" : "");
+             a->stop.unheard ? ", which does not reach its process (try 'init: true')" : "");
     log_info("node", "%s.%s.%lld (%s): %s", str_or_empty(a->task.stack),
              str_or_empty(a->task.service), (long long)a->task.slot, a->id, out);
 }
@@ -370,7 +370,7 @@ static void say_killed(const struct agent *a, char *out, size_t size)
 static const char *meaning_of(int64_t code)
 {
     if (code == 126)
-        return ": its command cannot be run";
+        return ": command cannot be executed";
     if (code == 127)
         return ": command not found";
     switch (code - 128) {
@@ -379,9 +379,9 @@ static const char *meaning_of(int64_t code)
     case SIGKILL:
         return ": killed (SIGKILL)";
     case SIGSEGV:
-        return ": invalid memory access (SIGSEGV)";
+        return ": segmentation fault (SIGSEGV)";
     case SIGTERM:
-        return ": ended by SIGTERM";
+        return ": terminated (SIGTERM)";
     default:
         return "";
     }
@@ -397,7 +397,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     if (!running)
         return;
     if (err->code != 0 && err->code != ERR_NOTFOUND) {
-        log_warn("node", "look at %s: %s", a->id, err->msg);
+        log_warn("node", "inspect %s: %s", a->id, err->msg);
         return;
     }
     if (err->code == 0 && state->status == CONTAINER_RUNNING) {
@@ -410,19 +410,20 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     int reason = REASON_EXITED;
     if (rebooted) {
         reason = REASON_NODE_RESTARTED;
-        str_fill(message, sizeof(message), "its machine was restarted");
+        str_fill(message, sizeof(message), "its node was rebooted");
     } else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0) {
         reason = REASON_STOP_TIMEOUT;
         say_killed(a, message, sizeof(message));
     } else if (err->code != 0 || state->status != CONTAINER_EXITED) {
         reason = REASON_KILLED;
-        str_fill(message, sizeof(message), "its processes were killed from outside");
+        str_fill(message, sizeof(message), "its processes were killed externally");
     } else if (state->oom_killed) {
         reason = REASON_OUT_OF_MEMORY;
         str_fill(message, sizeof(message),
                  "killed: out of memory (deploy.resources.limits.memory)");
     } else if (code != 0) {
-        snprintf(message, sizeof(message), "exited with %lld%s", (long long)code, meaning_of(code));
+        snprintf(message, sizeof(message), "exited with code %lld%s", (long long)code,
+                 meaning_of(code));
     }
     /* After a reboot its namespace is gone too: the next run begins with CREATE. */
     if (err->code != 0 || state->status != CONTAINER_EXITED)
@@ -510,14 +511,14 @@ void agent_on_lease(struct agent *a)
         return; /* nothing was confirmed since the daemon started: what its shim knows holds */
     if (until > a->deadline_ms &&
         container_set_deadline(a->daemon->runtime, a->id, until, &err) < 0)
-        log_warn("node", "put off the end of %s: %s", a->id, err.msg);
+        log_warn("node", "extend the deadline of %s: %s", a->id, err.msg);
     else if (until > a->deadline_ms)
         a->deadline_ms = until;
     if (a->phase != AGENT_RUN || until - now > spec_lease_ms(&a->spec) / LEASE_LAST_PART)
         return;
     a->ailing = true;
     a->ailment_reason = REASON_LEASE_EXPIRED;
-    str_fill(a->ailment, sizeof(a->ailment), "its lease ran out: no leader confirmed it");
+    str_fill(a->ailment, sizeof(a->ailment), "its lease expired: no leader renewed it");
     agent_step(a);
 }
 
@@ -541,7 +542,7 @@ void agent_on_signalled(struct agent *a, const struct err *err, const struct con
     if (err->code == 0 && stop->unheard && a->phase == AGENT_STOP && left > UNHEARD_SAID_MS) {
         a->note_reason = REASON_STOP_SIGNAL_IGNORED;
         snprintf(a->note, sizeof(a->note),
-                 "%s does not reach its program: killed in %llds ('init: true' helps)",
+                 "%s does not reach its process: it will be killed in %llds (try 'init: true')",
                  stop->signal, (long long)(left + 500) / 1000);
         agent_say(a, TASK_RUNNING, a->note_reason, a->note);
     }
@@ -562,7 +563,7 @@ void agent_on_filed(struct agent *a, const struct err *err)
 {
     if (err->code == 0 || err->code == ERR_NOTFOUND || a->phase != AGENT_RUN)
         return; /* or it does not run any more: the next run has them */
-    log_warn("node", "%s: its configs and secrets: %s", a->id, err->msg);
+    log_warn("node", "%s: update configs and secrets: %s", a->id, err->msg);
     a->files_due = true;
     a->files_ms = clock_boot_ms() + FILES_AGAIN_MS;
 }
@@ -571,7 +572,7 @@ void agent_on_limited(struct agent *a, const struct err *err)
 {
     if (err->code != 0 && a->phase == AGENT_RUN) {
         log_warn("node", "%s: %s", a->id, err->msg);
-        cleanup_free char *text = str_printf("its new limits do not hold: %s", err->msg);
+        cleanup_free char *text = str_printf("cannot apply its new limits: %s", err->msg);
         a->note_reason = REASON_LIMITS_NOT_APPLIED;
         str_shorten(a->note, sizeof(a->note), text);
         agent_say(a, TASK_RUNNING, a->note_reason, a->note);
@@ -631,7 +632,7 @@ void agent_adopt(struct agent *a, const struct container_state *state)
             a->phase = AGENT_ANEW;
             a->due_ms = state->stop_due_ms;
             a->ailment_reason = REASON_STOPPING;
-            str_fill(a->ailment, sizeof(a->ailment), "it was being ended to begin anew");
+            str_fill(a->ailment, sizeof(a->ailment), "it was being stopped for a restart");
         }
         if (state->status == CONTAINER_RUNNING) {
             a->has_netns = true;
@@ -730,7 +731,7 @@ static void step_work(struct agent *a, int64_t now)
         }
         a->ready = a->task.desired == DESIRED_READY;
         if (a->ready) {
-            agent_say(a, TASK_WAITING, REASON_READY, "ready; waits for its turn");
+            agent_say(a, TASK_WAITING, REASON_READY, "ready; waiting for its turn");
             break;
         }
         if (a->spec.single && !has_lease(a)) {

@@ -41,7 +41,7 @@ void agent_docker_run_step(struct agent *a, int64_t now)
 void agent_docker_run_rest(struct agent *a, int reason, const char *message)
 {
     a->last_words_reason = (unsigned short)reason;
-    str_fill(a->last_words, sizeof(a->last_words), *message ? message : "exited with 0");
+    str_fill(a->last_words, sizeof(a->last_words), *message ? message : "exited with code 0");
     a->phase = a->has_netns ? AGENT_START : AGENT_FETCH;
     a->due_ms = a->attempts = 0;
     a->ready = true;

@@ -199,7 +199,7 @@ static void work_fetch(void *arg)
 {
     struct agent_job *job = arg;
     if (!on_progress(job, "")) {
-        err_set(&job->err, ERR_CANCELED, "the image is not wanted any more");
+        err_set(&job->err, ERR_CANCELED, "the image is no longer needed");
         return;
     }
     if (task_files_prepare(&job->beside, &job->err) < 0)
@@ -218,7 +218,7 @@ static void work_fetch(void *arg)
         name_image(job);
     else if (built && job->err.code == ERR_NOTFOUND)
         err_set(&job->err, ERR_NOTFOUND,
-                "no member has the built image; 'wherry deploy' builds it again");
+                "no node has the built image; run 'wherry deploy' to rebuild it");
     else if (never)
         err_wrap(&job->err, "pull_policy is never");
 }
@@ -367,7 +367,7 @@ static void create_container(struct agent_job *job, char *const *paths)
     job->err = (struct err){0};
     int rv = container_create(job->runtime, &spec, &job->err);
     if (rv == ERR_EXISTS && container_is_damaged(job->runtime, job->id)) {
-        log_warn("node", "the files of %s were damaged: it is made anew", job->id);
+        log_warn("node", "the files of %s were corrupt: recreating it", job->id);
         job->err = (struct err){0};
         if (container_remove(job->runtime, job->id, &job->err) == 0)
             container_create(job->runtime, &spec, &job->err);
@@ -420,7 +420,7 @@ static void work_files(void *arg)
     bool changed;
     struct err err;
     if (docker_socket_remount(job->runtime, job->run_dir, job->id, &job->spec, &err) < 0)
-        log_warn("node", "%s needs a restart to reach Docker's API: %s", job->id, err.msg);
+        log_warn("node", "%s must be restarted to reach the Docker API: %s", job->id, err.msg);
     if (task_files_prepare(&job->beside, &job->err) == 0 && place_files(job, &changed) == 0 &&
         (task_files_note(&job->beside) || changed) && number > 0)
         container_signal(job->runtime, job->id, number, &job->err);
@@ -453,7 +453,7 @@ static void work_start(void *arg)
     if (rv < 0)
         return;
     if (!memfiles_are_there(job->runtime, job->id, files)) {
-        err_set(&job->err, ERR_NOTFOUND, "its configs and secrets have to be placed again");
+        err_set(&job->err, ERR_NOTFOUND, "its configs and secrets must be written again");
         return;
     }
     if (!options_have_vm(&job->spec.options) &&
@@ -556,7 +556,7 @@ static void work_remove(void *arg)
     if (job->keeps_log && log_keep(job->runtime, job->id, job->log.name, &err) < 0) {
         job->keeps_log = false;
         if (err.code != ERR_NOTFOUND)
-            log_warn("node", "the log of %s is not kept: %s", job->id, err.msg);
+            log_warn("node", "cannot save the log of %s: %s", job->id, err.msg);
     }
     if (container_remove(job->runtime, job->id, &job->err) < 0 ||
         (!job->shares && network_netns_remove(job->netns, &job->err) < 0) ||

@@ -33,11 +33,11 @@ static int make_link(const char *path, const char *socket, struct err *err)
     if (is_link_to(path, socket) || symlink(socket, path) == 0)
         return 0;
     if (errno != EEXIST)
-        return err_errno(err, errno, "make the link %s", path);
-    return err_set(
-        err, ERR_EXISTS,
-        "%s exists, and may be Docker's: remove Docker first, or set DOCKER_HOST=unix://%s", path,
-        socket);
+        return err_errno(err, errno, "create symlink %s", path);
+    return err_set(err, ERR_EXISTS,
+                   "%s already exists and may belong to Docker: remove Docker first, or set "
+                   "DOCKER_HOST=unix://%s",
+                   path, socket);
 }
 
 int docker_socket_link(const char *data_dir, const char *run_dir, const char *path, struct err *err)
@@ -123,7 +123,7 @@ int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *i
                           : WEXITSTATUS(status);
         container_root_release(&root);
         if (failure != 0)
-            return err_errno(err, failure, "mount %s again", spec->mounts[i].target);
+            return err_errno(err, failure, "remount %s", spec->mounts[i].target);
     }
     return 0;
 }

@@ -124,12 +124,12 @@ static void on_failed(struct agent *a, const struct check_job *job)
     if (job->err.code != 0)
         snprintf(message, sizeof(message), "health check: %.150s", job->err.msg);
     else
-        snprintf(message, sizeof(message), "health check exited with %d%s%.120s", job->exit_code,
-                 job->output.len > 0 ? ": " : "", str_or_empty(job->output.data));
+        snprintf(message, sizeof(message), "health check exited with code %d%s%.120s",
+                 job->exit_code, job->output.len > 0 ? ": " : "", str_or_empty(job->output.data));
     message[strcspn(message, "\n")] = '\0';
     if (health->image_check == IMAGE_CHECK_ON) {
-        cleanup_free char *whose =
-            str_printf("the image's %.120s ('healthcheck: {disable: true}' turns it off)", message);
+        cleanup_free char *whose = str_printf(
+            "the image's %.120s (disable it with 'healthcheck: {disable: true}')", message);
         str_fill(message, sizeof(message), whose);
     }
     if (health->on_unhealthy == UNHEALTHY_RESTART) {

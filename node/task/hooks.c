@@ -123,7 +123,7 @@ static void follow(struct hooks *h)
         else if (m.kind == SHIM_OUTPUT)
             take_output(h, &m);
         else if (m.kind == SHIM_EXITED && m.code != 0)
-            err_set(&h->err, ERR_FAILED, "exited with %d%s%s", m.code, *h->output ? ": " : "",
+            err_set(&h->err, ERR_FAILED, "exited with code %d%s%s", m.code, *h->output ? ": " : "",
                     h->output);
         if (rv < 0 || m.kind == SHIM_EXITED)
             hang_up(h);
@@ -173,7 +173,7 @@ bool hooks_post_start(struct agent *a)
         return true;
     a->check_due_ms = clock_boot_ms() + POLL_MS;
     if (a->busy || !step(a, a->spec.post_start, a->spec.post_start_n)) {
-        agent_say(a, TASK_RUNNING, REASON_POST_START_RUNNING, "runs its post_start commands");
+        agent_say(a, TASK_RUNNING, REASON_POST_START_RUNNING, "running post_start hooks");
         return false;
     }
     if (a->hooks->err.code != 0) {
@@ -194,7 +194,7 @@ bool hooks_pre_stop(struct agent *a, int64_t grace_ms)
     if (!a->hooks || a->hooks->end_ms == 0)
         begin(a, now + grace_ms);
     if (now >= a->hooks->end_ms) {
-        err_set(&a->hooks->err, ERR_TIMEOUT, "did not end within stop_grace_period");
+        err_set(&a->hooks->err, ERR_TIMEOUT, "did not finish within stop_grace_period");
     } else if (!step(a, a->spec.pre_stop, a->spec.pre_stop_n)) {
         a->due_ms = now + POLL_MS;
         return false;

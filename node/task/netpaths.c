@@ -71,21 +71,20 @@ static void tell(const struct netpaths *paths, const struct netpath *before,
                  const struct netpath *now)
 {
     struct node node;
-    const char *name = "a member";
+    const char *name = "a node";
     if (before->up == now->up && before->plain == now->plain && before->mtu == now->mtu)
         return;
     bool known = store_get(paths->daemon->store, TABLE_NODE, now->peer, &node) == 0;
     if (known)
         name = node.name;
     if (before->up != now->up)
-        log_info("network", "%s %s by the tunnel", name,
-                 now->up ? "is reached" : "does not answer");
+        log_info("network", "%s %s through the tunnel", name,
+                 now->up ? "is reachable" : "is not responding");
     if (before->plain != now->plain)
-        log_info("network", "packets of containers to %s take %s", name,
-                 now->plain ? "plain routes" : "the tunnel: plain routes do not work");
+        log_info("network", "container traffic to %s uses %s", name,
+                 now->plain ? "direct routes" : "the tunnel: direct routes do not work");
     if (before->mtu != now->mtu)
-        log_info("network", "packets to %s may have %u bytes in the tunnel", name,
-                 now->mtu ? now->mtu : now->full);
+        log_info("network", "tunnel MTU to %s is %u bytes", name, now->mtu ? now->mtu : now->full);
     if (known)
         record_release(&node_type, &node);
 }
@@ -148,7 +147,7 @@ struct netpaths *netpaths_new(struct daemon *d, void (*on_change)(void *arg), vo
     struct netprobe *probe;
     struct err err;
     if (netprobe_open((uint32_t)d->id, &probe, &err) < 0) {
-        log_warn("network", "ways to other members are not watched: %s", err.msg);
+        log_warn("network", "cannot monitor paths to other nodes: %s", err.msg);
         return NULL;
     }
     struct netpaths *paths = mem_alloc(1, sizeof(*paths));

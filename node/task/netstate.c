@@ -555,7 +555,7 @@ static void note_held(struct netstate *net, const struct network_publish *p,
         return;
     listener_holder(held, holder);
     snprintf(net->held, sizeof(net->held),
-             "port %u/%s is held by %s%s: it is not published on this machine%s", p->port,
+             "port %u/%s is in use by %s%s: it is not published on this node%s", p->port,
              p->protocol == IPPROTO_UDP ? "udp" : "tcp", holder, six ? " for IPv6" : "",
              six ? " over IPv6" : "");
 }
@@ -568,7 +568,7 @@ void netstate_leave_held_ports(struct netstate *net)
     if (net->state.publishes_n == 0)
         return;
     if (listeners_read(&list, &n, &err) < 0) {
-        log_warn("network", "which ports are held: %s", err.msg);
+        log_warn("network", "cannot list the ports in use: %s", err.msg);
         return;
     }
     for (size_t i = 0; i < net->state.publishes_n; i++) {

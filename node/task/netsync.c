@@ -106,7 +106,7 @@ static void on_timer(uv_timer_t *timer);
 static void note_error(struct netsync *n, const struct err *err)
 {
     if (err->code == 0 && n->error[0])
-        log_info("network", "in order again");
+        log_info("network", "working again");
     else if (err->code != 0 && strcmp(n->error, err->msg) != 0)
         log_warn("network", "%s", err->msg);
     str_fill(n->error, sizeof(n->error), err->code ? err->msg : "");
@@ -209,7 +209,8 @@ static void listen_on(struct netsync *n, struct net_ear *ear, int bus)
     struct err err;
     ear->fd = netwatch_open(bus, &err);
     if (ear->fd < 0) {
-        log_warn("network", "changes by others are seen seconds later: %s", err.msg);
+        log_warn("network", "external network changes will take a few seconds to detect: %s",
+                 err.msg);
         return;
     }
     check(uv_poll_init(&n->daemon->loop, &ear->poll, ear->fd) == 0);

@@ -42,7 +42,7 @@ static int make_socket(const char *netns, struct err *err)
     cleanup_close int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
     cleanup_close int other = open(netns, O_RDONLY | O_CLOEXEC);
     if (own < 0 || other < 0 || setns(other, CLONE_NEWNET) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "its network namespace: %s", strerror(errno));
+        return err_set(err, ERR_UNAVAILABLE, "network namespace: %s", strerror(errno));
     int fd = socket(AF_INET, type, 0);
     int failed = errno;
     check(setns(own, CLONE_NEWNET) == 0); /* nothing else may run in there */
@@ -59,7 +59,7 @@ static int await(int fd, short events, int64_t until_ms, struct err *err)
         if (n > 0)
             return 0;
         if (n == 0 && clock_boot_ms() >= until_ms)
-            return err_set(err, ERR_TIMEOUT, "no answer in time");
+            return err_set(err, ERR_TIMEOUT, "timed out");
         if (n < 0 && errno != EINTR)
             return err_set(err, ERR_IO, "poll: %s", strerror(errno));
     }
@@ -71,7 +71,7 @@ static int dial(const struct probe *p, int64_t until_ms, struct err *err)
         return vm_guest_dial(p->guest, (uint16_t)p->port, until_ms, err);
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons((uint16_t)p->port)};
     if (inet_pton(AF_INET, p->address, &to.sin_addr) != 1)
-        return err_set(err, ERR_INVALID, "'%.60s' is no address", p->address);
+        return err_set(err, ERR_INVALID, "invalid address '%.60s'", p->address);
     int fd = make_socket(p->netns, err);
     if (fd < 0)
         return err->code;
@@ -103,7 +103,7 @@ static int write_all(int fd, const char *data, size_t len, int64_t until_ms, str
             if (await(fd, POLLOUT, until_ms, err) < 0)
                 return err->code;
         } else {
-            return err_set(err, ERR_FAILED, "it hung up: %s", strerror(errno));
+            return err_set(err, ERR_FAILED, "connection closed: %s", strerror(errno));
         }
     }
     return 0;
@@ -117,7 +117,7 @@ static ssize_t read_some(int fd, void *data, size_t size, int64_t until_ms, stru
         if (n >= 0)
             return n;
         if (errno != EAGAIN && errno != EINTR)
-            return err_set(err, ERR_FAILED, "it hung up: %s", strerror(errno));
+            return err_set(err, ERR_FAILED, "connection closed: %s", strerror(errno));
         if (await(fd, POLLIN, until_ms, err) < 0)
             return err->code;
     }
@@ -169,9 +169,9 @@ static int probe_http(const struct probe *p, int fd, int64_t until_ms, struct er
         if (status >= 200 && status < 400)
             return 0;
         if (status > 0)
-            return err_set(err, ERR_FAILED, "GET %.80s: answered %d", path, status);
+            return err_set(err, ERR_FAILED, "GET %.80s: HTTP status %d", path, status);
         if (status < 0 || n == 0)
-            return err_set(err, ERR_FAILED, "GET %.80s: answered what is not HTTP", path);
+            return err_set(err, ERR_FAILED, "GET %.80s: invalid HTTP response", path);
     }
 }
 
@@ -205,7 +205,7 @@ static int probe_grpc(const struct probe *p, int fd, int64_t until_ms, struct er
         if (n < 0)
             return err->code;
         if (n == 0)
-            return err_set(err, ERR_FAILED, "gRPC: it hung up without an answer");
+            return err_set(err, ERR_FAILED, "gRPC: connection closed without a response");
         rv = grpc_take(answer, data, (size_t)n, err);
         if (rv == 0)
             rv = acknowledge(fd, answer, until_ms, err);

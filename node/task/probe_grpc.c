@@ -88,21 +88,20 @@ static int judge(const struct grpc_answer *a, struct err *err)
 {
     if (a->message_n < 5)
         return a->over ? err_set(err, ERR_FAILED,
-                                 "gRPC: it answered without a status: it has no health service, or "
-                                 "does not know the service that is asked for")
+                                 "gRPC: the response has no status: the server has no health "
+                                 "service, or does not know the requested service")
                        : 0;
     size_t len = (size_t)a->message[1] << 24 | (size_t)a->message[2] << 16 |
                  (size_t)a->message[3] << 8 | a->message[4];
     if (a->message[0] != 0 || len > sizeof(a->message) - 5)
-        return err_set(err, ERR_FAILED, "gRPC: its answer is compressed, or too long");
+        return err_set(err, ERR_FAILED, "gRPC: the response is compressed or too long");
     if (a->message_n - 5 < len)
-        return a->over ? err_set(err, ERR_FAILED, "gRPC: its answer breaks off") : 0;
+        return a->over ? err_set(err, ERR_FAILED, "gRPC: truncated response") : 0;
     unsigned status = 0; /* UNKNOWN: the default is not sent */
     if (len >= 2 && a->message[5] == 0x08)
         status = a->message[6];
-    return status == SERVING
-               ? 1
-               : err_set(err, ERR_FAILED, "gRPC: its status is %u, not SERVING", status);
+    return status == SERVING ? 1
+                             : err_set(err, ERR_FAILED, "gRPC: status is %u, not SERVING", status);
 }
 
 static int take_data(struct grpc_answer *a, const unsigned char *data, size_t len, unsigned flags,
@@ -110,7 +109,7 @@ static int take_data(struct grpc_answer *a, const unsigned char *data, size_t le
 {
     if (flags & FLAG_PADDED) {
         if (len < 1 || data[0] > len - 1)
-            return err_set(err, ERR_FAILED, "gRPC: a frame of it is malformed");
+            return err_set(err, ERR_FAILED, "gRPC: malformed frame");
         len -= 1 + (size_t)data[0];
         data++;
     }
@@ -126,7 +125,7 @@ static int take_frame(struct grpc_answer *a, unsigned type, unsigned flags, unsi
 {
     int rv = 0;
     if (++a->frames > FRAMES_MAX)
-        return err_set(err, ERR_FAILED, "gRPC: it sends frame after frame, and no answer");
+        return err_set(err, ERR_FAILED, "gRPC: too many frames without a response");
     switch (type) {
     case TYPE_DATA:
         if (stream == STREAM)
@@ -137,9 +136,9 @@ static int take_frame(struct grpc_answer *a, unsigned type, unsigned flags, unsi
         a->over |= stream == STREAM && (flags & FLAG_END_STREAM);
         break;
     case TYPE_RST_STREAM:
-        return err_set(err, ERR_FAILED, "gRPC: it refused the call");
+        return err_set(err, ERR_FAILED, "gRPC: the server rejected the call");
     case TYPE_GOAWAY:
-        return err_set(err, ERR_FAILED, "gRPC: it ended the connection");
+        return err_set(err, ERR_FAILED, "gRPC: the server closed the connection");
     case TYPE_SETTINGS:
         a->ack_settings |= !(flags & FLAG_ACK);
         break;
@@ -163,7 +162,7 @@ int grpc_take(struct grpc_answer *a, const void *data, size_t len, struct err *e
         if (a->buffered_n >= FRAME_HEADER)
             want += (size_t)b[0] << 16 | (size_t)b[1] << 8 | b[2];
         if (want > FRAME_HEADER + FRAME_MAX)
-            return err_set(err, ERR_FAILED, "gRPC: it does not speak HTTP/2 in the clear");
+            return err_set(err, ERR_FAILED, "gRPC: the server does not support cleartext HTTP/2");
         size_t n = want - a->buffered_n < len ? want - a->buffered_n : len;
         memcpy(a->buffered + a->buffered_n, at, n);
         a->buffered_n += n;
@@ -176,7 +175,7 @@ int grpc_take(struct grpc_answer *a, const void *data, size_t len, struct err *e
         unsigned stream =
             (unsigned)(b[5] & 0x7f) << 24 | (unsigned)b[6] << 16 | (unsigned)b[7] << 8 | b[8];
         if (a->frames == 0 && b[3] != TYPE_SETTINGS)
-            return err_set(err, ERR_FAILED, "gRPC: it does not speak HTTP/2 in the clear");
+            return err_set(err, ERR_FAILED, "gRPC: the server does not support cleartext HTTP/2");
         a->buffered_n = 0;
         int rv = take_frame(a, b[3], b[4], stream, b + FRAME_HEADER, want - FRAME_HEADER, err);
         if (rv != 0)

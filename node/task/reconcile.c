@@ -87,7 +87,7 @@ static void done_discover(void *arg)
     struct reconcile *r = job->reconcile;
     if (job->err.code != 0) {
         struct err err = job->err;
-        err_wrap(&err, "look for containers");
+        err_wrap(&err, "list containers");
         daemon_stop(r->daemon, err.code, &err);
     }
     r->found = job->found;
@@ -128,7 +128,7 @@ static void done_stray(void *arg)
     struct stray *s = arg;
     s->reconcile->removing--;
     if (s->err.code != 0)
-        log_warn("node", "remove the stray container %s: %s", s->id, s->err.msg);
+        log_warn("node", "remove orphaned container %s: %s", s->id, s->err.msg);
     free(s->id);
     free(s->netns);
     free(s);
@@ -141,7 +141,7 @@ static void remove_strays(struct reconcile *r)
         struct found *f = &r->found[i];
         if (!f->id)
             continue;
-        log_info("node", "container %s belongs to no task any more", f->id);
+        log_info("node", "container %s no longer belongs to a task", f->id);
         struct stray *s = mem_alloc(1, sizeof(*s));
         s->reconcile = r;
         s->netns = str_printf("%s/netns/%s", d->run_dir, f->id);
@@ -247,7 +247,7 @@ static bool may_act(struct reconcile *r)
     bool alone = clock_boot_ms() - r->started_ms >= ALONE_MS && has_own_row(r->daemon);
     r->acting = daemon_is_synced(r->daemon) || alone;
     if (r->acting && !daemon_is_synced(r->daemon))
-        log_warn("node", "no leader can be reached: acting on our own copy of the state");
+        log_warn("node", "no leader is reachable: using the local copy of the cluster state");
     return r->acting;
 }
 
@@ -286,7 +286,7 @@ void reconcile_halt(struct reconcile *r, int64_t task_id)
     if (!a || spec_is_solo(&a->spec)) /* it would lose its files */
         return;
     if (!a->halted)
-        log_info("node", "%s is ended by request, as the disk is full", a->id);
+        log_info("node", "stopping %s on request while the disk is full", a->id);
     a->halted = true;
     a->quiet_ms = clock_boot_ms() + HALT_QUIET_MS;
     agent_cancel_fetch(a);
@@ -300,7 +300,7 @@ bool reconcile_replace(struct reconcile *r, const char *id)
         a = a->next;
     if (!a || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode) || task_is_terminal(a->state))
         return false;
-    log_info("node", "%s is replaced by request", a->id);
+    log_info("node", "replacing %s on request", a->id);
     a->halted = true;
     agent_cancel_fetch(a);
     reconcile_wake(r);
@@ -365,7 +365,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->handles = 2;
     int rv = uv_fs_event_start(&r->exits, on_exit_seen, container_exits_dir(d->runtime), 0);
     if (rv < 0)
-        log_warn("node", "watch %s: %s; ends are seen within seconds only",
+        log_warn("node", "watch %s: %s; container exits will take a few seconds to detect",
                  container_exits_dir(d->runtime), uv_strerror(rv));
     struct discovery *job = mem_alloc(1, sizeof(*job));
     job->reconcile = r;

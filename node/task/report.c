@@ -44,7 +44,7 @@ static void on_written(void *arg, const struct change_result *result)
     struct report *r = arg;
     bool written = result->err.code == 0;
     if (!written && !r->stopping) {
-        log_debug("node", "a report was not written: %s", result->err.msg);
+        log_debug("node", "cannot record a task report: %s", result->err.msg);
         for (size_t i = 0; i < r->sent.observations_n; i++)
             put(r, &r->sent.observations[i]);
     }

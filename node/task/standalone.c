@@ -153,7 +153,7 @@ static void on_saved(struct standalone_item *it, const struct err *err, int64_t 
     standalone_saved(&it->machine, err->code == 0, now);
     if (err->code == 0)
         return;
-    log_warn("node", "keep what container %s is to do: %s", it->record.id, err->msg);
+    log_warn("node", "save the desired state of container %s: %s", it->record.id, err->msg);
     if (it->machine.phase == STANDALONE_IDLE)
         standalone_answer(it, WAITS_START, err);
 }
@@ -172,7 +172,7 @@ static void on_looked(struct standalone_item *it, const struct standalone_job *j
     if (job->err.code == ERR_NOTFOUND)
         state.status = CONTAINER_SHIM_LOST;
     else if (job->err.code != 0) {
-        log_warn("node", "look at container %s: %s", it->record.id, job->err.msg);
+        log_warn("node", "inspect container %s: %s", it->record.id, job->err.msg);
         it->machine.poll_ms = now + AGAIN_MS;
         return;
     }
@@ -185,7 +185,7 @@ static void on_result(struct standalone_item *it, enum standalone_work work,
     int64_t now = clock_boot_ms();
     const struct err *err = &job->err;
     if (err->code != 0 && work >= STANDALONE_WORK_SIGNAL)
-        log_warn("node", "end container %s: %s", it->record.id, err->msg);
+        log_warn("node", "stop container %s: %s", it->record.id, err->msg);
     switch (work) {
     case STANDALONE_WORK_NONE: /* of a create: on_created() */
         break;
@@ -336,7 +336,7 @@ static void done_load(void *arg)
     struct load_job *job = arg;
     struct standalone *all = job->all;
     if (job->err.code != 0)
-        log_warn("node", "look for containers of no stack: %s", job->err.msg);
+        log_warn("node", "list standalone containers: %s", job->err.msg);
     for (size_t i = 0; i < job->n; i++) {
         struct standalone_item *it = standalone_add(all, job->found[i].record);
         standalone_adopt(&it->machine, &job->found[i].state, clock_boot_ms());
@@ -358,7 +358,7 @@ struct standalone *standalone_new(struct daemon *d)
     all->handles = 2;
     int rv = uv_fs_event_start(&all->exits, on_exit_seen, container_exits_dir(d->runtime), 0);
     if (rv < 0)
-        log_warn("node", "watch %s: %s; ends are seen within seconds only",
+        log_warn("node", "watch %s: %s; container exits will take a few seconds to detect",
                  container_exits_dir(d->runtime), uv_strerror(rv));
     *job = (struct load_job){
         .all = all, .runtime = d->runtime, .data_dir = d->data_dir, .run_dir = d->run_dir};
@@ -377,7 +377,7 @@ void standalone_stop(struct standalone *all)
 {
     all->stopping = true;
     for (struct standalone_item *it = all->items; it; it = it->next)
-        answer_all(it, ERR_UNAVAILABLE, "is left as it is: this member is stopping");
+        answer_all(it, ERR_UNAVAILABLE, "was left unchanged: this node is shutting down");
 }
 
 void standalone_free(struct standalone *all)

@@ -16,16 +16,15 @@ static struct standalone_item *find_for(struct standalone *all, struct api_call 
     struct standalone_item *it = standalone_find(all, id);
     if (!standalone_is_id(id))
         api_fail_with(c, ERR_INVALID,
-                      "%s is a task's container: 'wherry scale' and 'wherry rm' end tasks, and "
-                      "'wherry container kill' signals them",
+                      "container %s belongs to a task: use 'wherry scale' or 'wherry rm' to stop "
+                      "tasks, or 'wherry container kill' to send a signal",
                       id);
     else if (!all->loaded)
-        api_fail_with(c, ERR_BUSY,
-                      "the containers of this machine are being looked for: try again");
+        api_fail_with(c, ERR_BUSY, "this node is still loading its containers: try again");
     else if (!it)
-        api_fail_with(c, ERR_NOTFOUND, "container %s is damaged: see the log of this member", id);
+        api_fail_with(c, ERR_NOTFOUND, "container %s is corrupt: see this node's log", id);
     else if (it->creating)
-        api_fail_with(c, ERR_BUSY, "container %s is being made: try again", id);
+        api_fail_with(c, ERR_BUSY, "container %s is being created: try again", id);
     else
         return it;
     return NULL;
@@ -59,7 +58,7 @@ void standalone_end(struct standalone *all, struct api_call *c, const char *id,
     if (!it)
         return;
     if (r->has_grace && (r->grace_ms < 0 || r->grace_ms > STANDALONE_GRACE_MAX_MS)) {
-        api_fail_with(c, ERR_INVALID, "the time to end in is not within a day");
+        api_fail_with(c, ERR_INVALID, "the stop timeout must be between 0 and 24h");
         return;
     }
     int64_t grace_ms = r->has_grace ? r->grace_ms : -1;
@@ -78,9 +77,10 @@ void standalone_remove(struct standalone *all, struct api_call *c, const char *i
     if (!it)
         return;
     if (!standalone_remove_it(&it->machine, force)) {
-        api_fail_with(c, ERR_CONFLICT,
-                      "container %s runs: 'wherry container stop %s' first, or rm --force", id,
-                      id + strlen("c-"));
+        api_fail_with(
+            c, ERR_CONFLICT,
+            "container %s is running: run 'wherry container stop %s' first, or use rm --force", id,
+            id + strlen("c-"));
         return;
     }
     standalone_wait(it, c, WAITS_REMOVE);
@@ -110,8 +110,7 @@ void standalone_idle(struct standalone *all, struct api_call *c, bool anywhere)
 {
     struct container_idle_reply reply = {0};
     if (!all->loaded) {
-        api_fail_with(c, ERR_BUSY,
-                      "the containers of this machine are being looked for: try again");
+        api_fail_with(c, ERR_BUSY, "this node is still loading its containers: try again");
         return;
     }
     for (const struct standalone_item *it = all->items; it; it = it->next) {

@@ -75,9 +75,10 @@ int standalone_check_name(const char *name, struct err *err)
     if (strlen(name) <= NAME_MAX_LEN && name[0] != '-' &&
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") == strlen(name))
         return 0;
-    return err_set_reason(err, ERR_INVALID, REASON_INVALID_CONTAINER_NAME, name,
-                          "'%.60s' is no name for a container: at most %d of a-z, 0-9 and -", name,
-                          NAME_MAX_LEN);
+    return err_set_reason(
+        err, ERR_INVALID, REASON_INVALID_CONTAINER_NAME, name,
+        "invalid container name '%.60s': use at most %d characters from a-z, 0-9 and -", name,
+        NAME_MAX_LEN);
 }
 
 static int check_policy(const struct container_create_request *r, enum standalone_policy *ret,
@@ -89,13 +90,13 @@ static int check_policy(const struct container_create_request *r, enum standalon
         policy++;
     if (!standalone_policy_names[policy] || r->retries_max < 0 ||
         (r->retries_max > 0 && policy != STANDALONE_ON_FAILURE))
-        return err_set(err, ERR_INVALID,
-                       "restart: '%.40s' is none of no, on-failure[:N], always, unless-stopped",
-                       name);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid restart policy '%.40s': expected no, on-failure[:N], always or unless-stopped",
+            name);
     if (r->auto_remove && policy != STANDALONE_NO)
         return err_set(err, ERR_INVALID,
-                       "a container that is removed when it ends cannot be restarted: "
-                       "leave out --rm or --restart");
+                       "conflicting options: --rm and --restart cannot be used together");
     *ret = (enum standalone_policy)policy;
     return 0;
 }
@@ -106,11 +107,12 @@ static int check_spec(const struct spec *spec, struct err *err)
     if (rv < 0)
         return rv;
     if (spec->stop_grace_ms < 0 || spec->stop_grace_ms > STANDALONE_GRACE_MAX_MS)
-        return err_set(err, ERR_INVALID, "stop-timeout: not within a day");
+        return err_set(err, ERR_INVALID, "stop-timeout: must be between 0 and 24h");
     if (spec->networks_n > 0 || spec->ports_n > 0)
         return err_set(err, ERR_INVALID,
-                       "a container of no stack has the network none or host, and no ports");
-    return *str_or_empty(spec->image) ? 0 : err_set(err, ERR_INVALID, "no image was named");
+                       "this standalone container can only use network none or host, and cannot "
+                       "publish ports");
+    return *str_or_empty(spec->image) ? 0 : err_set(err, ERR_INVALID, "no image specified");
 }
 
 void standalone_create(struct standalone *all, struct api_call *c,
@@ -134,17 +136,16 @@ void standalone_create(struct standalone *all, struct api_call *c,
     }
     if (!all->loaded || n >= CONTAINERS_MAX) {
         api_fail_with(c, ERR_BUSY,
-                      all->loaded ? "%d containers are here already: remove some ('wherry "
-                                    "container prune')"
-                                  : "the containers of this machine are being looked for: try "
-                                    "again",
+                      all->loaded ? "too many containers on this node (limit %d): remove some with "
+                                    "'wherry container prune'"
+                                  : "this node is still loading its containers: try again",
                       CONTAINERS_MAX);
         return;
     }
     if (standalone_find(all, id)) {
         api_fail_reason(c, ERR_EXISTS, REASON_CONTAINER_EXISTS, name,
-                        "there is a container '%s' already: 'wherry container rm %s', or take "
-                        "another --name",
+                        "container '%s' already exists: run 'wherry container rm %s', or use a "
+                        "different --name",
                         name, name);
         return;
     }

@@ -194,7 +194,7 @@ static int load_record(const char *data_dir, const char *id, struct standalone_r
     cleanup_buf struct buf data = BUF_INIT;
     struct standalone_record record;
     if (!file_exists(path))
-        return err_set(err, ERR_NOTFOUND, "there is no %s", path);
+        return err_set(err, ERR_NOTFOUND, "%s not found", path);
     int rv = file_read(path, RECORD_MAX, &data, err);
     if (rv == 0)
         rv = record_decode(&standalone_record_type, data.data, data.len, false, &record, err);
@@ -202,7 +202,7 @@ static int load_record(const char *data_dir, const char *id, struct standalone_r
         return err_wrap(err, "%s", path);
     if (!str_equal(record.id, id) || record.stop_grace_ms < 0 || record.retries_max < 0) {
         record_release(&standalone_record_type, &record);
-        return err_set(err, ERR_CORRUPT, "%s is not the record of %s", path, id);
+        return err_set(err, ERR_CORRUPT, "%s does not belong to container %s", path, id);
     }
     *ret = record;
     return 0;
@@ -250,19 +250,19 @@ int standalone_load(struct runtime *rt, const char *data_dir, const char *run_di
             continue;
         rv = load_record(data_dir, *id, &f.record, &why);
         if (rv == ERR_NOTFOUND) {
-            log_info("node", "container %s was being made: removed", *id);
+            log_info("node", "removed partially created container %s", *id);
             rv = container_remove(rt, *id, &why);
             if (rv == 0)
                 continue;
         }
         if (rv == ERR_CORRUPT) {
-            log_warn("node", "%s: it can be started by hand, or removed", why.msg);
+            log_warn("node", "%s: the container can be started manually or removed", why.msg);
             f.record = (struct standalone_record){.id = str_copy(*id),
                                                   .stop_grace_ms = STANDALONE_GRACE_DEFAULT_MS};
         }
         bool damaged = rv == ERR_CORRUPT;
         if ((rv < 0 && !damaged) || container_state(rt, *id, &f.state, &why) < 0) {
-            log_warn("node", "container %s is left as it is: %s", *id, why.msg);
+            log_warn("node", "skipping container %s: %s", *id, why.msg);
             record_release(&standalone_record_type, &f.record);
             continue;
         }

@@ -34,10 +34,11 @@ static int make_folder(const struct task_files *task, const struct mount_spec *m
                        const struct volume *v, struct err *err)
 {
     if (!m->in_place)
-        return err_set(err, ERR_DENIED, "volume %.100s is the folder %.100s: mount it by its path",
-                       v->name, v->folder);
+        return err_set(err, ERR_DENIED,
+                       "volume %.100s is the host directory %.100s: mount it by its path", v->name,
+                       v->folder);
     if (v->home_node_id != task->node_id)
-        return err_set(err, ERR_UNAVAILABLE, "volume %.100s is a folder of another member",
+        return err_set(err, ERR_UNAVAILABLE, "volume %.100s is a host directory on another node",
                        v->name);
     if (file_exists(v->folder))
         return 0;

@@ -65,10 +65,11 @@ int certs_check(struct daemon *d, struct err *err)
     cleanup_secret struct buf key = BUF_INIT;
     if (clocks_offset_ms(d->member->clocks, d->id) != 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "the clock of the member asked is wrong, so it makes no certificates: ask "
-                       "another one, or set its clock");
+                       "the contacted node cannot issue certificates because its clock is wrong: "
+                       "use another node, or correct its clock");
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "the member asked has no state yet: try again");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the contacted node has no cluster state yet: try again");
     int rv = keys_open_ca(d->trust->keys, &cluster, &key, err);
     record_release(&cluster_type, &cluster);
     return rv;
@@ -106,7 +107,7 @@ bool certs_on_call(struct certs *certs, int64_t from, const struct call *call,
     if (!str_equal(call->verb, "member.certify"))
         return false;
     if (store_get(d->store, TABLE_NODE, from, &node) < 0) {
-        rv = err_set(&err, ERR_DENIED, "id n%lld is no member any more", (long long)from);
+        rv = err_set(&err, ERR_DENIED, "node n%lld is no longer in the cluster", (long long)from);
     } else {
         rv = certs_sign(d, from, &node.public_key, &answer.chain, &err);
         record_release(&node_type, &node);
@@ -151,8 +152,7 @@ static void note_failure(struct certs *c, const struct err *err)
 {
     c->next_ms = clock_boot_ms() + RETRY_MS;
     if (!c->warned)
-        log_warn("certs", "this member's certificate could not be renewed, trying on: %s",
-                 err->msg);
+        log_warn("certs", "cannot renew this node's certificate, will retry: %s", err->msg);
     c->warned = true;
 }
 
@@ -168,7 +168,7 @@ static void use(struct certs *c, const char *chain)
     check(identity_chain(d->identity, &said));
     char until[40];
     clock_format(said.until_s * 1000, until, sizeof(until));
-    log_info("certs", "this member has a new certificate, good until %s", until);
+    log_info("certs", "this node has a new certificate, valid until %s", until);
     /* By a clock that is wrong it may look old at once. */
     int64_t rest_ms = lasts_s(&said) * 1000 / RENEW_PART / 10;
     c->warned = false;
@@ -294,8 +294,8 @@ static int make_ca(struct daemon *d, const struct cluster *cluster, struct chang
     __attribute__((cleanup(free_key))) char *ca_key = NULL;
     if (*str_or_empty(cluster->ca_old))
         return err_set(err, ERR_EXISTS,
-                       "the CA is being changed already: 'wherry ca inspect' shows how far it is, "
-                       "'wherry ca rotate --finish' ends it");
+                       "a CA rotation is already in progress: see 'wherry ca inspect', or run "
+                       "'wherry ca rotate --finish' to complete it");
     if (keys_current(d->trust->keys, &key, err) < 0 ||
         keys_open_ca(d->trust->keys, cluster, &old_key, err) < 0 ||
         authority_new(cluster->ca, &ret->ca, &ca_key, err) < 0 ||
@@ -311,7 +311,7 @@ int certs_rotate_ca(struct daemon *d, certs_cb cb, void *arg, struct err *err)
     struct cluster cluster;
     struct change_ca_rotate change = {0};
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        return err_set(err, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
     int rv = make_ca(d, &cluster, &change, err);
     if (rv == 0)
         propose(d, CHANGE_CA_ROTATE, &change, cb, arg);
@@ -326,10 +326,10 @@ int certs_finish_ca(struct daemon *d, certs_cb cb, void *arg, struct err *err)
     struct change_ca_finish change = {0};
     unsigned char hash[DIGEST_BYTES];
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        return err_set(err, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
     int rv = authority_hash(str_or_empty(cluster.ca), hash, err);
     if (rv == 0 && !*str_or_empty(cluster.ca_old))
-        rv = err_set(err, ERR_NOTFOUND, "there is no change of the CA to finish");
+        rv = err_set(err, ERR_NOTFOUND, "no CA rotation is in progress");
     if (rv == 0) {
         change.expected_revision = cluster.keys.revision;
         change.ca_hash = (struct bytes){hash, sizeof(hash)};

@@ -46,7 +46,7 @@ static int open_key(const struct seal_key *key, const struct content *content, s
     cleanup_secret struct buf opened = BUF_INIT;
     int rv = seal_open(key, "secret key", name, &content->key, &opened, err);
     if (rv == 0 && opened.len != sizeof(ret->bytes))
-        rv = err_set(err, ERR_CORRUPT, "its key has %zu bytes", opened.len);
+        rv = err_set(err, ERR_CORRUPT, "its key has an invalid length (%zu bytes)", opened.len);
     if (rv < 0)
         return rv;
     *ret = (struct seal_key){0};
@@ -64,8 +64,8 @@ int content_open(const struct seal_key *key, const struct content *content, stru
     }
     if (content->key.data.len == 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "secret %s came from a backup, which has no secrets: set it again, 'wherry "
-                       "secret update %s FILE' or by deploying its file",
+                       "secret %s has no content, because backups do not include secrets: run "
+                       "'wherry secret update %s FILE', or deploy its Compose file again",
                        content->base, content->base);
     struct seal_key own;
     struct sealed sealed = {.data = content->data}; /* borrowed */
@@ -73,7 +73,7 @@ int content_open(const struct seal_key *key, const struct content *content, stru
     if (rv == 0)
         rv = seal_open(&own, "secret", name, &sealed, out, err);
     seal_key_wipe(&own);
-    return rv < 0 ? err_wrap(err, "secret %s cannot be opened", name) : 0;
+    return rv < 0 ? err_wrap(err, "cannot decrypt secret %s", name) : 0;
 }
 
 int contents_reseal_keys(struct store *store, const struct seal_key *now,
@@ -92,7 +92,7 @@ int contents_reseal_keys(struct store *store, const struct seal_key *now,
             continue;
         rv = open_key(now, &contents[i], &own, err);
         if (rv < 0) {
-            err_wrap(err, "secret %s cannot be opened by the cluster key; remove it first", name);
+            err_wrap(err, "cannot decrypt secret %s with the cluster key; remove it first", name);
             break;
         }
         struct content_key *to = &change->contents[change->contents_n++];
@@ -113,7 +113,7 @@ int content_newest(struct store *store, enum content_kind kind, const char *base
         return 0;
     return err_set_reason(err, ERR_NOTFOUND,
                           kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG,
-                          base, "there is no %s %.120s", content_kind_names[kind], base);
+                          base, "no such %s: %.120s", content_kind_names[kind], base);
 }
 
 static bool same_labels(const struct content *a, const struct content *b)
@@ -145,23 +145,22 @@ int content_next(struct daemon *d, const struct content *given, const char *stac
     *ret_add = (struct change_content_add){0};
     *ret_same = false;
     if (given->data.len > CONTENT_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "%s %.100s is larger than %d bytes",
+        return err_set(err, ERR_TOOBIG, "%s %.100s is too large (limit %d bytes)",
                        content_kind_names[given->kind], base, CONTENT_BYTES_MAX);
     if (given->kind == CONTENT_SECRET && keys_current(d->trust->keys, &key, err) < 0)
-        return err_wrap(err, "a secret cannot be sealed here");
+        return err_wrap(err, "cannot encrypt a secret on this node");
     bool exists = content_newest(d->store, given->kind, base, &newest, &none) == 0;
     *ret_same =
         exists && str_equal(str_or_empty(newest.stack), stack) && same_content(key, &newest, given);
     int64_t bytes = store_contents_bytes(d->store) + (int64_t)given->data.len;
     if (!*ret_same && bytes > CONTENTS_BYTES_MAX) {
         record_release(&content_type, &newest);
-        return err_set(
-            err, ERR_TOOBIG,
-            "%s %.100s: configs and secrets would take %" PRId64 " MiB together, and at "
-            "most %d MiB are kept: remove some ('wherry config ls'), or have large files "
-            "in an image or a volume",
-            content_kind_names[given->kind], base, (bytes + (1 << 20) - 1) >> 20,
-            CONTENTS_BYTES_MAX >> 20);
+        return err_set(err, ERR_TOOBIG,
+                       "%s %.100s: configs and secrets would total %" PRId64
+                       " MiB (limit %d MiB): remove some (see 'wherry config ls'), or put large "
+                       "files in an image or a volume",
+                       content_kind_names[given->kind], base, (bytes + (1 << 20) - 1) >> 20,
+                       CONTENTS_BYTES_MAX >> 20);
     }
     if (!*ret_same) {
         struct content *content = &ret_add->content;
@@ -222,7 +221,7 @@ static int version_of(struct daemon *d, const struct deploy_request *r, struct c
         return err_set_reason(
             err, ERR_NOTFOUND,
             kind == CONTENT_SECRET ? REASON_NO_SUCH_SECRET : REASON_NO_SUCH_CONFIG, base,
-            "there is no %s %.100s: make it first, 'wherry %s create %.100s FILE'",
+            "%s %.100s not found: create it first with 'wherry %s create %.100s FILE'",
             content_kind_names[kind], base, content_kind_names[kind], base);
     *ret = content_source(&newest);
     record_release(&content_type, &newest);
@@ -285,7 +284,7 @@ static int read_file(struct daemon *d, enum content_kind kind, const struct cont
     to->gid = (uint32_t)atol(str_or_empty(ref->gid));
     to->mode = ref->mode ? (uint32_t)ref->mode : MODE_DEFAULT;
     if (store_find(d->store, TABLE_CONTENT, name, &content) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "%.130s is not there (any more)", name);
+        return err_set(err, ERR_UNAVAILABLE, "%.130s does not exist or was removed", name);
     if (kind == CONTENT_SECRET && content.key.data.len > 0)
         rv = keys_current(d->trust->keys, &key, err);
     if (rv == 0)

@@ -98,8 +98,8 @@ static int seal_registries(struct keychange *c, struct change_key_set *change, s
         rv = keys_current(c->daemon->trust->keys, &now, err);
         if (rv == 0 && (rv = registries_open(now, &rows[i], &password, err)) < 0)
             err_set(err, rv,
-                    "the password of registry %.80s cannot be opened by the cluster key: end that "
-                    "login with 'wherry registry logout %.80s' first",
+                    "cannot decrypt the password for registry %.80s with the cluster key: run "
+                    "'wherry registry logout %.80s' first",
                     rows[i].name, rows[i].name);
         if (rv < 0)
             break;
@@ -127,11 +127,11 @@ static void propose(struct keychange *c)
     struct err err = c->err;
     struct change_key_set change = {.expected_revision = c->cluster.keys.revision};
     if (err.code == 0 && d->stopping)
-        err_set(&err, ERR_CANCELED, "this member is stopping");
+        err_set(&err, ERR_CANCELED, "this node is shutting down");
     if (err.code == 0 && 2 * c->held <= c->holders)
         err_set(&err, ERR_UNAVAILABLE,
-                "only %zu of the %zu members that hold the cluster key can be reached; start or "
-                "unlock the others first, or remove them",
+                "only %zu of the %zu nodes that hold the cluster key are reachable; start, unlock "
+                "or remove the others first",
                 c->held, c->holders);
     if (err.code != 0 || seal_all(c, &change.keys, &err) < 0 ||
         (c->fresh.generation != c->cluster.keys.generation &&
@@ -169,7 +169,7 @@ static void on_receipt(void *arg, const struct err *failed, const struct reply *
         err.code = 0;
     if (err.code != 0 && c->err.code == 0)
         err_set(&c->err, err.code == ERR_TIMEOUT ? ERR_UNAVAILABLE : err.code,
-                "%s did not take the new key, nothing was changed: %.140s", name, err.msg);
+                "%s did not accept the new key, so nothing was changed: %.140s", name, err.msg);
     record_release(&key_receipt_type, &receipt);
     free(h);
     if (--c->waiting == 0)
@@ -227,9 +227,10 @@ static int decide(struct keychange *c, struct err *err)
     if (keys_current(d->trust->keys, &now, err) < 0)
         return err->code;
     if (keys->locked ? c->action == KEYCHANGE_LOCK : c->action == KEYCHANGE_LOCK_OFF)
-        return err_set(err, ERR_EXISTS, "the lock is %s already", keys->locked ? "on" : "off");
+        return err_set(err, ERR_EXISTS, "the lock is already %s", keys->locked ? "on" : "off");
     if (!keys->locked && c->action == KEYCHANGE_LOCK_ROTATE)
-        return err_set(err, ERR_NOTFOUND, "the lock is off: 'wherry lock on' makes an unlock key");
+        return err_set(err, ERR_NOTFOUND,
+                       "the lock is off: run 'wherry lock on' to create an unlock key");
     c->lock = c->action == KEYCHANGE_LOCK || (keys->locked && c->action != KEYCHANGE_LOCK_OFF);
     if (c->action == KEYCHANGE_LOCK_OFF)
         c->fresh = *now;
@@ -249,14 +250,14 @@ int keychange_start(struct daemon *d, enum keychange_action action, keychange_cb
                     struct err *err)
 {
     if (d->trust->keychange)
-        return err_set(err, ERR_BUSY, "the cluster key is being changed right now; try again");
+        return err_set(err, ERR_BUSY, "a cluster key rotation is in progress; try again");
     struct keychange *c = mem_alloc(1, sizeof(*c));
     *c = (struct keychange){.daemon = d, .action = action, .cb = cb, .arg = arg, .held = 1};
     d->trust->keychange = c;
     int rv = store_get(d->store, TABLE_CLUSTER, 1, &c->cluster);
     if (rv < 0) {
         c->cluster = (struct cluster){0};
-        err_set(err, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        err_set(err, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
     } else if ((rv = decide(c, err)) == 0) {
         rv = keyring_add(d->keyring, &c->fresh, !c->lock, err);
     }

@@ -65,7 +65,7 @@ int keys_found(struct daemon *d, struct cluster_keys *ret_keys, struct err *err)
         record_release(&cluster_keys_type, ret_keys); /* of an attempt that was given up */
     }
     if (!*identity_ca_key(d->identity))
-        return err_set(err, ERR_CORRUPT, "%s is damaged: delete %s and begin anew", path,
+        return err_set(err, ERR_CORRUPT, "%s is corrupt: delete %s and start again", path,
                        d->data_dir);
     struct seal_key key;
     seal_key_new(1, &key);
@@ -140,7 +140,7 @@ int keys_current(struct keys *k, const struct seal_key **ret_key, struct err *er
     struct daemon *d = k->daemon;
     struct cluster cluster;
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "this member has no state yet: try again");
+        return err_set(err, ERR_UNAVAILABLE, "this node has no cluster state yet: try again");
     const struct seal_key *key = held(d, &cluster);
     record_release(&cluster_type, &cluster);
     if (key) {
@@ -150,12 +150,12 @@ int keys_current(struct keys *k, const struct seal_key **ret_key, struct err *er
     const char *state = keys_state(k);
     if (strcmp(state, "witness") == 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "%s is a witness and holds no cluster key: call another member", d->name);
+                       "%s is a witness and has no cluster key: use another node", d->name);
     if (strcmp(state, "locked") == 0)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "%s is locked since it started: open it with 'wherry unlock', or call "
-                       "another member",
-                       d->name);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "%s has been locked since it started: run 'wherry unlock', or use another node",
+            d->name);
     return err_set(err, ERR_UNAVAILABLE,
                    "%s does not have the cluster key yet: try again in a moment", d->name);
 }
@@ -189,9 +189,9 @@ static void settle(struct keys *k, const struct cluster *cluster)
 static void note_missing(struct keys *k, bool missing)
 {
     if (missing && !k->was_missing)
-        log_info("keys", "the cluster key in use is not here (%s)", keys_state(k));
+        log_info("keys", "this node does not have the current cluster key (%s)", keys_state(k));
     else if (!missing && k->was_missing)
-        log_info("keys", "the cluster key in use is here");
+        log_info("keys", "this node has the current cluster key");
     k->was_missing = missing;
 }
 
@@ -295,7 +295,7 @@ static void give(struct keys *k, keys_reply_cb cb, void *arg)
     const struct seal_key *key;
     struct err err;
     if (!daemon_is_synced(d))
-        err_set(&err, ERR_UNAVAILABLE, "this member is not in touch with a leader");
+        err_set(&err, ERR_UNAVAILABLE, "this node has no contact with a leader");
     else if (is_locked(d))
         err_set(&err, ERR_DENIED, "the cluster is locked");
     else if (keys_current(k, &key, &err) == 0) {
@@ -320,7 +320,7 @@ static void hold(struct keys *k, const struct call *call, keys_reply_cb cb, void
     struct key_receipt receipt = {.held = strcmp(keys_state(k), "locked") != 0};
     struct seal_key key = {.generation = offer.generation};
     if (offer.generation < 1 || offer.key.len != SEAL_KEY_BYTES) {
-        err_set(&err, ERR_INVALID, "that is no cluster key");
+        err_set(&err, ERR_INVALID, "invalid cluster key");
     } else if (receipt.held) {
         memcpy(key.bytes, offer.key.data, SEAL_KEY_BYTES);
         keyring_add(d->keyring, &key, offer.durable, &err);
@@ -351,10 +351,10 @@ bool keys_on_call(struct keys *k, int64_t from, const struct call *call, keys_re
     if (!asks && !str_equal(call->verb, "member.hold"))
         return false;
     if (!knows(d, from) || !knows(d, d->id)) {
-        err_set(&err, ERR_UNAVAILABLE, "this member's copy of the state is not there yet");
+        err_set(&err, ERR_UNAVAILABLE, "this node has no cluster state yet");
         reply_err(cb, arg, &err);
     } else if (!node_is_holder(d, from) || !node_is_holder(d, d->id)) {
-        err_set(&err, ERR_DENIED, "the cluster key is not for witnesses");
+        err_set(&err, ERR_DENIED, "witnesses cannot hold the cluster key");
         reply_err(cb, arg, &err);
     } else if (asks) {
         give(k, cb, arg);
@@ -374,8 +374,8 @@ static int open_wrap(const struct cluster *cluster, const struct seal_key *unloc
     if (seal_open(unlock, "cluster key", name, &cluster->keys.wrap, &plain, err) < 0 ||
         plain.len != SEAL_KEY_BYTES)
         return err_set(err, ERR_DENIED,
-                       "this is not the unlock key of the cluster as it is now; it may have been "
-                       "changed ('wherry lock key' on a member that is open shows it)");
+                       "wrong unlock key: it may have been rotated; run 'wherry lock key' on an "
+                       "unlocked node to see the current one");
     ret->generation = cluster->keys.generation;
     memcpy(ret->bytes, plain.data, SEAL_KEY_BYTES);
     return 0;
@@ -390,7 +390,8 @@ int keys_unlock(struct keys *k, const char *text, struct err *err)
     if (strcmp(keys_state(k), "locked") != 0)
         return 0;
     if (clock_boot_ms() < k->unlock_ms)
-        return err_set(err, ERR_BUSY, "a wrong unlock key was given a moment ago; wait a second");
+        return err_set(err, ERR_BUSY,
+                       "a wrong unlock key was just entered; wait a second and try again");
     if (unlock_key_parse(text, &unlock, err) < 0)
         return err->code;
     check(store_get(d->store, TABLE_CLUSTER, 1, &cluster) == 0);

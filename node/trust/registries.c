@@ -107,12 +107,12 @@ static int describe(const struct registries *r, const struct registry *registry,
         return 0;
     }
     if (!r->has_key)
-        return err_set(err, ERR_UNAVAILABLE, "the login to %.80s cannot be opened: %.160s",
+        return err_set(err, ERR_UNAVAILABLE, "cannot decrypt the credentials for %.80s: %.160s",
                        registry->name, r->why.msg);
     if (registries_open(&r->key, registry, &password, &why) < 0)
         return err_set(err, ERR_UNAVAILABLE,
-                       "the login to %.80s cannot be opened by the cluster key; log in again: "
-                       "'wherry registry login %.80s'",
+                       "cannot decrypt the credentials for %.80s with the cluster key; log in "
+                       "again with 'wherry registry login %.80s'",
                        registry->name, registry->name);
     registries_describe(registry, password.data ? password.data : "", ret_access);
     return 0;

@@ -29,10 +29,10 @@ int site_keys_open(struct store *store, const struct seal_key *cluster_key, stru
 {
     cleanup_secret struct buf plain = BUF_INIT;
     if (store_get(store, TABLE_ISSUER, 1, &keys->issuer) < 0 || keys->issuer.key.data.len == 0)
-        return err_set(err, ERR_NOTFOUND, "the cluster has no site with https yet");
+        return err_set(err, ERR_NOTFOUND, "the cluster has no HTTPS sites yet");
     if (seal_open(cluster_key, "site key", "", &keys->issuer.key, &plain, err) < 0 ||
         plain.len != SEAL_KEY_BYTES)
-        return err_set(err, ERR_DENIED, "the cluster key does not open the site key");
+        return err_set(err, ERR_DENIED, "cannot decrypt the site key with the cluster key");
     memcpy(keys->key.bytes, plain.data, SEAL_KEY_BYTES);
     return open_secrets(keys, err);
 }
@@ -116,12 +116,12 @@ int site_key_restore(struct store *store, const char *text, const struct seal_ke
     cleanup_site_keys struct site_keys keys = {0};
     if (!parse_key(text, &keys.key))
         return err_set(err, ERR_INVALID,
-                       "that is not a site key: 'wherry ingress key' prints " PREFIX
-                       " and 64 digits");
+                       "invalid site key: expected " PREFIX
+                       " and 64 digits, as printed by 'wherry ingress key'");
     if (store_get(store, TABLE_ISSUER, 1, &keys.issuer) < 0 || open_secrets(&keys, err) < 0)
-        return err_set(err, ERR_DENIED,
-                       "this site key does not open the backup; without --site-key, certificates "
-                       "are ordered again");
+        return err_set(
+            err, ERR_DENIED,
+            "this site key does not match the backup; omit --site-key to order new certificates");
     seal_site_key(&keys, cluster_key, ret);
     return 0;
 }

@@ -21,6 +21,6 @@ struct asset {
 extern const struct asset assets[];
 
 #define ASSETS_MISSING                                                                             \
-    "this wherry was built without its web page: run 'sudo make deps', then build it again"
+    "this wherry binary was built without the web UI: run 'sudo make deps', then rebuild it"
 
 #endif

@@ -85,8 +85,8 @@ static void on_look(uv_timer_t *timer)
         p->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
         if (!WIFEXITED(status))
             dprintf(p->fds[TEXT],
-                    "wherry: ended by signal %d: the page gives a file only limited time and "
-                    "memory; use 'wherry deploy'\n",
+                    "wherry: killed by signal %d: the web UI limits the time and memory for a "
+                    "Compose file; use 'wherry deploy'\n",
                     WTERMSIG(status));
         uv_timer_start(timer, on_look, KEPT_MS, 0);
     }
@@ -128,11 +128,11 @@ static void make_files(struct compose_upload *p, const struct pasted_request *re
     for (size_t i = 0; i < FILES; i++) {
         p->fds[i] = memfd_create("pasted", MFD_CLOEXEC);
         if (p->fds[i] < 0)
-            err_errno(&p->err, errno, "make a file in memory");
+            err_errno(&p->err, errno, "create an in-memory file");
     }
     int rv = p->err.code == 0 ? fd_write_all(p->fds[ORDER], order.data, order.len) : 0;
     if (rv < 0)
-        err_errno(&p->err, -rv, "hand the Compose file on");
+        err_errno(&p->err, -rv, "pass on the Compose file");
 }
 
 void compose_upload_start(struct api_call *c, const struct pasted_request *request)
@@ -144,12 +144,13 @@ void compose_upload_start(struct api_call *c, const struct pasted_request *reque
         n++;
     if (c->caller.trusted) {
         api_fail_with(c, ERR_INVALID,
-                      "compose.start needs a token; without one, use 'wherry deploy'");
+                      "compose.start requires a token; without one, use 'wherry deploy'");
         return;
     }
     if (n >= JOBS_MAX) {
-        api_fail_with(c, ERR_BUSY, "%s is working on %zu Compose files: try again in a minute",
-                      d->name, n);
+        api_fail_with(c, ERR_BUSY,
+                      "%s is already processing %zu Compose files: try again in a minute", d->name,
+                      n);
         return;
     }
     struct compose_upload *p = mem_alloc(1, sizeof(*p));
@@ -189,8 +190,9 @@ static bool poll_progress(void *arg, bool last)
         return false;
     free(c->work);
     if (!p) {
-        api_fail_with(c, ERR_NOTFOUND,
-                      "this member no longer knows that job: plan again to see what is left to do");
+        api_fail_with(
+            c, ERR_NOTFOUND,
+            "the job no longer exists on this node: run the plan again to see what is left to do");
         return true;
     }
     cleanup_of(pasted_progress) struct pasted_progress reply = {

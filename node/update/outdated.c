@@ -53,11 +53,11 @@ int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err
     if (image_ref_parse(image, ret, err) < 0)
         return err->code;
     if (*str_or_empty(spec->built.source))
-        return err_set(err, ERR_UNSUPPORTED, "the cluster built it");
+        return err_set(err, ERR_UNSUPPORTED, "it was built by the cluster");
     if (spec->pull_policy == PULL_NEVER)
         return err_set(err, ERR_UNSUPPORTED, "its pull_policy is never");
     if (!*ret->tag || image_digest_valid(image))
-        return err_set(err, ERR_UNSUPPORTED, "it is named by its digest alone");
+        return err_set(err, ERR_UNSUPPORTED, "it is referenced by digest only");
     if (running)
         str_fill(ret->digest, sizeof(ret->digest), running + 1);
     return 0;
@@ -182,8 +182,8 @@ static void add_service(struct inquiry *q, const struct service *s, bool cached,
     if (outdated_ref(&s->spec, &ref, &err) == 0 &&
         !(survey = survey_of(q->call->daemon, &ref, cached, may_ask)))
         err_set(&err, ERR_UNSUPPORTED,
-                "it may be a loaded image; 'wherry image outdated %s.%s' asks %.100s", s->stack,
-                s->name, ref.registry);
+                "it may be a loaded image; run 'wherry image outdated %s.%s' to query %.100s",
+                s->stack, s->name, ref.registry);
     q->awaited[q->reply.images_n] = survey;
     q->reply.images[q->reply.images_n++] =
         (struct outdated_image){.stack = str_copy(s->stack),
@@ -202,7 +202,7 @@ void outdated_serve(struct api_call *c, const struct outdated_request *request)
     /* A viewer must not use up the cluster's allowance at a registry. */
     bool cached = request->cached || (!c->caller.trusted && c->caller.token.role == TOKEN_VIEWER);
     if (d->stopping) {
-        api_fail_with(c, ERR_UNAVAILABLE, "this member is stopping");
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
         return;
     }
     if (!d->outdated)

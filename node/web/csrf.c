@@ -43,13 +43,13 @@ int csrf_check(const struct site *site, const struct http_request *r, struct err
     if (may_be_browser(r) && !is_for_any_host(site, r) && !netip_parse(host, &address) &&
         !server_name_has_name(site, host))
         return err_set(err, ERR_DENIED,
-                       "this member does not go by that name: use its address, or start it with "
-                       "--http-name %.100s",
+                       "this node does not accept that host name: use its address, or start it "
+                       "with --http-name %.100s",
                        host);
     bool reads = str_equal(http_method(r), "GET") || str_equal(http_method(r), "HEAD");
     if ((!reads || http_wants_upgrade(r, "websocket")) && is_from_elsewhere(r))
-        return err_set(err, ERR_DENIED,
-                       "a page of another site may not send this; behind a proxy, have it pass on "
-                       "the Host header");
+        return err_set(
+            err, ERR_DENIED,
+            "cross-site request rejected; if you use a proxy, make it forward the Host header");
     return 0;
 }

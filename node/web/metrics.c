@@ -91,15 +91,15 @@ static void put_nodes(struct daemon *d, struct buf *out)
     struct node *nodes;
     size_t n;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    describe(out, "wherry_node_up", "gauge", "1 for a member that is up, 0 for one that is down.");
+    describe(out, "wherry_node_up", "gauge", "1 if the node is up, 0 if it is down.");
     for (size_t i = 0; i < n; i++)
         put_of(out, "wherry_node_up", "node", nodes[i].name, nodes[i].status == NODE_UP);
-    describe(out, "wherry_node_active", "gauge", "1 for a member that takes new tasks.");
+    describe(out, "wherry_node_active", "gauge", "1 if the node accepts new tasks.");
     for (size_t i = 0; i < n; i++)
         put_of(out, "wherry_node_active", "node", nodes[i].name,
                nodes[i].availability == AVAILABLE_ACTIVE && !nodes[i].witness);
     describe(out, "wherry_node_certificate_expiry_timestamp_seconds", "gauge",
-             "When the certificate of a member ends.");
+             "Expiry time of the node's certificate.");
     for (size_t i = 0; i < n; i++)
         if (nodes[i].cert_until_ms > 0)
             put_of(out, "wherry_node_certificate_expiry_timestamp_seconds", "node", nodes[i].name,
@@ -133,20 +133,20 @@ static void put_services(struct daemon *d, struct buf *out)
     store_list(d->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &tasks_n);
     describe(out, "wherry_service_replicas", "gauge",
-             "Tasks that a replicated service is to have.");
+             "Desired number of tasks of a replicated service.");
     for (size_t i = 0; i < n; i++)
         if (services[i].spec.mode == MODE_REPLICATED && !services[i].removed)
             put_service(out, "wherry_service_replicas", &services[i],
                         services[i].stopped ? 0 : services[i].spec.replicas);
     describe(out, "wherry_service_healthy_tasks", "gauge",
-             "Tasks of a service that run, and are healthy if that is checked.");
+             "Tasks of a service that are running, and healthy if they have a health check.");
     for (size_t i = 0; i < n; i++)
         if (!mode_is_job(services[i].spec.mode) && !services[i].removed)
             put_service(out, "wherry_service_healthy_tasks", &services[i],
                         count_healthy(tasks, tasks_n, services[i].id));
     for (size_t i = 0; i < tasks_n; i++)
         states[standalone_task_rests(&tasks[i]) ? TASK_COMPLETE : tasks[i].state]++;
-    describe(out, "wherry_tasks", "gauge", "Tasks of the cluster by their state.");
+    describe(out, "wherry_tasks", "gauge", "Tasks in the cluster, by state.");
     for (int i = 0; task_state_names[i]; i++)
         put_of(out, "wherry_tasks", "state", task_state_names[i], states[i]);
     record_free_list(&service_type, services, n);
@@ -157,41 +157,38 @@ static void put_backups(struct daemon *d, struct buf *out)
 {
     const char *last = "wherry_backup_last_success_timestamp_seconds";
     int64_t last_ms = backup_schedule_last_ms(d);
-    put_one(out, "wherry_backup_failing", "gauge",
-            "1 when this member could not write the last backup that was due.",
+    put_one(out, "wherry_backup_failing", "gauge", "1 if this node's last scheduled backup failed.",
             *backup_schedule_error(d) != '\0');
-    describe(out, last, "gauge", "When this member last had a backup of all there was.");
+    describe(out, last, "gauge", "Last time this node had an up-to-date backup.");
     if (last_ms > 0)
         buf_printf(out, "%s %" PRId64 "\n", last, last_ms / 1000);
 }
 
 static void put_member(struct daemon *d, struct buf *out)
 {
-    describe(out, "wherry_build_info", "gauge", "The release of this member's daemon.");
+    describe(out, "wherry_build_info", "gauge", "Version of this node's daemon.");
     put_of(out, "wherry_build_info", "version", WHERRY_VERSION, 1);
-    put_one(out, "wherry_member", "gauge", "1 when this machine is a member of a cluster.",
+    put_one(out, "wherry_member", "gauge", "1 if this node is part of a cluster.",
             d->waiters != NULL);
     if (!d->waiters)
         return;
     int64_t leader = consensus_leader(d->consensus);
-    put_one(out, "wherry_raft_has_leader", "gauge", "1 when this member knows a leader.",
+    put_one(out, "wherry_raft_has_leader", "gauge", "1 if this node knows of a leader.",
             leader != 0);
-    put_one(out, "wherry_raft_is_leader", "gauge", "1 for the member that leads.", leader == d->id);
-    put_one(out, "wherry_raft_term", "gauge", "Raft's term: elections so far.",
+    put_one(out, "wherry_raft_is_leader", "gauge", "1 if this node is the leader.",
+            leader == d->id);
+    put_one(out, "wherry_raft_term", "gauge", "Current Raft term (number of elections so far).",
             consensus_term(d->consensus));
-    put_one(out, "wherry_raft_commit_index", "gauge",
-            "Index of the last entry of the log that is committed.",
+    put_one(out, "wherry_raft_commit_index", "gauge", "Index of the last committed Raft log entry.",
             consensus_commit_index(d->consensus));
     put_one(out, "wherry_raft_applied_index", "gauge",
-            "Index of the last entry that this member's copy of the state has.",
-            store_index(d->store));
+            "Index of the last entry applied to this node's state.", store_index(d->store));
     put_one(out, "wherry_raft_contact", "gauge",
-            "1 when this member has heard of a leader in time.", daemon_is_synced(d));
+            "1 if this node has had recent contact with a leader.", daemon_is_synced(d));
     put_one(out, "wherry_raft_resting", "gauge",
-            "1 while nothing changes and raft sends no heartbeats of its own.",
+            "1 while the cluster is idle and Raft heartbeats are suspended.",
             consensus_is_quiesced(d->consensus));
-    put_one(out, "wherry_cluster_level", "gauge", "The level of changes that is in use.",
-            store_level(d->store));
+    put_one(out, "wherry_cluster_level", "gauge", "Feature level in use.", store_level(d->store));
     put_backups(d, out);
     put_nodes(d, out);
     put_services(d, out);
@@ -232,21 +229,21 @@ static void put_process(struct measuring *m)
     struct timespec boot, now;
     clock_gettime(CLOCK_BOOTTIME, &boot);
     clock_gettime(CLOCK_REALTIME, &now);
-    describe(&m->out, "process_cpu_seconds_total", "counter", "Processor time of the daemon.");
+    describe(&m->out, "process_cpu_seconds_total", "counter", "CPU time used by the daemon.");
     buf_printf(&m->out, "process_cpu_seconds_total %.2f\n", (double)(user + system) / ticks);
-    put_one(&m->out, "process_resident_memory_bytes", "gauge", "Memory of the daemon.",
+    put_one(&m->out, "process_resident_memory_bytes", "gauge", "Memory used by the daemon.",
             (int64_t)pages * sysconf(_SC_PAGESIZE));
-    put_one(&m->out, "process_open_fds", "gauge", "Open files of the daemon.",
+    put_one(&m->out, "process_open_fds", "gauge", "Open file descriptors of the daemon.",
             count_files("/proc/self/fd"));
-    describe(&m->out, "process_start_time_seconds", "gauge", "When the daemon started.");
+    describe(&m->out, "process_start_time_seconds", "gauge", "Start time of the daemon.");
     buf_printf(&m->out, "process_start_time_seconds %.2f\n",
                (double)now.tv_sec - (double)boot.tv_sec + (double)start / ticks);
     if (statvfs(m->daemon->data_dir, &disk) == 0) {
         put_one(&m->out, "wherry_disk_free_bytes", "gauge",
-                "Room on the file system of the data folder.",
+                "Free space on the file system of the data directory.",
                 (int64_t)(disk.f_bavail * disk.f_frsize));
         put_one(&m->out, "wherry_disk_size_bytes", "gauge",
-                "Size of the file system of the data folder.",
+                "Size of the file system of the data directory.",
                 (int64_t)(disk.f_blocks * disk.f_frsize));
     }
 }
@@ -266,42 +263,40 @@ static const struct {
     bool if_set; /* 0 is not given: no limit */
 } metrics[] = {
 #define STAT(member) offsetof(struct container_stats, member)
-    {"wherry_container_cpu_seconds_total", "counter", "Processor time.", STAT(cpu_ns),
+    {"wherry_container_cpu_seconds_total", "counter", "CPU time used.", STAT(cpu_ns),
      NUMBER_SECONDS, false},
-    {"wherry_container_cpu_throttled_seconds_total", "counter",
-     "Time for which it had to wait for its limit of processor time.", STAT(throttled_ns),
-     NUMBER_SECONDS, false},
-    {"wherry_container_memory_bytes", "gauge", "Memory, with the cache of files.",
+    {"wherry_container_cpu_throttled_seconds_total", "counter", "Time throttled by the CPU limit.",
+     STAT(throttled_ns), NUMBER_SECONDS, false},
+    {"wherry_container_memory_bytes", "gauge", "Memory usage, including the page cache.",
      STAT(memory_bytes), NUMBER_PLAIN, false},
     {"wherry_container_memory_working_set_bytes", "gauge",
-     "Memory without files that were not used for long.", STAT(memory_working_bytes), NUMBER_PLAIN,
+     "Memory usage, excluding inactive file cache.", STAT(memory_working_bytes), NUMBER_PLAIN,
      false},
-    {"wherry_container_memory_limit_bytes", "gauge", "Its limit of memory.",
-     STAT(memory_limit_bytes), NUMBER_PLAIN, true},
+    {"wherry_container_memory_limit_bytes", "gauge", "Memory limit.", STAT(memory_limit_bytes),
+     NUMBER_PLAIN, true},
     {"wherry_container_oom_kills_total", "counter",
-     "Processes that were killed for want of memory, in this run.", STAT(oom_kills), NUMBER_PLAIN,
-     false},
-    {"wherry_container_processes", "gauge", "Its processes and threads.", STAT(pids), NUMBER_PLAIN,
-     false},
-    {"wherry_container_fs_read_bytes_total", "counter", "Read from block devices.",
+     "Processes killed by the OOM killer in this run.", STAT(oom_kills), NUMBER_PLAIN, false},
+    {"wherry_container_processes", "gauge", "Number of processes and threads.", STAT(pids),
+     NUMBER_PLAIN, false},
+    {"wherry_container_fs_read_bytes_total", "counter", "Bytes read from block devices.",
      STAT(read_bytes), NUMBER_PLAIN, false},
-    {"wherry_container_fs_written_bytes_total", "counter", "Written to block devices.",
+    {"wherry_container_fs_written_bytes_total", "counter", "Bytes written to block devices.",
      STAT(write_bytes), NUMBER_PLAIN, false},
-    {"wherry_container_network_receive_bytes_total", "counter", "Received over its own links.",
-     STAT(rx_bytes), NUMBER_PLAIN, false},
-    {"wherry_container_network_transmit_bytes_total", "counter", "Sent over its own links.",
-     STAT(tx_bytes), NUMBER_PLAIN, false},
-    {"wherry_container_network_receive_dropped_total", "counter", "Packets dropped on receipt.",
-     STAT(rx_dropped), NUMBER_PLAIN, false},
+    {"wherry_container_network_receive_bytes_total", "counter",
+     "Received on the container's own network interfaces.", STAT(rx_bytes), NUMBER_PLAIN, false},
+    {"wherry_container_network_transmit_bytes_total", "counter",
+     "Sent on the container's own network interfaces.", STAT(tx_bytes), NUMBER_PLAIN, false},
+    {"wherry_container_network_receive_dropped_total", "counter",
+     "Received packets that were dropped.", STAT(rx_dropped), NUMBER_PLAIN, false},
     {"wherry_container_pressure_cpu_waiting_seconds_total", "counter",
-     "Time in which some process waited for a processor (control groups of version 2).",
-     STAT(cpu_pressure.some_us), NUMBER_MICRO, false},
+     "Time that at least one process waited for CPU (cgroup v2).", STAT(cpu_pressure.some_us),
+     NUMBER_MICRO, false},
     {"wherry_container_pressure_memory_waiting_seconds_total", "counter",
-     "Time in which some process waited for memory (control groups of version 2).",
-     STAT(memory_pressure.some_us), NUMBER_MICRO, false},
+     "Time that at least one process waited for memory (cgroup v2).", STAT(memory_pressure.some_us),
+     NUMBER_MICRO, false},
     {"wherry_container_pressure_io_waiting_seconds_total", "counter",
-     "Time in which some process waited for a disk (control groups of version 2).",
-     STAT(io_pressure.some_us), NUMBER_MICRO, false},
+     "Time that at least one process waited for disk I/O (cgroup v2).", STAT(io_pressure.some_us),
+     NUMBER_MICRO, false},
 #undef STAT
 };
 
@@ -333,8 +328,7 @@ static void put_containers(struct measuring *m)
                            (double)value / (metrics[i].number == NUMBER_SECONDS ? 1e9 : 1e6));
         }
     }
-    describe(&m->out, "wherry_container_restarts_total", "counter",
-             "Runs of a task after its first.");
+    describe(&m->out, "wherry_container_restarts_total", "counter", "Number of task restarts.");
     for (size_t k = 0; k < m->n; k++) {
         put_container(&m->out, "wherry_container_restarts_total", &m->containers[k]);
         buf_printf(&m->out, "%" PRId64 "\n", m->containers[k].restarts);

@@ -95,7 +95,7 @@ static void put_schema(const struct types *types, const struct record_type *type
 
 static const char *who(const struct verb *verb)
 {
-    return verb->flags & VERB_LOCAL      ? "the machine's own socket only"
+    return verb->flags & VERB_LOCAL      ? "the node's local socket only"
            : verb->flags & VERB_VIEWER   ? "viewers, deployers and admins"
            : verb->flags & VERB_DEPLOYER ? "deployers and admins"
                                          : "admins";
@@ -107,11 +107,11 @@ static void put_verb(const struct types *types, const struct verb *verb, struct 
     buf_printf(out, "\n    \"/v1/%s\": {\"post\": {\"operationId\": \"%s\", \"tags\": [\"%.*s\"], ",
                verb->name, verb->name, (int)noun, verb->name);
     buf_printf(out, "\"summary\": \"for %s%s\", ", who(verb),
-               verb->flags & VERB_SCOPED ? ", also of some stacks" : "");
+               verb->flags & VERB_SCOPED ? ", including stack-scoped tokens" : "");
     if (verb->flags & VERB_READ)
         buf_puts(out, "\"parameters\": [{\"name\": \"stale\", \"in\": \"query\", \"schema\": "
-                      "{\"type\": \"boolean\"}, \"description\": \"as this member has it, without "
-                      "asking the leader\"}], ");
+                      "{\"type\": \"boolean\"}, \"description\": \"read this node's local state "
+                      "without asking the leader\"}], ");
     buf_puts(out, "\"requestBody\": {\"content\": {\"application/json\": {\"schema\": ");
     put_reference(types, verb->request, out);
     buf_puts(out, "}}}, \"responses\": {\"200\": {\"description\": \"done\", \"content\": "
@@ -140,7 +140,7 @@ void web_openapi(struct http_request *r)
     buf_puts(&out, "\n  },\n  \"components\": {\n"
                    "    \"securitySchemes\": {\"token\": {\"type\": \"http\", \"scheme\": "
                    "\"bearer\"}},\n"
-                   "    \"responses\": {\"error\": {\"description\": \"why not\", \"content\": "
+                   "    \"responses\": {\"error\": {\"description\": \"the error\", \"content\": "
                    "{\"application/json\": {\"schema\": {\"type\": \"object\", \"properties\": "
                    "{\"error\": {\"type\": \"object\", \"properties\": {\"code\": {\"type\": "
                    "\"string\"}, \"message\": {\"type\": \"string\"}, "

@@ -122,16 +122,16 @@ static const char *load(SSL_CTX *tls, const char *chain, const char *key_pem)
     EVP_PKEY *key = PEM_read_bio_PrivateKey(keys, NULL, NULL, no_phrase);
     const char *wrong = NULL;
     if (!cert)
-        wrong = "it holds no certificate in PEM";
+        wrong = "no PEM certificate found";
     else if (!key)
-        wrong = "--http-key must name its private key, in PEM and without a pass phrase";
+        wrong = "--http-key must be its private key, in PEM format and without a passphrase";
     else if (X509_check_private_key(cert, key) != 1)
-        wrong = "the key belongs to another certificate";
+        wrong = "the private key does not match the certificate";
     else if (SSL_CTX_use_cert_and_key(tls, cert, key, NULL, 1) != 1)
         wrong = "its key or signature is too weak";
     while (!wrong && (more = PEM_read_bio_X509(certs, NULL, NULL, no_phrase))) {
         if (SSL_CTX_add1_chain_cert(tls, more) != 1)
-            wrong = "a certificate of its chain is too weak";
+            wrong = "a certificate in its chain is too weak";
         X509_free(more);
     }
     X509_free(cert);
@@ -231,7 +231,7 @@ static void refresh(struct site *site)
     int rv = site->daemon->options.http_cert && !site->members_only ? show_users(site, &err)
                                                                     : show_members(site, &err);
     if (rv < 0 && !site->warned)
-        log_warn("http", "%s; the last good certificate stays in use", err.msg);
+        log_warn("http", "%s; keeping the last valid certificate", err.msg);
     site->warned = rv < 0;
 }
 
@@ -264,7 +264,7 @@ int server_name_new(struct daemon *d, const char *listen, struct site **ret_site
 {
     const struct node_options *o = &d->options;
     if (o->http_key && !o->http_cert)
-        return err_set(err, ERR_INVALID, "--http-key needs --http-cert");
+        return err_set(err, ERR_INVALID, "--http-key requires --http-cert");
     struct site *site = mem_alloc(1, sizeof(*site));
     site->daemon = d;
     site->listen = str_copy(listen);
@@ -273,7 +273,8 @@ int server_name_new(struct daemon *d, const char *listen, struct site **ret_site
     for (size_t i = 0; rv == 0 && i < o->http_names_n; i++)
         if (!add_name(site, o->http_names[i]))
             rv = err_set(err, ERR_INVALID,
-                         "--http-name %.80s: give a host name or address, without scheme or port",
+                         "invalid --http-name '%.80s': expected a host name or address, without a "
+                         "scheme or port",
                          o->http_names[i]);
     if (rv < 0)
         server_name_free(site);

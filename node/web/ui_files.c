@@ -45,7 +45,7 @@ static void log_in(struct daemon *d, struct http_request *r)
     cleanup_free char *token = login_links_take(d->page->links, http_token(r), clock_boot_ms());
     if (!token) {
         refuse(r, ERR_DENIED,
-               "this link has been used or is too old: 'wherry ui' prints a new one");
+               "this link has expired or was already used: run 'wherry ui' to get a new one");
         return;
     }
     buf_puts(&body, "{\"token\": ");

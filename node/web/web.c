@@ -114,7 +114,7 @@ static int put_parameter(const struct record_type *type, void *record, const cha
             *(int64_t *)at = strtoll(value, &end, 10);
             return *value && *end == '\0'
                        ? 0
-                       : err_set(err, ERR_INVALID, "%.60s: a whole number is wanted", name);
+                       : err_set(err, ERR_INVALID, "%.60s: expected an integer", name);
         case FIELD_KIND_BOOL:
             *(bool *)at = strcmp(value, "false") != 0 && strcmp(value, "0") != 0;
             return 0;
@@ -129,10 +129,11 @@ static int put_parameter(const struct record_type *type, void *record, const cha
         case FIELD_KIND_BYTES:
         case FIELD_KIND_RECORD:
         case FIELD_KIND_LIST:
-            return err_set(err, ERR_INVALID, "%.60s: takes a POST with a body of JSON", name);
+            return err_set(err, ERR_INVALID, "%.60s: requires a POST request with a JSON body",
+                           name);
         }
     }
-    return err_set(err, ERR_INVALID, "%.60s: there is no such parameter", name);
+    return err_set(err, ERR_INVALID, "%.60s: no such parameter", name);
 }
 
 /* The request of @verb, to @record, which is zeroed on failure. */
@@ -162,7 +163,7 @@ static int read_key(struct http_request *r, unsigned char id[REQUEST_ID], struct
     if (!*key)
         return 0;
     if (strlen(key) != 2 * REQUEST_ID || !hex_decode(key, id, REQUEST_ID))
-        return err_set(err, ERR_INVALID, "Idempotency-Key: %d hexadecimal digits are wanted",
+        return err_set(err, ERR_INVALID, "Idempotency-Key: expected %d hexadecimal digits",
                        2 * REQUEST_ID);
     call->request_id = (struct bytes){id, REQUEST_ID};
     return 0;
@@ -211,13 +212,13 @@ static void call_verb(struct web *web, struct http_request *r, const struct verb
 static void say_ready(struct daemon *d, struct http_request *r)
 {
     if (d->stopping)
-        say(r, 503, "this member is stopping\n");
+        say(r, 503, "this node is shutting down\n");
     else if (!d->waiters)
-        say(r, 503, "this machine is not a member of a cluster\n");
+        say(r, 503, "this node is not part of a cluster\n");
     else if (consensus_leader(d->consensus) == 0)
-        say(r, 503, "there is no leader\n");
+        say(r, 503, "the cluster has no leader\n");
     else if (!daemon_is_synced(d))
-        say(r, 503, "this member is not in touch with the leader\n");
+        say(r, 503, "this node has no contact with the leader\n");
     else
         say(r, 200, "ok\n");
 }
@@ -235,7 +236,7 @@ static bool may_measure(const struct web *web, struct http_request *r)
     if (rv == 0)
         caller_release(&caller);
     else
-        http_refuse(r, 401, ERR_DENIED, "a token is needed, as Authorization: Bearer");
+        http_refuse(r, 401, ERR_DENIED, "a token is required: send it as Authorization: Bearer");
     return rv == 0;
 }
 
@@ -243,7 +244,7 @@ static bool is_get(struct http_request *r)
 {
     if (strcmp(http_method(r), "GET") == 0 || strcmp(http_method(r), "HEAD") == 0)
         return true;
-    http_refuse(r, 405, ERR_INVALID, "only GET is answered here");
+    http_refuse(r, 405, ERR_INVALID, "only GET is allowed for this path");
     return false;
 }
 
@@ -255,7 +256,7 @@ static void call_by_get(struct web *web, struct http_request *r, const struct ve
     if (verb_only_reads(verb)) {
         call_verb(web, r, verb);
     } else if (http_is_browser(r)) {
-        snprintf(text, sizeof(text), "%s changes something: a browser has to send it by POST",
+        snprintf(text, sizeof(text), "%s makes changes: a browser must call it with POST",
                  verb->name);
         http_refuse(r, 403, ERR_DENIED, text);
     } else {
@@ -271,7 +272,7 @@ static void route(struct web *web, struct http_request *r)
     static const char prefix[] = "/v1/";
     const struct verb *verb = str_starts(path, prefix) ? api_verb(path + strlen(prefix)) : NULL;
     if (verb && strcmp(http_method(r), "GET") != 0 && strcmp(http_method(r), "POST") != 0)
-        http_refuse(r, 405, ERR_INVALID, "verbs take GET and POST");
+        http_refuse(r, 405, ERR_INVALID, "API methods accept only GET and POST");
     else if (verb && strcmp(http_method(r), "GET") == 0)
         call_by_get(web, r, verb);
     else if (verb)
@@ -285,7 +286,7 @@ static void route(struct web *web, struct http_request *r)
     else if (strcmp(path, "/v1/openapi.json") == 0)
         web_openapi(r);
     else if (strcmp(path, "/metrics") != 0)
-        http_refuse(r, 404, ERR_NOTFOUND, "there is no such path: /v1/openapi.json lists them");
+        http_refuse(r, 404, ERR_NOTFOUND, "no such path: see /v1/openapi.json");
     else if (may_measure(web, r))
         web_metrics(d, r);
 }
@@ -327,7 +328,7 @@ static int listen_now(struct web *web, struct err *err)
     web->daemon->page->listen = web->listen;
     web->daemon->page->tls = config.new_tls;
     web->daemon->page->loopback = http_is_local_address(web->listen);
-    log_info("http", "the API is at %s%s", web->listen, config.new_tls ? ", by TLS" : "");
+    log_info("http", "API listening on %s%s", web->listen, config.new_tls ? ", with TLS" : "");
     return 0;
 }
 
@@ -358,8 +359,8 @@ int web_start(struct daemon *d, struct err *err)
     int rv = listen_now(web, err);
     if (rv == ERR_BUSY && !web->asked_for) {
         log_warn("http",
-                 "%s is taken: there is no HTTP API until it is free; --http gives another "
-                 "address, or off",
+                 "%s is in use: the HTTP API is unavailable until it is free; set --http to "
+                 "another address, or to off",
                  listen);
         rv = 0;
     }
@@ -377,7 +378,7 @@ static void on_closed(uv_handle_t *handle)
 void web_free(struct web *web)
 {
     struct err err;
-    err_set(&err, ERR_UNAVAILABLE, "this member is stopping");
+    err_set(&err, ERR_UNAVAILABLE, "this node is shutting down");
     web->daemon->page->listen = NULL;
     while (web->calls) {
         struct api_call *c = web->calls;

@@ -36,9 +36,9 @@ static int read_inside(int top, const char *path, struct buf *out, struct err *e
     struct stat st;
     cleanup_close int fd = open_inside(top, path);
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_NOTFOUND, "the build's context has no file %.100s", path);
+        return err_set(err, ERR_NOTFOUND, "file %.100s not found in the build context", path);
     if (st.st_size > TEXT_MAX)
-        return err_set(err, ERR_TOOBIG, "%.100s is larger than 1 MiB", path);
+        return err_set(err, ERR_TOOBIG, "%.100s is too large (limit 1 MiB)", path);
     cleanup_free char *again = str_printf("/proc/self/fd/%d", fd);
     return file_read(again, TEXT_MAX, out, err);
 }
@@ -76,20 +76,21 @@ static int unpack(struct build *b, struct err *err)
 {
     unsigned char raw[8];
     if (!hex_decode(b->order->archive, raw, sizeof(raw)))
-        return err_set(err, ERR_INVALID, "a build's archive is named by its upload");
+        return err_set(err, ERR_INVALID, "invalid build archive: expected an upload ID");
     cleanup_free char *path = str_printf("%s/upload/%s", b->rt->data_dir, b->order->archive);
     cleanup_free char *builds = str_printf("%s/builds", b->rt->data_dir);
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int64_t room = builder_room(b->rt);
     if (fd < 0)
-        return err_set(err, ERR_NOTFOUND, "the build's context is gone; try again");
+        return err_set(err, ERR_NOTFOUND, "the build context is no longer available; try again");
     unlink(path);
     if (room <= 0)
-        return err_set(err, ERR_NOSPACE, "there is no room for a build at %s", b->rt->data_dir);
+        return err_set(err, ERR_NOSPACE, "not enough disk space for a build in %s",
+                       b->rt->data_dir);
     if (digest_file_text(fd, b->archive_digest, err) < 0 || file_mkdirs(builds, 0700, err) < 0 ||
         file_mkdirs(b->unpacked, 0755, err) < 0 ||
         folder_copy_in(b->rt, b->unpacked, fd, room, err) < 0)
-        return err_wrap(err, "the build's context");
+        return err_wrap(err, "build context");
     return 0;
 }
 
@@ -112,5 +113,5 @@ int build_unpack(struct build *b, struct buf *dockerfile, struct err *err)
 int build_place_unpacked(const struct build *b, struct err *err)
 {
     cleanup_free char *context = str_printf("%s/work/context", b->root);
-    return rename(b->unpacked, context) < 0 ? err_errno(err, errno, "make %s", context) : 0;
+    return rename(b->unpacked, context) < 0 ? err_errno(err, errno, "create %s", context) : 0;
 }

@@ -77,7 +77,7 @@ static void remove_work(const char *path)
         return;
     cleanup_free char *aside = str_printf("%s.%lld", path, (long long)clock_wall_ms());
     if (rename(path, aside) == 0)
-        log_warn("build", "%s; delete %s by hand", err.msg, aside);
+        log_warn("build", "%s; delete %s manually", err.msg, aside);
 }
 
 /* buildah syncs nothing, so after a power cut a cache that was open may have layers with empty
@@ -163,7 +163,7 @@ int build_cache_open(struct build *b, struct err *err)
     cleanup_free char *mark = str_printf("%s/open", b->cache);
     cleanup_free char *tmp = str_printf("%s/tmp", b->layers);
     if (file_exists(b->root) || file_exists(mark))
-        return err_set(err, ERR_IO, "an earlier build left %s, which cannot be removed", b->root);
+        return err_set(err, ERR_IO, "cannot remove %s, left over from an earlier build", b->root);
     if (file_mkdirs(top, 0700, err) < 0 || file_mkdirs(b->cache, 0700, err) < 0 ||
         file_write(mark, "", 0, 0600, err) < 0)
         return err->code;

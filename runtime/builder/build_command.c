@@ -90,7 +90,7 @@ static int check_disk(struct build *b, struct err *err)
     int64_t room = builder_room(b->rt);
     if (room <= 0)
         return err_set(err, ERR_NOSPACE,
-                       "the disk is nearly full; make room with 'wherry image prune --all'");
+                       "the disk is nearly full; run 'wherry image prune --all' to free space");
     if (room - b->limits.disk_bytes > b->room_alarm)
         b->room_alarm = room - b->limits.disk_bytes; /* somebody has made room */
     if (room >= b->room_alarm)
@@ -98,7 +98,7 @@ static int check_disk(struct build *b, struct err *err)
     int64_t left = b->limits.disk_bytes - build_measure(b->layers) - build_measure(b->root);
     if (left < 0)
         return err_set(err, ERR_NOSPACE,
-                       "the build took more than %lld MiB of disk; raise build.x-wherry.disk",
+                       "the build used more than %lld MiB of disk space; raise build.x-wherry.disk",
                        (long long)(b->limits.disk_bytes >> 20));
     b->room_alarm = room - (left > MEASURE_STEP ? left : MEASURE_STEP);
     return 0;
@@ -108,7 +108,7 @@ static int check_limits(struct build *b, bool cleanup, struct err *err)
 {
     if (clock_boot_ms() > b->deadline_ms)
         return err_set(err, ERR_TIMEOUT,
-                       "the build took more than %lld s; raise build.x-wherry.timeout",
+                       "the build timed out after %lld s; raise build.x-wherry.timeout",
                        (long long)(b->limits.time_ms / 1000));
     if (cleanup)
         return 0;
@@ -184,7 +184,7 @@ int build_command(struct build *b, char *const *arguments, bool cleanup, struct 
     int pipes[2];
     int status = 0;
     if (pipe2(pipes, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     cleanup_close int output = pipes[0];
     b->current = NULL;
     b->complaint[0] = '\0';
@@ -198,7 +198,7 @@ int build_command(struct build *b, char *const *arguments, bool cleanup, struct 
         return 0;
     if (ran_out_of_memory(b))
         err_set(err, ERR_FAILED,
-                "the build ran out of its %lld MiB of memory (build.x-wherry.memory)",
+                "the build ran out of memory (limit %lld MiB); raise build.x-wherry.memory",
                 (long long)(b->limits.memory_bytes >> 20));
     else
         err_set(err, ERR_FAILED, "%s", *b->complaint ? b->complaint : "buildah failed");

@@ -49,8 +49,9 @@ int build_heredoc_copy(const struct build *b, const struct instruction *step,
     for (size_t i = 0; i < step->heredocs_n && rv == 0; i++) {
         const struct heredoc *doc = &step->heredocs[i];
         if (*rest != '<' || strpbrk(doc->name, "/ \t"))
-            return dockerfile_error(&b->file, step->line, err,
-                                    "write COPY <<NAME DESTINATION, and copy other files apart");
+            return dockerfile_error(
+                &b->file, step->line, err,
+                "expected COPY <<NAME DESTINATION; use a separate COPY for other files");
         rest += strspn(rest, "<- \t");
         free(dockerfile_word(&rest));
         cleanup_free char *path = str_printf("%s/%s", folder, doc->name);

@@ -59,7 +59,7 @@ static int fetch(struct build *b, const char *name, struct image *ret, struct er
     int rv = from_registry(b, name, ret, err);
     if (rv == 0 || !pull || from_members(b, name, ret, &ignored) < 0)
         return rv;
-    build_say(b, "warning: %s; using the members' image of that name", err->msg);
+    build_say(b, "warning: %s; using the cluster's copy of the image", err->msg);
     return 0;
 }
 
@@ -200,10 +200,11 @@ static int gather_image(struct build *b, const char *name, bool as_cache, struct
         image_json_load("config", config_text.data, config_text.len, &config, err) < 0)
         return err->code;
     if (as_cache && !strstr(config_text.data, BUILD_MARK_END))
-        return err_set(err, ERR_UNSUPPORTED, "Wherry did not build %.100s with cache_from", name);
-    if (!b->order->recipe.whole_context && has_triggers(config))
-        return err_set(err, ERR_CONFLICT, "the ONBUILD steps of %.100s need the whole context",
+        return err_set(err, ERR_UNSUPPORTED, "%.100s was not built by Wherry with cache_from",
                        name);
+    if (!b->order->recipe.whole_context && has_triggers(config))
+        return err_set(err, ERR_CONFLICT,
+                       "the ONBUILD steps of %.100s require the full build context", name);
     if (!as_cache) /* see build_script.c */
         json_object_del(json_object_get(config, "config"), "Volumes");
     label_as_docker(manifest);
@@ -222,7 +223,7 @@ static int gather_folder(struct build *b, const char *digest, const char *name, 
 {
     cleanup_free char *folder = str_printf("%s/work/%s", b->root, name);
     if (!image_digest_valid(str_or_empty(digest)))
-        return err_set(err, ERR_INVALID, "a build's context is named by its digest");
+        return err_set(err, ERR_INVALID, "invalid build context: expected a digest");
     int rv = file_mkdirs(folder, 0755, err);
     return rv < 0 ? rv : files_unpack(b->rt, digest, folder, build_on_progress, b, err);
 }
@@ -251,7 +252,7 @@ int build_gather(struct build *b, struct err *err)
     for (size_t i = 0; !b->order->no_cache && !warm && i < b->order->cache_from_n; i++) {
         struct build_base base = {0};
         if (gather_image(b, str_or_empty(b->order->cache_from[i]), true, &base, err) < 0)
-            build_say(b, "going on without cache_from: %s", err->msg);
+            build_say(b, "continuing without cache_from: %s", err->msg);
         image_release(&base.image);
     }
     if (*str_or_empty(b->order->archive))

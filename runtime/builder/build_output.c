@@ -90,7 +90,7 @@ static void hear_complaint(struct build *b, const char *text)
         text = cause + strlen("\": ");
     bool of_context = missing && b->current && b->current->flags_n == 0;
     snprintf(b->complaint, sizeof(b->complaint), "%.400s%s", text,
-             of_context ? " in the context, or .dockerignore leaves it out" : "");
+             of_context ? " in the build context, or excluded by .dockerignore" : "");
 }
 
 static bool is_id(const char *text)

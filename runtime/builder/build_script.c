@@ -187,7 +187,8 @@ static int write_step(struct script *s, const struct instruction *step, struct e
         recipe_set(&scope->pairs, &scope->pairs_n, WORKDIR, path);
     }
     if (s->text.len > 4UL * DOCKERFILE_BYTES_MAX)
-        return dockerfile_error(&b->file, step->line, err, "its variables make it too long");
+        return dockerfile_error(&b->file, step->line, err,
+                                "instruction is too long after variable expansion");
     return 0;
 }
 
@@ -218,7 +219,7 @@ static int write_from(struct script *s, struct err *err)
     cleanup_free char *platform = builder_platform(&stage->platform, stage->platform != NULL);
     if (!platform)
         return dockerfile_error(&b->file, from->line, err,
-                                "this member builds for %s; give the service platform: %.40s",
+                                "this node builds for %s; set platform: %.40s on the service",
                                 b->platform, stage->platform);
     inherit(s, stage->base);
     put_name(s, stage->base, &text);

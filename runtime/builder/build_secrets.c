@@ -22,7 +22,7 @@ static int listen_as_agent(struct build *b, struct err *err)
     snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d/agent", folder);
     int fd = b->agent_fds[0] = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 || listen(fd, 4) < 0)
-        return err_errno(err, errno, "listen for the build's SSH requests");
+        return err_errno(err, errno, "listen on the build's SSH agent socket");
     return 0;
 }
 
@@ -32,7 +32,7 @@ static int add(struct build *b, const struct build_secret *secret, bool ssh,
     const char *id = str_or_empty(secret->id);
     size_t number = options->n;
     if (!*id || strpbrk(id, ",="))
-        return err_set(err, ERR_INVALID, "'%.60s' cannot be the id of a build's secret", id);
+        return err_set(err, ERR_INVALID, "invalid build secret ID '%.60s'", id);
     if (ssh && secret->data.len == 0) {
         build_word(options, "--ssh=%s=/secrets/agent", id);
         return listen_as_agent(b, err);
@@ -64,7 +64,7 @@ int build_secret_variables(const struct build *b, const struct instruction *step
             continue;
         if (!id || (*step->rest == '[' && str_ends(step->rest, "]")))
             return dockerfile_error(&b->file, step->line, err,
-                                    "a secret with env= needs an id=, and a RUN in shell form");
+                                    "a secret with env= requires id= and a RUN in shell form");
         if (!path)
             path = str_printf("/run/secrets/%s", id);
         buf_printf(out, "test ! -e %s || export %s=\"$(cat %s)\"; ", path, name, path);

@@ -111,7 +111,7 @@ static int load_result(struct build *b, const char *name, char ret_digest[DIGEST
     if (build_command(b, push, false, err) < 0)
         return err->code;
     if (lstat(archive, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "buildah left no archive of the image");
+        return err_set(err, ERR_CORRUPT, "buildah did not produce an image archive");
     b->told_ms = 0;
     if (image_load(b->rt, archive, name, &names, build_on_progress, b, err) < 0)
         return err->code;
@@ -184,17 +184,17 @@ static int run(struct build *b, struct build_result *ret, struct err *err)
     struct image_ref ref;
     b->platform = builder_platform(recipe->platforms, recipe->platforms_n);
     if (!b->platform)
-        return err_set(err, ERR_UNSUPPORTED, "this member cannot build for %.60s",
+        return err_set(err, ERR_UNSUPPORTED, "this node cannot build for %.60s",
                        str_or_empty(recipe->platforms[0]));
     if (builder_lacks())
-        return err_set(err, ERR_UNSUPPORTED, "this member lacks %s", builder_lacks());
+        return err_set(err, ERR_UNSUPPORTED, "this node is missing %s", builder_lacks());
     if (image_ref_parse(b->host->name, &ref, err) < 0 ||
         dockerfile_parse(str_or_empty(order->dockerfile_name), str_or_empty(recipe->dockerfile),
                          &b->file, err) < 0 ||
         dockerfile_resolve(&b->file, recipe, b->platform, err) < 0)
         return err->code;
     if (*ref.digest)
-        return err_set(err, ERR_INVALID, "a built image cannot be named by a digest");
+        return err_set(err, ERR_INVALID, "the name of a built image cannot contain a digest");
     return build_cache_open(b, err) < 0 ? err->code : run_with_cache(b, &ref, ret, err);
 }
 

@@ -74,12 +74,12 @@ int sandbox_prepare(const char *root, struct err *err)
         rv = files[i].text ? file_write_fast(path, files[i].text, strlen(files[i].text), 0644, err)
                            : file_mkdirs(path, 0755, err);
         if (rv == 0 && chmod(path, files[i].text ? 0644 : 0755) < 0) /* whatever the umask */
-            rv = err_errno(err, errno, "change the mode of %s", path);
+            rv = err_errno(err, errno, "chmod %s", path);
     }
     /* Newer buildahs refuse to start without netavark, though our builds never run it. */
     cleanup_free char *helper = str_printf("%s/etc/netavark", root);
     if (rv == 0 && symlink("/bin/false", helper) < 0)
-        rv = err_errno(err, errno, "make %s", helper);
+        rv = err_errno(err, errno, "create %s", helper);
     return rv;
 }
 
@@ -105,7 +105,7 @@ int sandbox_open(const char *root, struct err *err)
 int sandbox_give(const char *path, struct err *err)
 {
     if (nftw(path, give_one, 32, FTW_PHYS) != 0)
-        return err_errno(err, errno, "change the owner of %s", path);
+        return err_errno(err, errno, "chown %s", path);
     return 0;
 }
 
@@ -116,7 +116,7 @@ static void must(long result, const char *what)
 {
     if (result >= 0)
         return;
-    const char *parts[] = {"Error: the build's sandbox cannot be set up: ", what, ": ",
+    const char *parts[] = {"Error: cannot set up the build sandbox: ", what, ": ",
                            strerrordesc_np(errno), "\n"};
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
         fd_write_all(STDERR_FILENO, parts[i], strlen(parts[i]));
@@ -155,7 +155,7 @@ static void change_root(const struct sandbox *box)
     /* Whatever version the machine uses: OCI runtimes want to find one, and set no limit here. */
     mount_at("cgroup2", "sys/fs/cgroup", "cgroup2", safe | MS_NOEXEC | MS_RDONLY);
     must(syscall(SYS_pivot_root, ".", "."), "pivot_root");
-    must(umount2(".", MNT_DETACH), "leave the old root");
+    must(umount2(".", MNT_DETACH), "unmount the old root");
     must(chdir("/"), "/");
 }
 
@@ -192,7 +192,7 @@ _Noreturn static void run_child(const struct child *c)
     rlim_t file_bytes = (rlim_t)c->box->file_bytes;
     setrlimit(RLIMIT_FSIZE, &(struct rlimit){file_bytes, file_bytes});
     for (size_t i = 0; i < c->groups_n; i++)
-        must(write(c->group_fds[i], "0", 1), "enter the control group");
+        must(write(c->group_fds[i], "0", 1), "enter the cgroup");
     /* When the machine runs out of memory, a build goes before any service. */
     must(write(open("/proc/self/oom_score_adj", O_WRONLY), "1000", 4), "oom_score_adj");
     must(setns(open(c->box->netns, O_RDONLY), CLONE_NEWNET), "enter the network namespace");
@@ -213,7 +213,7 @@ pid_t sandbox_start(const struct runtime *rt, const struct sandbox *box, char *c
     struct child c = {.box = box, .argv = argv, .out_fd = out_fd};
     int rv = idmap_userns_of(SANDBOX_ROOT, SANDBOX_IDS, &c.userns_fd, err);
     if (rv < 0)
-        return err_wrap(err, "builds need a user namespace");
+        return err_wrap(err, "builds require a user namespace");
     c.groups_n = cgroup_open_procs(rt, box->group, c.group_fds);
     pid_t pid =
         (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_NEWNS | SIGCHLD, NULL, NULL, NULL, 0);

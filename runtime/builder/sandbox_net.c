@@ -73,7 +73,7 @@ static int refuse_machine(struct nft_batch *b, struct err *err)
         refuse(b, &prefix);
     }
     if (getifaddrs(&all) < 0)
-        return err_errno(err, errno, "list this machine's addresses");
+        return err_errno(err, errno, "list this node's addresses");
     for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
         struct sockaddr_in in;
         if (!a->ifa_addr || a->ifa_addr->sa_family != AF_INET)
@@ -146,9 +146,9 @@ int sandbox_net_connect(const struct runtime *rt, const struct sandbox *box,
     char said[160] = "";
     int link[2];
     if (install_filter(box->netns, closed, n, err) < 0)
-        return err_wrap(err, "filter the build's network");
+        return err_wrap(err, "set up the build's firewall");
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, link) < 0)
-        return err_errno(err, errno, "make a pair of sockets");
+        return err_errno(err, errno, "create socket pair");
     cleanup_close int ours = link[0];
     int rv = start_slirp(rt, box, link[1], log_fd, err);
     close(link[1]);
@@ -156,8 +156,8 @@ int sandbox_net_connect(const struct runtime *rt, const struct sandbox *box,
         return rv;
     if (poll(&(struct pollfd){.fd = ours, .events = POLLIN}, 1, READY_MS) != 1 ||
         read(ours, said, 1) != 1)
-        return err_set(err, ERR_FAILED, "slirp4netns gives the build no network: %s",
-                       pread(log_fd, said, sizeof(said) - 1, 0) > 0 ? said : "it does not say why");
+        return err_set(err, ERR_FAILED, "slirp4netns failed to set up the build network: %s",
+                       pread(log_fd, said, sizeof(said) - 1, 0) > 0 ? said : "no error message");
     *ret_fd = steal_fd(&ours);
     return 0;
 }

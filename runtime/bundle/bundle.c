@@ -60,7 +60,8 @@ int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
     json_t *args = bundle_args(b);
     if (json_array_size(args) == 0) {
         json_decref(args);
-        return err_set(err, ERR_INVALID, "image %s names no command and none was given",
+        return err_set(err, ERR_INVALID,
+                       "no command specified, and image %s has no default command",
                        str_or_empty(b->image->name));
     }
     cleanup_free char *root = options_have_userns(&b->spec->options)
@@ -77,7 +78,7 @@ int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
     cleanup_free char *text = oci_json_text(config);
     json_decref(config);
     if (!text)
-        return err_set(err, ERR_INVALID, "image %s: its config is not valid UTF-8",
+        return err_set(err, ERR_INVALID, "image %s: config is not valid UTF-8",
                        str_or_empty(b->image->name));
     buf_puts(out, text);
     return 0;

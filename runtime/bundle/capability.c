@@ -51,7 +51,7 @@ static int read_list(const char *field, char *const *list, size_t n, uint64_t *r
         if (is_all(list[i]))
             all = true;
         else if (number < 0)
-            return err_set(err, ERR_INVALID, "%s: there is no capability '%.60s'", field, list[i]);
+            return err_set(err, ERR_INVALID, "%s: unknown capability '%.60s'", field, list[i]);
         else
             set |= BIT(number);
     }
@@ -75,7 +75,7 @@ int capability_set(const struct container_spec *spec, uint64_t own, uint64_t *re
     for (int i = 0; i <= CAPABILITY_LAST; i++) {
         if (add & ~own & BIT(i))
             return err_set(err, ERR_UNSUPPORTED,
-                           "cap_add: %s is not given to the daemon on this machine itself",
+                           "cap_add: the daemon on this node does not have %s itself",
                            capability_names[i]);
     }
     if (spec->options.privileged)

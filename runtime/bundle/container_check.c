@@ -31,7 +31,7 @@ static bool path_ok(const char *path)
 
 static int refuse_path(const char *what, const char *path, struct err *err)
 {
-    return err_set(err, ERR_INVALID, "%s '%.120s' is not an absolute plain path", what,
+    return err_set(err, ERR_INVALID, "%s '%.120s' is not a clean absolute path", what,
                    str_or_empty(path));
 }
 
@@ -47,25 +47,27 @@ static int check_lists(const struct container_spec *spec, struct err *err)
     for (size_t l = 0; l < ARRAY_SIZE(lists); l++)
         for (size_t i = 0; i < lists[l].n; i++)
             if (i >= LIST_MAX || strlen(str_or_empty(lists[l].list[i])) > TEXT_MAX)
-                return err_set(err, ERR_INVALID, "%s: more than %d entries, or one above 1 MiB",
+                return err_set(err, ERR_INVALID,
+                               "%s: too many entries (limit %d), or an entry is larger than 1 MiB",
                                lists[l].name, LIST_MAX);
     for (size_t i = 0; i < spec->env_n; i++) {
         const char *entry = str_or_empty(spec->env[i]);
         if (!strchr(entry, '=') || entry[0] == '=')
-            return err_set(err, ERR_INVALID, "env: '%.60s' is not NAME=VALUE", entry);
+            return err_set(err, ERR_INVALID, "env: invalid entry '%.60s': expected NAME=VALUE",
+                           entry);
     }
     if (spec->labels_n > LIST_MAX)
-        return err_set(err, ERR_INVALID, "labels: more than %d", LIST_MAX);
+        return err_set(err, ERR_INVALID, "labels: too many entries (limit %d)", LIST_MAX);
     for (size_t i = 0; i < spec->labels_n; i++)
         if (!*str_or_empty(spec->labels[i].key))
-            return err_set(err, ERR_INVALID, "labels: one has no name");
+            return err_set(err, ERR_INVALID, "labels: empty label name");
     return 0;
 }
 
 static int check_mounts(const struct container_spec *spec, struct err *err)
 {
     if (spec->mounts_n > MOUNTS_MAX)
-        return err_set(err, ERR_INVALID, "mounts: more than %d", MOUNTS_MAX);
+        return err_set(err, ERR_INVALID, "mounts: too many entries (limit %d)", MOUNTS_MAX);
     for (size_t i = 0; i < spec->mounts_n; i++) {
         const struct container_mount *m = &spec->mounts[i];
         const char *propagation = str_or_empty(m->propagation);
@@ -74,8 +76,8 @@ static int check_mounts(const struct container_spec *spec, struct err *err)
         if (!path_ok(m->target) || strcmp(m->target, "/") == 0)
             return refuse_path("mounts: target", m->target, err);
         if (*propagation && !option_ok(OPTION_PROPAGATION, propagation))
-            return err_set(err, ERR_INVALID, "mounts: propagation '%.20s' is not %s", propagation,
-                           option_meant(OPTION_PROPAGATION));
+            return err_set(err, ERR_INVALID, "mounts: invalid propagation '%.20s': expected %s",
+                           propagation, option_meant(OPTION_PROPAGATION));
     }
     return 0;
 }
@@ -83,15 +85,15 @@ static int check_mounts(const struct container_spec *spec, struct err *err)
 static int check_numbers(const struct container_spec *spec, struct err *err)
 {
     if (spec->memory_bytes != 0 && spec->memory_bytes < MEMORY_MIN)
-        return err_set(err, ERR_INVALID, "memory_bytes: %lld is below the least of 6 MiB",
+        return err_set(err, ERR_INVALID, "memory_bytes: %lld is below the minimum of 6 MiB",
                        (long long)spec->memory_bytes);
     if (spec->cpu_milli != 0 && spec->cpu_milli < CPU_MILLI_MIN)
-        return err_set(err, ERR_INVALID, "cpu_milli: %lld is below the least of %d",
+        return err_set(err, ERR_INVALID, "cpu_milli: %lld is below the minimum of %d",
                        (long long)spec->cpu_milli, CPU_MILLI_MIN);
     if (spec->pids_max < 0)
-        return err_set(err, ERR_INVALID, "pids_max: %lld is below 0", (long long)spec->pids_max);
+        return err_set(err, ERR_INVALID, "pids_max: %lld is negative", (long long)spec->pids_max);
     if (spec->memory_bytes > 0 && spec->options.reserved_bytes > spec->memory_bytes)
-        return err_set(err, ERR_INVALID, "reserved_bytes: %lld is above memory_bytes",
+        return err_set(err, ERR_INVALID, "reserved_bytes: %lld exceeds memory_bytes",
                        (long long)spec->options.reserved_bytes);
     return 0;
 }
@@ -101,18 +103,19 @@ static int check_names(const struct container_spec *spec, struct err *err)
     const char *hostname = str_or_empty(spec->hostname), *dir = str_or_empty(spec->working_dir);
     const char *netns = str_or_empty(spec->netns), *signal = str_or_empty(spec->stop_signal);
     if (!container_record_id_ok(spec->id))
-        return err_set(err, ERR_INVALID, "id: '%s' is not 1 to 32 of a-z, 0-9 and -",
+        return err_set(err, ERR_INVALID,
+                       "id: invalid value '%s': expected 1 to 32 characters from a-z, 0-9 and -",
                        str_or_empty(spec->id));
     if (!*str_or_empty(spec->image))
         return err_set(err, ERR_INVALID, "image: missing");
     if (strlen(hostname) > HOSTNAME_MAX || strpbrk(hostname, " \t\n/"))
-        return err_set(err, ERR_INVALID, "hostname: '%.80s' is none", hostname);
+        return err_set(err, ERR_INVALID, "hostname: invalid host name '%.80s'", hostname);
     if (*dir && !path_ok(dir))
         return refuse_path("working_dir:", dir, err);
     if (*netns && !path_ok(netns))
         return refuse_path("netns:", netns, err);
     if (*signal && container_signal_number(signal) == 0)
-        return err_set(err, ERR_INVALID, "stop_signal: there is no signal '%.60s'", signal);
+        return err_set(err, ERR_INVALID, "stop_signal: unknown signal '%.60s'", signal);
     return 0;
 }
 

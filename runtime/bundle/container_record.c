@@ -32,7 +32,7 @@ int container_record_save(const char *path, const struct container_spec *spec,
     cleanup_free char *text = json_dumps(json, JSON_INDENT(1));
     json_decref(json);
     if (strlen(text) > RECORD_MAX)
-        return err_set(err, ERR_INVALID, "container %s: its options are longer than %d MiB",
+        return err_set(err, ERR_INVALID, "container %s: options are too large (limit %d MiB)",
                        spec->id, RECORD_MAX >> 20);
     return file_write(path, text, strlen(text), 0600, err);
 }
@@ -41,11 +41,11 @@ int container_record_read(const struct runtime *rt, const char *id, json_t **ret
                           struct err *err)
 {
     if (!container_record_id_ok(id))
-        return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
+        return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));
     cleanup_free char *path = str_printf("%s/containers/%s/spec.json", rt->data_dir, id);
     if (!file_exists(path))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
-                              "there is no container %s", id);
+                              "no such container: %s", id);
     cleanup_buf struct buf text = BUF_INIT;
     int rv = file_read(path, RECORD_MAX, &text, err);
     if (rv < 0)
@@ -54,7 +54,7 @@ int container_record_read(const struct runtime *rt, const char *id, json_t **ret
     if (json_integer_value(json_object_get(json, "version")) != VERSION ||
         !json_is_string(json_object_get(json, "image_digest"))) {
         json_decref(json);
-        return err_set(err, ERR_CORRUPT, "%s is damaged; remove the container", path);
+        return err_set(err, ERR_CORRUPT, "%s is corrupt; remove the container", path);
     }
     *ret_json = json;
     return 0;
@@ -73,13 +73,13 @@ int container_record_load(const struct runtime *rt, const char *id,
     if (rv == 0)
         rv = container_check(&record.spec, &why);
     if (rv == 0 && !str_equal(record.spec.id, id))
-        rv = err_set(&why, ERR_CORRUPT, "it is that of container %s", record.spec.id);
+        rv = err_set(&why, ERR_CORRUPT, "it belongs to container %s", record.spec.id);
     record.image_digest = str_copy(json_string_value(json_object_get(json, "image_digest")));
     json_decref(json);
     if (rv < 0) {
         container_record_release(&record);
         return err_set(err, ERR_CORRUPT,
-                       "containers/%s/spec.json is damaged (%.120s); remove the container", id,
+                       "containers/%s/spec.json is corrupt (%.120s); remove the container", id,
                        why.msg);
     }
     *ret_record = record;

@@ -54,7 +54,7 @@ static int add(struct device_set *set, const struct stat *st, const char *path, 
                struct err *err)
 {
     if (set->n == DEVICES_MAX)
-        return err_set(err, ERR_TOOBIG, "devices: more than %d", DEVICES_MAX);
+        return err_set(err, ERR_TOOBIG, "devices: too many entries (limit %d)", DEVICES_MAX);
     ARRAY_ADD(set->devices, set->n) = describe(st, path, access);
     return 0;
 }
@@ -110,7 +110,7 @@ static int add_one(struct device_set *set, const struct device_spec *d, struct e
     if (S_ISDIR(st.st_mode))
         return add_folder(set, d->source, target, d->access, 0, err);
     if (!is_device(&st))
-        return err_set(err, ERR_INVALID, "devices: %s is no device file", d->source);
+        return err_set(err, ERR_INVALID, "devices: %s is not a device file", d->source);
     return add(set, &st, target, d->access, err);
 }
 
@@ -125,7 +125,7 @@ static int find_io(const struct container_spec *spec, struct device_set *set, st
             if (stat(list[i].path, &st) < 0)
                 return err_errno(err, errno, "io: %s", list[i].path);
             if (!S_ISBLK(st.st_mode))
-                return err_set(err, ERR_INVALID, "io: %s is no block device", list[i].path);
+                return err_set(err, ERR_INVALID, "io: %s is not a block device", list[i].path);
             set->io[found++] = describe(&st, list[i].path, NULL);
         }
     }

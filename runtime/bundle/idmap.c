@@ -64,7 +64,7 @@ int idmap_lease(const struct runtime *rt, const char *dir, struct err *err)
         i++;
     uint64_t base = rt->userns_base + i * IDMAP_SIZE;
     if (rv == 0 && (i == RANGES_MAX || base > UINT32_MAX - IDMAP_SIZE))
-        rv = err_set(err, ERR_UNAVAILABLE, "userns: every range of user ids has a container");
+        rv = err_set(err, ERR_UNAVAILABLE, "userns: all user ID ranges are in use");
     if (rv == 0) {
         cleanup_free char *text = str_printf("%llu\n", (unsigned long long)base);
         rv = file_write(path, text, strlen(text), 0600, err);
@@ -79,7 +79,7 @@ int idmap_base(const struct runtime *rt, const char *id, uint32_t *ret_base, str
     cleanup_free char *path = str_printf("%s/" NOTE, dir);
     uint32_t base = read_note(path);
     if (base < IDMAP_SIZE)
-        return err_set(err, ERR_CORRUPT, "%s is missing or damaged; remove the container", path);
+        return err_set(err, ERR_CORRUPT, "%s is missing or corrupt; remove the container", path);
     *ret_base = base;
     return 0;
 }
@@ -106,7 +106,7 @@ int idmap_userns_of(uint32_t base, uint32_t size, int *ret_fd, struct err *err)
             syscall(SYS_ppoll, NULL, 0, NULL, NULL, 0);
     }
     if (pid < 0)
-        return err_errno(err, errno, "make a user namespace");
+        return err_errno(err, errno, "create user namespace");
     cleanup_free char *path = str_printf("/proc/%d/ns/user", (int)pid);
     int rv = write_map(pid, "uid_map", base, size, err);
     if (rv == 0)
@@ -132,11 +132,10 @@ int idmap_mount(const char *path, int userns_fd, bool deep, int *ret_fd, struct 
     if (userns_fd >= 0 &&
         syscall(SYS_mount_setattr, fd, "", AT_EMPTY_PATH | (deep ? AT_RECURSIVE : 0), &attr,
                 sizeof(attr)) < 0)
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "userns: the ids of %s cannot be mapped: its file system or this kernel does "
-            "not do that (%s)",
-            path, strerror(errno));
+        return err_set(err, ERR_UNSUPPORTED,
+                       "userns: cannot map IDs on %s: its file system or this kernel does not "
+                       "support ID-mapped mounts (%s)",
+                       path, strerror(errno));
     *ret_fd = steal_fd(&fd);
     return 0;
 }

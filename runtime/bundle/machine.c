@@ -96,38 +96,39 @@ static int check_controllers(const struct machine *m, const struct container_spe
         {"reserved_bytes", spec->options.reserved_bytes > 0, m->has_memory,
          "memory cgroup controller"},
         {"memswap_bytes", spec->options.memswap_bytes != 0, m->has_swap,
-         "limit of swap in its memory cgroup controller"},
+         "swap limit support in its memory cgroup controller"},
         {"swappiness_set", spec->options.swappiness_set > 0, m->has_swappiness,
-         v2 ? "swappiness of a group in cgroup version 2" : "memory cgroup controller"},
+         v2 ? "per-container swappiness with cgroup v2" : "memory cgroup controller"},
         {"oom_kill_disable", spec->options.oom_kill_disable, m->has_oom_control,
-         v2 ? "way to put off the OOM killer in cgroup version 2" : "memory cgroup controller"},
+         v2 ? "way to disable the OOM killer with cgroup v2" : "memory cgroup controller"},
         {"cpu_milli", spec->cpu_milli > 0, m->has_cpu, "cpu cgroup controller"},
         {"cpu_shares", spec->options.cpu_shares > 0, m->has_cpu, "cpu cgroup controller"},
         {"cpuset", *str_or_empty(spec->options.cpuset) != '\0', m->has_cpuset,
          "cpuset cgroup controller"},
         {"pids_max", spec->pids_max > 0, m->has_pids, "pids cgroup controller"},
         {"io_weight", spec->options.blkio.weight > 0, m->has_io_weight,
-         "weights in its io cgroup controller (the BFQ scheduler or io.cost)"},
+         "weight support in its io cgroup controller (requires the BFQ scheduler or io.cost)"},
         {"io", limits_io(&spec->options.blkio), m->has_io,
          v2 ? "io cgroup controller" : "blkio cgroup controller"},
         {"devices", spec->options.devices_n > 0, m->has_devices, "devices cgroup controller"},
         {"device_rules", spec->options.device_rules_n > 0, m->has_devices,
          "devices cgroup controller"},
         {"userns", options_have_userns(&spec->options), m->has_userns,
-         "user namespaces with mapped mounts (Linux 5.19, sysctl user.max_user_namespaces)"},
+         "user namespaces with ID-mapped mounts (requires Linux 5.19 and sysctl "
+         "user.max_user_namespaces)"},
         {"apparmor",
          *str_or_empty(spec->options.apparmor) && strcmp(spec->options.apparmor, "unconfined") != 0,
-         m->has_apparmor, "AppArmor in its kernel"},
+         m->has_apparmor, "AppArmor support in its kernel"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
         if (needs[i].asked && !needs[i].there)
-            return err_set(err, ERR_UNSUPPORTED, "%s: this machine has no %s", needs[i].field,
+            return err_set(err, ERR_UNSUPPORTED, "%s: this node has no %s", needs[i].field,
                            needs[i].what);
     }
     if (spec->options.blkio.weights_n > 0 && !m->has_io_weight)
         return err_set(err, ERR_UNSUPPORTED,
-                       "io: this machine has no weights of devices in its io cgroup "
-                       "controller (the BFQ scheduler or io.cost)");
+                       "io: this node's io cgroup controller does not support per-device weights "
+                       "(requires the BFQ scheduler or io.cost)");
     return 0;
 }
 
@@ -145,8 +146,8 @@ static int check_ulimits(const struct machine *m, const struct container_spec *s
         int64_t own = m->hard[ulimit_number(u->name)];
         if (own >= 0 && (u->hard < 0 || u->hard > own) && !str_equal(u->name, "nofile"))
             return err_set(err, ERR_UNSUPPORTED,
-                           "ulimits: %s above %lld, the daemon's own hard limit, which it cannot "
-                           "raise without CAP_SYS_RESOURCE; raise it where the daemon is started",
+                           "ulimits: %s exceeds the daemon's hard limit of %lld, which it cannot "
+                           "raise without CAP_SYS_RESOURCE; start the daemon with a higher limit",
                            u->name, (long long)own);
     }
     return 0;
@@ -159,7 +160,7 @@ static int check_cpus(const struct machine *m, const struct container_spec *spec
         return 0;
     for (size_t cpu = 0; cpu < CPU_SETSIZE; cpu++) {
         if (CPU_ISSET(cpu, &asked) && !CPU_ISSET(cpu, &m->cpus))
-            return err_set(err, ERR_UNSUPPORTED, "cpuset: this machine has no CPU %zu", cpu);
+            return err_set(err, ERR_UNSUPPORTED, "cpuset: this node has no CPU %zu", cpu);
     }
     return 0;
 }
@@ -177,8 +178,8 @@ int machine_check(const struct machine *m, const struct container_spec *spec, st
     if (rv == 0 && spec->options.oom_score_adj < m->oom_score_adj &&
         spec->options.oom_score_adj != 0 && !may_raise(m))
         return err_set(err, ERR_UNSUPPORTED,
-                       "oom_score_adj: below %d, the daemon's own, takes CAP_SYS_RESOURCE, which "
-                       "it has not on this machine",
+                       "oom_score_adj: a value below the daemon's own (%d) requires "
+                       "CAP_SYS_RESOURCE, which the daemon on this node does not have",
                        m->oom_score_adj);
     return rv;
 }

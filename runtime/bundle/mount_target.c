@@ -170,8 +170,8 @@ static int check_target(const char *what, const char *target, int root_fd, struc
         path = next;
     }
     return err_set(err, ERR_DENIED,
-                   "%s: links of the image lead from %.120s into /proc, /sys or /dev, or nowhere; "
-                   "nothing is mounted there",
+                   "%s: cannot mount at %.120s: symlinks in the image lead into /proc, /sys or "
+                   "/dev, or cannot be resolved",
                    what, target);
 }
 

@@ -38,7 +38,7 @@ static int read_accounts(int root_fd, const char *path, struct buf *out, struct 
     if (place < 0 || fstat(place, &st) < 0)
         return err_errno(err, place < 0 ? -place : errno, "the image's %s", path);
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_CORRUPT, "the image's %s is no file", path);
+        return err_set(err, ERR_CORRUPT, "the image's %s is not a regular file", path);
     cleanup_free char *again = str_printf("/proc/self/fd/%d", place);
     if (file_read(again, ACCOUNTS_MAX, out, err) < 0)
         return err_wrap(err, "the image's %s", path);
@@ -174,7 +174,7 @@ static int add_group(char *text, const char *name, struct rootfs_user *user, str
             return 0;
     }
     if (user->groups_n == ARRAY_SIZE(user->groups))
-        return err_set(err, ERR_TOOBIG, "group_add: more than %d groups", ROOTFS_GROUPS_MAX);
+        return err_set(err, ERR_TOOBIG, "group_add: too many groups (limit %d)", ROOTFS_GROUPS_MAX);
     user->groups[user->groups_n++] = gid;
     return 0;
 }
@@ -232,13 +232,13 @@ static int make_dirs(int root_fd, const char *path, uid_t uid, gid_t gid, struct
             cleanup_free char *parent = str_printf("%.*s/", (int)(slash - copy), copy);
             cleanup_close int dir = open_in(root_fd, parent, O_PATH | O_DIRECTORY);
             if (dir < 0)
-                return err_errno(err, -dir, "make folder %s in the container", path);
+                return err_errno(err, -dir, "create directory %s in the container", path);
             if (mkdirat(dir, slash + 1, 0755) < 0 && errno != EEXIST)
-                return err_errno(err, errno, "make folder %s in the container", path);
+                return err_errno(err, errno, "create directory %s in the container", path);
             if (fchownat(dir, slash + 1, uid, gid, AT_SYMLINK_NOFOLLOW) < 0)
-                return err_errno(err, errno, "make folder %s in the container", path);
+                return err_errno(err, errno, "create directory %s in the container", path);
         } else if (there < 0) {
-            return err_errno(err, -there, "make folder %s in the container", path);
+            return err_errno(err, -there, "create directory %s in the container", path);
         }
         *p = end;
         if (!end)

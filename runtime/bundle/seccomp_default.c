@@ -22,7 +22,7 @@ static const char *const architectures[] = {"SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"
 #elif defined(__riscv)
 static const char *const architectures[] = {"SCMP_ARCH_RISCV64", NULL};
 #else
-#error "which architectures may call?"
+#error "no seccomp architecture list for this target"
 #endif
 
 /* clang-format off */

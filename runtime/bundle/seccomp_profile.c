@@ -56,7 +56,7 @@ static int get_text(struct reader *r, json_t *json, const char *key, const char 
     json_t *value = json_object_get(json, key);
     *ret_text = NULL;
     if (value && !json_is_null(value) && !json_is_string(value))
-        return refuse(r, key, "is no text");
+        return refuse(r, key, "must be a string");
     *ret_text = json_string_value(value);
     return 0;
 }
@@ -70,7 +70,7 @@ static int get_number(struct reader *r, json_t *json, const char *key, json_int_
         return 0;
     if (!json_is_integer(value) || json_integer_value(value) < 0 ||
         json_integer_value(value) > most)
-        return refuse(r, key, "is no number, or out of range");
+        return refuse(r, key, "is not a number, or is out of range");
     *ret = json_integer_value(value);
     return 0;
 }
@@ -85,14 +85,14 @@ static int get_list(struct reader *r, json_t *json, const char *key, size_t most
         return 0;
     size_t n = json_array_size(value);
     if (!json_is_array(value) || n > most)
-        return refuse(r, key, "is no list, or too long");
+        return refuse(r, key, "is not a list, or is too long");
     if (n == 0)
         return 0;
     const char **list = own(r, mem_alloc(n + 1, sizeof(*list)));
     for (size_t i = 0; i < n; i++) {
         list[i] = json_string_value(json_array_get(value, i));
         if (!list[i] || !*list[i] || strlen(list[i]) > NAME_MAX_BYTES)
-            return refuse(r, key, "has an entry that is no name");
+            return refuse(r, key, "contains an invalid name");
     }
     *ret_list = list;
     return 0;
@@ -105,7 +105,7 @@ static int get_capabilities(struct reader *r, json_t *json, uint64_t *ret_set)
     for (; rv == 0 && list && *list; list++) {
         int number = capability_number(*list);
         if (number < 0)
-            return refuse(r, "caps", "names a capability that there is not");
+            return refuse(r, "caps", "contains an unknown capability");
         *ret_set |= UINT64_C(1) << number;
     }
     return rv;
@@ -122,7 +122,7 @@ static int get_kernel(struct reader *r, json_t *json, unsigned *ret_kernel)
         return rv;
     if (strspn(text, "0123456789.") != strlen(text) || strlen(text) > 9 ||
         sscanf(text, "%u.%u%c", &first, &second, &rest) != 2 || first > 0x7fff || second > 0xffff)
-        return refuse(r, "minKernel", "is not like \"4.8\"");
+        return refuse(r, "minKernel", "must be a version such as \"4.8\"");
     *ret_kernel = first << 16 | second;
     return 0;
 }
@@ -135,7 +135,7 @@ static int get_filter(struct reader *r, json_t *call, const char *key, uint64_t 
     if (!filter || json_is_null(filter))
         return 0;
     if (!json_is_object(filter))
-        return refuse(r, key, "is no object");
+        return refuse(r, key, "must be an object");
     size_t len = strlen(r->place);
     snprintf(r->place + len, sizeof(r->place) - len, ".%s", key);
     int rv;
@@ -159,7 +159,7 @@ static int get_arg(struct reader *r, json_t *json, struct seccomp_arg *arg)
         return rv;
     arg->op = op ? find_word(ops, ARRAY_SIZE(ops), op) : NULL;
     if (!arg->op)
-        return refuse(r, "op", "is no comparison");
+        return refuse(r, "op", "is not a valid comparison operator");
     if (index < 0)
         return refuse(r, "index", "is missing");
     arg->index = (unsigned)index;
@@ -174,7 +174,7 @@ static int get_args(struct reader *r, json_t *call, struct seccomp_rule *rule)
     if (!args || json_is_null(args))
         return 0;
     if (!json_is_array(args) || json_array_size(args) > SECCOMP_ARGS_MAX)
-        return refuse(r, "args", "is no list, or longer than 6");
+        return refuse(r, "args", "must be a list of at most 6 entries");
     size_t len = strlen(r->place);
     for (size_t i = 0; i < json_array_size(args); i++) {
         snprintf(r->place + len, sizeof(r->place) - len, ".args[%zu]", i);
@@ -197,10 +197,10 @@ static int get_action(struct reader *r, json_t *json, const char *key, const cha
         return refuse(r, key, "is missing");
     if (strcmp(action, "SCMP_ACT_NOTIFY") == 0)
         return err_set(r->err, ERR_UNSUPPORTED,
-                       "seccomp: %s%s%s: SCMP_ACT_NOTIFY: there is nobody to be told", r->place,
-                       *r->place ? "." : "", key);
+                       "seccomp: %s%s%s: SCMP_ACT_NOTIFY is not supported: there is no listener",
+                       r->place, *r->place ? "." : "", key);
     *ret_action = find_word(actions, ARRAY_SIZE(actions), action);
-    return *ret_action ? 0 : refuse(r, key, "is no action");
+    return *ret_action ? 0 : refuse(r, key, "is not a valid action");
 }
 
 /* The calls of a rule: "names", or in old profiles "name". */
@@ -214,7 +214,7 @@ static int get_names(struct reader *r, json_t *call, struct seccomp_rule *rule)
     if (rv < 0)
         return rv;
     if (name && *name && names)
-        return refuse(r, "name", "stands beside names");
+        return refuse(r, "name", "cannot be combined with names");
     if (name && *name) {
         const char **list = own(r, mem_alloc(2, sizeof(*list)));
         list[0] = name;
@@ -228,9 +228,9 @@ static int get_names(struct reader *r, json_t *call, struct seccomp_rule *rule)
         if (len > NAME_MAX_BYTES ||
             strspn(*names, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") !=
                 len)
-            return refuse(r, "names", "has an entry that is no system call");
+            return refuse(r, "names", "contains an invalid system call name");
         if (++r->names_n > SECCOMP_NAMES_MAX)
-            return refuse(r, "names", "names too many calls in all");
+            return refuse(r, "names", "exceeds the total limit on system calls");
     }
     return 0;
 }
@@ -240,7 +240,7 @@ static int get_rule(struct reader *r, json_t *call, struct seccomp_rule *rule)
     json_int_t errnum = -1;
     int rv;
     if (!json_is_object(call))
-        return refuse(r, "", "is no object");
+        return refuse(r, "", "must be an object");
     if ((rv = get_names(r, call, rule)) < 0 ||
         (rv = get_action(r, call, "action", &rule->action)) < 0 ||
         (rv = get_number(r, call, "errnoRet", ERRNO_MAX, &errnum)) < 0 ||
@@ -261,7 +261,7 @@ static int get_rules(struct reader *r, json_t *json)
         return 0;
     size_t n = json_array_size(calls);
     if (!json_is_array(calls) || n > SECCOMP_RULES_MAX)
-        return refuse(r, "syscalls", "is no list, or longer than 1024");
+        return refuse(r, "syscalls", "must be a list of at most 1024 entries");
     struct seccomp_rule *rules = own(r, mem_alloc(n + 1, sizeof(*rules)));
     for (size_t i = 0; i < n; i++) {
         snprintf(r->place, sizeof(r->place), "syscalls[%zu]", i);
@@ -279,7 +279,7 @@ static int check_architectures(struct reader *r, const char *key, const char *co
 {
     for (; list && *list; list++) {
         if (!str_starts(*list, "SCMP_ARCH_"))
-            return refuse(r, key, "has an entry that is no architecture");
+            return refuse(r, key, "contains an unknown architecture");
     }
     return 0;
 }
@@ -293,7 +293,7 @@ static int get_arch_map(struct reader *r, json_t *json)
     if (!map || json_is_null(map))
         return 0;
     if (!json_is_array(map) || json_array_size(map) > WORDS_MAX)
-        return refuse(r, "archMap", "is no list, or too long");
+        return refuse(r, "archMap", "is not a list, or is too long");
     json_array_foreach (map, i, entry) {
         const char *name;
         const char *const *others;
@@ -328,7 +328,7 @@ static int get_architectures(struct reader *r, json_t *json)
     if (rv < 0)
         return rv;
     if (plain && json_array_size(json_object_get(json, "archMap")) > 0)
-        return refuse(r, "architectures", "stands beside archMap");
+        return refuse(r, "architectures", "cannot be combined with archMap");
     if (plain)
         r->profile->architectures = plain;
     /* Without one the filter is for the machine's own calls. */
@@ -351,7 +351,7 @@ static int get_profile(struct reader *r, json_t *json)
         return rv;
     for (const char *const *f = r->profile->flags; f && *f; f++) {
         if (!find_word(known_flags, ARRAY_SIZE(known_flags), *f))
-            return refuse(r, "flags", "has an entry that is not known here");
+            return refuse(r, "flags", "contains an unknown entry");
     }
     if (strcmp(r->profile->default_action, "SCMP_ACT_ERRNO") == 0)
         r->profile->default_errnum = (int)errnum;
@@ -362,13 +362,13 @@ int seccomp_profile_parse(const char *text, size_t len, struct seccomp_profile *
                           struct err *err)
 {
     if (len > SECCOMP_TEXT_MAX)
-        return err_set(err, ERR_TOOBIG, "seccomp: a profile above 1 MiB");
+        return err_set(err, ERR_TOOBIG, "seccomp: the profile is too large (limit 1 MiB)");
     json_error_t where;
     json_t *json = json_loadb(text, len, JSON_REJECT_DUPLICATES, &where);
     if (!json_is_object(json)) {
         json_decref(json);
         return err_set(err, ERR_INVALID,
-                       "seccomp: neither \"unconfined\" nor a profile in JSON (line %d, column %d)",
+                       "seccomp: expected \"unconfined\" or a JSON profile (line %d, column %d)",
                        json ? 1 : where.line, json ? 1 : where.column);
     }
     struct seccomp_profile *profile = mem_alloc(1, sizeof(*profile));

@@ -153,7 +153,7 @@ int cgroup_probe(struct runtime *rt, struct err *err)
         v2 |= rt->cgroup_mounts[i].v2;
     }
     if (!v1 && !v2)
-        return err_set(err, ERR_UNAVAILABLE, "no cgroup hierarchy is mounted below /sys/fs/cgroup");
+        return err_set(err, ERR_UNAVAILABLE, "no cgroup hierarchy is mounted under /sys/fs/cgroup");
     rt->cgroup_mode = !v1 ? CGROUP_V2 : v2 ? CGROUP_HYBRID : CGROUP_V1;
     for (size_t i = 0; i < rt->cgroup_mounts_n && rt->cgroup_mode == CGROUP_V2; i++)
         find_delegated(rt, &rt->cgroup_mounts[i]);
@@ -219,7 +219,7 @@ static int make_on(const struct cgroup_mount *m, const char *group, struct err *
         char end = *p;
         *p = '\0';
         if (mkdir(path, 0755) < 0 && errno != EEXIST)
-            return err_errno(err, errno, "make control group %s", path);
+            return err_errno(err, errno, "create cgroup %s", path);
         if (m->v2 && end)
             pass_on(path);
         *p = end;
@@ -368,8 +368,8 @@ int cgroup_clear(const struct runtime *rt, const char *group, int timeout_ms, st
             return 0;
         if (clock_boot_ms() > deadline)
             return err_set(err, ERR_TIMEOUT,
-                           "%zu processes in control group %s do not end, although killed; they "
-                           "may hang in a device or network file system",
+                           "%zu processes in cgroup %s did not exit after SIGKILL; they may be "
+                           "blocked on a device or network file system",
                            left, group);
         struct timespec pause = {.tv_nsec = round < 10 ? 1000000 : 20000000};
         nanosleep(&pause, NULL);

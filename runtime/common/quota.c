@@ -49,9 +49,9 @@ int disk_quota_check(const char *dir, const char *what, struct err *err)
     if (rv == 0 && state.qs_flags & FS_QUOTA_PDQ_ENFD)
         return 0;
     return err_set(err, ERR_UNSUPPORTED,
-                   "%.20s: the file system of %.80s has no project quotas%s: it takes "
-                   "ext4 of 'mkfs.ext4 -O quota,project' with prjquota, or XFS with pquota",
-                   what, dir, rv == -ENOSYS ? " (they take Linux 5.14)" : "");
+                   "%.20s: the file system of %.80s has no project quotas%s; use ext4 ('mkfs.ext4 "
+                   "-O quota,project') mounted with prjquota, or XFS with pquota",
+                   what, dir, rv == -ENOSYS ? " (requires Linux 5.14)" : "");
 }
 
 /* The project of folder @path, 0 for none. */
@@ -67,12 +67,12 @@ static int set_project_of(int fd, const char *path, uint32_t project, bool folde
 {
     struct fsxattr attr = {0};
     if (ioctl(fd, FS_IOC_FSGETXATTR, &attr) < 0)
-        return err_errno(err, errno, "read the project of %s", path);
+        return err_errno(err, errno, "read the quota project ID of %s", path);
     attr.fsx_projid = project;
     if (folder)
         attr.fsx_xflags |= FS_XFLAG_PROJINHERIT;
     if (ioctl(fd, FS_IOC_FSSETXATTR, &attr) < 0)
-        return err_errno(err, errno, "set the project of %s", path);
+        return err_errno(err, errno, "set the quota project ID of %s", path);
     return 0;
 }
 
@@ -108,9 +108,9 @@ static int set_projects_in(int dir, uint32_t project, int depth, struct err *err
     int copy = depth < DEPTH_MAX ? openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     DIR *list = copy < 0 ? NULL : fdopendir(copy);
     if (depth >= DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "its folders are more than %d deep", DEPTH_MAX);
+        return err_set(err, ERR_TOOBIG, "directories are nested too deeply (limit %d)", DEPTH_MAX);
     if (!list)
-        return err_errno(err, errno, "list a folder of the volume");
+        return err_errno(err, errno, "list a directory in the volume");
     for (struct dirent *e; rv == 0 && (e = readdir(list));)
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
             rv = set_project_at(dir, e->d_name, project, depth, err);

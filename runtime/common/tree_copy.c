@@ -58,7 +58,7 @@ static int copy_owner(int from, int to, const struct stat *st, struct err *err)
         return err_errno(err, errno, "set owner and mode");
     int rv = copy_xattrs(from, to, err);
     if (rv == 0 && futimens(to, times) < 0)
-        rv = err_errno(err, errno, "set times");
+        rv = err_errno(err, errno, "set timestamps");
     return rv;
 }
 
@@ -106,7 +106,7 @@ static int note_copy(struct copying *c, int to_dir, const char *name, const stru
     cleanup_free char *self = str_printf("/proc/self/fd/%d", to_dir);
     ssize_t n = readlink(self, folder, sizeof(folder) - 1);
     if (n < 0)
-        return err_errno(err, errno, "the folder of %.100s", name);
+        return err_errno(err, errno, "parent directory of %.100s", name);
     folder[n] = '\0';
     if ((c->links_n & (c->links_n - 1)) == 0) /* grow at powers of two */
         c->links = mem_resize(c->links, c->links_n ? c->links_n * 2 : 1, sizeof(*c->links));
@@ -143,7 +143,7 @@ static int copy_link(int from_dir, int to_dir, const char *name, const struct st
     target[n] = '\0';
     if (symlinkat(target, to_dir, name) < 0 ||
         fchownat(to_dir, name, st->st_uid, st->st_gid, AT_SYMLINK_NOFOLLOW) < 0)
-        return err_errno(err, errno, "make link %.100s", name);
+        return err_errno(err, errno, "create link %.100s", name);
     return 0;
 }
 
@@ -154,7 +154,7 @@ static int copy_special(int to_dir, const char *name, const struct stat *st, str
     if (mknodat(to_dir, name, st->st_mode & (S_IFMT | 07777), st->st_rdev) < 0 ||
         fchownat(to_dir, name, st->st_uid, st->st_gid, AT_SYMLINK_NOFOLLOW) < 0 ||
         fchmodat(to_dir, name, st->st_mode & 07777, 0) < 0)
-        return err_errno(err, errno, "make %.100s", name);
+        return err_errno(err, errno, "create %.100s", name);
     return 0;
 }
 
@@ -167,11 +167,11 @@ static int copy_folder(struct copying *c, int from_dir, int to_dir, const char *
 {
     const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
     if (mkdirat(to_dir, name, 0700) < 0)
-        return err_errno(err, errno, "make folder %.100s", name);
+        return err_errno(err, errno, "create directory %.100s", name);
     cleanup_close int from = openat(from_dir, name, flags);
     cleanup_close int to = openat(to_dir, name, flags);
     if (from < 0 || to < 0)
-        return err_errno(err, errno, "open folder %.100s", name);
+        return err_errno(err, errno, "open directory %.100s", name);
     c->depth++;
     int rv = copy_tree(c, from, to, err);
     c->depth--;
@@ -182,7 +182,7 @@ static int copy_entry(struct copying *c, int from, int to, const char *name, str
 {
     struct stat st;
     if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-        return err_errno(err, errno, "look at %.100s", name);
+        return err_errno(err, errno, "stat %.100s", name);
     if (S_ISDIR(st.st_mode))
         return copy_folder(c, from, to, name, err);
     if (S_ISREG(st.st_mode))
@@ -197,11 +197,11 @@ static int copy_tree(struct copying *c, int from, int to, struct err *err)
     struct stat st;
     int rv = 0;
     if (c->depth > DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "more than %d folders in one another", DEPTH_MAX);
+        return err_set(err, ERR_TOOBIG, "directories are nested too deeply (limit %d)", DEPTH_MAX);
     int copy = openat(from, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = copy < 0 ? NULL : fdopendir(copy);
     if (!dir || fstat(from, &st) < 0) {
-        rv = err_errno(err, errno, "read a folder");
+        rv = err_errno(err, errno, "read directory");
         if (dir)
             closedir(dir);
         else if (copy >= 0)

@@ -59,12 +59,12 @@ static int connect_run(struct runtime *rt, const char *id, struct err *err)
         if (rv < 0)
             return rv;
         if (state.status != CONTAINER_RUNNING)
-            return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+            return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
         int fd = connect_in(dir);
         if (fd >= 0)
             return fd;
         if (fd != -ENOENT)
-            return err_set(err, ERR_UNAVAILABLE, "the shim of container %s does not answer", id);
+            return err_set(err, ERR_UNAVAILABLE, "the shim of container %s is not responding", id);
         usleep(ATTACH_AGAIN_US);
     }
     return err_set(err, ERR_UNAVAILABLE, "container %s is still starting; try again", id);
@@ -77,7 +77,7 @@ int container_attach(struct runtime *rt, const char *id, uint64_t from, int *ret
     if (fd < 0)
         return fd;
     if (greet(fd, from, 0, ret_fd) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "the shim of container %s went away", id);
+        return err_set(err, ERR_UNAVAILABLE, "lost the connection to the shim of container %s", id);
     return 0;
 }
 
@@ -117,7 +117,7 @@ int container_attach_lossless(struct runtime *rt, const char *id, const char *na
     if (fd < 0)
         return fd;
     if (greet(fd, from, SHIM_LOSSLESS, ret_fd) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "the shim of container %s went away", id);
+        return err_set(err, ERR_UNAVAILABLE, "lost the connection to the shim of container %s", id);
     *ret_path = NULL;
     return 0;
 }
@@ -126,11 +126,11 @@ int exec_attach(struct runtime *rt, const char *id, const char *name, uint64_t f
                 struct err *err)
 {
     if (!exec_name_ok(name))
-        return err_set(err, ERR_INVALID, "this is no command's name");
+        return err_set(err, ERR_INVALID, "invalid exec ID");
     cleanup_free char *dir = exec_dir(rt, id, name);
     int fd = connect_in(dir);
     if (fd < 0 || greet(fd, from, 0, ret_fd) < 0)
-        return err_set(err, ERR_NOTFOUND, "the command in container %s is over", id);
+        return err_set(err, ERR_NOTFOUND, "the command in container %s has exited", id);
     return 0;
 }
 

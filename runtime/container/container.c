@@ -56,8 +56,8 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
     if (rv == 0 && options_have_userns(&spec->options) && *str_or_empty(spec->netns) &&
         str_starts(oci->version, "runc "))
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "userns: runc cannot run commands in such a container with a network of its "
-                     "own; use crun");
+                     "userns: runc cannot exec in a container that has both a user namespace and "
+                     "its own network; use crun");
     if (rv == 0 && *str_or_empty(spec->options.seccomp) == '{') {
         struct seccomp_profile *profile = NULL;
         rv = seccomp_profile_parse(spec->options.seccomp, strlen(spec->options.seccomp), &profile,
@@ -85,7 +85,7 @@ static int fill_dir(const struct runtime *rt, const char *dir, const struct cont
     cleanup_free char *etc = str_printf("%s/etc", dir);
     cleanup_free char *record = str_printf("%s/spec.json", dir);
     if (mkdir(log, 0750) < 0 || mkdir(etc, 0755) < 0)
-        return err_errno(err, errno, "make folders in %s", dir);
+        return err_errno(err, errno, "create directories in %s", dir);
     return container_record_save(record, spec, image->digest, err); /* which syncs @dir too */
 }
 
@@ -114,7 +114,7 @@ static int clear_state(struct runtime *rt, const char *id, struct err *err)
     cleanup_free char *scratch = str_printf("%s/" SHIM_DIR_ROOTFS, state);
     cleanup_free char *note = str_printf("%s/%s", rt->exits_dir, id);
     if (!container_wait_shim(rt, id, END_WAIT_MS))
-        return err_set(err, ERR_TIMEOUT, "the shim of container %s does not end", id);
+        return err_set(err, ERR_TIMEOUT, "the shim of container %s did not exit", id);
     rv = cgroup_clear(rt, group, END_WAIT_MS, err);
     if (rv < 0)
         return err_wrap(err, "remove container %s", id);
@@ -144,7 +144,7 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
     if (rv == 0)
         rv = file_remove_tree(fresh, err);
     if (rv == 0 && mkdir(fresh, 0700) < 0)
-        rv = err_errno(err, errno, "make folder %s", fresh);
+        rv = err_errno(err, errno, "create directory %s", fresh);
     if (rv == 0 && options_have_userns(&spec->options))
         rv = idmap_lease(rt, fresh, err);
     if (rv < 0)
@@ -154,7 +154,7 @@ int container_create(struct runtime *rt, const struct container_spec *spec, stru
     if (rv == 0)
         rv = fill_dir(rt, fresh, spec, &image, err);
     if (rv == 0 && rename(fresh, dir) < 0)
-        rv = err_errno(err, errno, "make container %s", spec->id);
+        rv = err_errno(err, errno, "create container %s", spec->id);
     image_release(&image);
     if (rv < 0) {
         image_unhold(rt, spec->id, NULL);

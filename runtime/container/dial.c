@@ -32,7 +32,7 @@ static int find_process(struct runtime *rt, const char *id, pid_t *ret_pid, stru
     if (rv < 0)
         return rv;
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     *ret_pid = state.pid;
     return 0;
 }
@@ -61,14 +61,14 @@ int container_dial(struct runtime *rt, const char *id, uint16_t port, int *ret_f
     rv = netdial(port, &fd);
     netns_leave(home);
     if (rv == -ECONNREFUSED)
-        return err_set(err, ERR_FAILED, "nothing listens on port %d", port);
+        return err_set(err, ERR_FAILED, "nothing is listening on port %d", port);
     if (rv < 0)
         return err_errno(err, -rv, "connect to port %d", port);
     /* It may have ended meanwhile, and its number be another's. */
     if ((rv = find_process(rt, id, &after, err)) < 0)
         return rv;
     if (after != pid)
-        return err_set(err, ERR_NOTFOUND, "container %s was started anew", id);
+        return err_set(err, ERR_NOTFOUND, "container %s was restarted", id);
     *ret_fd = steal_fd(&fd);
     return 0;
 }

@@ -122,9 +122,9 @@ static int make_dir(const struct runtime *rt, const char *id, const char *name, 
     cleanup_free char *parent = str_copy(dir);
     *strrchr(parent, '/') = '\0';
     if (mkdir(parent, 0700) < 0 && errno != EEXIST)
-        return err_errno(err, errno, "make folder %s", parent);
+        return err_errno(err, errno, "create directory %s", parent);
     if (mkdir(dir, 0700) < 0)
-        return err_errno(err, errno, "make folder %s", dir);
+        return err_errno(err, errno, "create directory %s", dir);
     *ret_dir = steal(&dir);
     return 0;
 }
@@ -207,7 +207,7 @@ static int start_shim(struct runtime *rt, const char *id, const char *dir,
 {
     int pipes[2];
     if (pipe2(pipes, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     cleanup_close int answer = pipes[0];
     int rv = launch(rt, id, dir, spec, pipes[1], err);
     close(pipes[1]);
@@ -224,14 +224,15 @@ int exec_start(struct runtime *rt, const char *id, const char *name, const struc
     if (rv < 0)
         return rv;
     if (!spec->argv || !spec->argv[0] || !*spec->argv[0])
-        return err_set(err, ERR_INVALID, "no command was given");
+        return err_set(err, ERR_INVALID, "no command specified");
     if (state.status != CONTAINER_RUNNING || state.pid == 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     if (state.paused)
-        return err_set(err, ERR_BUSY, "container %s is paused: resume it first", id);
+        return err_set(err, ERR_BUSY, "container %s is paused; resume it first", id);
     check(exec_name_ok(name));
     if (sweep(rt, id) >= EXECS_MAX)
-        return err_set(err, ERR_BUSY, "%d commands run in container %s already", EXECS_MAX, id);
+        return err_set(err, ERR_BUSY, "too many commands (limit %d) are running in container %s",
+                       EXECS_MAX, id);
     cleanup_free char *state_dir = container_state_dir(rt, id);
     cleanup_free char *config = str_printf("%s/config.json", state_dir);
     cleanup_record struct container_record record = {0};

@@ -95,7 +95,8 @@ static int fill(json_t *process, const struct container_options *options,
     int rv = spec->user ? set_user(process, env, options, root_fd, spec->user, err) : 0;
     for (const char *const *e = spec->env; e && *e && rv == 0; e++) {
         if (!strchr(*e, '=') || **e == '=')
-            rv = err_set(err, ERR_INVALID, "'%.80s' is no KEY=VALUE", *e);
+            rv = err_set(err, ERR_INVALID,
+                         "invalid environment variable '%.80s': expected KEY=VALUE", *e);
         else
             set_env(env, *e);
     }
@@ -103,7 +104,7 @@ static int fill(json_t *process, const struct container_options *options,
         return rv;
     if (spec->working_dir) {
         if (spec->working_dir[0] != '/')
-            return err_set(err, ERR_INVALID, "working folder '%.80s' is no absolute path",
+            return err_set(err, ERR_INVALID, "working directory '%.80s' is not an absolute path",
                            spec->working_dir);
         json_object_set_new(process, "cwd", json_string(spec->working_dir));
     }
@@ -128,7 +129,7 @@ int exec_process_json(const char *config_path, const struct container_options *o
     json_t *config = oci_json_parse(text.data);
     json_t *process = json_object_get(config, "process");
     if (!json_is_object(process))
-        rv = err_set(err, ERR_CORRUPT, "%s is no OCI bundle's", config_path);
+        rv = err_set(err, ERR_CORRUPT, "%s is not a valid OCI bundle config", config_path);
     else
         rv = fill(process, options, spec, root_fd, err);
     cleanup_free char *json = rv == 0 ? oci_json_text(process) : NULL;

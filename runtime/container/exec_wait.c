@@ -57,9 +57,9 @@ int container_exec(struct runtime *rt, const char *id, const char *const *argv, 
     if (rv < 0)
         return rv;
     if (!argv[0])
-        return err_set(err, ERR_INVALID, "exec in container %s: no command", id);
+        return err_set(err, ERR_INVALID, "exec in container %s: no command specified", id);
     if (state.status != CONTAINER_RUNNING || state.pid == 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     /* Several may run at once. */
     static unsigned counter;
     unsigned serial = __atomic_add_fetch(&counter, 1, __ATOMIC_RELAXED);
@@ -80,8 +80,8 @@ int container_exec(struct runtime *rt, const char *id, const char *const *argv, 
     if (rv == ERR_TIMEOUT)
         kill_session(rt, id, pid_file);
     if (rv == ERR_TIMEOUT || ended) {
-        rv = err_set(err, ERR_TIMEOUT, "'%s' in container %s did not end within %lld ms", argv[0],
-                     id, (long long)timeout_ms);
+        rv = err_set(err, ERR_TIMEOUT, "'%s' in container %s timed out after %lld ms", argv[0], id,
+                     (long long)timeout_ms);
     }
     unlink(pid_file);
     return rv;

@@ -59,8 +59,9 @@ int freeze_group(const struct runtime *rt, const char *group, struct err *err)
     bool v2;
     cleanup_free char *dir = freezer_dir(rt, group, &v2);
     if (!dir)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "this machine has no freezer cgroup controller, which pausing needs");
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "pausing requires the freezer cgroup controller, which this node does not have");
     int64_t deadline = clock_boot_ms() + FREEZE_MS;
     int rv = set(dir, v2, true, err);
     while (rv == 0 && !is_frozen(dir, v2)) {
@@ -68,7 +69,7 @@ int freeze_group(const struct runtime *rt, const char *group, struct err *err)
         nanosleep(&pause, NULL);
         if (clock_boot_ms() > deadline)
             rv = err_set(err, ERR_TIMEOUT,
-                         "its processes cannot be frozen; one may hang in a device or network "
+                         "cannot freeze its processes; one may be blocked on a device or network "
                          "file system");
         else if (!v2) /* one that was forked meanwhile is frozen by asking again */
             rv = set(dir, v2, true, err);
@@ -91,7 +92,7 @@ static int check_runs(struct runtime *rt, const char *id, struct err *err)
     struct container_state state;
     int rv = container_state(rt, id, &state, err);
     if (rv == 0 && state.status != CONTAINER_RUNNING)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     /* A paused boot would hold up its task's stop until the start's time limit. */
     cleanup_free char *guest = rv == 0 && state.pid <= 0 ? vm_guest_dir(rt, id) : NULL;
     if (guest)

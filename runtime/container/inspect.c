@@ -139,7 +139,7 @@ int container_inspect(struct runtime *rt, const char *id, const char *name, stru
     json_decref(all);
     json_decref(record);
     if (!text)
-        return err_set(err, ERR_INTERNAL, "container %s cannot be described", id);
+        return err_set(err, ERR_INTERNAL, "cannot inspect container %s", id);
     buf_puts(out, text);
     return 0;
 }

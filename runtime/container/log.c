@@ -129,7 +129,7 @@ static char *kept_path(const struct runtime *rt, const char *name)
 static int open_logs(struct runtime *rt, const char *id, struct err *err)
 {
     if (!container_record_id_ok(id))
-        return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
+        return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *path = str_printf("%s/" SHIM_DIR_LOG, data);
     cleanup_free char *kept = kept_path(rt, id);
@@ -138,7 +138,7 @@ static int open_logs(struct runtime *rt, const char *id, struct err *err)
         fd = open(kept, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
-                              "there is no container %s", id);
+                              "no such container: %s", id);
     return fd < 0 ? err_errno(err, errno, "open %s", path) : fd;
 }
 

@@ -41,7 +41,7 @@ static int mount_root(const char *root, const char *parent, struct err *err)
     if (is_mounted(root, parent))
         return 0;
     if (mkdir(root, 0700) < 0 && errno != EEXIST)
-        return err_errno(err, errno, "make %s", root);
+        return err_errno(err, errno, "create %s", root);
     /* Linux 6.4 and later keep it out of swap. */
     if (mount("wherry", root, "tmpfs", flags, "mode=0700,size=50%,noswap") == 0 ||
         mount("wherry", root, "tmpfs", flags, "mode=0700,size=50%") == 0)
@@ -85,11 +85,11 @@ static int place(const char *path, const struct memfile *file, bool *changed, st
 {
     cleanup_close int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_errno(err, errno, "make %s", path);
+        return err_errno(err, errno, "create %s", path);
     int rv = 0;
     if (!is_so(fd, file)) {
         *changed = true;
-        rv = ftruncate(fd, 0) < 0 ? err_errno(err, errno, "cut %s", path)
+        rv = ftruncate(fd, 0) < 0 ? err_errno(err, errno, "truncate %s", path)
                                   : write_all(fd, path, file, err);
     }
     if (rv == 0 && fchown(fd, file->uid, file->gid) < 0)
@@ -107,7 +107,7 @@ int memfiles_place(struct runtime *rt, const char *id, const struct memfile *fil
     cleanup_free char *folder = str_printf("%s/%s", root, id);
     int rv = mount_root(root, rt->run_dir, err);
     if (rv == 0 && mkdir(folder, 0700) < 0 && errno != EEXIST)
-        rv = err_errno(err, errno, "make %s", folder);
+        rv = err_errno(err, errno, "create %s", folder);
     for (size_t i = 0; i < n && rv == 0; i++) {
         cleanup_free char *path = memfile_path(rt, id, i);
         rv = place(path, &files[i], ret_changed, err);

@@ -42,7 +42,7 @@ static int make_file(int root_fd, const char *path, struct err *err)
     if (rv < 0)
         return rv;
     cleanup_close int fd = (int)syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
-    return fd < 0 ? err_errno(err, errno, "make file %s", path) : 0;
+    return fd < 0 ? err_errno(err, errno, "create file %s", path) : 0;
 }
 
 static int make_point(const struct container_spec *spec, const char *target, bool folder,
@@ -59,7 +59,7 @@ static int make_point(const struct container_spec *spec, const char *target, boo
     int rv = folder ? rootfs_mkdirs(fd, path, 0, 0, 0, &why) : make_file(fd, path, &why);
     if (rv < 0)
         return err_set_from(err, &why, rv,
-                            "mounts: %.80s has to be in the read-only %.80s already: %.100s",
+                            "mounts: %.80s must already exist in the read-only mount %.80s: %.100s",
                             target, above->source, why.msg);
     return 0;
 }

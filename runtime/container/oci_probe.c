@@ -161,7 +161,7 @@ static int probe_vm(const struct runtime *rt, struct oci_runtime *oci)
     oci->vm = true;
     if (process_run(argv, NULL, PROBE_TIMEOUT_MS, OUTPUT_MAX, &said, &code, NULL) < 0 ||
         code != 0) {
-        const char *text = said.len ? said.data : "failed without a word";
+        const char *text = said.len ? said.data : "failed with no output";
         oci->reason = str_printf("%.200s", text);
         oci->reason[strcspn(oci->reason, "\n")] = '\0';
         return ERR_UNAVAILABLE;
@@ -245,13 +245,13 @@ int oci_probe(const struct runtime *rt, struct oci_runtime *oci)
     if (!recall(rt, oci, &conditions)) {
         if (!try_all(rt, oci, &said)) {
             oci->hide = NULL;
-            oci->reason = str_copy(said.len ? said.data : "failed without a word");
+            oci->reason = str_copy(said.len ? said.data : "failed with no output");
             return ERR_UNAVAILABLE;
         }
         remember(rt, oci, &conditions);
     }
     if (!oci->rro)
-        log_info("container", "with %s what is mounted below a read-only volume can be written to",
+        log_info("container", "with %s, mounts nested under a read-only volume remain writable",
                  oci->name);
     oci->version = steal(&version);
     return 0;

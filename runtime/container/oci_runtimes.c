@@ -62,9 +62,10 @@ static int add_configured(struct oci_list *list, const char *text, struct err *e
     const char *equals = strchr(text, '=');
     cleanup_free char *name = equals ? str_printf("%.*s", (int)(equals - text), text) : NULL;
     if (!name || !name_ok(name) || equals[1] != '/' || list->n >= CONFIGURED_MAX)
-        return err_set(
-            err, ERR_INVALID,
-            "OCI runtime '%.80s' is not NAME=PATH with an absolute path, or one too many", text);
+        return err_set(err, ERR_INVALID,
+                       "invalid OCI runtime '%.80s': expected NAME=PATH with an absolute path, or "
+                       "too many runtimes are configured",
+                       text);
     add(list, name, equals + 1);
     return 0;
 }
@@ -121,7 +122,7 @@ static int choose(struct runtime *rt, const char *wanted, struct err *err)
     }
     if (only)
         return err_set(err, ERR_UNAVAILABLE, "OCI runtime %s", answers.data);
-    return err_set(err, ERR_UNAVAILABLE, "no OCI runtime works here; install crun or runc (%s)",
+    return err_set(err, ERR_UNAVAILABLE, "no working OCI runtime; install crun or runc (%s)",
                    answers.data);
 }
 
@@ -183,19 +184,19 @@ int oci_find(struct runtime *rt, const char *name, const struct oci_runtime **re
     struct oci_runtime *oci = find(list, name);
     if (!oci && str_equal(name, VM_RUNTIME))
         return err_set(err, ERR_NOTFOUND,
-                       "this machine cannot run virtual machines yet: run 'wherry-vm setup', then "
+                       "this node cannot run virtual machines yet; run 'wherry-vm setup', then "
                        "restart the daemon");
     if (!oci) {
         cleanup_buf struct buf names = BUF_INIT;
         for (size_t i = 0; i < list->n; i++)
             buf_printf(&names, "%s%s", i > 0 ? ", " : "", list->all[i].name);
         return err_set(err, ERR_NOTFOUND,
-                       "oci_runtime: this machine has no OCI runtime '%.63s' (it has %.120s)", name,
-                       names.data);
+                       "oci_runtime: this node has no OCI runtime '%.63s' (available: %.120s)",
+                       name, names.data);
     }
     try(rt, oci);
     if (oci->health != OCI_WORKS)
-        return err_set(err, ERR_UNAVAILABLE, "oci_runtime: %s does not work on this machine: %s",
+        return err_set(err, ERR_UNAVAILABLE, "oci_runtime: %s does not work on this node: %s",
                        oci->name, oci->reason);
     *ret_oci = oci;
     return 0;

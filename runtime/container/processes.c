@@ -175,7 +175,7 @@ int container_processes(struct runtime *rt, const char *id, struct container_pro
     if (rv < 0)
         return rv;
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     cleanup_free char *group = container_group(rt, id);
     struct container_root root = CONTAINER_ROOT_NONE; /* without it users have no names */
     container_root_find(rt, id, &root, NULL);

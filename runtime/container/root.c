@@ -133,7 +133,7 @@ int container_root_find(struct runtime *rt, const char *id, struct container_roo
     if (rv < 0)
         return rv;
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     cleanup_free char *state_dir = container_state_dir(rt, id);
     cleanup_free char *process = str_printf("/proc/%d", (int)state.pid);
     struct container_root root = CONTAINER_ROOT_NONE;
@@ -144,11 +144,11 @@ int container_root_find(struct runtime *rt, const char *id, struct container_roo
                         : take_unknown(&root));
     /* The number was that process's when its folder was opened, if it still is. */
     if (root.process_fd < 0 || container_state(rt, id, &after, NULL) < 0 || after.pid != state.pid)
-        rv = err_set(err, ERR_NOTFOUND, "container %s ended just now", id);
+        rv = err_set(err, ERR_NOTFOUND, "container %s has just exited", id);
     else if (!found)
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "the files of container %s cannot be reached while it runs: its OCI runtime "
-                     "keeps them from this machine; stop it first",
+                     "cannot access the files of container %s while it is running: its OCI runtime "
+                     "hides them from the host; stop it first",
                      id);
     if (rv < 0)
         container_root_release(&root);

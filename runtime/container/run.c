@@ -93,12 +93,13 @@ static int check_startable(struct start *s, struct err *err)
     if (rv < 0)
         return rv;
     if (state.status == CONTAINER_RUNNING)
-        return err_set(err, ERR_BUSY, "container %s already runs", s->id);
+        return err_set(err, ERR_BUSY, "container %s is already running", s->id);
     if (s->run <= state.run)
-        return err_set(err, ERR_INVALID, "run %lld of container %s: run %lld was before",
+        return err_set(err, ERR_INVALID,
+                       "run %lld of container %s is not newer than its last run, %lld",
                        (long long)s->run, s->id, (long long)state.run);
     if (!container_wait_shim(s->rt, s->id, LEFTOVERS_MS))
-        return err_set(err, ERR_BUSY, "the shim of container %s has not ended yet", s->id);
+        return err_set(err, ERR_BUSY, "the shim of container %s has not exited yet", s->id);
     for (size_t i = 0; i < s->record.spec.mounts_n; i++) {
         if (access(s->record.spec.mounts[i].source, F_OK) < 0)
             return err_errno(err, errno, "mount source %s", s->record.spec.mounts[i].source);
@@ -122,7 +123,7 @@ static int clear_leftovers(struct start *s, struct err *err)
         return rv;
     /* Through here the OCI runtime comes as the user namespace's root, and nobody else. */
     if (chmod(s->state_dir, options_have_userns(&s->record.spec.options) ? 0711 : 0700) < 0)
-        return err_errno(err, errno, "set the mode of %s", s->state_dir);
+        return err_errno(err, errno, "chmod %s", s->state_dir);
     /* ".pid": runc makes it before it renames it, and fails when a killed one left it. */
     static const char *const stale[] = {SHIM_FILE_PID, "." SHIM_FILE_PID, SHIM_FILE_OCI_LOG,
                                         SHIM_FILE_STARTED};
@@ -415,7 +416,7 @@ static int start_run(struct start *s, struct err *err)
 {
     int pipes[2];
     if (pipe2(pipes, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     cleanup_close int answer = pipes[0];
     cleanup_free char *path = str_printf("%s/run", s->state_dir);
     cleanup_free char *text = str_printf("%lld %s\n", (long long)s->run, s->rt->boot_id);

@@ -47,8 +47,8 @@ int shared_mounts_write(const struct container_spec *spec, const char *state_dir
             buf_append(&list, m->source, strlen(m->source) + 1);
         else
             log_warn("container",
-                     "%s: what is mounted in %.100s stays inside, as it is no shared mount here "
-                     "('mount --make-shared')",
+                     "%s: mounts under %.100s will not propagate out of the container: it is not a "
+                     "shared mount (see 'mount --make-shared')",
                      spec->id, m->source);
     }
     if (list.len > 0)

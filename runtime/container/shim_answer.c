@@ -36,7 +36,7 @@ int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
         int64_t left = deadline - clock_boot_ms();
         struct pollfd poll_fd = {.fd = fd, .events = POLLIN};
         if (left <= 0)
-            return err_set(err, ERR_TIMEOUT, "its shim does not answer");
+            return err_set(err, ERR_TIMEOUT, "its shim is not responding");
         if (poll(&poll_fd, 1, (int)left) <= 0)
             continue;
         ssize_t n = read(fd, buf_reserve(&answer, 256), 256);
@@ -50,7 +50,7 @@ int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
     if (answer.data[0] == 'S')
         return 0;
     if (answer.data[0] != 'F')
-        return err_set(err, ERR_FAILED, "its shim was killed while it started");
+        return err_set(err, ERR_FAILED, "its shim was killed during startup");
     /* A shim's answer ends with the C library's text for the call that failed. */
     int reason = str_ends(answer.data, strerror(ENOENT)) ? REASON_NO_SUCH_FILE : REASON_NONE;
     if (answer.len > 2 && answer.data[1] == ' ' && answer.data[2])
@@ -58,6 +58,6 @@ int shim_answer_read(int fd, int limit_ms, const char *oci_log, struct err *err)
     struct err logged;
     oci_log_error(oci_log, "", &logged);
     if (!*logged.msg)
-        return err_set(err, ERR_FAILED, "the OCI runtime failed; the container's log may say why");
+        return err_set(err, ERR_FAILED, "the OCI runtime failed; check the container's logs");
     return err_set_reason(err, ERR_FAILED, classify(logged.msg), NULL, "%s", logged.msg);
 }

@@ -30,9 +30,9 @@ int snapshot_create(const char *dir, const char *top_layer, struct err *err)
     if (top_layer && stat(top_layer, &st) < 0)
         return err_errno(err, errno, "layer %s", top_layer);
     if (mkdir(upper, 0755) < 0 || mkdir(work, 0700) < 0 || (!top_layer && mkdir(empty, 0755) < 0))
-        return err_errno(err, errno, "make the writable layer in %s", dir);
+        return err_errno(err, errno, "create the writable layer in %s", dir);
     if (chown(upper, st.st_uid, st.st_gid) < 0 || chmod(upper, st.st_mode & 07777) < 0)
-        return err_errno(err, errno, "set the mode of %s", upper);
+        return err_errno(err, errno, "chmod %s", upper);
     return 0;
 }
 
@@ -66,7 +66,8 @@ static int put_short_options(const char *dir, const char *const *layers, size_t 
     }
     put_upper(dir, out);
     if (out->len > OPTIONS_MAX)
-        return err_set(err, ERR_UNSUPPORTED, "an image of %zu layers is too deep for overlayfs", n);
+        return err_set(err, ERR_UNSUPPORTED, "the image has too many layers for overlayfs (%zu)",
+                       n);
     return 0;
 }
 
@@ -94,7 +95,7 @@ static int detach(const char *target, int *ret_fd, struct err *err)
         fd = -1;
     }
     if (fd < 0)
-        return err_errno(err, saved, "detach the mount %s (Linux 5.2 or later is needed)", target);
+        return err_errno(err, saved, "detach mount %s (requires Linux 5.2 or later)", target);
     *ret_fd = fd;
     return 0;
 }
@@ -106,7 +107,8 @@ int snapshot_mount(const char *dir, const char *const *layer_dirs, const char *s
     while (layer_dirs && layer_dirs[n])
         n++;
     if (n > LAYERS_MAX)
-        return err_set(err, ERR_UNSUPPORTED, "an image of %zu layers is too deep for overlayfs", n);
+        return err_set(err, ERR_UNSUPPORTED, "the image has too many layers for overlayfs (%zu)",
+                       n);
     /* One that a killed process left there. */
     while (umount2(scratch, MNT_DETACH) == 0)
         ;

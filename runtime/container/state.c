@@ -66,7 +66,7 @@ int container_begin_start(const struct runtime *rt, const char *id, struct err *
     if (fcntl(fd, F_OFD_SETLK, &lock) == 0)
         return fd;
     int code = errno == EAGAIN || errno == EACCES
-                   ? err_set(err, ERR_BUSY, "container %s is being started already", id)
+                   ? err_set(err, ERR_BUSY, "container %s is already starting", id)
                    : err_errno(err, errno, "lock %s", path);
     close(fd);
     return code;
@@ -238,11 +238,11 @@ static struct container_state read_state(struct runtime *rt, const char *id)
 static int check_exists(struct runtime *rt, const char *id, struct err *err)
 {
     if (!container_record_id_ok(id))
-        return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
+        return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));
     cleanup_free char *dir = container_data_dir(rt, id);
     return file_exists(dir) ? 0
                             : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, id,
-                                             "there is no container %s", id);
+                                             "no such container: %s", id);
 }
 
 int container_state(struct runtime *rt, const char *id, struct container_state *ret_state,
@@ -271,14 +271,14 @@ int container_signal(struct runtime *rt, const char *id, int number, struct err 
         return rv;
     struct container_state state = read_state(rt, id);
     if (state.status != CONTAINER_RUNNING || state.pid <= 0)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     /* The shim reaps its process after the exit is written: while the state says running, the
      * number is still the process's own. */
     cleanup_close int fd = (int)syscall(SYS_pidfd_open, state.pid, 0);
     if (fd < 0 || read_state(rt, id).pid != state.pid ||
         syscall(SYS_pidfd_send_signal, fd, number, NULL, 0) < 0) {
         if (fd < 0 || errno == ESRCH || read_state(rt, id).pid != state.pid)
-            return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+            return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
         return err_errno(err, errno, "signal container %s", id);
     }
     cleanup_free char *group = container_group(rt, id);
@@ -290,7 +290,7 @@ int container_signal(struct runtime *rt, const char *id, int number, struct err 
 int container_kill(struct runtime *rt, const char *id, struct err *err)
 {
     if (!container_record_id_ok(id))
-        return err_set(err, ERR_INVALID, "'%s' is no container id", str_or_empty(id));
+        return err_set(err, ERR_INVALID, "invalid container ID '%s'", str_or_empty(id));
     cleanup_free char *group = container_group(rt, id);
     int64_t deadline = clock_boot_ms() + KILL_WAIT_MS;
     for (;;) {
@@ -302,8 +302,8 @@ int container_kill(struct runtime *rt, const char *id, struct err *err)
             return 0;
         if (clock_boot_ms() > deadline)
             return err_set(err, ERR_TIMEOUT,
-                           "container %s does not end although killed; it may hang in a device or "
-                           "network file system",
+                           "container %s did not exit after SIGKILL; it may be blocked on a device "
+                           "or network file system",
                            id);
         struct timespec pause = {.tv_nsec = 2000000};
         nanosleep(&pause, NULL);

@@ -276,5 +276,5 @@ int container_stats(struct runtime *rt, const char *id, struct container_stats *
         return 0;
     }
     int rv = container_state(rt, id, &state, err);
-    return rv < 0 ? rv : err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+    return rv < 0 ? rv : err_set(err, ERR_NOTFOUND, "container %s is not running", id);
 }

@@ -36,7 +36,7 @@ static int put(const struct target *t, const char *controller, const char *file,
 {
     cleanup_free char *path = cgroup_file(t->rt, controller, t->group, file);
     if (!path || !file_exists(path))
-        return err_set(err, ERR_UNSUPPORTED, "this machine's %s cgroup controller has no %s",
+        return err_set(err, ERR_UNSUPPORTED, "this node's %s cgroup controller has no %s",
                        controller, file);
     return file_write_kernel(path, text, err);
 }
@@ -112,8 +112,8 @@ static int check_usage(const struct target *t, int64_t limit, struct err *err)
     if (limit <= 0 || used <= limit)
         return 0;
     return err_set(err, ERR_CONFLICT,
-                   "it uses %lld bytes of memory now, more than the new limit of %lld: it would be "
-                   "killed; stop it first, or give it more",
+                   "it is using %lld bytes of memory and would be killed by the new limit of %lld; "
+                   "stop it first or set a higher limit",
                    (long long)used, (long long)limit);
 }
 
@@ -159,8 +159,8 @@ static int put_memory(const struct target *t, const struct container_spec *to, s
         rv = put_memory_v1(t, memory, total, err);
         if (rv < 0 && err && err->reason == REASON_DEVICE_BUSY)
             err_set(err, ERR_CONFLICT,
-                    "it uses more memory than the new limit of %lld bytes, and the kernel cannot "
-                    "take it back",
+                    "it is using more memory than the new limit of %lld bytes, and the kernel "
+                    "cannot reclaim it",
                     (long long)memory);
         return rv;
     }
@@ -222,7 +222,7 @@ static int put_device(const struct target *t, enum io_kind kind, const struct io
     if (stat(str_or_empty(io->path), &st) < 0)
         return err_errno(err, errno, "io: device %.100s", str_or_empty(io->path));
     if (!S_ISBLK(st.st_mode))
-        return err_set(err, ERR_INVALID, "io: %.100s is no block device", io->path);
+        return err_set(err, ERR_INVALID, "io: %.100s is not a block device", io->path);
     unsigned major = major(st.st_rdev), minor = minor(st.st_rdev);
     long long value = off ? 0 : (long long)io->value;
     if (!t->v2) {
@@ -324,7 +324,7 @@ static int check_new(const struct runtime *rt, const struct container_spec *spec
     for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
         const char *name = rt->cgroup_mode == CGROUP_V2 ? needs[i].v2 : needs[i].controller;
         if (set & needs[i].bits && !cgroup_has(rt, name))
-            return err_set(err, ERR_UNSUPPORTED, "this machine has no %s cgroup controller", name);
+            return err_set(err, ERR_UNSUPPORTED, "this node has no %s cgroup controller", name);
     }
     return container_check(spec, err);
 }
@@ -347,9 +347,10 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
     if (guest && record_equal(&container_spec_type, &spec, &record.spec))
         return 0;
     if (guest)
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "container %s runs in a virtual machine, which cannot be resized: stop it first", id);
+        return err_set(err, ERR_UNSUPPORTED,
+                       "container %s runs in a virtual machine, which cannot be resized while "
+                       "running; stop it first",
+                       id);
     rv = check_new(rt, &spec, set, err);
     if (rv == 0 && runs)
         rv = update_group(rt, group, &record.spec, &spec, set, err);

@@ -76,7 +76,7 @@ static int make_root(struct work *w, int *ret_fd, struct err *err)
     if (rv == 0)
         rv = attach_mapped(w, t->data_dir, "c", true, false, err);
     if (rv == 0 && mkdir(target, 0700) < 0)
-        rv = err_errno(err, errno, "userns: make %s", target);
+        rv = err_errno(err, errno, "userns: create %s", target);
     if (rv == 0) {
         idmap_enter(t->base);
         rv = snapshot_mount(upper, layers, target, ret_fd, err);
@@ -116,7 +116,7 @@ static void *mount_all(void *arg)
     struct work *w = arg;
     int root_fd = -1;
     if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-        w->rv = err_errno(w->err, errno, "userns: make a mount namespace");
+        w->rv = err_errno(w->err, errno, "userns: create mount namespace");
     else if ((w->rv = make_root(w, &root_fd, w->err)) == 0)
         w->rv = make_tree(w, root_fd, w->err);
     return NULL;
@@ -138,7 +138,7 @@ int userns_mount(const struct userns_tree *tree, int *ret_fd, int *ret_root_fd, 
         return err_set_from(err, &why, work.rv, "%s", why.msg);
     int root_fd = openat(fd, "root", O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (root_fd < 0)
-        return err_errno(err, errno, "userns: open the root");
+        return err_errno(err, errno, "userns: open the root directory");
     *ret_root_fd = root_fd;
     *ret_fd = steal_fd(&fd);
     return 0;

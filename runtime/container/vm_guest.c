@@ -38,7 +38,7 @@ char *vm_guest_usage_file(const struct runtime *rt, const char *id)
 
 static int no_answer(struct err *err)
 {
-    return err_set(err, ERR_TIMEOUT, "its virtual machine does not answer: it is paused or busy");
+    return err_set(err, ERR_TIMEOUT, "its virtual machine is not responding: it is paused or busy");
 }
 
 int vm_guest_dial(const char *dir, uint16_t port, int64_t until_ms, struct err *err)
@@ -49,7 +49,7 @@ int vm_guest_dial(const char *dir, uint16_t port, int64_t until_ms, struct err *
         !vm_frame_read(fd, VM_FRAME_MAX, until_ms, &answer))
         return no_answer(err);
     if (answer.kind != VM_STARTED)
-        return err_set(err, ERR_FAILED, "nothing listens on port %d", port);
+        return err_set(err, ERR_FAILED, "nothing is listening on port %d", port);
     fcntl(fd, F_SETFL, O_NONBLOCK);
     return steal_fd(&fd);
 }

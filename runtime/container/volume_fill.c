@@ -164,7 +164,6 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
         rv = fill_locked(from, to, folder, parent, err);
     else if (wanted)
         rv = tree_copy(from, to, err);
-    return rv < 0 ? err_wrap(err, "fill volume %s with what the image has at %.100s", slash + 1,
-                             target)
+    return rv < 0 ? err_wrap(err, "populate volume %s from %.100s in the image", slash + 1, target)
                   : 0;
 }

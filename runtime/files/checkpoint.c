@@ -25,7 +25,7 @@ static const char *last_line(struct buf *said)
         said->data[--said->len] = '\0';
     const char *line = strrchr(said->data, '\n');
     line = line ? line + 1 : said->data;
-    return *line ? line : "it failed without a word";
+    return *line ? line : "failed with no output";
 }
 
 static int run(struct runtime *rt, const char *id, const char *images, const char *work,
@@ -49,8 +49,8 @@ static int run(struct runtime *rt, const char *id, const char *images, const cha
     int rv = process_run(argv, oci->hide, CHECKPOINT_MS, OUTPUT_MAX, &said, &code, err);
     if (rv == 0 && code != 0)
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "%.32s cannot checkpoint here: %.110s; it takes criu, an OCI runtime built "
-                     "for it, and a kernel with CONFIG_CHECKPOINT_RESTORE",
+                     "%.32s cannot checkpoint: %.110s; this requires criu, an OCI runtime with "
+                     "criu support, and a kernel with CONFIG_CHECKPOINT_RESTORE",
                      oci->version, last_line(&said));
     return rv;
 }
@@ -60,13 +60,15 @@ int container_checkpoint(struct runtime *rt, const char *id, const char *name, b
 {
     struct container_state state;
     if (!container_record_id_ok(name))
-        return err_set(err, ERR_INVALID, "checkpoint '%.40s': not 1 to 32 of a-z, 0-9 and -",
-                       str_or_empty(name));
+        return err_set(
+            err, ERR_INVALID,
+            "invalid checkpoint name '%.40s': expected 1 to 32 characters from a-z, 0-9 and -",
+            str_or_empty(name));
     int rv = container_state(rt, id, &state, err);
     if (rv < 0)
         return rv;
     if (state.status != CONTAINER_RUNNING)
-        return err_set(err, ERR_NOTFOUND, "container %s does not run", id);
+        return err_set(err, ERR_NOTFOUND, "container %s is not running", id);
     cleanup_free char *data = container_data_dir(rt, id);
     cleanup_free char *parent = str_printf("%s/checkpoints", data);
     cleanup_free char *dir = str_printf("%s/%s", parent, name);
@@ -74,7 +76,7 @@ int container_checkpoint(struct runtime *rt, const char *id, const char *name, b
     cleanup_free char *work = str_printf("%s/work", dir);
     cleanup_free char *group = container_group(rt, id);
     if (file_exists(dir))
-        return err_set(err, ERR_EXISTS, "container %s has a checkpoint %s already", id, name);
+        return err_set(err, ERR_EXISTS, "container %s already has a checkpoint named %s", id, name);
     if ((rv = file_mkdirs(images, 0700, err)) == 0 && (rv = file_mkdirs(work, 0700, err)) == 0)
         rv = run(rt, id, images, work, leave_running, err);
     if (rv == 0)

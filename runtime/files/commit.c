@@ -74,7 +74,7 @@ static int write_layer(struct work *w, int fd, struct err *err)
     cleanup_free char *group = container_group(w->rt, w->id);
     bool freeze = state.status == CONTAINER_RUNNING && !state.paused && !w->commit->no_pause;
     if (freeze && (rv = freeze_group(w->rt, group, err)) < 0)
-        return err_wrap(err, "pause it (--no-pause goes without)");
+        return err_wrap(err, "pause container (use --no-pause to skip this)");
     rv = copy_layer(w->rt, w->id, fd, image_store_room(w->rt), w->listener.progress,
                     w->listener.arg, err);
     if (freeze)
@@ -87,7 +87,7 @@ static int make_layer(struct work *w, struct err *err)
     cleanup_free char *path = str_printf("%s/layer", w->ingest);
     cleanup_close int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_errno(err, errno, "make %s", path);
+        return err_errno(err, errno, "create %s", path);
     int rv = write_layer(w, fd, err);
     if (rv == 0)
         rv = hash_file(fd, &w->layer, err);
@@ -184,10 +184,10 @@ static int file_document(struct work *w, const char *file, json_t *root, struct 
     cleanup_free char *path = str_printf("%s/%s", w->ingest, file);
     unsigned char raw[DIGEST_BYTES];
     if (!text)
-        return err_set(err, ERR_INVALID, "a value for the image's config is not valid UTF-8");
+        return err_set(err, ERR_INVALID, "a value in the image config is not valid UTF-8");
     size_t len = strlen(text);
     if (len > IMAGE_DOCUMENT_MAX)
-        return err_set(err, ERR_TOOBIG, "the image's config would be larger than %d bytes",
+        return err_set(err, ERR_TOOBIG, "the image config would be too large (limit %d bytes)",
                        IMAGE_DOCUMENT_MAX);
     digest_of(text, len, raw);
     memcpy(ret->digest, "sha256:", 7);
@@ -223,7 +223,7 @@ static int make_documents(struct work *w, const char *base, struct err *err)
         (rv = image_json_load("config", old_config.data, old_config.len, &config, err)) < 0)
         return rv;
     if (parsed.layers_n >= IMAGE_LAYERS_MAX)
-        return err_set(err, ERR_TOOBIG, "the image has %zu layers already, the limit is %d",
+        return err_set(err, ERR_TOOBIG, "the image already has %zu layers (limit %d)",
                        parsed.layers_n, IMAGE_LAYERS_MAX);
     change_config(config, w);
     if ((rv = file_document(w, "config", config, &w->config, err)) < 0)
@@ -271,7 +271,8 @@ int container_commit(struct runtime *rt, const char *id, const struct container_
                      .listener = {.label = id, .progress = progress, .arg = arg}};
     int rv = image_name_parse(commit->name, &name, err);
     if (rv == 0 && strchr(name, '@'))
-        rv = err_set(err, ERR_INVALID, "%.100s: a digest cannot be given to an image", name);
+        rv = err_set(err, ERR_INVALID, "%.100s: the name of a new image cannot contain a digest",
+                     name);
     if (rv < 0)
         return rv;
     random_bytes(raw, sizeof(raw));
@@ -280,7 +281,7 @@ int container_commit(struct runtime *rt, const char *id, const struct container_
         return rv;
     w.ingest = str_printf("%s/images/ingest/load-%s", rt->data_dir, hex);
     if (mkdir(w.ingest, 0700) < 0)
-        rv = err_errno(err, errno, "make folder %s", w.ingest);
+        rv = err_errno(err, errno, "create directory %s", w.ingest);
     if (rv == 0)
         rv = make_image(&w, name, err);
     file_remove_tree(w.ingest, NULL);

@@ -145,7 +145,7 @@ static int find_place(struct runtime *rt, const char *id, const char *path, bool
     struct container_state state;
     *ret = (struct place){.fd = -1};
     if (!*path || strlen(path) >= 4096)
-        return err_set(err, ERR_INVALID, "no path, or one that is too long");
+        return err_set(err, ERR_INVALID, "the path is empty or too long");
     int rv = container_state(rt, id, &state, err);
     if (rv < 0)
         return rv;
@@ -161,7 +161,7 @@ static int find_place(struct runtime *rt, const char *id, const char *path, bool
     struct container_root root = CONTAINER_ROOT_NONE;
     if ((rv = container_root_find(rt, id, &root, err)) < 0)
         return rv == ERR_NOTFOUND
-                   ? err_set(err, ERR_BUSY, "container %s ended just now: try again", id)
+                   ? err_set(err, ERR_BUSY, "container %s has just exited; try again", id)
                    : rv;
     ret->fd = steal_fd(&root.process_fd);
     ret->root = steal(&root.path);
@@ -204,7 +204,7 @@ static int on_look(void *arg, char **words, size_t n, enum image_answer *ret_ans
     }
     if (n != 2 || strcmp(words[0], "look") != 0 || !image_helper_decode(words[1]) ||
         sscanf(words[1], "%7s %d %u %lld %n", f->kind, &parent, &mode, &size, &end) != 4 || !end)
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     f->parent = parent != 0;
     f->mode = mode;
     f->size = size;
@@ -259,7 +259,7 @@ int container_copy_in(struct runtime *rt, const char *id, const char *path, int 
         .label = id, .second_fd = fd, .progress = progress, .progress_arg = arg};
     int64_t room = image_store_room(rt);
     if (room == 0)
-        return err_set(err, ERR_NOSPACE, "there is no room left at %s", rt->data_dir);
+        return err_set(err, ERR_NOSPACE, "no space left in %s", rt->data_dir);
     int rv = find_place(rt, id, path, true, &place, err);
     if (rv == 0)
         rv = run(rt, &job, &place, "tar-in", room, place.path, owners ? "1" : "0", err);
@@ -289,7 +289,7 @@ static int volume_path(struct runtime *rt, const char *name, char **ret, struct 
         return rv;
     if (n == 0)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
-                            "there is no volume '%.130s' on this machine", name);
+                            "volume '%.130s' not found on this node", name);
     else
         *ret = str_copy(volumes[0].path);
     volume_list_free(volumes, n);
@@ -322,11 +322,11 @@ static int check_target(struct runtime *rt, const char *name, bool replace, stru
     if (rv < 0)
         return rv;
     if (n > 0 && volumes[0].users_n > 0)
-        rv = err_set(err, ERR_CONFLICT, "volume %.130s is used by container %.40s", name,
+        rv = err_set(err, ERR_CONFLICT, "volume %.130s is in use by container %.40s", name,
                      volumes[0].users[0]);
     else if (n > 0 && !replace && !folder_is_empty(volumes[0].path))
-        rv = err_set(err, ERR_EXISTS, "volume %.130s is not empty: --force replaces what is in it",
-                     name);
+        rv = err_set(err, ERR_EXISTS,
+                     "volume %.130s is not empty; use --force to replace its contents", name);
     volume_list_free(volumes, n);
     return rv;
 }
@@ -357,7 +357,7 @@ int volume_copy_in(struct runtime *rt, const char *name, int fd, bool replace,
     int64_t room = image_store_room(rt);
     struct err later;
     if (room == 0)
-        return err_set(err, ERR_NOSPACE, "there is no room left at %s", rt->data_dir);
+        return err_set(err, ERR_NOSPACE, "no space left in %s", rt->data_dir);
     int rv = check_target(rt, name, replace, err);
     if (rv == 0 && replace)
         rv = volume_remove_content(rt, name, err);
@@ -386,7 +386,7 @@ static int on_layer_line(void *arg, char **words, size_t n, enum image_answer *r
     struct layer_copy *l = arg;
     char value[2] = "";
     if (n != 2 || strcmp(words[0], "opaque") != 0 || !image_helper_decode(words[1]))
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
                            .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
     cleanup_close int fd = (int)syscall(SYS_openat2, l->upper_fd, words[1], &how, sizeof(how));

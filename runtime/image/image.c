@@ -95,12 +95,13 @@ static int fill_layers(struct runtime *rt, const struct index_layer *layers, siz
         image->layer_dirs[i] = folder;
         if (layers[i].damaged)
             return err_set(err, ERR_CORRUPT,
-                           "a layer of image %.100s is damaged; pull or load it again, or try "
-                           "'wherry image check --repair'",
+                           "a layer of image %.100s is corrupt; pull or load the image again, or "
+                           "run 'wherry image check --repair'",
                            image->name);
         if (layers[i].number == 0 || !file_exists(folder))
             return err_set(err, ERR_CORRUPT,
-                           "a layer of image %.100s is gone; pull or load it again", image->name);
+                           "a layer of image %.100s is missing; pull or load the image again",
+                           image->name);
         if (is_opaque(folder))
             first = i;
     }
@@ -175,8 +176,8 @@ static int find_prefix(struct runtime *rt, const char *ref, struct index_image *
         *ret = rows[0];
         rows[0].name = NULL;
     } else if (n > 1) {
-        rv = err_set(err, ERR_INVALID, "the digests of %zu images begin with %.70s: give more", n,
-                     digits);
+        rv = err_set(err, ERR_INVALID,
+                     "%zu images match the digest prefix %.70s; use a longer prefix", n, digits);
     } else {
         rv = ERR_NOTFOUND;
     }

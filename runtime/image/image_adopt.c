@@ -43,7 +43,8 @@ static int from_peers(struct adoption *a, const struct image_blob *blob, struct 
 static int obtain(struct adoption *a, const struct image_blob *blob, struct err *err)
 {
     if (++a->visits > VISITS_MAX)
-        return err_set(err, ERR_TOOBIG, "the image names more than %d blobs", VISITS_MAX);
+        return err_set(err, ERR_TOOBIG, "the image references too many blobs (limit %d)",
+                       VISITS_MAX);
     for (size_t i = 0; i < a->n; i++)
         if (str_equal(a->blobs[i].digest, blob->digest) && a->blobs[i].size == blob->size)
             return 0;
@@ -53,7 +54,7 @@ static int obtain(struct adoption *a, const struct image_blob *blob, struct err 
         rv = blob->size == 0 ? image_upload_bytes(a->rt, "", 0, blob->digest, err)
                              : from_peers(a, blob, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "no member that is up has blob %s in that size; push again",
+        return err_set(err, rv, "no reachable node has blob %s with that size; push again",
                        blob->digest);
     if (rv < 0)
         return rv;
@@ -92,7 +93,7 @@ static int gather(struct adoption *a, const struct image_blob *document, int dep
     cleanup_buf struct buf text = BUF_INIT;
     struct manifest_summary o = {0};
     if (depth > DEPTH_MAX)
-        return err_set(err, ERR_INVALID, "indexes are nested more than %d deep", DEPTH_MAX);
+        return err_set(err, ERR_INVALID, "indexes are nested too deeply (limit %d)", DEPTH_MAX);
     int rv = obtain(a, document, err);
     /* BuildKit's cache is an index of plain blobs. */
     if (rv < 0 || (depth > 0 && document->size > IMAGE_DOCUMENT_MAX) ||
@@ -138,7 +139,7 @@ static int record(struct adoption *a, const struct index_holding *holding, struc
     cleanup_free char *parent = str_printf("%s/images/blobs", a->rt->data_dir);
     for (size_t i = 0; i < a->n; i++) /* unpacking deletes a blob that it finds damaged */
         if (image_blob_size(a->rt, a->blobs[i].digest) != a->blobs[i].size)
-            return err_set(err, ERR_NOTFOUND, "blob %s was damaged; push again",
+            return err_set(err, ERR_NOTFOUND, "blob %s was corrupt; push again",
                            a->blobs[i].digest);
     if (file_sync_dir(folder, err) < 0 || file_sync_dir(parent, err) < 0 ||
         file_sync_parent(parent, err) < 0 || image_store_begin(a->rt, a->supply.listener, err) < 0)
@@ -171,7 +172,7 @@ int image_adopt(struct runtime *rt, const char *name, const struct image_listene
     struct err why = {0};
     struct image_ref ref;
     if (image_ref_parse(name, &ref, NULL) < 0 || !*ref.digest)
-        return err_set(err, ERR_INVALID, "'%.100s' is not a name with a digest", name);
+        return err_set(err, ERR_INVALID, "invalid reference '%.100s': expected NAME@DIGEST", name);
     int rv = image_store_fetch_begin(rt, listener, err);
     if (rv < 0)
         return rv;

@@ -129,7 +129,8 @@ static int add_blob(struct image_archive *a, const struct image_blob *blob, stru
     cleanup_free char *path = image_store_blob_path(a->rt, blob->digest);
     if (lstat(path, &st) < 0 || st.st_size != blob->size)
         return err_set(err, ERR_CORRUPT,
-                       "blob %.20s... is missing here: pull or load the image again", blob->digest);
+                       "blob %.20s... is missing on this node; pull or load the image again",
+                       blob->digest);
     snprintf(name, sizeof(name), "blobs/sha256/%s", blob->digest + 7);
     add_header(a, name, blob->size);
     add_part(a, blob->size, NULL, blob->digest);
@@ -312,12 +313,12 @@ int image_archive_open(struct runtime *rt, const char *const *refs, struct image
     a->rt = rt;
     a->fd = -1;
     for (size_t i = 0; rv == 0 && refs[i]; i++) {
-        rv = i < IMAGES_MAX
-                 ? add_member(a, refs[i], err)
-                 : err_set(err, ERR_TOOBIG, "at most %d images go into an archive", IMAGES_MAX);
+        rv = i < IMAGES_MAX ? add_member(a, refs[i], err)
+                            : err_set(err, ERR_TOOBIG, "too many images for one archive (limit %d)",
+                                      IMAGES_MAX);
     }
     if (rv == 0 && a->members_n == 0)
-        rv = err_set(err, ERR_INVALID, "no image was named");
+        rv = err_set(err, ERR_INVALID, "no image specified");
     if (rv == 0)
         rv = add_all(a, err);
     if (rv < 0)
@@ -351,8 +352,8 @@ static int open_part(struct image_archive *a, size_t i, struct err *err)
         return rv;
     if (strcmp(digest, p->digest) != 0)
         return err_set(err, ERR_CORRUPT,
-                       "blob %.20s... is damaged: 'wherry image check --repair' looks for a good "
-                       "one",
+                       "blob %.20s... is corrupt; run 'wherry image check --repair' to look for an "
+                       "intact copy",
                        p->digest);
     p->checked = true;
     return 0;
@@ -377,7 +378,8 @@ int image_archive_read(struct image_archive *a, int64_t offset, void *data, size
 {
     size_t done = 0;
     if (offset < 0 || offset > a->size)
-        return err_set(err, ERR_INVALID, "the archive has %lld bytes", (long long)a->size);
+        return err_set(err, ERR_INVALID, "offset out of range: the archive has %lld bytes",
+                       (long long)a->size);
     for (size_t i = find_part(a, offset); i < a->parts_n && done < len; i++) {
         struct part *p = &a->parts[i];
         int64_t from = offset + (int64_t)done - p->offset;

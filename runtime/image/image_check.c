@@ -147,9 +147,9 @@ static int confirm_blob(struct checking *c, const char *digest, struct err *err)
         return rv;
     cleanup_free char *path = image_store_blob_path(c->rt, digest);
     if (state == DAMAGED && unlink(path) < 0)
-        rv = err_errno(err, errno, "delete the damaged blob %s", path);
+        rv = err_errno(err, errno, "delete corrupt blob %s", path);
     snprintf(part, sizeof(part), "blob %s", digest);
-    add_findings(c, manifests, part, state == MISSING ? "missing" : "damaged, deleted", false);
+    add_findings(c, manifests, part, state == MISSING ? "missing" : "corrupt, deleted", false);
     image_strings_free(manifests);
     return rv;
 }
@@ -174,7 +174,7 @@ static int check_blobs(struct checking *c, struct err *err)
         return rv;
     for (size_t i = 0; rv == 0 && digests[i]; i++) {
         enum state state;
-        snprintf(c->text, sizeof(c->text), "check: blob %.19s...", digests[i]);
+        snprintf(c->text, sizeof(c->text), "checking blob %.19s...", digests[i]);
         rv = read_blob(c, digests[i], true, &state, err);
         c->result->blobs++;
         if (rv == 0 && state != WHOLE)
@@ -205,8 +205,8 @@ static int read_layer(struct checking *c, const struct index_layer *layer, char 
     if (rv == 0 && (!layer->tree[0] || strcmp(ret_tree->digest, layer->tree) == 0))
         return 0;
     free(*ret_problem);
-    *ret_problem = rv < 0 ? str_printf("damaged: %s", why.msg)
-                          : str_copy("damaged: it is not what was unpacked");
+    *ret_problem = rv < 0 ? str_printf("corrupt: %s", why.msg)
+                          : str_copy("corrupt: modified since it was unpacked");
     return 0;
 }
 
@@ -226,7 +226,7 @@ static int confirm_layer(struct checking *c, const char *chain_id, struct err *e
     if (rv == 0)
         rv = index_layer_mark(c->rt->index, layer.number, err);
     if (rv == 0) {
-        cleanup_free char *part = str_printf("layer folder %" PRId64, layer.number);
+        cleanup_free char *part = str_printf("layer directory %" PRId64, layer.number);
         add_findings(c, manifests, part, problem, true);
     }
     image_strings_free(manifests);
@@ -253,7 +253,7 @@ static int measure_layer(struct checking *c, const char *chain_id, struct err *e
     if (unpacked == ERR_CANCELED) {
         rv = err_set_from(err, &why, unpacked, "%s", why.msg);
     } else if (unpacked < 0) {
-        cleanup_free char *part = str_printf("layer folder %" PRId64, layer.number);
+        cleanup_free char *part = str_printf("layer directory %" PRId64, layer.number);
         cleanup_free char *text = str_printf("cannot be checked: %s", why.msg);
         add_findings(c, manifests, part, text, false);
     } else if ((rv = read_layer(c, &layer, &problem, &tree, err)) == 0 && !problem[0]) {
@@ -263,8 +263,8 @@ static int measure_layer(struct checking *c, const char *chain_id, struct err *e
         else
             rv = index_layer_mark(c->rt->index, layer.number, err);
         if (rv == 0 && strcmp(tree.digest, fresh.tree) != 0) {
-            cleanup_free char *part = str_printf("layer folder %" PRId64, layer.number);
-            add_findings(c, manifests, part, "damaged: it is not what its blob holds", true);
+            cleanup_free char *part = str_printf("layer directory %" PRId64, layer.number);
+            add_findings(c, manifests, part, "corrupt: does not match its blob", true);
         }
     }
     image_strings_free(manifests);
@@ -275,7 +275,7 @@ static int check_layer(struct checking *c, const struct index_layer *layer, stru
 {
     struct image_tree tree = {0};
     cleanup_free char *problem = NULL;
-    snprintf(c->text, sizeof(c->text), "check: layer folder %" PRId64, layer->number);
+    snprintf(c->text, sizeof(c->text), "checking layer directory %" PRId64, layer->number);
     c->result->layers++;
     int rv = read_layer(c, layer, &problem, &tree, err);
     c->result->bytes += tree.size;
@@ -326,7 +326,7 @@ static int check_manifest(struct checking *c, const char *digest, struct err *er
                 add_finding(c, digest, part, "missing", true);
         }
         if (rv == 0 && !same)
-            add_finding(c, digest, "index", "does not say what the manifest says", true);
+            add_finding(c, digest, "index", "does not match the manifest", true);
         image_details_release(&details);
         return rv < 0 && err ? err_set_from(err, &why, rv, "%s", why.msg) : rv;
     }
@@ -374,7 +374,7 @@ static int fetch(struct checking *c, const char *digest, struct err *err)
     int rv = index_names_of(c->rt->index, digest, &names, err);
     if (rv < 0)
         return rv;
-    rv = err_set(err, ERR_NOTFOUND, "it has no name to pull it by: load it again");
+    rv = err_set(err, ERR_NOTFOUND, "it has no name, so it cannot be pulled; load it again");
     for (size_t i = 0; rv < 0 && names[i]; i++) {
         struct image_ref ref;
         if (image_ref_parse(names[i], &ref, NULL) < 0)
@@ -414,7 +414,7 @@ int image_heal(struct runtime *rt, const char *ref, image_progress_cb progress, 
 {
     struct checking c = {.rt = rt, .listener = {.label = ref, .progress = progress, .arg = arg}};
     int rv = repair_ref(&c, ref, err);
-    return rv < 0 ? err_wrap(err, "heal %.100s", ref) : 0;
+    return rv < 0 ? err_wrap(err, "repair %.100s", ref) : 0;
 }
 
 /* A pushed image may have more blobs than its manifest names, or be nothing to unpack. */

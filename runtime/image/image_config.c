@@ -23,14 +23,16 @@ static int parse_strings(json_t *config, const char *key, char ***ret, struct er
     if (!list || json_is_null(list) || (json_is_array(list) && n == 0))
         return 0;
     if (!json_is_array(list) || n > CONFIG_STRINGS_MAX)
-        return err_set(err, ERR_CORRUPT, "the image's config: %s is no list of at most %d strings",
-                       key, CONFIG_STRINGS_MAX);
+        return err_set(err, ERR_CORRUPT,
+                       "invalid image config: %s must be a list of at most %d strings", key,
+                       CONFIG_STRINGS_MAX);
     char **strings = mem_alloc(n + 1, sizeof(*strings));
     *ret = strings;
     for (size_t i = 0; i < n; i++) {
         const char *s = json_string_value(json_array_get(list, i));
         if (!s)
-            return err_set(err, ERR_CORRUPT, "the image's config: %s[%zu] is no string", key, i);
+            return err_set(err, ERR_CORRUPT, "invalid image config: %s[%zu] is not a string", key,
+                           i);
         strings[i] = str_copy(s);
     }
     return 0;
@@ -44,8 +46,9 @@ static int parse_keys(json_t *config, const char *key, char ***ret, struct err *
     if (!object || json_is_null(object) || (json_is_object(object) && n == 0))
         return 0;
     if (!json_is_object(object) || n > CONFIG_STRINGS_MAX)
-        return err_set(err, ERR_CORRUPT, "the image's config: %s is no object of at most %d keys",
-                       key, CONFIG_STRINGS_MAX);
+        return err_set(err, ERR_CORRUPT,
+                       "invalid image config: %s must be an object with at most %d keys", key,
+                       CONFIG_STRINGS_MAX);
     char **strings = mem_alloc(n + 1, sizeof(*strings));
     *ret = strings;
     size_t i = 0;
@@ -61,7 +64,7 @@ static int parse_string(json_t *config, const char *key, char **ret, struct err 
 {
     json_t *value = json_object_get(config, key);
     if (value && !json_is_null(value) && !json_is_string(value))
-        return err_set(err, ERR_CORRUPT, "the image's config: %s is no string", key);
+        return err_set(err, ERR_CORRUPT, "invalid image config: %s is not a string", key);
     *ret = str_copy(str_or_empty(json_string_value(value)));
     return 0;
 }
@@ -104,7 +107,7 @@ int image_config_check(const char *data, size_t len, const struct image_platform
                             variant) > 0)
         return 0;
     cleanup_free char *text = image_platform_format(wanted);
-    return err_set(err, ERR_UNSUPPORTED, "the image is for %.30s/%.30s%s%.30s, wanted is %s", os,
+    return err_set(err, ERR_UNSUPPORTED, "the image is for %.30s/%.30s%s%.30s, expected %s", os,
                    arch, variant[0] ? "/" : "", variant, text);
 }
 
@@ -115,14 +118,13 @@ static int parse_diff_ids(json_t *root, char (*ret)[IMAGE_DIGEST_SIZE], size_t *
     size_t n = json_array_size(list);
     if (n == 0 || n > IMAGE_LAYERS_MAX)
         return err_set(err, ERR_CORRUPT,
-                       "the image's config: rootfs.diff_ids has not 1 to %d "
-                       "digests",
+                       "invalid image config: rootfs.diff_ids must have 1 to %d digests",
                        IMAGE_LAYERS_MAX);
     for (size_t i = 0; i < n; i++) {
         const char *s = str_or_empty(json_string_value(json_array_get(list, i)));
         if (!image_digest_valid(s))
             return err_set(err, ERR_CORRUPT,
-                           "the image's config: rootfs.diff_ids[%zu] is no sha256 digest", i);
+                           "invalid image config: rootfs.diff_ids[%zu] is not a sha256 digest", i);
         str_fill(ret[i], IMAGE_DIGEST_SIZE, s);
     }
     *ret_n = n;
@@ -139,7 +141,7 @@ int image_config_parse(const char *data, size_t len, struct image *ret_image,
         return rv;
     json_t *config = json_object_get(root, "config");
     if (config && !json_is_object(config) && !json_is_null(config))
-        return err_set(err, ERR_CORRUPT, "the image's config: 'config' is no object");
+        return err_set(err, ERR_CORRUPT, "invalid image config: 'config' is not an object");
     if ((rv = parse_strings(config, "Entrypoint", &ret_image->entrypoint, err)) < 0 ||
         (rv = parse_strings(config, "Cmd", &ret_image->cmd, err)) < 0 ||
         (rv = parse_strings(config, "Env", &ret_image->env, err)) < 0 ||

@@ -136,9 +136,8 @@ static int read_layers(struct runtime *rt, struct image_details *d, struct docum
         return rv;
     if (n != doc->manifest.layers_n)
         return err_set(err, ERR_CORRUPT,
-                       "the index speaks of %zu layers of %.100s, its manifest "
-                       "of %zu",
-                       n, d->image.name, doc->manifest.layers_n);
+                       "the index lists %zu layers for %.100s, but its manifest lists %zu", n,
+                       d->image.name, doc->manifest.layers_n);
     d->config_digest = str_copy(doc->manifest.config.digest);
     d->layers = mem_alloc(n, sizeof(*d->layers));
     d->layers_n = n;

@@ -51,7 +51,7 @@ static bool file_name_valid(const char *name)
 static int take_image(struct image_fetch *f, char *digest, char *name, struct err *err)
 {
     if (f->n >= IMAGES_MAX)
-        return err_set(err, ERR_TOOBIG, "the archive has more than %d images", IMAGES_MAX);
+        return err_set(err, ERR_TOOBIG, "the archive has too many images (limit %d)", IMAGES_MAX);
     if (!image_helper_decode(name))
         return ERR_INTERNAL;
     struct image_fetched *image = &ARRAY_ADD(f->images, f->n);
@@ -67,7 +67,7 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
     int64_t size = 0;
     int rv = ERR_INTERNAL;
     struct err why;
-    err_set(&why, rv, "wherry-image speaks an unknown language");
+    err_set(&why, rv, "unexpected response from wherry-image");
     bool digest = n >= 3 && image_digest_valid(words[1]);
     if (digest && n == 3 && strcmp(words[0], "have") == 0 && parse_size(words[2], &size)) {
         bool have = f->supply ? image_supply_have(f->supply, words[1], size)
@@ -97,9 +97,9 @@ static int say_limit(const struct runtime *rt, int64_t room, struct err *err)
     char text[IMAGE_SIZE_TEXT];
     image_size_text(room, text);
     if (room < IMAGE_MAX_BYTES)
-        return err_set(err, ERR_NOSPACE, "it has more than the %s that are free for images at %s",
+        return err_set(err, ERR_NOSPACE, "it is larger than the %s available for images in %s",
                        text, rt->data_dir);
-    return err_set(err, ERR_TOOBIG, "it has more than %s, the limit", text);
+    return err_set(err, ERR_TOOBIG, "it is too large (limit %s)", text);
 }
 
 int image_fetch_run(struct image_fetch *f, const char *mode, const char *last, int input_fd,
@@ -166,7 +166,7 @@ static int make_ingest(struct runtime *rt, char **ret_path, struct err *err)
     hex_encode(raw, sizeof(raw), hex);
     char *path = str_printf("%s/images/ingest/load-%s", rt->data_dir, hex);
     if (mkdir(path, 0700) < 0) {
-        int rv = err_errno(err, errno, "make folder %s", path);
+        int rv = err_errno(err, errno, "create directory %s", path);
         free(path);
         return rv;
     }
@@ -181,7 +181,7 @@ static int open_archive(const char *path, int *ret_fd, struct err *err)
     if (fd < 0)
         return err_errno(err, errno, "open");
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
-        return err_set(err, ERR_INVALID, "it is no file");
+        return err_set(err, ERR_INVALID, "not a regular file");
     *ret_fd = steal_fd(&fd);
     return 0;
 }

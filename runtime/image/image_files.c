@@ -25,7 +25,7 @@ static int read_manifest(struct runtime *rt, const char *digest, struct image_ma
 {
     cleanup_buf struct buf text = BUF_INIT;
     if (!fileset_is_digest(digest))
-        return err_set(err, ERR_INVALID, "'%.80s' is not a digest", str_or_empty(digest));
+        return err_set(err, ERR_INVALID, "invalid digest '%.80s'", str_or_empty(digest));
     int rv = image_store_read(rt, digest, &text, err);
     if (rv == 0)
         rv = image_manifest_parse(str_or_empty(text.data), text.len, ret, err);
@@ -56,7 +56,7 @@ int image_files_fetch(struct runtime *rt, const char *digest, image_progress_cb 
         return 0;
     int rv = image_pull(rt, name, NULL, progress, arg, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, rv, "no member that is up has these files; deploy again to send them");
+        return err_set(err, rv, "no reachable node has these files; deploy again to upload them");
     return rv;
 }
 
@@ -71,10 +71,10 @@ static int put_blob(struct runtime *rt, const char *ingest, int from, int64_t of
         return image_store_full(rt, err);
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_errno(err, errno, "make %s", path);
+        return err_errno(err, errno, "create %s", path);
     int rv = fileset_copy(from, offset, blob->size, fd, blob->digest, err);
     if (rv == ERR_CORRUPT)
-        return err_set(err, ERR_CONFLICT, "a file changed while it was being sent; try again");
+        return err_set(err, ERR_CONFLICT, "a file changed during the upload; try again");
     return rv < 0 ? rv : image_store_file(rt, ingest, "blob", blob->digest, blob->size, err);
 }
 
@@ -89,7 +89,8 @@ static int install(struct runtime *rt, const char *digest, const struct image_li
     for (size_t i = 0; i <= m->layers_n && rv == 0; i++) {
         const struct image_blob *blob = i < m->layers_n ? &m->layers[i] : &m->config;
         if (!image_store_have(rt, blob->digest, blob->size))
-            rv = err_set(err, ERR_CONFLICT, "a part of the files was pruned meanwhile; try again");
+            rv = err_set(err, ERR_CONFLICT,
+                         "some of the files were pruned in the meantime; try again");
     }
     return rv < 0 ? rv : image_fetch_install(rt, digest, name, NULL, listener, err);
 }
@@ -104,7 +105,7 @@ int image_files_put(struct runtime *rt, const char *digest, int fd, const struct
     if (rv < 0)
         return rv;
     if (!mkdtemp(ingest))
-        rv = err_errno(err, errno, "make folder %s", ingest);
+        rv = err_errno(err, errno, "create directory %s", ingest);
     for (size_t i = 0; i < n && rv == 0; i++) {
         rv = put_blob(rt, ingest, fd, offset, &blobs[i], err);
         offset += blobs[i].size;
@@ -132,7 +133,7 @@ int image_files_open(struct runtime *rt, const char *digest, struct image_files 
     fileset_digest(str_or_empty(list.data), list.len, found);
     if (strcmp(found, ret->manifest.layers[0].digest) != 0) {
         unlink(path);
-        return err_set(err, ERR_CORRUPT, "the list of files was damaged and will be fetched again");
+        return err_set(err, ERR_CORRUPT, "the file list was corrupt and will be fetched again");
     }
     ret->rt = rt;
     return fileset_parse(list.data, list.len, &ret->set, err);
@@ -145,7 +146,7 @@ int image_files_read(const struct image_files *files, const struct fileset_entry
     if (entry->size == 0)
         return 0;
     if ((size_t)entry->pack + 1 >= files->manifest.layers_n)
-        return err_set(err, ERR_CORRUPT, "the list of files names a pack that does not exist");
+        return err_set(err, ERR_CORRUPT, "the file list references a pack that does not exist");
     const char *digest = files->manifest.layers[entry->pack + 1].digest;
     cleanup_free char *path = image_store_blob_path(files->rt, digest);
     cleanup_close int pack = open(path, O_RDONLY | O_CLOEXEC);

@@ -23,14 +23,14 @@ static int convert(const struct runtime *rt, int fd, const char *place, struct b
     struct image_helper_job job = {
         .argv = argv, .input_fd = fd, .second_fd = result, .label = "a difference"};
     if (result < 0)
-        return err_errno(err, errno, "make a file in memory");
+        return err_errno(err, errno, "create in-memory file");
     int rv = image_helper_run(rt, &job, err);
     if (rv < 0)
         return rv;
     buf_reset(out);
     ssize_t n = pread(result, buf_reserve(out, GZIP_TOKENS_MAX), GZIP_TOKENS_MAX, 0);
     if (n < 0)
-        return err_errno(err, errno, "read a window of a blob");
+        return err_errno(err, errno, "read part of a blob");
     out->len = (size_t)n;
     out->data[n] = '\0';
     return 0;
@@ -58,7 +58,7 @@ int image_gzip_tokens_fold(const struct runtime *rt, const void *window, size_t 
 {
     cleanup_close int fd = memfd_create("window", MFD_CLOEXEC);
     int rv = fd < 0 ? -errno : fd_write_all(fd, window, len);
-    return rv < 0 ? err_errno(err, -rv, "write a file in memory") : convert(rt, fd, NULL, out, err);
+    return rv < 0 ? err_errno(err, -rv, "write in-memory file") : convert(rt, fd, NULL, out, err);
 }
 
 int image_gzip_tokens_keep(const struct runtime *rt, int *fd, const struct buf *window,

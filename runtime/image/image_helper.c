@@ -65,14 +65,14 @@ static int move_up(int *fd, struct err *err)
     int failed = errno;
     close(*fd);
     *fd = moved;
-    return moved < 0 ? err_errno(err, failed, "duplicate a descriptor") : 0;
+    return moved < 0 ? err_errno(err, failed, "duplicate file descriptor") : 0;
 }
 
 /* A pair of sockets: writing to a dead pipe would be a signal to the whole process. */
 static int make_pair(int ends[2], struct err *err)
 {
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
-        return err_errno(err, errno, "make a pair of sockets");
+        return err_errno(err, errno, "create socket pair");
     int rv = move_up(&ends[0], err);
     return rv < 0 ? rv : move_up(&ends[1], err);
 }
@@ -119,12 +119,12 @@ static int start(const struct runtime *rt, struct helper *h, struct err *err)
     if (h->job->input_fd >= 0) {
         input = fcntl(h->job->input_fd, F_DUPFD_CLOEXEC, SAFE_FD);
         if (input < 0)
-            return err_errno(err, errno, "duplicate a descriptor");
+            return err_errno(err, errno, "duplicate file descriptor");
     }
     if (h->job->second_fd > 0) {
         second = fcntl(h->job->second_fd, F_DUPFD_CLOEXEC, SAFE_FD);
         if (second < 0)
-            return err_errno(err, errno, "duplicate a descriptor");
+            return err_errno(err, errno, "duplicate file descriptor");
     }
     int rv = make_pair(answers, err);
     if (rv == 0)
@@ -162,9 +162,9 @@ static int take_error(char *line, struct err *err)
 
 static int nonsense(struct err *err)
 {
-    return err_set(err, ERR_INTERNAL,
-                   "wherry-image speaks an unknown language; is it of the same "
-                   "version?");
+    return err_set(
+        err, ERR_INTERNAL,
+        "unexpected response from wherry-image; check that its version matches wherry's");
 }
 
 static int take_progress(struct helper *h, const char *words)
@@ -206,7 +206,7 @@ static int answer(struct helper *h, enum image_answer answer, struct err *err)
     do
         n = sendmsg(h->in_fd, &message, MSG_NOSIGNAL);
     while (n < 0 && errno == EINTR);
-    return n != 2 ? err_errno(err, errno, "answer wherry-image") : 0;
+    return n != 2 ? err_errno(err, errno, "reply to wherry-image") : 0;
 }
 
 /* A registry redirects to another one: how that is reached. */
@@ -338,6 +338,6 @@ int image_helper_run(const struct runtime *rt, const struct image_helper_job *jo
     if (rv == 0 && !h.done && WIFSIGNALED(status))
         return err_set(err, ERR_FAILED, "wherry-image was killed by signal %d", WTERMSIG(status));
     if (rv == 0 && !h.done)
-        return err_set(err, ERR_FAILED, "wherry-image ended without a result");
+        return err_set(err, ERR_FAILED, "wherry-image exited without a result");
     return rv;
 }

@@ -63,9 +63,8 @@ static int read_documents(struct runtime *rt, const char *digest, struct install
     image_release(&ignored);
     if (rv == 0 && diff_ids_n != in->manifest.layers_n)
         return err_set(err, ERR_CORRUPT,
-                       "the image's config speaks of %zu layers, its manifest "
-                       "of %zu",
-                       diff_ids_n, in->manifest.layers_n);
+                       "the image config lists %zu layers, but the manifest lists %zu", diff_ids_n,
+                       in->manifest.layers_n);
     return rv;
 }
 

@@ -81,7 +81,7 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
     else if (n == 2 && str_equal(words[0], "digest") && image_digest_valid(words[1]))
         str_fill(q->digest, sizeof(q->digest), words[1]);
     else
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     return 0;
 }
 
@@ -89,9 +89,9 @@ static int on_tick(void *arg, struct err *err)
 {
     struct question *q = arg;
     if (atomic_load(q->cancel))
-        return err_set(err, ERR_CANCELED, "this member is stopping");
+        return err_set(err, ERR_CANCELED, "this node is stopping");
     if (clock_boot_ms() > q->until_ms)
-        return err_set(err, ERR_TIMEOUT, "registry %.100s takes too long", q->ref->registry);
+        return err_set(err, ERR_TIMEOUT, "registry %.100s timed out", q->ref->registry);
     return 0;
 }
 
@@ -148,7 +148,7 @@ int image_newer_digest(struct runtime *rt, const struct image_ref *ref, const at
     else if (ask(rt, "moved", &q, err) < 0)
         return err->code;
     if (!*q.digest)
-        return err_set(err, ERR_INTERNAL, "wherry-image has named no digest");
+        return err_set(err, ERR_INTERNAL, "wherry-image returned no digest");
     str_fill(ret, IMAGE_DIGEST_SIZE, q.digest);
     return 0;
 }

@@ -133,7 +133,7 @@ static bool on_progress(void *arg, int64_t done, const char *from)
     a->told_ms = now_ms;
     snprintf(text, sizeof(text), "%.80s: %.1f of %.1f MB%s%.60s", l->label,
              (double)(a->supply->done + done) / 1e6, (double)a->supply->total / 1e6,
-             *from ? " from " : ", another member fetches it", from);
+             *from ? " from " : ", another node is fetching it", from);
     a->canceled = !l->progress(l->arg, text);
     return !a->canceled;
 }
@@ -205,7 +205,7 @@ static int fetch(struct image_supply *s, const struct image_blob *blob, bool wan
     patch(&a, blob, fd);
     rv = peers->blob(peers->arg, blob->digest, blob->size, wanted, fd, on_progress, &a, err);
     if (rv == 0 && fstat(fd, &st) < 0)
-        rv = err_errno(err, errno, "look at %s", path);
+        rv = err_errno(err, errno, "stat %s", path);
     if (rv == 0)
         return image_store_file(s->rt, ingest, strrchr(path, '/') + 1, blob->digest, st.st_size,
                                 err);
@@ -218,7 +218,7 @@ static int fetch(struct image_supply *s, const struct image_blob *blob, bool wan
 int image_supply_blob(struct image_supply *s, const struct image_blob *blob, struct err *err)
 {
     if (!s->rt->peers.blob)
-        return err_set(err, ERR_NOTFOUND, "it is not on this machine");
+        return err_set(err, ERR_NOTFOUND, "it is not on this node");
     return fetch(s, blob, false, err);
 }
 
@@ -253,10 +253,11 @@ int image_supply_resolve(struct image_supply *s, const char *name,
     const struct runtime_peers *peers = &s->rt->peers;
     char digest[IMAGE_DIGEST_SIZE] = "";
     if (!peers->resolve)
-        return err_set(err, ERR_NOTFOUND, "there is no other member");
+        return err_set(err, ERR_NOTFOUND, "there are no other nodes");
     int rv = peers->resolve(peers->arg, name, digest, err);
     if (rv == 0 && !image_digest_valid(digest))
-        return err_set(err, ERR_CORRUPT, "a member has '%.80s' for image %.80s", digest, name);
+        return err_set(err, ERR_CORRUPT, "a node returned invalid digest '%.80s' for image %.80s",
+                       digest, name);
     if (rv == 0)
         str_fill(ret_digest, IMAGE_DIGEST_SIZE, digest);
     return rv;
@@ -287,7 +288,7 @@ static int choose(const struct buf *content, const struct image_platform *platfo
     if (entry)
         str_fill(ret_digest, IMAGE_DIGEST_SIZE, entry->blob.digest);
     else
-        rv = err_set(err, ERR_UNSUPPORTED, "there is no image for %s/%s in it", platform->os,
+        rv = err_set(err, ERR_UNSUPPORTED, "it has no image for platform %s/%s", platform->os,
                      platform->architecture);
     image_index_release(&index);
     return rv;
@@ -312,7 +313,7 @@ static int read_manifest(struct image_supply *s, const struct image_platform *pl
         if ((rv = choose(&content, platform, digest, err)) < 0)
             return rv;
     }
-    return err_set(err, ERR_UNSUPPORTED, "it is an index of indexes, nested too deep");
+    return err_set(err, ERR_UNSUPPORTED, "image indexes are nested too deeply");
 }
 
 int image_supply_manifest(struct image_supply *s, const char *digest,

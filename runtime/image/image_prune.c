@@ -44,7 +44,7 @@ void image_forget_lost(struct runtime *rt)
     char **holders;
     struct err err;
     if (index_holders(rt->index, NULL, &holders, &err) < 0) {
-        log_warn("image", "what containers hold of images: %s", err.msg);
+        log_warn("image", "cannot list the images used by containers: %s", err.msg);
         return;
     }
     for (char **holder = holders; *holder; holder++) {
@@ -68,7 +68,8 @@ int image_tag(struct runtime *rt, const char *ref, const char *name, char **ret_
     if (rv < 0)
         return rv;
     if (parsed.digest[0])
-        return err_set(err, ERR_INVALID, "%.100s: a new name has a tag, not a digest", name);
+        return err_set(err, ERR_INVALID, "%.100s: the new name must have a tag, not a digest",
+                       name);
     if ((rv = image_store_lookup(rt, ref, &row, &named, err)) < 0)
         return rv;
     free(row.name);
@@ -89,7 +90,7 @@ static int names_to_remove(struct runtime *rt, const char *ref, struct index_ima
         if (rv == 0 && !**ret) {
             image_strings_free(*ret);
             rv = err_set(err, ERR_BUSY,
-                         "image %.100s has no name any more; it goes with the last "
+                         "image %.100s is already untagged; it will be removed with the last "
                          "container that uses it",
                          ref);
         }
@@ -141,7 +142,7 @@ int image_keep(struct runtime *rt, const char *const *refs, struct err *err)
             return rv;
         cleanup_free char *normal = image_ref_format(&parsed);
         if (strcmp(normal, refs[i]) != 0)
-            return err_set(err, ERR_INVALID, "%.80s: its full name is %.100s", refs[i], normal);
+            return err_set(err, ERR_INVALID, "%.80s: use the full name %.100s", refs[i], normal);
     }
     int rv = index_keep(rt->index, refs, &changed, err);
     if (rv == 0 && changed)
@@ -292,7 +293,7 @@ static int make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
         int64_t bytes = pruned->bytes;
         rv = delete_image(rt, &images[i], pruned, err);
         if (rv == 0 && pruned->n > before)
-            log_info("image", "the disk is short: removed unused image %s, %lld MB",
+            log_info("image", "low disk space: removed unused image %s, %lld MB",
                      pruned->images[before], (long long)((pruned->bytes - bytes) / 1000000));
     }
     index_images_free(images, n);
@@ -302,7 +303,7 @@ static int make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
 int image_make_room(struct runtime *rt, int64_t min_age_ms, bool urgent,
                     struct image_pruned *ret_pruned, struct err *err)
 {
-    struct image_listener listener = {.label = "make room"};
+    struct image_listener listener = {.label = "free disk space"};
     struct image_pruned pruned = {.images = mem_alloc(1, sizeof(char *))};
     int rv = 0;
     if (urgent || image_disk_is_short(rt)) {
@@ -327,7 +328,7 @@ bool image_made_room(struct runtime *rt, int rv)
     if (!short_disk)
         return false;
     if (image_make_room(rt, 0, true, &pruned, &err) < 0) {
-        log_warn("image", "cannot make room: %s", err.msg);
+        log_warn("image", "cannot free disk space: %s", err.msg);
         return false;
     }
     bool made = pruned.n > 0;

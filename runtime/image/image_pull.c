@@ -57,7 +57,7 @@ static int ask_registry(struct pull *p, struct err *err)
     if (rv < 0 || (rv = image_fetch_run(f, "pull", name, settings_fd, &p->listener, err)) < 0)
         return rv;
     if (f->n != 1)
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     str_fill(p->manifest, sizeof(p->manifest), f->images[0].digest);
     return 0;
 }
@@ -74,7 +74,7 @@ static int gather(struct pull *p, struct err *err)
         if (rv < 0 || image_supply_missing(&p->supply) == 0)
             return rv;
     }
-    return err_set(err, ERR_UNAVAILABLE, "other members began to fetch it and did not end");
+    return err_set(err, ERR_UNAVAILABLE, "other nodes started fetching it but did not finish");
 }
 
 /* Find out what peers have for it, and get that. */
@@ -93,7 +93,7 @@ static int take_from_peers(struct pull *p, struct err *err)
     if (rv == 0)
         rv = image_supply_fetch(s, true, err);
     if (rv == 0 && image_supply_missing(s) > 0)
-        return err_set(err, ERR_NOTFOUND, "no other member has all of it");
+        return err_set(err, ERR_NOTFOUND, "no other node has a complete copy");
     return rv;
 }
 
@@ -114,14 +114,15 @@ static int gather_from_peers(struct pull *p, struct err *err)
     p->supply.listener = &p->listener;
     if (rv == 0) {
         if (!p->pushed && !str_starts(p->name, FILESET_NAME "@"))
-            log_info("image", "%.100s came from other members, its registry did not give it: %s",
+            log_info("image",
+                     "fetched %.100s from other nodes because the registry pull failed: %s",
                      p->name, err->msg);
         return 0;
     }
     if (rv == ERR_CANCELED || rv == ERR_NOSPACE)
         *err = why;
     else if (rv != ERR_NOTFOUND)
-        log_info("image", "%.100s does not come from other members: %s", p->name, why.msg);
+        log_info("image", "cannot fetch %.100s from other nodes: %s", p->name, why.msg);
     return err->code;
 }
 
@@ -149,11 +150,11 @@ static int pull(struct pull *p, struct err *err)
         image_supply_manifest(&p->supply, p->ref.digest, &p->platform, p->manifest, NULL);
     if (p->pushed)
         rv = err_set(&why, ERR_NOTFOUND,
-                     "no member that is up has it for this platform; push it again");
+                     "no reachable node has it for this platform; push it again");
     else if (peers_only)
         rv = err_set(&why, ERR_NOTFOUND,
-                     "no member has it, and no registry is to be asked: load it on one of them "
-                     "('wherry image load')");
+                     "no node has it, and pulling from a registry is disabled; run 'wherry image "
+                     "load' on one of the nodes");
     else
         rv = gather(p, &why);
     if (rv < 0 && (peers_only || registry_failed(p, rv)))

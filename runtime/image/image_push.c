@@ -30,7 +30,7 @@ static int on_digest(void *arg, char **words, size_t n, enum image_answer *ret_a
     const struct push *p = arg;
     (void)ret_answer;
     if (n != 2 || strcmp(words[0], "digest") != 0 || strcmp(words[1], p->digest) != 0)
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     return 0;
 }
 
@@ -71,7 +71,7 @@ static int check_blob(struct push *p, const struct image_blob *blob, struct err 
 {
     if (!image_store_have(p->rt, blob->digest, blob->size))
         return err_set(err, ERR_CORRUPT,
-                       "blob %.19s... of the image is missing here; pull or load it again",
+                       "blob %.19s... is missing on this node; pull or load the image again",
                        blob->digest);
     find_mount(p, blob);
     return 0;

@@ -52,15 +52,15 @@ int image_store_read(const struct runtime *rt, const char *digest, struct buf *o
     cleanup_free char *path = image_store_blob_path(rt, digest);
     int rv = file_read(path, IMAGE_DOCUMENT_MAX, out, err);
     if (rv == ERR_NOTFOUND)
-        return err_set(err, ERR_CORRUPT, "blob %s is missing here; pull or load the image again",
-                       digest);
+        return err_set(err, ERR_CORRUPT,
+                       "blob %s is missing on this node; pull or load the image again", digest);
     if (rv < 0)
         return rv;
     if (has_digest(out, digest))
         return 0;
     unlink(path);
-    return err_set(err, ERR_CORRUPT, "%s is damaged and was deleted; pull or load the image again",
-                   path);
+    return err_set(err, ERR_CORRUPT,
+                   "%s was corrupt and has been deleted; pull or load the image again", path);
 }
 
 bool image_store_have(const struct runtime *rt, const char *digest, int64_t size)
@@ -87,7 +87,7 @@ int image_store_file(const struct runtime *rt, const char *ingest, const char *f
     if (fd < 0)
         return err_errno(err, errno, "open %s", from);
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_size != size)
-        return err_set(err, ERR_CORRUPT, "%s is not the blob it is said to be", from);
+        return err_set(err, ERR_CORRUPT, "%s does not match the expected blob", from);
     if (fchmod(fd, 0600) < 0 || fsync(fd) < 0)
         return err_errno(err, errno, "sync %s", from);
     struct image_flight *flight = &index_content(rt->index)->flight;
@@ -138,16 +138,16 @@ int image_store_full(const struct runtime *rt, struct err *err)
     char reserve[IMAGE_SIZE_TEXT];
     image_size_text(disk.free, have);
     image_size_text(image_store_reserve(&disk), reserve);
-    return err_set(err, ERR_NOSPACE,
-                   "there is no room for images left at %.80s: %s are free, of which images leave "
-                   "%s; free some of that disk",
-                   rt->data_dir, have, reserve);
+    return err_set(
+        err, ERR_NOSPACE,
+        "no space left for images in %.80s: %s free, and %s is reserved; free some disk space",
+        rt->data_dir, have, reserve);
 }
 
 int image_store_begin(struct runtime *rt, const struct image_listener *listener, struct err *err)
 {
     struct index_content *content = index_content(rt->index);
-    cleanup_free char *text = str_printf("%.80s: waits for another image", listener->label);
+    cleanup_free char *text = str_printf("%.80s: waiting for another image", listener->label);
     for (;;) {
         struct timespec until;
         check(clock_gettime(CLOCK_REALTIME, &until) == 0);

@@ -114,7 +114,7 @@ static int sweep_folder(struct runtime *rt, const char *folder, wanted_cb judge,
         return rv;
     DIR *dir = opendir(path);
     if (!dir)
-        return err_errno(err, errno, "open folder %s", path);
+        return err_errno(err, errno, "open directory %s", path);
     for (struct dirent *e; rv == 0 && (e = readdir(dir));) {
         bool gone = false;
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
@@ -166,7 +166,7 @@ static int64_t delete_layer(struct runtime *rt, int64_t number, int64_t bytes)
     cleanup_free char *path = image_store_layer_path(rt, number);
     if (file_remove_tree(path, &err) == 0)
         return bytes;
-    log_warn("image", "an unused layer stays for now: %s", err.msg);
+    log_warn("image", "cannot remove an unused layer yet: %s", err.msg);
     return 0;
 }
 
@@ -177,7 +177,7 @@ static int64_t delete_blob(struct runtime *rt, const char *digest)
     bool deleted;
     int rv = image_flight_delete(&index_content(rt->index)->flight, digest, path, &deleted);
     if (rv < 0)
-        log_warn("image", "unused blob %s stays for now: %s", path, strerror(-rv));
+        log_warn("image", "cannot remove unused blob %s yet: %s", path, strerror(-rv));
     return rv < 0 || !deleted ? 0 : bytes;
 }
 
@@ -208,7 +208,7 @@ int64_t image_sweep_garbage(struct runtime *rt)
     struct err err;
     int64_t bytes = 0;
     if (index_collect(rt->index, &garbage, &err) < 0) {
-        log_warn("image", "unused images stay for now: %s", err.msg);
+        log_warn("image", "cannot remove unused images yet: %s", err.msg);
         return 0;
     }
     for (size_t i = 0; i < garbage.layers_n; i++)

@@ -124,7 +124,7 @@ static int put_target(struct walk *w, int parent_fd, const char *name, struct er
     char target[PATH_BYTES_MAX];
     ssize_t len = readlinkat(parent_fd, name, target, sizeof(target));
     if (len < 0)
-        return err_errno(err, errno, "read the link '%.100s'", w->path.data);
+        return err_errno(err, errno, "read link '%.100s'", w->path.data);
     put(&w->part, target, (size_t)len);
     return 0;
 }
@@ -158,14 +158,14 @@ static int count(struct walk *w, const struct stat *st, bool again, struct err *
 {
     if (++w->total.entries > w->max_entries)
         return err_set(err, ERR_TOOBIG,
-                       "it has more than the %lld files and folders that an image may still have",
+                       "too many files and directories (%lld remain within the image's limit)",
                        (long long)w->max_entries);
     if (again)
         return 0;
     w->total.bytes += (int64_t)st->st_blocks * 512;
     if (S_ISREG(st->st_mode)) {
         if (st->st_size > w->max_size - w->total.size)
-            return err_set(err, ERR_TOOBIG, "it unpacks to more than the %lld bytes allowed",
+            return err_set(err, ERR_TOOBIG, "it is too large when unpacked (limit %lld bytes)",
                            (long long)w->max_size);
         w->total.size += st->st_size;
     }
@@ -214,7 +214,7 @@ static int list(int fd, char ***ret, size_t *ret_n, struct err *err)
     int again = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *dir = again < 0 ? NULL : fdopendir(again);
     if (!dir) {
-        int rv = err_errno(err, errno, "list a folder");
+        int rv = err_errno(err, errno, "list directory");
         if (again >= 0)
             close(again);
         return rv;
@@ -245,7 +245,7 @@ static int read_child(struct walk *w, int fd, const char *name, int depth, struc
 {
     struct stat st;
     if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-        return err_errno(err, errno, "look at '%.100s'", w->path.data);
+        return err_errno(err, errno, "stat '%.100s'", w->path.data);
     int rv = read_entry(w, fd, name, false, &st, err);
     if (rv < 0 || !S_ISDIR(st.st_mode))
         return rv;
@@ -261,7 +261,7 @@ static int read_folder(struct walk *w, int fd, int depth, struct err *err)
     char **names = NULL;
     size_t n = 0;
     if (depth > DEPTH_MAX)
-        return err_set(err, ERR_TOOBIG, "its folders are more than %d deep", DEPTH_MAX);
+        return err_set(err, ERR_TOOBIG, "directories are nested too deeply (limit %d)", DEPTH_MAX);
     int rv = list(fd, &names, &n, err);
     size_t before = w->path.len;
     for (size_t i = 0; i < n; i++) {

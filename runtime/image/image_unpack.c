@@ -71,11 +71,11 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
     bool opaque = strcmp(words[0], "opaque") == 0;
     (void)ret_answer;
     if (n != 2 || (!opaque && strcmp(words[0], "implied") != 0) || !image_helper_decode(words[1]))
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     notes->bytes += strlen(words[1]) + NOTE_OVERHEAD_BYTES;
     if (notes->bytes > NOTES_MAX_BYTES)
         return err_set(err, ERR_TOOBIG,
-                       "the names of the layer's opaque and unnamed folders have more than %d MB",
+                       "the names of the layer's opaque and implicit directories exceed %d MB",
                        NOTES_MAX_BYTES >> 20);
     add_path(opaque ? &notes->opaque : &notes->implied, words[1]);
     return 0;
@@ -88,7 +88,7 @@ static int on_tick(void *arg, struct err *err)
     struct image_disk disk = image_store_disk(notes->rt);
     if (disk.free >= image_store_reserve(&disk) / 2)
         return 0;
-    return err_set(err, ERR_NOSPACE, "the disk of %s is full", notes->rt->data_dir);
+    return err_set(err, ERR_NOSPACE, "no space left in %s", notes->rt->data_dir);
 }
 
 /* Open the folder @path of a layer for reading; -errno. */
@@ -107,9 +107,9 @@ static int mark_opaque(int root_fd, const struct paths *paths, struct err *err)
         if (fd == -ENOENT || fd == -ENOTDIR)
             continue; /* the archive replaced it later */
         if (fd < 0)
-            return err_errno(err, -fd, "open folder %.100s of the layer", paths->paths[i]);
+            return err_errno(err, -fd, "open layer directory %.100s", paths->paths[i]);
         if (fsetxattr(fd, "trusted.overlay.opaque", "y", 1, 0) < 0)
-            return err_errno(err, errno, "mark folder %.100s of the layer opaque", paths->paths[i]);
+            return err_errno(err, errno, "mark layer directory %.100s as opaque", paths->paths[i]);
     }
     return 0;
 }
@@ -118,11 +118,11 @@ static int copy_attributes(int from, int to, struct err *err)
 {
     struct stat st;
     if (fstat(from, &st) < 0)
-        return err_errno(err, errno, "look at a folder of a lower layer");
+        return err_errno(err, errno, "stat a directory in a lower layer");
     struct timespec times[2] = {st.st_mtim, st.st_mtim};
     if (fchown(to, st.st_uid, st.st_gid) < 0 || fchmod(to, st.st_mode & 07777) < 0 ||
         futimens(to, times) < 0)
-        return err_errno(err, errno, "set owner and mode of a folder");
+        return err_errno(err, errno, "set owner and mode of a directory");
     return 0;
 }
 
@@ -178,20 +178,20 @@ static struct limit limit_of(int64_t room, const struct image_blob *blob,
         ratio = RATIO_FREE_BYTES;
     image_size_text(IMAGE_MAX_BYTES, most);
     snprintf(limit.text, sizeof(limit.text),
-             "with this layer the image unpacks to more than %s, the limit", most);
+             "with this layer, the unpacked image exceeds the limit of %s", most);
     if (ratio < limit.bytes) {
         limit.bytes = ratio;
         image_size_text(ratio, most);
         image_size_text(blob->size, size);
         snprintf(limit.text, sizeof(limit.text),
-                 "the layer unpacks to more than %s, the limit for one of %s", most, size);
+                 "the unpacked layer exceeds %s, the limit for a blob of %s", most, size);
     }
     if (room < limit.bytes) {
         limit.bytes = room;
         limit.disk = true;
         image_size_text(room, most);
         snprintf(limit.text, sizeof(limit.text),
-                 "the layer unpacks to more than the %s that are free for images", most);
+                 "the unpacked layer exceeds the %s available for images", most);
     }
     return limit;
 }
@@ -259,9 +259,9 @@ int image_unpack_layer(struct runtime *rt, int64_t number, const struct image_bl
     if (rv < 0)
         return rv;
     if (mkdir(path, 0755) < 0)
-        return err_errno(err, errno, "make folder %s", path);
+        return err_errno(err, errno, "create directory %s", path);
     if (chmod(path, 0755) < 0)
-        rv = err_errno(&why, errno, "set the mode of %s", path);
+        rv = err_errno(&why, errno, "chmod %s", path);
     if (rv == 0)
         rv = run_helper(rt, path, blob, diff_id, &limit, image_room->entries, listener, &notes,
                         &why);
@@ -272,7 +272,7 @@ int image_unpack_layer(struct runtime *rt, int64_t number, const struct image_bl
     if (rv == 0)
         rv = measure(path, limit.bytes, image_room, listener, ret_layer, &why);
     if (rv == ERR_TOOBIG && limit.disk && why.reason == REASON_SIZE_LIMIT) /* some can be made */
-        rv = err_set(&why, ERR_NOSPACE, "%.80s: %s at %s", listener->label, limit.text,
+        rv = err_set(&why, ERR_NOSPACE, "%.80s: %s in %s", listener->label, limit.text,
                      rt->data_dir);
     free_paths(&notes.opaque);
     free_paths(&notes.implied);

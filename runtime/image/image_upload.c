@@ -50,7 +50,7 @@ static int draw_id(struct runtime *rt, char id[IMAGE_UPLOAD_ID], struct err *err
     unsigned char raw[16];
     char hex[2 * sizeof(raw) + 1];
     if (image_upload_sweep(rt) >= IMAGE_UPLOADS_MAX)
-        return err_set(err, ERR_BUSY, "%d uploads are unfinished; try again later",
+        return err_set(err, ERR_BUSY, "too many unfinished uploads (limit %d); try again later",
                        IMAGE_UPLOADS_MAX);
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), hex);
@@ -61,7 +61,7 @@ static int draw_id(struct runtime *rt, char id[IMAGE_UPLOAD_ID], struct err *err
 
 int image_upload_open(struct runtime *rt, const char *id, struct image_upload *ret, struct err *err)
 {
-    static const char unknown[] = "this member has no such upload; begin again";
+    static const char unknown[] = "no such upload on this node; restart the upload";
     struct image_upload u = {0};
     struct stat st;
     if (id && (strspn(id, "0123456789abcdef-") != IMAGE_UPLOAD_ID - 1 ||
@@ -112,10 +112,10 @@ int image_upload_write(struct runtime *rt, struct image_upload *u, const void *d
                        struct err *err)
 {
     int rv = u->size + (int64_t)len > IMAGE_MAX_BYTES
-                 ? err_set(err, ERR_TOOBIG, "a blob has at most 64 GiB")
+                 ? err_set(err, ERR_TOOBIG, "the blob is too large (limit 64 GiB)")
                  : find_room(rt, (int64_t)len, err);
     if (rv == 0 && (rv = fd_write_all(u->fd, data, len)) < 0)
-        rv = err_errno(err, -rv, "write an upload");
+        rv = err_errno(err, -rv, "write upload");
     if (rv < 0) {
         image_upload_cancel(rt, u);
         return rv;
@@ -137,7 +137,7 @@ int image_upload_finish(struct runtime *rt, const struct image_upload *u, const 
     char found[DIGEST_TEXT];
     int rv = digest_file_text(u->fd, found, err);
     if (rv == 0 && !str_equal(found, digest))
-        rv = err_set(err, ERR_INVALID, "the upload has digest %s, not %.72s", found, digest);
+        rv = err_set(err, ERR_INVALID, "the upload has digest %s, expected %.72s", found, digest);
     futimens(u->fd, times);
     if (rv == 0 && (rv = file_mkdirs(blobs, 0700, err)) == 0 &&
         (rv = image_store_file(rt, folder, u->id, digest, u->size, err)) == 0)

@@ -124,8 +124,8 @@ static int give_name(struct image_fetch *f, const char *name, struct err *err)
     if (has_several(f))
         return tags ? 0
                     : err_set(err, ERR_INVALID,
-                              "the archive holds several images, one name does not fit; without "
-                              "--name they have their own");
+                              "cannot give one name to the multiple images in the archive; omit "
+                              "--name to keep their own names");
     struct image_fetched given = f->images[0];
     given.name = str_copy(name);
     for (size_t i = 0; !tags && i < f->n; i++)
@@ -161,7 +161,8 @@ static int normalize(struct runtime *rt, struct image_fetched *image, struct err
     if (rv < 0)
         return rv;
     if (ref.digest[0] && !leads_to(rt, ref.digest, image->digest, 0))
-        return err_set(err, ERR_CORRUPT, "the archive calls %.80s what has another digest",
+        return err_set(err, ERR_CORRUPT,
+                       "image %.80s in the archive does not match the digest in its name",
                        image->name);
     if (ref.digest[0]) /* as after a pull: the tag says nothing more */
         ref.tag[0] = '\0';
@@ -181,7 +182,7 @@ static bool is_no_repetition(const struct image_fetch *f, const struct image_fet
 int load_names_settle(struct image_fetch *f, const char *name, const char *archive, struct err *err)
 {
     if (f->n == 0)
-        return err_set(err, ERR_INVALID, "the archive holds no image");
+        return err_set(err, ERR_INVALID, "the archive contains no images");
     keep(f, is_no_needless_tag);
     int rv = name ? give_name(f, name, err) : 0;
     cleanup_free char *repository = repository_of(archive);
@@ -189,13 +190,13 @@ int load_names_settle(struct image_fetch *f, const char *name, const char *archi
     for (size_t i = 0; rv == 0 && i < f->n; i++) {
         struct image_fetched *image = &f->images[i];
         if (is_tag(image) && !*repository)
-            return err_set(err, ERR_INVALID,
-                           "the archive gives its image the tag '%.60s', but no name; give a name "
-                           "(--name)",
-                           image->name + 1);
+            return err_set(
+                err, ERR_INVALID,
+                "the image in the archive has the tag '%.60s' but no name; set one with --name",
+                image->name + 1);
         if (!image->name && !several)
             return err_set(err, ERR_INVALID,
-                           "the archive does not name its image; give a name (--name)");
+                           "the image in the archive has no name; set one with --name");
         if (!image->name)
             image->name = str_printf("untagged@%s", image->digest);
     }

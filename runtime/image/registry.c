@@ -35,7 +35,7 @@ static int on_digest(void *arg, char **words, size_t n, enum image_answer *ret_a
     char *digest = arg;
     *ret_answer = IMAGE_ANSWER_NONE;
     if (!digest || n != 2 || strcmp(words[0], "digest") != 0 || !image_digest_valid(words[1]))
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     str_fill(digest, IMAGE_DIGEST_SIZE, words[1]);
     return 0;
 }
@@ -48,14 +48,15 @@ static int on_architecture(void *arg, char **words, size_t n, enum image_answer 
     const char *variant;
     *ret_answer = IMAGE_ANSWER_NONE;
     if (n != 2 || strcmp(words[0], "architecture") != 0)
-        return err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     const char *name = architecture_of(words[1], &variant);
     cleanup_free char *all = str_printf(",%s,", list);
     cleanup_free char *one = str_printf(",%s,", name);
     cleanup_free char *longer = str_printf("%s%s%s", list, *list ? "," : "", name);
     if (name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] ||
         (!strstr(all, one) && !str_fill(list, IMAGE_ARCHITECTURES_SIZE, longer)))
-        return err_set(err, ERR_CORRUPT, "its architectures are too many, or have invalid names");
+        return err_set(err, ERR_CORRUPT,
+                       "it has too many architectures, or invalid architecture names");
     return 0;
 }
 
@@ -103,7 +104,7 @@ int image_resolve(struct runtime *rt, const char *ref, char ret_digest[72], stru
     else if ((rv = registry_settings(rt, &wish, &fd, err)) == 0)
         rv = run_helper(rt, "resolve", name, fd, digest, err);
     if (rv == 0 && !digest[0])
-        rv = err_set(err, ERR_INTERNAL, "wherry-image speaks an unknown language");
+        rv = err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     if (rv < 0)
         return err_wrap(err, "%.100s", ref);
     str_fill(ret_digest, IMAGE_DIGEST_SIZE, digest);

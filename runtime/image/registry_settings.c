@@ -49,8 +49,8 @@ static int check_password(const struct runtime *rt, const struct registry_wish *
     if (!access->password || !is_plain(rt, wish, access) || is_plain(rt, &without, access))
         return 0;
     return err_set(err, ERR_DENIED,
-                   "the login to %.80s is for TLS and not sent over plain HTTP; 'wherry registry "
-                   "set --plain-http %.80s' would allow it",
+                   "refusing to send the credentials for %.80s over plain HTTP; run 'wherry "
+                   "registry set --plain-http %.80s' to allow it",
                    wish->registry, wish->registry);
 }
 
@@ -123,8 +123,10 @@ static int split_url(const char *url, struct base_url *ret, struct err *err)
     for (const char *p = url; *p; p++)
         clean &= *p > ' ' && *p < 0x7f && !strchr("@?#\\", *p);
     if (scheme == 0 || host == 0 || len > URL_MAX || !clean)
-        return err_set(err, ERR_INVALID,
-                       "mirror '%.100s' is no base URL like https://mirror.example:5000", url);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid mirror '%.100s': expected a base URL such as https://mirror.example:5000",
+            url);
     const char *path = url + scheme + host;
     path += strspn(path, "/");
     while (url + len > path && url[len - 1] == '/')
@@ -180,7 +182,7 @@ static int add_endpoints(const struct runtime *rt, const struct registry_wish *w
     int rv = check_password(rt, wish, access, err);
     for (size_t i = 0; rv == 0 && wish->mirrors && access->mirrors && access->mirrors[i]; i++) {
         if (i == MIRRORS_MAX)
-            return err_set(err, ERR_INVALID, "registry %.80s has more than %d mirrors",
+            return err_set(err, ERR_INVALID, "registry %.80s has too many mirrors (limit %d)",
                            wish->registry, MIRRORS_MAX);
         rv = add_mirror(rt, endpoints, access->mirrors[i], err);
     }
@@ -228,10 +230,10 @@ static int store(const char *text, int *ret_fd, struct err *err)
 {
     cleanup_close int fd = memfd_create("wherry-registry", MFD_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "make a file for the registry's settings");
+        return err_errno(err, errno, "create registry settings file");
     int rv = fd_write_all(fd, text, strlen(text));
     if (rv < 0)
-        return err_errno(err, -rv, "write the registry's settings");
+        return err_errno(err, -rv, "write registry settings");
     *ret_fd = steal_fd(&fd);
     return 0;
 }
@@ -323,7 +325,7 @@ int registry_settings_more(const struct runtime *rt, const char *origin, int fd,
     json_decref(endpoints);
     release_url(&url);
     if (rv == 0 && (lseek(fd, 0, SEEK_SET) < 0 || fd_write_all(fd, text, strlen(text)) < 0))
-        rv = err_set(err, ERR_IO, "the registry's settings cannot be written");
+        rv = err_set(err, ERR_IO, "cannot write registry settings");
     if (text)
         explicit_bzero(text, strlen(text));
     free(text);

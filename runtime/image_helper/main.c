@@ -74,7 +74,7 @@ static int parse_number(const char *text, int64_t *ret, struct err *err)
     errno = 0;
     long long n = strtoll(text, &end, 10);
     if (errno || end == text || *end || n < 0)
-        return err_set(err, ERR_INVALID, "'%s' is no number", text);
+        return err_set(err, ERR_INVALID, "invalid number '%s'", text);
     *ret = n;
     return 0;
 }
@@ -87,7 +87,7 @@ static int enter(const struct confine *confine, int *ret_fd, struct err *err)
         return rv;
     int fd = open(confine->network ? "/ingest" : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "open the folder to write to");
+        return err_errno(err, errno, "open the output directory");
     *ret_fd = fd;
     return 0;
 }
@@ -223,9 +223,9 @@ static int run_tokens(char **argv, int64_t max_bytes, struct err *err)
     if (rv < 0)
         return rv;
     if (!(argv[4] ? gzip_unfold_file(INPUT_FD, place, &out) : fold_input(&out)))
-        return err_set(err, ERR_INVALID, "that is no window of a blob");
+        return err_set(err, ERR_INVALID, "invalid blob range");
     rv = fd_write_all(OUTPUT_FD, out.data, out.len);
-    return rv < 0 ? err_errno(err, -rv, "write a window of a blob") : 0;
+    return rv < 0 ? err_errno(err, -rv, "write blob range") : 0;
 }
 
 static int look(const char *path, const char *flag, int64_t max_bytes, struct err *err)
@@ -325,6 +325,6 @@ int main(int argc, char **argv)
         report_end(rv < 0 ? &err : NULL);
         return rv < 0;
     }
-    fputs("wherry-image is started by wherry; there is nothing to run by hand\n", stderr);
+    fputs("wherry-image is an internal helper of wherry; do not run it directly\n", stderr);
     return 2;
 }

@@ -64,7 +64,8 @@ static int take_lines(struct request *r, struct err *err)
         broken = broken || strpbrk(line, "\r\n");
         r->lines = curl_slist_append(r->lines, line);
     }
-    return broken ? err_set(err, ERR_INVALID, "a header or a mail address has a line break") : 0;
+    return broken ? err_set(err, ERR_INVALID, "a header or email address contains a line break")
+                  : 0;
 }
 
 static void set_mail(struct request *r)
@@ -126,7 +127,7 @@ static int explain(const struct request *r, CURLcode code, long status, struct e
 {
     long sent = 0;
     if (code == CURLE_WRITE_ERROR)
-        return err_set(err, ERR_TOOBIG, "the answer is too long");
+        return err_set(err, ERR_TOOBIG, "the response is too large");
     curl_easy_getinfo(r->curl, CURLINFO_REQUEST_SIZE, &sent);
     bool perhaps = r->mail ? *r->unsent == '\0' && status < 400 : sent > 0;
     return err_set(err, perhaps ? ERR_UNKNOWN : ERR_UNAVAILABLE, "%s",
@@ -139,7 +140,7 @@ static int perform(struct request *r, struct err *err)
     long status = 0;
     r->curl = curl_easy_init();
     if (!r->curl)
-        return err_set(err, ERR_INTERNAL, "libcurl does not start");
+        return err_set(err, ERR_INTERNAL, "cannot initialize libcurl");
     set_connection(r);
     if (r->mail)
         set_mail(r);
@@ -153,7 +154,7 @@ static int perform(struct request *r, struct err *err)
     buf_append(&out, str_or_empty(r->headers.data.data), r->headers.data.len);
     buf_append(&out, str_or_empty(r->body.data.data), r->body.data.len);
     int rv = fd_write_all(STDOUT_FILENO, out.data, out.len);
-    return rv < 0 ? err_errno(err, -rv, "pass the answer on") : 0;
+    return rv < 0 ? err_errno(err, -rv, "forward the response") : 0;
 }
 
 int request_run(int fd, int64_t max_bytes, struct err *err)
@@ -161,7 +162,7 @@ int request_run(int fd, int64_t max_bytes, struct err *err)
     struct request r = {.headers.max = HEADERS_MAX, .body.max = (size_t)max_bytes};
     r.json = lseek(fd, 0, SEEK_SET) == 0 ? json_loadfd(fd, 0, NULL) : NULL;
     if (!r.json)
-        return err_set(err, ERR_INVALID, "the request is not JSON");
+        return err_set(err, ERR_INVALID, "the request is not valid JSON");
     r.mail = json_array_size(json_object_get(r.json, "mail_to")) > 0;
     if (!json_is_true(json_object_get(r.json, "only_ca")))
         settings_system_ca(&r.ca);

@@ -42,7 +42,7 @@ static int find_link(struct netlink *nl, const struct in6_addr *address, struct 
         if (a->length == NETIP_BITS)
             link->has_it = true;
         else if (netip_equal(address, &a->address))
-            rv = err_set(err, ERR_EXISTS, "%s is in use: it is this machine's own", text);
+            rv = err_set(err, ERR_EXISTS, "%s is already an address of this node", text);
         else if (netip_equal(address, &range.address) || netip_equal(address, &last))
             rv = err_set(err, ERR_INVALID, "%s is the first or last address of its network", text);
         else if (!link->index)
@@ -50,8 +50,8 @@ static int find_link(struct netlink *nl, const struct in6_addr *address, struct 
     }
     if (rv == 0 && !link->index)
         rv = err_set(err, ERR_INVALID,
-                     "%s is in no network that this machine has a link to; an address can move "
-                     "only within one",
+                     "%s is not in any subnet that this node is attached to; an address can only "
+                     "move within one subnet",
                      text);
     return rv;
 }
@@ -61,12 +61,12 @@ static int read_link(struct link *link, struct err *err)
     cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     struct ifreq request = {.ifr_ifindex = (int)link->index};
     if (ioctl(fd, SIOCGIFNAME, &request) < 0 || ioctl(fd, SIOCGIFHWADDR, &request) < 0)
-        return err_errno(err, errno, "read link %u", link->index);
+        return err_errno(err, errno, "read interface %u", link->index);
     if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER)
-        return err_set(err, ERR_INVALID, "link %s is not Ethernet", request.ifr_name);
+        return err_set(err, ERR_INVALID, "%s is not an Ethernet interface", request.ifr_name);
     memcpy(link->mac, request.ifr_hwaddr.sa_data, ETH_ALEN);
     if (ioctl(fd, SIOCGIFFLAGS, &request) < 0 || !(request.ifr_flags & IFF_RUNNING))
-        return err_set(err, ERR_UNAVAILABLE, "link %s is down", request.ifr_name);
+        return err_set(err, ERR_UNAVAILABLE, "interface %s is down", request.ifr_name);
     return 0;
 }
 
@@ -130,8 +130,7 @@ int floating_address_check(const struct in6_addr *address, struct err *err)
     if (rv == 0)
         rv = ask_link(nl, &link, &neighbour, err);
     if (rv == 0 && (link.has_it || neighbour.answers))
-        rv = err_set(err, ERR_EXISTS,
-                     "%s is in use: choose a free address that DHCP does not give out",
+        rv = err_set(err, ERR_EXISTS, "%s is in use; choose a free address outside the DHCP range",
                      netip_text(address, text));
     return rv;
 }
@@ -191,7 +190,7 @@ int floating_address_hold(const struct in6_addr *address, uint32_t seconds, bool
                                    .ifa_index = link.index};
     const struct ifa_cacheinfo life = {.ifa_valid = seconds, .ifa_prefered = is4 ? seconds : 0};
     struct nlmsghdr *msg = netlink_request(nl, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &info,
-                                           sizeof(info), "the address");
+                                           sizeof(info), "floating address");
     netlink_put_address(msg, IFA_LOCAL, address);
     netlink_put_address(msg, IFA_ADDRESS, address);
     mnl_attr_put_u32(msg, IFA_FLAGS, is4 ? 0 : IFA_F_NODAD | IFA_F_NOPREFIXROUTE);

@@ -174,7 +174,7 @@ int listeners_read(struct listener **ret, size_t *ret_n, struct err *err)
     cleanup_buf struct buf range = BUF_INIT;
     int rc = file_read("/proc/sys/net/ipv4/ip_local_port_range", 64, &range, err);
     if (rc == 0 && sscanf(range.len ? range.data : "", "%u %u", &found.first, &found.last) != 2)
-        rc = err_set(err, ERR_IO, "ip_local_port_range: not two numbers");
+        rc = err_set(err, ERR_IO, "ip_local_port_range: expected two numbers");
     for (size_t i = 0; rc == 0 && i < ARRAY_SIZE(tables); i++)
         if (!ask_kernel(&found, &tables[i]))
             rc = read_table(&found, &tables[i], err);

@@ -108,7 +108,7 @@ int netlan_connect(struct netlink *nl, const struct netdevs *devs, const struct 
     int home;
     for (size_t i = 0; i < endpoint->lans_n; i++)
         if (!parent_of(&endpoint->lans[i], devs, link))
-            return err_set(err, ERR_NOTFOUND, "this machine has no link %s",
+            return err_set(err, ERR_NOTFOUND, "this node has no network interface %s",
                            parent_name(&endpoint->lans[i], link));
     int rc = netns_enter(endpoint->netns, &home, err);
     if (rc < 0)
@@ -135,7 +135,7 @@ int netlan_setup(struct netlink *nl, const struct netdevs *inside, const struct 
         make_alias(lan, link, alias);
         const struct netdev *dev = netdevs_by_name(inside, name);
         if (!dev)
-            return err_set(err, ERR_NOTFOUND, "its namespace has no %s", name);
+            return err_set(err, ERR_NOTFOUND, "its network namespace has no interface %s", name);
         if (strcmp(dev->alias, alias) == 0)
             continue;
         /* What comes up says where it is (arp_notify of the kernel's ip-sysctl). */

@@ -73,11 +73,11 @@ int netlink_open(int bus, struct netlink **ret, struct err *err)
 {
     struct mnl_socket *socket = mnl_socket_open2(bus, SOCK_CLOEXEC);
     if (!socket)
-        return err_errno(err, errno, "open a netlink socket");
+        return err_errno(err, errno, "open netlink socket");
     if (!bind_numbered(socket)) {
         int saved = errno;
         mnl_socket_close(socket);
-        return err_errno(err, saved, "bind a netlink socket");
+        return err_errno(err, saved, "bind netlink socket");
     }
     int fd = mnl_socket_get_fd(socket);
     set_option(fd, SOL_NETLINK, NETLINK_EXT_ACK, 1);
@@ -216,7 +216,7 @@ static void read_answers(struct netlink *nl)
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0) {
-            note_error(nl, errno, "read the kernel's answer", NULL);
+            note_error(nl, errno, "read netlink response", NULL);
             return;
         }
         int rest = (int)n;
@@ -376,7 +376,7 @@ int netlink_dump_run(struct netlink *nl, netlink_dump_cb cb, void *arg, struct e
         }
     }
     return err_set(err, ERR_BUSY,
-                   "the kernel's network state changes faster than it can be read; trying later");
+                   "the kernel's network state is changing too fast to read; will retry");
 }
 
 int netlink_batch(struct netlink *nl, const void *data, size_t len, uint32_t ack_seq,
@@ -407,7 +407,7 @@ int netlink_batch(struct netlink *nl, const void *data, size_t len, uint32_t ack
         }
     }
     if (error)
-        return err_errno(err, error, "nftables refused the rules");
+        return err_errno(err, error, "nftables rejected the rules");
     if (!acked)
         return err_set(err, ERR_IO, "nftables did not acknowledge the rules");
     return 0;

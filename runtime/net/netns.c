@@ -68,7 +68,7 @@ static int loopback_up(struct err *err)
 {
     cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
-        return err_errno(err, errno, "open a socket");
+        return err_errno(err, errno, "open socket");
     struct ifreq request = {.ifr_name = "lo"};
     if (ioctl(fd, SIOCGIFFLAGS, &request) < 0)
         return err_errno(err, errno, "read the flags of lo");
@@ -91,7 +91,7 @@ static int make_mount_point(const char *path, struct err *err)
 {
     const char *slash = strrchr(path, '/');
     if (!slash || slash == path)
-        return err_set(err, ERR_INVALID, "network namespace \"%s\": not a path", path);
+        return err_set(err, ERR_INVALID, "invalid network namespace path \"%s\"", path);
     cleanup_free char *folder = mem_copy(path, (size_t)(slash - path) + 1);
     folder[slash - path] = 0;
     int rc = file_mkdirs(folder, 0755, err);
@@ -99,7 +99,7 @@ static int make_mount_point(const char *path, struct err *err)
         return rc;
     cleanup_close int fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0444);
     if (fd < 0)
-        return err_errno(err, errno, "make %s", path);
+        return err_errno(err, errno, "create %s", path);
     return 0;
 }
 
@@ -117,7 +117,7 @@ int network_netns_create(const char *path, struct err *err)
     if (rc < 0)
         return rc;
     if (unshare(CLONE_NEWNET) < 0) {
-        rc = err_errno(err, errno, "make a network namespace");
+        rc = err_errno(err, errno, "create network namespace");
         close(home);
         return rc;
     }

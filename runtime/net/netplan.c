@@ -98,13 +98,14 @@ static const char *network_fault(const struct network_prefix *pool, const struct
 {
     unsigned bits = netprefix_bits(p);
     if (!netprefix_valid(p))
-        return "not a prefix";
+        return "invalid prefix";
     if (!netprefix_is4(p))
-        return bits < PREFIX_MIN || bits > PREFIX6_MAX ? "not a prefix of 8 to 126 bits" : NULL;
+        return bits < PREFIX_MIN || bits > PREFIX6_MAX ? "prefix length must be 8 to 126 bits"
+                                                       : NULL;
     bool inside = netprefix_contains(pool, &p->address);
     if (bits < (inside ? netprefix_bits(pool) : PREFIX_MIN) ||
         (!inside && netprefix_contains(p, &pool->address)))
-        return "not a prefix inside the pool, or outside of it";
+        return "prefix must be entirely inside or entirely outside the address pool";
     return NULL;
 }
 
@@ -175,7 +176,7 @@ static void plan_peers(struct netplan *plan)
         const struct network_peer *peer = &state->peers[i];
         if (peer->id == 0 || peer->id > NODE_ID_MAX || peer->id == state->node_id ||
             peer->underlay.s_addr == 0)
-            problem(plan, "peer %u: needs another id from 1 to %d and an address", peer->id,
+            problem(plan, "peer %u: requires a unique ID from 1 to %d and an address", peer->id,
                     NODE_ID_MAX);
         else
             plan->peers[plan->peers_n++] = peer;
@@ -189,13 +190,13 @@ static void plan_peers(struct netplan *plan)
             known |= plan->peers[j]->id == peer->id ||
                      plan->peers[j]->underlay.s_addr == peer->underlay.s_addr;
         if (known)
-            problem(plan, "peer %u: another member has its id or address", peer->id);
+            problem(plan, "peer %u: another node has the same ID or address", peer->id);
         else
             plan->peers[kept++] = peer;
     }
     plan->peers_n = kept;
     if (kept && !plan->tunnelled) {
-        problem(plan, "%zu peers but no address of our own to reach them from", kept);
+        problem(plan, "%zu peers, but this node has no address to reach them from", kept);
         plan->peers_n = 0;
     }
 }
@@ -205,18 +206,18 @@ static const char *endpoint_fault(const struct netplan *plan,
                                   const struct network_endpoint *endpoint)
 {
     if (!endpoint->id || !endpoint->id[0] || !endpoint->netns || !endpoint->netns[0])
-        return "needs an id and a network namespace";
+        return "requires an ID and a network namespace";
     if (endpoint->addresses_n == 0 || endpoint->addresses_n > NETWORK_ENDPOINT_ADDRESSES)
         return "needs 1 to 32 addresses";
     for (size_t i = 0; i < endpoint->addresses_n; i++) {
         const struct network_address *a = &endpoint->addresses[i];
         if (!netprefix_valid(&a->network) || !netprefix_contains(&a->network, &a->address))
-            return "an address lies outside its network";
+            return "an address is outside its network";
         if (!netplan_is_ours(plan, &a->address))
-            return "an address lies outside the cluster's ranges";
+            return "an address is outside the cluster's ranges";
         for (size_t j = 0; j < i; j++)
             if (netip_equal(&endpoint->addresses[j].address, &a->address))
-                return "has an address twice";
+                return "duplicate address";
     }
     return NULL;
 }
@@ -249,7 +250,8 @@ static void unique_port_addresses(struct netplan *plan)
             continue;
         struct net_port *port = &plan->ports[owners[i].port];
         if (port->endpoint)
-            problem(plan, "container %s: another one has its address", port->endpoint->id);
+            problem(plan, "container %s: another container has the same address",
+                    port->endpoint->id);
         port->endpoint = NULL;
     }
     for (size_t i = 0; i < plan->ports_n; i++)
@@ -279,7 +281,7 @@ static void plan_ports(struct netplan *plan)
     size_t kept = 0;
     for (size_t i = 0; i < plan->ports_n; i++) {
         if (kept && compare_ports(&plan->ports[kept - 1], &plan->ports[i]) == 0)
-            problem(plan, "container %s: another one has its device name %s",
+            problem(plan, "container %s: another container has the same device name %s",
                     plan->ports[i].endpoint->id, plan->ports[i].name);
         else
             plan->ports[kept++] = plan->ports[i];
@@ -407,7 +409,9 @@ static void plan_remote_route(struct netplan *plan, const struct network_remote 
     const struct network_peer *peer = find_peer(plan, remote->peer);
     bool six = !netip_is4(&remote->address);
     if (!peer || !netplan_is_ours(plan, &remote->address)) {
-        problem(plan, "remote address %s: node %u is no peer, or it lies outside the ranges",
+        problem(plan,
+                "remote address %s: node %u is not a peer, or the address is outside the cluster's "
+                "ranges",
                 netip_text(&remote->address, text), remote->peer);
         return;
     }
@@ -511,10 +515,10 @@ static const char *publish_fault(const struct netplan *plan, const struct networ
     if (publish->port == 0)
         return "the port must not be 0";
     if (publish->protocol == IPPROTO_UDP && publish->port == plan->state->vxlan_port)
-        return "the port is the machines' own tunnel";
+        return "the port is used by the tunnel between nodes";
     for (size_t i = 0; i < publish->backends_n; i++)
         if (publish->backends[i].port == 0 || !netplan_is_ours(plan, &publish->backends[i].address))
-            return "a backend has no port or lies outside the ranges";
+            return "a backend has no port or is outside the cluster's ranges";
     return NULL;
 }
 
@@ -533,7 +537,7 @@ static void plan_publishes(struct netplan *plan)
     size_t kept = 0;
     for (size_t i = 0; i < plan->publishes_n; i++) {
         if (kept && compare_publishes(&plan->publishes[kept - 1], &plan->publishes[i]) == 0)
-            problem(plan, "published port %u: is there twice", plan->publishes[i]->port);
+            problem(plan, "published port %u: duplicate entry", plan->publishes[i]->port);
         else
             plan->publishes[kept++] = plan->publishes[i];
     }
@@ -552,11 +556,11 @@ static int compare_services(const void *a, const void *b)
 static const char *service_fault(const struct netplan *plan, const struct network_service *service)
 {
     if (!netplan_is_ours(plan, &service->address))
-        return "it lies outside the ranges";
+        return "outside the cluster's ranges";
     for (size_t i = 0; i < service->backends_n; i++)
         if (!netplan_is_ours(plan, &service->backends[i]) ||
             netip_is4(&service->backends[i]) != netip_is4(&service->address))
-            return "a backend lies outside the ranges, or is of another family";
+            return "a backend is outside the cluster's ranges or has a different address family";
     return NULL;
 }
 
@@ -577,7 +581,7 @@ static void plan_services(struct netplan *plan)
     size_t kept = 0;
     for (size_t i = 0; i < plan->services_n; i++) {
         if (kept && compare_services(&plan->services[kept - 1], &plan->services[i]) == 0)
-            problem(plan, "service address %s: is there twice",
+            problem(plan, "service address %s: duplicate entry",
                     netip_text(&plan->services[i]->address, text));
         else
             plan->services[kept++] = plan->services[i];
@@ -624,14 +628,14 @@ int netplan_init(struct netplan *plan, const struct network_state *state,
                  const struct net_link *link, struct err *err)
 {
     if (state->node_id == 0 || state->node_id > NODE_ID_MAX)
-        return err_set(err, ERR_INVALID, "network: node id %u is not from 1 to %d", state->node_id,
-                       NODE_ID_MAX);
+        return err_set(err, ERR_INVALID, "network: node ID %u is out of range: expected 1 to %d",
+                       state->node_id, NODE_ID_MAX);
     if (!netprefix_valid(&state->pool) || !netprefix_is4(&state->pool) ||
         netprefix_bits(&state->pool) < 4 || netprefix_bits(&state->pool) > 30)
         return err_set(err, ERR_INVALID,
-                       "network: the pool of addresses must be a prefix of 4 to 30 bits");
+                       "network: the address pool must have a prefix length of 4 to 30 bits");
     if (state->vxlan_port == 0 || state->vxlan_id == 0 || state->vxlan_id > VXLAN_ID_MAX)
-        return err_set(err, ERR_INVALID, "network: VXLAN port %u and id %u are not usable",
+        return err_set(err, ERR_INVALID, "network: invalid VXLAN port %u or ID %u",
                        state->vxlan_port, state->vxlan_id);
     *plan = (struct netplan){.state = state,
                              .source = state->underlay,

@@ -128,7 +128,7 @@ static int inner_setup(const struct net_port *port, const struct netdev *link, u
     const struct netdev *lo = netdevs_by_name(&devs, "lo");
     const struct netdev *dev = netdevs_by_name(&devs, NETNAME_INNER);
     if (!dev)
-        return err_set(err, ERR_NOTFOUND, "its namespace has no " NETNAME_INNER);
+        return err_set(err, ERR_NOTFOUND, "its network namespace has no interface " NETNAME_INNER);
     if (lo && !lo->up)
         netdev_up(nl, "lo", lo->mtu);
     if (!dev->up)

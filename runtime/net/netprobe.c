@@ -43,7 +43,7 @@ static int open_socket(struct in_addr from, uint32_t mark, uint32_t icmp_types, 
         setsockopt(*ret, IPPROTO_IP, IP_MTU_DISCOVER, &probe, sizeof(probe)) < 0 ||
         (mark && setsockopt(*ret, SOL_SOCKET, SO_MARK, &mark, sizeof(mark)) < 0) ||
         bind(*ret, (const struct sockaddr *)&here, sizeof(here)) < 0)
-        return err_errno(err, errno, "a socket to ping other members with");
+        return err_errno(err, errno, "create a socket to ping other nodes");
     return 0;
 }
 

@@ -34,13 +34,13 @@ int netwatch_open(int bus, struct err *err)
         address.nl_groups |= 1U << (groups[i] - 1);
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, bus);
     if (fd < 0)
-        return err_errno(err, errno, "open a netlink socket");
+        return err_errno(err, errno, "open netlink socket");
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
         return fd;
     int saved = errno;
     close(fd);
-    return err_errno(err, saved, "bind a netlink socket");
+    return err_errno(err, saved, "bind netlink socket");
 }
 
 /* One link of the machine's own came up: routes by it went when it was down, without a word. */

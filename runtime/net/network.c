@@ -119,7 +119,7 @@ static int keep_advertised_routes(struct err *err)
     DIR *dir = opendir("/proc/sys/net/ipv6/conf");
     int rc = 0;
     if (!dir)
-        return err_errno(err, errno, "settings of IPv6");
+        return err_errno(err, errno, "read IPv6 settings");
     for (const struct dirent *entry; rc == 0 && (entry = readdir(dir));) {
         long value;
         if (entry->d_name[0] == '.' || str_equal(entry->d_name, "all"))
@@ -170,8 +170,10 @@ static int find_mtu(struct apply *apply, const struct netdev *link, struct err *
         return 0;
     char text[INET_ADDRSTRLEN];
     inet_ntop(AF_INET, &state->underlay, text, sizeof(text));
-    return err_set(err, ERR_NOTFOUND,
-                   "no link of this machine has its address %s; give the address it has now", text);
+    return err_set(
+        err, ERR_NOTFOUND,
+        "no interface on this node has its configured address %s; specify its current address",
+        text);
 }
 
 /* Ask for @address on link @name. */
@@ -235,9 +237,10 @@ static void name_holder(uint16_t port, struct err *err)
     const struct listener *held = listeners_find(list, n, IPPROTO_UDP, port, false);
     if (held) {
         listener_holder(held, holder);
-        err_set(err, ERR_BUSY,
-                "port %u/udp is held by %s, so there is no tunnel to other members: stop that",
-                port, holder);
+        err_set(
+            err, ERR_BUSY,
+            "port %u/udp is in use by %s, so there is no tunnel to other nodes; stop that process",
+            port, holder);
     }
     free(list);
 }
@@ -318,7 +321,7 @@ static int prune_connections(struct apply *apply, struct err *err)
         return 0;
     int rc = conntrack_prune(apply->filter, &apply->plan, err);
     memory->unpruned = rc < 0;
-    return rc < 0 ? err_wrap(err, "connections of removed backends") : 0;
+    return rc < 0 ? err_wrap(err, "close connections to removed backends") : 0;
 }
 
 static int compare_port_name(const void *key, const void *port)
@@ -635,6 +638,6 @@ int network_default_address(struct in_addr *ret_address, struct err *err)
         return 0;
     }
     return err_set(err, ERR_NOTFOUND,
-                   "this machine has no IPv4 address that others could reach; give it one, or name "
-                   "one with --address");
+                   "this node has no IPv4 address that other nodes can reach; assign one, or "
+                   "specify one with --address");
 }

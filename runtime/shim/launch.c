@@ -85,7 +85,7 @@ static int attach_shared(void)
  * runtime. Only the container's own namespace keeps it, so nothing is left to unmount. */
 static int private_mounts(const struct shim *shim, const char **ret_what)
 {
-    *ret_what = "make a mount namespace";
+    *ret_what = "create mount namespace";
     if (unshare(CLONE_NEWNS) < 0)
         return -errno;
     *ret_what = "share mounts";
@@ -144,7 +144,7 @@ static void run_oci(struct shim *shim, int in_fd, int out_fd, int err_fd)
     /* A command and what it starts are a process group by which they can be ended. */
     if (shim->exec)
         setsid();
-    const char *what = "enter the cgroup2 group";
+    const char *what = "enter the cgroup (v2)";
     int rv = *shim->join ? join_group(shim->join) : 0;
     if (rv == 0)
         rv = private_mounts(shim, &what);

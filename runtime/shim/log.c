@@ -128,7 +128,7 @@ static bool write_gap(void)
     char line[256];
     int head = format_header(line, sizeof(line), "stderr", 'F');
     int len = snprintf(line + head, sizeof(line) - (size_t)head,
-                       "[wherry: %llu lines are missing here: %s]\n",
+                       "[wherry: %llu log lines were dropped: %s]\n",
                        (unsigned long long)log_file.lost, strerror(log_file.lost_errno));
     if (!write_whole(line, (size_t)(head + len)))
         return false;

@@ -77,7 +77,7 @@ static int make_output(struct shim *s, int i)
     if (i == 0 && s->tty)
         return STDOUT_FILENO;
     if (pipe2(ends, O_CLOEXEC) < 0)
-        shim_give_up(s, "make a pipe", errno);
+        shim_give_up(s, "create pipe", errno);
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
     s->streams[i].fd = ends[0];
     return ends[1];
@@ -90,7 +90,7 @@ static int make_input(struct shim *s)
     if (!s->has_input || s->tty)
         return STDIN_FILENO;
     if (pipe2(ends, O_CLOEXEC) < 0)
-        shim_give_up(s, "make a pipe", errno);
+        shim_give_up(s, "create pipe", errno);
     fcntl(ends[1], F_SETFL, O_NONBLOCK);
     s->input.fd = ends[1];
     s->input.owned = true;
@@ -102,7 +102,7 @@ static void start(struct shim *s)
     int in = make_input(s), out = make_output(s, 0), err = make_output(s, 1);
     int rv = s->tty ? shim_console_open(s) : 0;
     if (rv < 0)
-        shim_give_up(s, "listen for the terminal", -rv);
+        shim_give_up(s, "listen on the console socket", -rv);
     if ((rv = shim_launch(s, in, out, err)) < 0)
         shim_give_up(s, "fork", -rv);
     const int given[] = {in, out, err};
@@ -124,18 +124,18 @@ void shim_begin(struct shim *s, const char *flags, size_t ring_bytes)
     s->streams[0] = (struct shim_stream){.name = "stdout", .number = 1, .fd = -1};
     s->streams[1] = (struct shim_stream){.name = "stderr", .number = 2, .fd = -1};
     if (!shim_lock(s))
-        shim_give_up(s, "a shim of this container still runs", EBUSY);
+        shim_give_up(s, "a shim for this container is still running", EBUSY);
     set_up_signals(s);
     s->ring.size = ring_bytes;
     s->ring.memory =
         mmap(NULL, ring_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (s->ring.memory == MAP_FAILED)
-        shim_give_up(s, "take memory", errno);
+        shim_give_up(s, "allocate memory", errno);
     if (fchdir(s->state_fd) < 0)
-        shim_give_up(s, "enter the state folder", errno);
+        shim_give_up(s, "enter the state directory", errno);
     int rv = shim_clients_listen(s);
     if (rv < 0)
-        shim_give_up(s, "listen for those who attach", -rv);
+        shim_give_up(s, "listen on the attach socket", -rv);
     shim_clients_call(s);
     start(s);
 }
@@ -220,7 +220,7 @@ static void run(char **argv)
     long long deadline = shim_read_number(shim.state_fd, SHIM_FILE_DEADLINE);
     shim.deadline_ms = deadline > 0 ? deadline : 0;
     if (shim.deadline_ms > 0 && shim_boot_ms() >= shim.deadline_ms)
-        shim_give_up(&shim, "its deadline is over", 0);
+        shim_give_up(&shim, "its deadline has passed", 0);
     shim_log_open(shim.data_fd, shim.run, argv[SHIM_ARG_LOG]);
     shim_begin(&shim, argv[SHIM_ARG_LOG], SHIM_RING_BYTES);
     shim_loop(&shim);

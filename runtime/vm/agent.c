@@ -51,7 +51,7 @@ static int mount_system(struct err *err)
     /* crun cannot pivot away from the initramfs itself, but from a bind mount of it. */
     if (mkdir("/new", 0755) < 0 || mount("/", "/new", NULL, MS_BIND, NULL) < 0 ||
         chdir("/new") < 0 || mount(".", "/", NULL, MS_MOVE, NULL) < 0 || chroot(".") < 0)
-        return err_errno(err, errno, "guest: change the root");
+        return err_errno(err, errno, "guest: change the root directory");
     for (size_t i = 0; i < ARRAY_SIZE(mounts); i++)
         if (mount_at(mounts[i][1], mounts[i][0], mounts[i][1], err) < 0)
             return err->code;
@@ -68,7 +68,7 @@ static int load_modules(struct err *err)
             if (fd < 0 || syscall(SYS_finit_module, fd, "", 0) == 0)
                 unlink(path);
             else if (round > 0)
-                return err_errno(err, errno, "guest: load the module %s", *name);
+                return err_errno(err, errno, "guest: load module %s", *name);
         }
     }
     return 0;
@@ -77,7 +77,7 @@ static int load_modules(struct err *err)
 static struct nlmsghdr *link_up(unsigned index)
 {
     struct ifinfomsg up = {.ifi_index = (int)index, .ifi_flags = IFF_UP, .ifi_change = IFF_UP};
-    return netlink_request(our_namespace, RTM_NEWLINK, 0, &up, sizeof(up), "the guest's link");
+    return netlink_request(our_namespace, RTM_NEWLINK, 0, &up, sizeof(up), "guest link");
 }
 
 static int open_network(struct err *err)
@@ -89,7 +89,7 @@ static int open_network(struct err *err)
     if (netlink_open(NETLINK_ROUTE, &first_namespace, err) < 0)
         return err->code;
     if (unshare(CLONE_NEWNET) < 0)
-        return err_errno(err, errno, "guest: make a network namespace");
+        return err_errno(err, errno, "guest: create network namespace");
     if (netlink_open(NETLINK_ROUTE, &our_namespace, err) < 0)
         return err->code;
     /* All addresses come from the host. */
@@ -103,7 +103,7 @@ static int set_link(uint32_t card, const struct vm_link *link, struct err *err)
     if (cards[card]) {
         struct ifinfomsg info = {.ifi_index = (int)cards[card]};
         struct nlmsghdr *msg = netlink_request(first_namespace, RTM_SETLINK, 0, &info, sizeof(info),
-                                               "the guest's card");
+                                               "guest network interface");
         mnl_attr_put_u32(msg, IFLA_NET_NS_PID, 1);
         mnl_attr_put_u32(msg, IFLA_NEW_IFINDEX, link->index);
         mnl_attr_put_strz(msg, IFLA_IFNAME, link->name);
@@ -143,8 +143,7 @@ int vm_agent_configure(const struct vm_frame *f, struct err *err)
         return 0;
     const struct nlmsghdr *msg = data;
     netlink_request(our_namespace, msg->nlmsg_type, msg->nlmsg_flags, mnl_nlmsg_get_payload(msg),
-                    mnl_nlmsg_get_payload_len(msg), "the guest's network (request %d)",
-                    msg->nlmsg_type);
+                    mnl_nlmsg_get_payload_len(msg), "guest network (request %d)", msg->nlmsg_type);
     return netlink_flush(our_namespace, err);
 }
 
@@ -197,7 +196,7 @@ static int open_line(struct err *err)
             return steal_fd(&fd);
         usleep(LINE_PAUSE_US);
     }
-    return err_set(err, ERR_UNAVAILABLE, "guest: its kernel has no driver virtio_console");
+    return err_set(err, ERR_UNAVAILABLE, "guest: the kernel has no virtio_console driver");
 }
 
 int vm_agent(struct err *err)
@@ -214,5 +213,5 @@ int vm_agent(struct err *err)
     file_write_kernel("/proc/sys/vm/min_free_kbytes", "4096", NULL);
     signal(SIGCHLD, SIG_IGN);
     vm_mux(line_fd, -1, on_open);
-    return err_set(err, ERR_FAILED, "guest: the line to the host ended");
+    return err_set(err, ERR_FAILED, "guest: the connection to the host was closed");
 }

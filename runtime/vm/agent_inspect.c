@@ -104,7 +104,7 @@ int vm_agent_dial(int stream, uint16_t port, struct err *err)
     int rv = netdial(port, &fd);
     struct pollfd connected = {fd, POLLOUT, 0};
     if (rv < 0 || poll(&connected, 1, CONNECT_MS) <= 0 || (connected.revents & POLLERR))
-        return err_set(err, ERR_FAILED, "nothing listens on port %d", port);
+        return err_set(err, ERR_FAILED, "nothing is listening on port %d", port);
     vm_frame_send(stream, VM_STARTED, 0, NULL, 0);
     struct flow in = {.from = stream, .to = fd}, out = {.from = fd, .to = stream};
     while (!in.ended || !out.ended) {

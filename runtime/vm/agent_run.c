@@ -93,7 +93,7 @@ static int take_terminal(struct program *p, int listener, struct err *err)
                              .msg_controllen = sizeof(control)};
     cleanup_close int fd = accept(listener, NULL, NULL);
     if (fd < 0 || recvmsg(fd, &message, 0) < 0 || control.header.cmsg_type != SCM_RIGHTS)
-        return err_set(err, ERR_FAILED, "guest: crun sent no terminal");
+        return err_set(err, ERR_FAILED, "guest: crun did not send a terminal");
     memcpy(&p->fds[0], control.space + CMSG_LEN(0), sizeof(int));
     p->fds[1] = p->fds[0];
     fcntl(p->fds[0], F_SETFL, O_NONBLOCK);
@@ -111,11 +111,11 @@ static int start(struct program *p, const char *dir, struct err *err)
     int theirs[3], status = -1;
     if (p->terminal &&
         (bind(listener, (struct sockaddr *)&at, sizeof(at)) < 0 || listen(listener, 1) < 0))
-        return err_errno(err, errno, "guest: listen for the terminal");
+        return err_errno(err, errno, "guest: listen on the console socket");
     for (int i = 0; i < 3; i++) {
         int ends[2];
         if (pipe2(ends, O_CLOEXEC) < 0)
-            return err_errno(err, errno, "guest: make a pipe");
+            return err_errno(err, errno, "guest: create pipe");
         p->fds[i] = ends[i == 0];
         theirs[i] = ends[i != 0];
         fcntl(p->fds[i], F_SETFL, O_NONBLOCK);
@@ -227,7 +227,7 @@ int vm_agent_run(int stream, const struct vm_frame *request, struct err *err)
     struct program p = {.stream = stream, .first = request->kind == VM_RUN};
     char dir[] = "/run/XXXXXX";
     if (!mkdtemp(dir) || chdir(dir) < 0)
-        return err_errno(err, errno, "guest: make a folder");
+        return err_errno(err, errno, "guest: create directory");
     signal(SIGPIPE, SIG_IGN);
     int rv = write_request(&p, &request->data, err);
     if (rv == 0)

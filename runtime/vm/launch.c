@@ -39,7 +39,7 @@ static int become_crun(const struct vm_args *a, const struct command *more, stru
     const char *crun = vm_find_crun();
     struct command c = {0};
     if (!crun)
-        return err_set(err, ERR_UNAVAILABLE, "the package crun is not installed");
+        return err_set(err, ERR_UNAVAILABLE, "the crun package is not installed");
     add(&c, crun);
     add_option(&c, "--root", root);
     add_option(&c, "--log", a->log);
@@ -61,7 +61,7 @@ static int hand_over(const struct vm_args *a, const struct command *more, int st
     /* Either may have the number that the other is to get. */
     status = fcntl(status, F_DUPFD_CLOEXEC, VM_REQUEST_FD + 1);
     if ((request >= 0 && dup2(request, VM_REQUEST_FD) < 0) || dup2(status, VM_STATUS_FD) < 0)
-        return err_errno(err, errno, "pass descriptors on");
+        return err_errno(err, errno, "pass file descriptors");
     return become_crun(a, more, err);
 }
 
@@ -72,7 +72,7 @@ static int start(const struct vm_args *a, const struct command *more, int reques
     if (!a->detach)
         return hand_over(a, more, STDERR_FILENO, request, err);
     if (pipe2(ends, O_CLOEXEC) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     pid_t pid = fork();
     if (pid == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -96,7 +96,7 @@ static json_t *read_json(const char *path, struct err *err)
         return NULL;
     json_t *json = oci_json_parse(text.data);
     if (!json)
-        err_set(err, ERR_INVALID, "%s is not JSON", path);
+        err_set(err, ERR_INVALID, "%s is not valid JSON", path);
     return json;
 }
 
@@ -117,12 +117,12 @@ int vm_run(const struct vm_args *a, const char *kernel_dir, struct err *err)
     cleanup_free char *kernel = realpath(kernel_dir, NULL), *bundle = realpath(a->bundle, NULL);
     cleanup_free char *program = realpath("/proc/self/exe", NULL);
     if (!kernel || !bundle || !program || chdir(bundle) < 0)
-        return err_errno(err, errno, "open the bundle %s", a->bundle);
+        return err_errno(err, errno, "open bundle %s", a->bundle);
     json_auto_t *config = read_json("config.json", err);
     if (!config)
         return err->code;
     if (!oci_json_at(config, "linux") || !oci_json_at(config, "process.args"))
-        return err_set(err, ERR_INVALID, "config.json needs \"linux\" and \"process.args\"");
+        return err_set(err, ERR_INVALID, "config.json requires \"linux\" and \"process.args\"");
     if (oci_json_at(config, "linux.uidMappings"))
         return err_set(err, ERR_UNSUPPORTED, "a virtual machine cannot have a user namespace");
     cleanup_free char *state = str_printf("%s/" VM_DIR, bundle),
@@ -157,7 +157,7 @@ int vm_exec(const struct vm_args *a, struct err *err)
     cleanup_close int request = memfd_create("request", 0);
     if (request < 0 || fd_write_all(request, text, strlen(text)) < 0 ||
         lseek(request, 0, SEEK_SET) < 0)
-        return err_errno(err, errno, "write the command down");
+        return err_errno(err, errno, "write the exec request");
     struct command more = {0};
     add(&more, json_is_true(json_object_get(process, "terminal")) ? "--tty" : NULL);
     add(&more, "--no-new-privs");

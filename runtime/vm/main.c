@@ -7,16 +7,18 @@
 #include <unistd.h>
 
 static const char help[] =
-    "usage: wherry-vm setup [OPTION]...   get the kernel for virtual machines, or a newer one\n"
-    "       wherry-vm check               say whether this machine can run them\n\n"
-    "  --package FILE    take the kernel from this .deb (else apt fetches Debian's cloud kernel)\n"
-    "  --kernel FILE     take this kernel: Linux 5.19 or later, with virtio-pci, -console, -net, "
-    "-fs\n"
-    "  --modules FOLDER  its modules, unless those drivers are built in\n"
-    "  --emulate         allow emulation without KVM: for trials; slow, and no security boundary\n"
-    "  --data FOLDER     the daemon's data folder (/var/lib/wherry)\n\n"
-    "The daemon calls it like runc: run, exec, create, start, state, kill, pause, resume, "
-    "delete.\n";
+    "usage: wherry-vm setup [OPTION]...   install or update the guest kernel\n"
+    "       wherry-vm check               check that this node can run VMs\n\n"
+    "  --package FILE    use the kernel in this .deb (default: download Debian's\n"
+    "                    cloud kernel with apt)\n"
+    "  --kernel FILE     use this kernel: Linux 5.19 or later, with virtio-pci,\n"
+    "                    virtio-console, virtio-net and virtio-fs\n"
+    "  --modules DIR     the kernel's modules, unless those drivers are built in\n"
+    "  --emulate         allow emulation without KVM (for testing only: slow, and\n"
+    "                    not a security boundary)\n"
+    "  --data DIR        the daemon's data directory (default /var/lib/wherry)\n\n"
+    "The daemon calls wherry-vm like runc, with the commands run, exec, create,\n"
+    "start, state, kill, pause, resume and delete.\n";
 
 /* Read options up to the next plain word. */
 static int parse(int argc, char **argv, struct vm_args *a, struct err *err)
@@ -53,7 +55,8 @@ static int parse(int argc, char **argv, struct vm_args *a, struct err *err)
         if (i == 'h')
             wants_help = true;
         else if ((size_t)i >= ARRAY_SIZE(known))
-            return err_set(err, ERR_INVALID, "'%.60s' is unknown or needs a value; see --help",
+            return err_set(err, ERR_INVALID,
+                           "option '%.60s' is unknown or requires a value; see --help",
                            argv[optind - 1]);
         else if (known[i].text)
             *known[i].text = optarg;
@@ -73,7 +76,7 @@ static int check_host(const char *dir, struct err *err)
     struct vm_host host;
     if (vm_host_check(dir, &host, err) < 0)
         return err->code;
-    printf("This machine can run virtual machines, %s.\n", host.kvm ? "with KVM" : "in emulation");
+    printf("This node can run virtual machines %s.\n", host.kvm ? "with KVM" : "with emulation");
     return 0;
 }
 
@@ -82,11 +85,13 @@ static int setup(const char *dir, const struct vm_args *a, struct err *err)
     struct vm_host before;
     bool worked = vm_host_check(dir, &before, NULL) == 0;
     if (a->words[0])
-        return err_set(err, ERR_INVALID, "setup takes only options, not '%.60s'", a->words[0]);
+        return err_set(err, ERR_INVALID, "unexpected argument '%.60s': setup accepts only options",
+                       a->words[0]);
     if (vm_setup(dir, a, err) < 0 || check_host(dir, err) < 0)
         return err->code;
-    puts(worked ? "Tasks get this kernel at their next start."
-                : "Now: systemctl restart wherry. Containers keep running meanwhile.");
+    puts(worked
+             ? "Tasks will use this kernel the next time they start."
+             : "Next, run 'systemctl restart wherry'. Containers keep running during the restart.");
     return 0;
 }
 
@@ -102,10 +107,10 @@ static int dispatch(const struct vm_args *a, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(passed); i++)
         passes |= str_equal(a->verb, passed[i]);
     if (!runs && !passes && !str_equal(a->verb, "exec"))
-        return err_set(err, ERR_INVALID, "there is no command '%.60s'; see --help", a->verb);
+        return err_set(err, ERR_INVALID, "unknown command '%.60s'; see --help", a->verb);
     const char *id = str_or_empty(a->words[0]);
     if (!*id || *id == '.' || strchr(id, '/'))
-        return err_set(err, ERR_INVALID, "%s needs a container's id", a->verb);
+        return err_set(err, ERR_INVALID, "%s requires a container ID", a->verb);
     return runs ? vm_run(a, dir, err) : passes ? vm_pass(a, err) : vm_exec(a, err);
 }
 

@@ -46,7 +46,7 @@ static pid_t fork_helper(uid_t uid, int console, const int *fds, int n)
     for (int i = 0; i < n; i++)
         ok = ok && dup2(copies[i], 3 + i) >= 0;
     if (!ok || close_range(3 + (unsigned)n, ~0U, 0) < 0 || !become(uid)) {
-        perror("start a helper");
+        perror("start helper");
         _exit(1);
     }
     return 0;
@@ -80,7 +80,7 @@ static int open_socket(const char *path, uid_t owner, int *ret_listener, int *re
     if (listener < 0 || first < 0 || bind(listener, (struct sockaddr *)&at, sizeof(at)) < 0 ||
         chmod(path, 0600) < 0 || chown(path, owner, owner) < 0 || listen(listener, SOMAXCONN) < 0 ||
         connect(first, (struct sockaddr *)&at, sizeof(at)) < 0)
-        return err_errno(err, errno, "listen at %s", path);
+        return err_errno(err, errno, "listen on %s", path);
     *ret_listener = steal_fd(&listener);
     *ret_first = steal_fd(&first);
     return 0;
@@ -189,7 +189,7 @@ static int start_helpers(json_t *machine, struct vm_relay *relay, struct err *er
     int console[2], line[2];
     if (pipe2(console, O_CLOEXEC | O_NONBLOCK) < 0 ||
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, line) < 0)
-        return err_errno(err, errno, "make a pipe");
+        return err_errno(err, errno, "create pipe");
     cleanup_close int listener = -1, out = console[1], ours = line[0], qemus = line[1];
     relay->console_fd = console[0];
     if (start_machine(machine, relay->network, out, qemus, err) < 0 ||
@@ -198,7 +198,7 @@ static int start_helpers(json_t *machine, struct vm_relay *relay, struct err *er
     pid_t mux = fork_helper(VM_RELAY_UID, out, (int[]){ours, listener}, 2);
     if (mux == 0) {
         if (!vm_mux(3, 4, NULL))
-            fputs("the guest broke the protocol\n", stderr);
+            fputs("protocol error from the guest\n", stderr);
         _exit(0);
     }
     return mux < 0 ? err_errno(err, errno, "fork") : 0;
@@ -225,7 +225,7 @@ int vm_monitor(struct err *err)
         .pids_limit = (uint64_t)json_integer_value(oci_json_at(limits, "pids.limit")),
     };
     if (relay.usage_fd < 0)
-        return err_errno(err, errno, "make the file " VM_USAGE);
+        return err_errno(err, errno, "create file " VM_USAGE);
     if (start_helpers(machine, &relay, err) < 0)
         return err->code;
     if (!become(VM_RELAY_UID))

@@ -57,10 +57,10 @@ static int lost(struct run *r, struct err *err)
     make_printable(&r->console);
     const char *said = str_or_empty(r->console.data);
     if (r->relay->network)
-        fprintf(stderr, "%swherry-vm: the virtual machine ended unexpectedly\n", said);
+        fprintf(stderr, "%swherry-vm: the virtual machine exited unexpectedly\n", said);
     if (r->started)
         return VM_EXIT_LOST;
-    return err_set(err, ERR_FAILED, "the virtual machine ended before the program started%s%.*s",
+    return err_set(err, ERR_FAILED, "the virtual machine exited before the program started%s%.*s",
                    *said ? ": " : "", (int)strcspn(said, "\n"), said);
 }
 
@@ -146,8 +146,8 @@ static int on_signal(struct run *r, struct err *err)
         return r->started
                    ? GOES_ON
                    : err_set(err, ERR_TIMEOUT,
-                             "the virtual machine did not start the program in %u s: the host is "
-                             "too busy, the CPU limit is too low, or the kernel does not boot",
+                             "the virtual machine did not start the program within %u s: the host "
+                             "is too busy, the CPU limit is too low, or the kernel does not boot",
                              start_max_s(r->relay));
     if (info.ssi_signo == SIGWINCH && r->relay->terminal && info.ssi_code != SI_USER)
         send_size(r->relay);

@@ -69,7 +69,8 @@ static int check_architecture(struct err *err)
     uname(&uts);
     if (str_equal(uts.machine, "x86_64"))
         return 0;
-    return err_set(err, ERR_UNSUPPORTED, "wherry-vm needs amd64, and this is %s", uts.machine);
+    return err_set(err, ERR_UNSUPPORTED, "wherry-vm requires amd64, but this node is %s",
+                   uts.machine);
 }
 
 int vm_host_check(const char *dir, struct vm_host *ret, struct err *err)
@@ -89,15 +90,15 @@ int vm_host_check(const char *dir, struct vm_host *ret, struct err *err)
     if (check_architecture(err) < 0)
         return ERR_UNSUPPORTED;
     if (missing)
-        return err_set(err, ERR_UNAVAILABLE, "the package %s is not installed", missing);
+        return err_set(err, ERR_UNAVAILABLE, "the %s package is not installed", missing);
     if (access(kernel, R_OK) < 0)
         return errno == ENOENT
-                   ? err_set(err, ERR_UNAVAILABLE, "no guest kernel: run 'wherry-vm setup'")
+                   ? err_set(err, ERR_UNAVAILABLE, "no guest kernel; run 'wherry-vm setup'")
                    : err_errno(err, errno, "read %s", kernel);
     if (!host.kvm && !file_exists(emulate))
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "no hardware virtualization (KVM); 'wherry-vm setup --emulate' allows slow emulation");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "hardware virtualization (KVM) is not available; run 'wherry-vm setup "
+                       "--emulate' to allow slow emulation");
     *ret = host;
     return 0;
 }
@@ -135,8 +136,8 @@ static int download(const char *work, struct err *err)
     const char *at = strstr(str_or_empty(out.data), ": linux-image-");
     if (!at)
         return err_set(err, ERR_NOTFOUND,
-                       "apt knows no " KERNEL_PACKAGE
-                       ": run 'apt-get update', or give --package or --kernel");
+                       "apt cannot find " KERNEL_PACKAGE
+                       "; run 'apt-get update', or use --package or --kernel");
     cleanup_free char *name = str_printf("%.*s", (int)strcspn(at + 2, "\n"), at + 2);
     printf("Fetching %s\n", name);
     return command((const char *[]){"/usr/bin/env", "-C", work, "apt-get", "-qq", "-o",
@@ -183,7 +184,7 @@ static int fill(const char *dir, const struct vm_args *a, struct err *err)
         return err->code;
     cleanup_free char *kernel = a->kernel ? str_copy(a->kernel) : find(work, "vmlinuz*");
     if (!kernel)
-        return err_set(err, ERR_INVALID, "the package has no kernel (vmlinuz)");
+        return err_set(err, ERR_INVALID, "the package contains no kernel (vmlinuz)");
     int rv = take(kernel, dir, "kernel", err);
     /* A module that is missing is built in, or this kernel does not need it. */
     for (const char *const *name = vm_modules; *name && rv == 0; name++) {
@@ -201,7 +202,7 @@ int vm_setup(const char *dir, const struct vm_args *a, struct err *err)
     cleanup_free char *fresh = str_printf("%s.new", dir), *lock = str_printf("%s.lock", dir);
     cleanup_close int lock_fd = -1;
     if (a->kernel && a->package)
-        return err_set(err, ERR_INVALID, "give --kernel or --package, not both");
+        return err_set(err, ERR_INVALID, "--kernel and --package cannot be used together");
     if (a->modules && access(a->modules, R_OK) < 0)
         return err_errno(err, errno, "--modules %s", a->modules);
     if (check_architecture(err) < 0 ||

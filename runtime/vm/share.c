@@ -88,10 +88,10 @@ static int attach(const char *source, bool read_only, int root, const char *path
     if (tree < 0 || fstat(tree, &st) < 0 || !restrict_mount(tree, AT_RECURSIVE, read_only))
         return err_errno(err, errno, "mount %s", source ? source : "a tmpfs");
     if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
-        return err_set(
-            err, ERR_UNSUPPORTED,
-            "%s is a socket, pipe or device: a virtual machine can only mount files and folders",
-            str_or_empty(source));
+        return err_set(err, ERR_UNSUPPORTED,
+                       "%s is a socket, pipe or device: a virtual machine can only mount files and "
+                       "directories",
+                       str_or_empty(source));
     cleanup_close int point = make_point(root, path, (st.st_mode & S_IFMT) | mode, &steps);
     if (point < 0 || syscall(SYS_move_mount, tree, "", point, "",
                              MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0)

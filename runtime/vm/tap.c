@@ -56,18 +56,18 @@ static void redirect(struct netlink *nl, uint32_t from, uint32_t to)
 {
     struct tcmsg tc = {.tcm_ifindex = (int)from, .tcm_handle = INGRESS, .tcm_parent = TC_H_INGRESS};
     /* The namespace outlives a run, and so does this queue. */
-    netlink_request(nl, RTM_DELQDISC, 0, &tc, sizeof(tc), "the old ingress queue");
+    netlink_request(nl, RTM_DELQDISC, 0, &tc, sizeof(tc), "old ingress qdisc");
     netlink_optional(nl);
-    mnl_attr_put_strz(
-        netlink_request(nl, RTM_NEWQDISC, NLM_F_CREATE, &tc, sizeof(tc), "a queue (sch_ingress)"),
-        TCA_KIND, "ingress");
+    mnl_attr_put_strz(netlink_request(nl, RTM_NEWQDISC, NLM_F_CREATE, &tc, sizeof(tc),
+                                      "ingress qdisc (sch_ingress)"),
+                      TCA_KIND, "ingress");
 
     tc = (struct tcmsg){
         .tcm_ifindex = (int)from, .tcm_parent = INGRESS, .tcm_info = htons(ETH_P_ALL)};
     struct tc_u32_sel everything = {.flags = TC_U32_TERMINAL};
     struct tc_mirred mirred = {.action = TC_ACT_STOLEN, .eaction = TCA_EGRESS_REDIR, .ifindex = to};
     struct nlmsghdr *msg = netlink_request(nl, RTM_NEWTFILTER, NLM_F_CREATE, &tc, sizeof(tc),
-                                           "a redirect (cls_u32, act_mirred)");
+                                           "redirect filter (cls_u32, act_mirred)");
     mnl_attr_put_strz(msg, TCA_KIND, "u32");
     struct nlattr *options = mnl_attr_nest_start(msg, TCA_OPTIONS);
     mnl_attr_put(msg, TCA_U32_SEL, sizeof(everything), &everything);
@@ -88,13 +88,13 @@ static int make_tap(struct netlink *nl, const struct vm_link *link, struct err *
     struct ifreq tap = {.ifr_name = VM_TAP "%d", .ifr_flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR};
     cleanup_close int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC);
     if (fd < 0 || ioctl(fd, TUNSETIFF, &tap) < 0)
-        return err_errno(err, errno, "make a tap device");
+        return err_errno(err, errno, "create tap device");
     cleanup_free char *no_ipv6 =
         str_printf("/proc/sys/net/ipv6/conf/%s/disable_ipv6", tap.ifr_name);
     file_write_kernel(no_ipv6, "1", NULL);
     uint32_t index = if_nametoindex(tap.ifr_name);
     struct ifinfomsg up = {.ifi_index = (int)index, .ifi_flags = IFF_UP, .ifi_change = IFF_UP};
-    mnl_attr_put_u32(netlink_request(nl, RTM_NEWLINK, 0, &up, sizeof(up), "the tap"), IFLA_MTU,
+    mnl_attr_put_u32(netlink_request(nl, RTM_NEWLINK, 0, &up, sizeof(up), "tap device"), IFLA_MTU,
                      TAP_MTU);
     redirect(nl, link->index, index);
     redirect(nl, index, link->index);
@@ -128,7 +128,8 @@ int vm_network_refresh(struct vm_network *net, struct netlink *nl, struct err *e
             if (!str_equal(net->links[i].name, now.links[k].name))
                 continue;
             if (net->links[i].index != now.links[k].index)
-                return err_set(err, ERR_CONFLICT, "its link %s was replaced", now.links[k].name);
+                return err_set(err, ERR_CONFLICT, "its interface %s was replaced",
+                               now.links[k].name);
             net->links[i] = now.links[k];
         }
     }

@@ -46,7 +46,7 @@ int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **re
                     struct err *err)
 {
     if (!fileset_is_digest(copy->digest))
-        return err_set(err, ERR_INVALID, "its files were not sent");
+        return err_set(err, ERR_INVALID, "its files were not uploaded");
     cleanup_free char *key = key_of(copy->stack, copy->source);
     cleanup_free char *dir = str_printf("%s/files/%s%.*s", rt->data_dir, key, NAME_DIGITS,
                                         copy->own ? copy->user : copy->digest + strlen("sha256:"));
@@ -159,7 +159,7 @@ void files_copy_release(struct runtime *rt, const char *user)
         bool taken = unused && !written && rename(dir, gone) == 0;
         pthread_mutex_unlock(&users_lock);
         if (written)
-            log_info("volume", "%s/data is kept, because a program wrote to it", dir);
+            log_info("volume", "keeping %s/data because a program wrote to it", dir);
         if (taken && file_sync_dir(top, NULL) == 0)
             file_remove_tree(gone, NULL);
     }

@@ -154,12 +154,15 @@ static int keep_aside(int dir, const char *name, const struct fileset_entry *e, 
         if (!is_missing(dir, kept))
             continue;
         if (renameat(dir, name, dir, kept) < 0 || fsync(dir) < 0)
-            return err_errno(err, errno, "rename it to %.100s", kept);
-        log_warn("volume", "%s was changed here and by a deploy; the version from here is now %s",
+            return err_errno(err, errno, "rename to %.100s", kept);
+        log_warn("volume",
+                 "%s was changed both locally and by a deploy; the local version was saved as %s",
                  e->path, kept);
         return 0;
     }
-    return err_set(err, ERR_EXISTS, "%d versions of it are kept already; delete some", KEPT_MAX);
+    return err_set(err, ERR_EXISTS,
+                   "too many saved versions (limit %d); delete some of its .kept-N files",
+                   KEPT_MAX);
 }
 
 /* Write into the open file @fd itself: containers that mount it would not see a new one. */
@@ -171,7 +174,7 @@ static int rewrite(struct merge *m, int dir, int fd, const struct fileset_entry 
         cleanup_close int copy = open_part(dir);
         struct stat st;
         if (copy < 0 || fstat(fd, &st) < 0)
-            return err_errno(err, errno, "copy it");
+            return err_errno(err, errno, "copy file");
         if ((rv = fileset_copy(fd, 0, st.st_size, copy, NULL, err)) < 0)
             return rv;
         rv = fsync(copy) < 0 ? err_errno(err, errno, "sync") : keep_aside(dir, PART_NAME, e, err);
@@ -221,13 +224,13 @@ static int write_entry(struct merge *m, const struct fileset_entry *e, struct er
     const struct fileset_entry *parent = fileset_parent(&m->new->set, e);
     const struct fileset_entry *old = fileset_find(m->old, e->path);
     if (!parent)
-        return err_set(err, ERR_IO, "the folder cannot be opened");
+        return err_set(err, ERR_IO, "cannot open the directory");
     int rv = files_has(m->root, parent) ? 0 : write_entry(m, parent, err);
     if (rv < 0)
         return rv;
     cleanup_close int dir = open_beneath(m->root, parent->path, O_RDONLY | O_DIRECTORY);
     if (dir < 0)
-        return err_errno(err, errno, "open its folder");
+        return err_errno(err, errno, "open parent directory");
     old = old && old->kind == e->kind ? old : NULL; /* another kind is gone, or a program's */
     m->changes++;
     cleanup_close int fd =
@@ -263,7 +266,7 @@ static int change_mode(struct merge *m, const struct fileset_entry *e, struct er
     if (fd < 0)
         return 0; /* a program removed it */
     m->changes++;
-    return fchmod(fd, e->mode) < 0 ? err_errno(err, errno, "set the mode") : sync_one(m, fd, err);
+    return fchmod(fd, e->mode) < 0 ? err_errno(err, errno, "chmod") : sync_one(m, fd, err);
 }
 
 int files_merge(int root_fd, const struct fileset *old, const struct image_files *new,

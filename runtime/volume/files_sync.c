@@ -91,10 +91,10 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
     cleanup_close int fd = open_folder(sync);
     const struct fileset_entry *top = &files->set.entries[0];
     if (fd < 0 && errno == ELOOP)
-        return err_set(
-            err, ERR_DENIED,
-            "%.100s now leads through a link; if that is yours, deploy once on its member",
-            sync->folder);
+        return err_set(err, ERR_DENIED,
+                       "%.100s now passes through a symlink; if you created it, deploy once "
+                       "directly on that node",
+                       sync->folder);
     if (fd < 0)
         return err_errno(err, errno, "open %s", sync->folder);
     if (sync->stamp)

@@ -24,8 +24,8 @@ static int check_name(const char *name, struct err *err)
     if (volume_name_ok(name))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "volume '%.140s': a name is 1 to 128 of a-z, A-Z, 0-9, _ . - and does not "
-                   "begin with a dot",
+                   "invalid volume name '%.140s': expected 1 to 128 letters, digits, '_', '.' or "
+                   "'-', not starting with '.'",
                    name);
 }
 
@@ -40,7 +40,7 @@ int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct 
         if ((rv = file_sync_dir(parent, err)) < 0)
             return rv;
     } else if (errno != EEXIST) {
-        return err_errno(err, errno, "make volume %s", name);
+        return err_errno(err, errno, "create volume %s", name);
     }
     *ret_path = steal(&path);
     return 0;
@@ -80,7 +80,7 @@ int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
     if (errno == EBUSY)
         return err_set(err, ERR_BUSY, "volume %s is mounted and in use", name);
     if (volume_is_mounted(path))
-        return err_set(err, ERR_BUSY, "volume %s cannot be unmounted; nothing was deleted", name);
+        return err_set(err, ERR_BUSY, "cannot unmount volume %s; nothing was deleted", name);
     if ((rv = file_remove_tree(path, err)) < 0)
         return rv;
     return file_sync_dir(parent, err);

@@ -104,14 +104,13 @@ int volume_mount(const char *path, const struct volume_mount *m, struct err *err
     if (rv < 0)
         return rv;
     if (bind && *device != '/')
-        return err_set(err, ERR_INVALID, "device '%.100s' is no absolute path of this machine",
-                       device);
+        return err_set(err, ERR_INVALID, "device '%.100s' is not an absolute host path", device);
     if (mount(device, path, bind ? NULL : m->type, bind ? MS_BIND | (bits & MS_REC) : bits,
               bind ? NULL : str_or_empty(data.data)) < 0)
         return err_errno(err, errno, "mount %.100s (type %.40s)", device, m->type);
     if (bind && (bits & MS_RDONLY) &&
         mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | bits, NULL) < 0)
-        return err_errno(err, errno, "make the mount of %.100s read-only", device);
+        return err_errno(err, errno, "remount %.100s read-only", device);
     return 0;
 }
 
@@ -130,9 +129,9 @@ int volume_subpath(const char *path, const char *subpath, char **ret_path, struc
             *slash = '\0';
         cleanup_close int fd = (int)syscall(SYS_openat2, root, walk, &how, sizeof(how));
         if (fd < 0 && errno == ENOENT && mkdirat(root, walk, 0755) < 0)
-            return err_errno(err, errno, "make folder %.100s of the volume", walk);
+            return err_errno(err, errno, "create directory %.100s in the volume", walk);
         if (fd < 0 && errno != ENOENT)
-            return err_errno(err, errno, "folder %.100s of the volume", walk);
+            return err_errno(err, errno, "directory %.100s in the volume", walk);
         if (!slash)
             break;
         *slash = '/';

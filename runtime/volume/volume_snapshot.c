@@ -36,11 +36,11 @@ static char *parent_of(const struct runtime *rt, const char *volume)
 static int check_names(const char *volume, const char *name, struct err *err)
 {
     if (!volume_name_ok(volume))
-        return err_set(err, ERR_INVALID, "'%.140s' is no name of a volume", volume);
+        return err_set(err, ERR_INVALID, "invalid volume name '%.140s'", volume);
     if (!volume_name_ok(name))
         return err_set(err, ERR_INVALID,
-                       "'%.140s' is no name for a snapshot: 1 to 128 of a-z, A-Z, 0-9, _ . -, not "
-                       "with a dot first",
+                       "invalid snapshot name '%.140s': expected 1 to 128 letters, digits, '_', "
+                       "'.' or '-', not starting with '.'",
                        name);
     return 0;
 }
@@ -52,11 +52,10 @@ static int check_reflinks(const char *dir, struct err *err)
     cleanup_close int b = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
     if (a >= 0 && b >= 0 && ioctl(b, FICLONE, a) == 0)
         return 0;
-    return err_set(
-        err, ERR_UNSUPPORTED,
-        "the file system of %.100s cannot share blocks between files: snapshots take XFS "
-        "or btrfs; 'wherry volume backup' works on all",
-        dir);
+    return err_set(err, ERR_UNSUPPORTED,
+                   "the file system of %.100s does not support reflinks: snapshots require XFS or "
+                   "btrfs; 'wherry volume backup' works on any file system",
+                   dir);
 }
 
 int volume_snapshot_path(struct runtime *rt, const char *volume, const char *name, char **ret,
@@ -70,8 +69,7 @@ int volume_snapshot_path(struct runtime *rt, const char *volume, const char *nam
     if (!file_exists(path))
         return err_set_reason(
             err, ERR_NOTFOUND, REASON_NO_SUCH_SNAPSHOT, name,
-            "volume %.100s has no snapshot '%.100s' on this machine ('wherry volume "
-            "snapshot ls' lists them)",
+            "volume %.100s has no snapshot '%.100s' on this node; see 'wherry volume snapshot ls'",
             volume, name);
     *ret = steal(&path);
     return 0;
@@ -83,7 +81,7 @@ static int copy_to(const char *from, const char *fresh, const char *limit, struc
     struct err ignored;
     file_remove_tree(fresh, &ignored);
     if (mkdir(fresh, 0700) < 0)
-        return err_errno(err, errno, "make %s", fresh);
+        return err_errno(err, errno, "create %s", fresh);
     int rv = limit ? disk_quota_follow(fresh, limit, err) : 0;
     cleanup_close int in = open(from, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     cleanup_close int out = open(fresh, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -109,7 +107,7 @@ static void thaw(struct runtime *rt, char *ids)
     for (char *id = strtok_r(ids, "\n", &save); id; id = strtok_r(NULL, "\n", &save)) {
         int rv = container_resume(rt, id, &err);
         if (rv < 0 && rv != ERR_NOTFOUND)
-            log_warn("volume", "let container %s go on: %s", id, err.msg);
+            log_warn("volume", "resume container %s: %s", id, err.msg);
     }
     unlink(path);
 }
@@ -179,7 +177,7 @@ static int put_in_place(const char *fresh, const char *path, const char *parent,
     if (dir < 0 || syncfs(dir) < 0)
         return err_errno(err, errno, "write %s to disk", fresh);
     if (rename(fresh, path) < 0)
-        return err_errno(err, errno, "put %s in its place", fresh);
+        return err_errno(err, errno, "move %s into place", fresh);
     return file_sync_dir(parent, err);
 }
 
@@ -194,7 +192,7 @@ static int make(struct runtime *rt, const struct volume_state *v, const char *na
         return err->code;
     if (file_exists(path))
         return err_set_reason(err, ERR_EXISTS, REASON_SNAPSHOT_EXISTS, name,
-                              "volume %.100s has a snapshot '%.100s' already", v->name, name);
+                              "volume %.100s already has a snapshot named '%.100s'", v->name, name);
     int rv = copy_frozen(rt, v, fresh, running, ret_frozen_ms, err);
     if (rv == 0)
         rv = put_in_place(fresh, path, parent, err);
@@ -216,7 +214,7 @@ int volume_snapshot_make(struct runtime *rt, const char *volume, const char *nam
         return rv;
     if (n == 0)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, volume,
-                            "there is no volume '%.130s' on this machine", volume);
+                            "volume '%.130s' not found on this node", volume);
     else
         rv = make(rt, &volumes[0], name, running, ret_frozen_ms, err);
     volume_list_free(volumes, n);
@@ -255,7 +253,7 @@ int volume_snapshots(struct runtime *rt, const char *volume, struct volume_snaps
     *ret = NULL;
     *ret_n = 0;
     if (volume && !volume_name_ok(volume))
-        return err_set(err, ERR_INVALID, "'%.140s' is no name of a volume", volume);
+        return err_set(err, ERR_INVALID, "invalid volume name '%.140s'", volume);
     if (volume) {
         add_of(rt, volume, ret, ret_n);
     } else {
@@ -308,9 +306,10 @@ static int check_unused(struct runtime *rt, const char *volume, struct err *err)
     if (rv < 0)
         return rv;
     if (n > 0 && volumes[0].users_n > 0)
-        rv = err_set(err, ERR_CONFLICT,
-                     "volume %.100s is used by container %.40s: 'wherry stop' its service first",
-                     volume, volumes[0].users[0]);
+        rv = err_set(
+            err, ERR_CONFLICT,
+            "volume %.100s is in use by container %.40s; stop its service first with 'wherry stop'",
+            volume, volumes[0].users[0]);
     volume_list_free(volumes, n);
     return rv;
 }
@@ -330,7 +329,7 @@ int volume_snapshot_restore(struct runtime *rt, const char *volume, const char *
     if (rv == 0 && (dir < 0 || syncfs(dir) < 0))
         rv = err_errno(err, errno, "write %s to disk", fresh);
     if (rv == 0 && renameat2(AT_FDCWD, fresh, AT_FDCWD, path, RENAME_EXCHANGE) < 0)
-        rv = err_errno(err, errno, "put %s in its place", fresh);
+        rv = err_errno(err, errno, "move %s into place", fresh);
     if (rv == 0)
         rv = file_sync_dir(parent, err);
     file_remove_tree(fresh, &ignored);

@@ -41,9 +41,10 @@ int pool_validate(const char *pool, struct err *err)
 {
     struct prefix prefix;
     if (!prefix_parse(pool, &prefix) || prefix.bits < 8 || prefix.bits > 18)
-        return err_set(
-            err, ERR_INVALID,
-            "address pool \"%s\" is not an IPv4 range of /8 to /18 such as 10.192.0.0/10", pool);
+        return err_set(err, ERR_INVALID,
+                       "invalid address pool \"%s\": expected an IPv4 range from /8 to /18, such "
+                       "as 10.192.0.0/10",
+                       pool);
     return 0;
 }
 
@@ -153,7 +154,8 @@ int prefix_take(struct store *store, const char *pool, int64_t network_id, char 
     int64_t block = lease_take(store, POOL, FIRST_BLOCK, blocks, every_number, network_id);
     if (block < 0)
         return err_set(err, ERR_NOSPACE,
-                       "no network is left in the cluster's range %s: all %" PRId64 " are in use",
+                       "no free subnets in the cluster's address pool %s: all %" PRId64
+                       " are in use",
                        pool, blocks - FIRST_BLOCK);
     cleanup_free char *first = address_text(range.first + (uint32_t)block * BLOCK_SIZE);
     *ret_prefix = str_printf("%s/%d", first, BLOCK_BITS);
@@ -181,17 +183,16 @@ static int check_free_range(struct store *store, const char *text, const struct 
     int rv = 0;
     check(store_get(store, TABLE_CLUSTER, 1, &cluster) == 0);
     if (prefix_parse(cluster.pool, &other) && meet(range, &other))
-        rv =
-            err_set(err, ERR_EXISTS,
-                    "subnet %s meets the cluster's own range %s: take another, or leave it out and "
-                    "have one given out",
-                    text, cluster.pool);
+        rv = err_set(err, ERR_EXISTS,
+                     "subnet %s overlaps the cluster's address pool %s; choose another, or omit it "
+                     "to have one assigned",
+                     text, cluster.pool);
     const struct in_addr first = {htonl(range->first)};
     const struct network_prefix near = {netip_from4(first), (uint8_t)(NETIP_4_BITS + range->bits)};
     networks_near(store, &near, &networks, &n);
     for (size_t i = 0; i < n && rv == 0; i++)
         if (prefix_parse(networks[i].prefix, &other) && meet(range, &other))
-            rv = err_set(err, ERR_EXISTS, "subnet %s meets that of network %s, %s", text,
+            rv = err_set(err, ERR_EXISTS, "subnet %s overlaps network %s (%s)", text,
                          networks[i].name, networks[i].prefix);
     record_free_list(&network_type, networks, n);
     return rv;
@@ -202,14 +203,15 @@ int own_range_check(struct store *store, const char *text, const char *ip_range,
     struct prefix range, part;
     if (!prefix_parse(text, &range) || range.bits < 8 || range.bits > OWN_BITS_MAX)
         return err_set(err, ERR_INVALID,
-                       "subnet \"%.40s\" is not an IPv4 range of /8 to /%d such as 172.28.0.0/16",
+                       "invalid subnet \"%.40s\": expected an IPv4 range from /8 to /%d, such as "
+                       "172.28.0.0/16",
                        text, OWN_BITS_MAX);
     uint32_t top = range.first >> 24;
     if (top == 0 || top == 127 || top >= 224 || (range.first >> 16) == 0xa9fe)
-        return err_set(err, ERR_INVALID, "subnet %s is not for machines", text);
+        return err_set(err, ERR_INVALID, "subnet %s is in a reserved address range", text);
     if (*ip_range && (!prefix_parse(ip_range, &part) || part.bits < range.bits ||
                       part.first < range.first || last_of(&part) > last_of(&range)))
-        return err_set(err, ERR_INVALID, "ip_range \"%.40s\" is not a part of subnet %s", ip_range,
+        return err_set(err, ERR_INVALID, "ip_range \"%.40s\" is not within subnet %s", ip_range,
                        text);
     return check_free_range(store, text, &range, err);
 }
@@ -246,7 +248,7 @@ int address_take(struct store *store, const struct network *network, int64_t own
     }
     int64_t number = lease_take(store, network->id, first, end, is_host, owner_id);
     if (number < 0)
-        return err_set(err, ERR_NOSPACE, "network %s has no free address left in %s", network->name,
+        return err_set(err, ERR_NOSPACE, "network %s has no free addresses in %s", network->name,
                        *str_or_empty(network->ip_range) ? network->ip_range : network->prefix);
     *ret_address = address_text(block.first + (uint32_t)number);
     return 0;
@@ -259,7 +261,7 @@ static int number_claim(struct store *store, const struct network *network, int6
     int64_t owner = lease_owner(store, network->id, number);
     int64_t claimed = lease_owner(store, claims_of(network->id), number);
     if (owner != 0 || (claimed != 0 && claimed != owner_id))
-        return err_set(err, ERR_EXISTS, "%s of network %s is in use already", address,
+        return err_set(err, ERR_EXISTS, "address %s in network %s is already in use", address,
                        network->name);
     lease_put(store, claims_of(network->id), number, owner_id);
     return 0;
@@ -272,12 +274,12 @@ int address_claim(struct store *store, const struct network *network, const char
     struct in_addr parsed;
     check(prefix_parse(network->prefix, &block));
     if (inet_pton(AF_INET, address, &parsed) != 1)
-        return err_set(err, ERR_INVALID, "'%.40s' is no IPv4 address", address);
+        return err_set(err, ERR_INVALID, "invalid IPv4 address '%.40s'", address);
     int64_t number = (int64_t)ntohl(parsed.s_addr) - block.first;
     if (number < FIRST_ADDRESS || number >= (int64_t)last_of(&block) - block.first)
         return err_set(err, ERR_INVALID,
-                       "%s is no address for a task in network %s, %s: the first two and the last "
-                       "one are none",
+                       "%s is not a usable address in network %s (%s); the first two and the last "
+                       "are reserved",
                        address, network->name, network->prefix);
     return number_claim(store, network, number, address, owner_id, err);
 }
@@ -289,13 +291,14 @@ int address6_claim(struct store *store, const struct network *network, const cha
     check(prefix_parse(network->prefix, &block));
     if (!network->own_range6)
         return err_set(err, ERR_INVALID,
-                       "network %s needs an IPv6 subnet of its own for the address %s in it",
+                       "network %s requires an explicit IPv6 subnet to use the static address %s",
                        network->name, address);
     int64_t number = address6_number(network, address);
     if (number < FIRST_ADDRESS)
-        return err_set(err, ERR_INVALID,
-                       "'%.64s' is no address for a task in network %s, %s: the first two are none",
-                       address, network->name, network->prefix6);
+        return err_set(
+            err, ERR_INVALID,
+            "'%.64s' is not a usable address in network %s (%s); the first two are reserved",
+            address, network->name, network->prefix6);
     /* Its number is taken for IPv4 as well, so that no other's address is made of that. */
     if (number <= last_of(&block) - block.first)
         return number_claim(store, network, number, address, owner_id, err);

@@ -41,10 +41,10 @@ static const char *range_fault(const struct network_prefix *range, unsigned host
     if (netprefix_is4(range) || !netprefix_valid(range) || range->length < PREFIX_MIN)
         return "is not an IPv6 range such as fd00:28::/64";
     if (range->length > NETIP_BITS - host_bits)
-        return "is smaller than the network's range of IPv4";
+        return "is smaller than the network's IPv4 range";
     bool special = first->s6_addr[0] == 0 || first->s6_addr[0] == 0xff ||
                    (first->s6_addr[0] == 0xfe && first->s6_addr[1] >= 0x80);
-    return special ? "is not for machines" : NULL;
+    return special ? "is in a reserved address range" : NULL;
 }
 
 static int check_free(struct store *store, const struct network *network,
@@ -55,13 +55,13 @@ static int check_free(struct store *store, const struct network *network,
     size_t n;
     int rv = 0;
     if (meet(range, &local))
-        rv = err_set(err, ERR_EXISTS, "it meets the cluster's own range of IPv6");
+        rv = err_set(err, ERR_EXISTS, "overlaps the cluster's IPv6 range");
     networks_near(store, range, &others, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         struct network_prefix other;
         if (others[i].id != network->id &&
             netprefix_parse(str_or_empty(others[i].prefix6), &other) && meet(range, &other))
-            rv = err_set(err, ERR_EXISTS, "it meets that of network %s, %s", others[i].name,
+            rv = err_set(err, ERR_EXISTS, "overlaps network %s (%s)", others[i].name,
                          others[i].prefix6);
     }
     record_free_list(&network_type, others, n);
@@ -75,8 +75,8 @@ int prefix6_make(struct store *store, const struct network *network, const char 
     check(netprefix_parse(network->prefix, &four));
     unsigned host_bits = NETIP_BITS - four.length;
     if (*asked) {
-        const char *fault =
-            netprefix_parse(asked, &range) ? range_fault(&range, host_bits) : "is no range";
+        const char *fault = netprefix_parse(asked, &range) ? range_fault(&range, host_bits)
+                                                           : "is not a valid CIDR range";
         if (fault)
             return err_set(err, ERR_INVALID, "subnet \"%.64s\" %s", asked, fault);
         if (check_free(store, network, &range, err) < 0)
@@ -129,7 +129,7 @@ int address6_check_free(struct store *store, const struct network *network, cons
         for (size_t k = 0; k < services[i].reserved_n && services[i].id != owner_id && rv == 0; k++)
             if (services[i].reserved[k].network_id == network->id &&
                 str_equal(services[i].reserved[k].address6, address))
-                rv = err_set(err, ERR_EXISTS, "%s of network %s is in use already", address,
+                rv = err_set(err, ERR_EXISTS, "address %s in network %s is already in use", address,
                              network->name);
     record_free_list(&service_type, services, n);
     return rv;

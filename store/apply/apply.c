@@ -54,7 +54,7 @@ void apply_put(struct apply *apply, enum table table, void *row)
 
 int apply_get(struct apply *apply, enum table table, int64_t id, void *ret_row, struct err *err)
 {
-    const char *what = table == TABLE_NODE      ? "member"
+    const char *what = table == TABLE_NODE      ? "node"
                        : table == TABLE_JOB_RUN ? "run"
                                                 : table_info(table)->name;
     if (store_get(apply->store, table, id, ret_row) == 0)
@@ -107,7 +107,8 @@ static bool has_cluster(struct store *store)
 static int dispatch(struct apply *apply, const struct change *change, struct err *err)
 {
     if (change->kind != CHANGE_CLUSTER_INIT && !has_cluster(apply->store))
-        return err_set(err, ERR_UNAVAILABLE, "there is no cluster yet: start it with wherry init");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "no cluster exists yet; run 'wherry init' to create one");
     switch (change->kind) {
 #define X(name, number, noun)                                                                      \
     case CHANGE_##name:                                                                            \
@@ -115,7 +116,7 @@ static int dispatch(struct apply *apply, const struct change *change, struct err
         CHANGE_KINDS(X)
 #undef X
     }
-    check(!"a kind of change without a handler");
+    check(!"no handler for this kind of change");
     return ERR_INTERNAL;
 }
 
@@ -156,10 +157,9 @@ static void apply_change(struct pass *pass, const struct change *change,
         return;
     if (change->has_request_id && request_may_be_forgotten(store, change->begin)) {
         *ret_result = (struct change_result){.index = store->meta.index};
-        err_set(
-            &ret_result->err, ERR_UNKNOWN,
-            "outcome unknown: so much was changed since this was asked for that it is not known "
-            "any more whether it was done; look before you repeat it");
+        err_set(&ret_result->err, ERR_UNKNOWN,
+                "outcome unknown: the request is too old to tell whether it was applied; check "
+                "before you retry it");
         return;
     }
     apply_new(pass, change, ret_result);

@@ -13,13 +13,14 @@ int auto_update_validate(const struct spec *spec, const char *object, struct err
     if (!*schedule)
         return 0;
     if (strlen(schedule) > SCHEDULE_MAX || (*zone && !zone_name_is_valid(zone)))
-        return err_set(err, ERR_INVALID, "%s: x-wherry.update: bad schedule or time zone", object);
+        return err_set(err, ERR_INVALID, "%s: x-wherry.update: invalid schedule or time zone",
+                       object);
     if (cron_parse(schedule, &cron, err) < 0)
         return err_wrap(err, "%s: x-wherry.update", object);
     if (spec->pull_policy == PULL_NEVER || *str_or_empty(spec->built.source) ||
         strchr(str_or_empty(spec->image), '@'))
         return err_set(err, ERR_INVALID,
-                       "%s: x-wherry.update follows a tag in a registry, so it does not go with "
+                       "%s: x-wherry.update follows a registry tag, so it cannot be combined with "
                        "build, a digest or pull_policy: never",
                        object);
     return 0;
@@ -40,7 +41,7 @@ int apply_auto_update(struct apply *apply, const struct change_auto_update *chan
     cleanup_free char *title = service_title(&service);
     if (service.removed || service.revision != change->revision ||
         !*str_or_empty(service.spec.auto_update.schedule))
-        return err_set(err, ERR_CONFLICT, "service %s was changed meanwhile", title);
+        return err_set(err, ERR_CONFLICT, "service %s was modified concurrently", title);
     const char *base = *str_or_empty(service.spec.auto_update.base) ? service.spec.auto_update.base
                                                                     : service.spec.image;
     bool undone = str_equal(change->image_digest, service.auto_update.tried) &&
@@ -60,7 +61,7 @@ int apply_auto_update(struct apply *apply, const struct change_auto_update *chan
     set_text(&spec.image_architectures, change->image_architectures);
     if (spec_validate(&spec, title, err) < 0)
         return err->code;
-    apply_event(apply, "service", title, "a newer image was found: %.150s", change->image);
+    apply_event(apply, "service", title, "found a newer image: %.150s", change->image);
     service_revise(apply, &service, &spec, CAUSE_AUTO_UPDATE);
     return 0;
 }

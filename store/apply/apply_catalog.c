@@ -17,7 +17,7 @@ static int put(struct apply *apply, struct pushed *row, struct err *err)
     bool exists = store_find(apply->store, TABLE_PUSHED, row->name, &old) == 0;
     if (!exists && store_count(apply->store, TABLE_PUSHED) >= PUSHED_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "the cluster has %d pushed manifests and tags; remove some with 'wherry "
+                       "too many pushed manifests and tags (limit %d); remove some with 'wherry "
                        "image rm --pushed' or 'wherry image prune'",
                        PUSHED_MAX);
     row->id = exists ? old.id : apply_next_id(apply);
@@ -34,7 +34,7 @@ int apply_pushed_add(struct apply *apply, const struct change_pushed_add *change
     struct pushed row = change->manifest; /* borrows */
     const char *at = strchr(str_or_empty(row.name), '@');
     if (!at || !str_equal(at + 1, row.digest) || strchr(str_or_empty(change->tag), '@'))
-        return err_set(err, ERR_INVALID, "a manifest must be named by its digest");
+        return err_set(err, ERR_INVALID, "a manifest must be referenced by its digest");
     int rv = put(apply, &row, err);
     if (rv < 0 || !*str_or_empty(change->tag))
         return rv;

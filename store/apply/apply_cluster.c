@@ -26,20 +26,21 @@ static int check_backup(const struct backup_policy *given, struct err *err)
     const char *folder = str_or_empty(given->folder);
     struct cron cron;
     if (strlen(schedule) > SCHEDULE_MAX)
-        return err_set(err, ERR_INVALID, "the schedule of backups is too long");
+        return err_set(err, ERR_INVALID, "the backup schedule is too long");
     if (*schedule && !str_equal(schedule, "off") && cron_parse(schedule, &cron, err) < 0)
-        return err_wrap(err, "the schedule of backups");
+        return err_wrap(err, "backup schedule");
     if (*zone && (strlen(zone) > TIME_ZONE_MAX || !zone_name_is_valid(zone)))
-        return err_set(err, ERR_INVALID, "'%.64s' is not the name of a time zone", zone);
+        return err_set(err, ERR_INVALID, "invalid time zone name '%.64s'", zone);
     if (given->keep < 0 || given->keep > BACKUP_KEEP_MAX)
-        return err_set(err, ERR_INVALID, "1 to %d backups can be kept, not %" PRId64,
+        return err_set(err, ERR_INVALID,
+                       "the number of backups to keep must be 1 to %d, not %" PRId64,
                        BACKUP_KEEP_MAX, given->keep);
     if (*folder && !str_equal(folder, "default") &&
         (*folder != '/' || strlen(folder) > FOLDER_MAX || !is_plain(folder)))
-        return err_set(err, ERR_INVALID,
-                       "'%.80s' is no folder for backups: its whole path is needed, as in "
-                       "/srv/backups",
-                       folder);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid backup directory '%.80s': expected an absolute path, such as /srv/backups",
+            folder);
     return 0;
 }
 
@@ -70,10 +71,10 @@ static void set_backup(struct apply *apply, struct cluster *cluster,
         const char *schedule = *str_or_empty(now->schedule) ? now->schedule : BACKUP_SCHEDULE;
         apply_put(apply, TABLE_CLUSTER, cluster);
         if (str_equal(schedule, "off"))
-            apply_event(apply, "cluster", cluster->uuid, "members write no backups by themselves");
+            apply_event(apply, "cluster", cluster->uuid, "automatic backups disabled");
         else
             apply_event(apply, "cluster", cluster->uuid,
-                        "members write backups at \"%s\" and keep %" PRId64, schedule,
+                        "automatic backups scheduled at \"%s\", keeping %" PRId64, schedule,
                         now->keep ? now->keep : BACKUP_KEEP);
     }
 }
@@ -86,14 +87,15 @@ static int check_isolate(const struct change_cluster_set *change, struct err *er
         RULES_MAX = 1000,
     };
     if (change->isolate_n > RULES_MAX)
-        return err_set(err, ERR_INVALID, "isolate: more than %d rules", RULES_MAX);
+        return err_set(err, ERR_INVALID, "isolate: too many rules (limit %d)", RULES_MAX);
     for (size_t i = 0; i < change->isolate_n; i++) {
         const char *rule = str_or_empty(change->isolate[i]);
         if (!str_equal(rule, "token:deployer") && !str_equal(rule, "token:admin") &&
             !(str_starts(rule, "stack:") && name_is_valid(rule + strlen("stack:"))))
-            return err_set(err, ERR_INVALID,
-                           "isolate: '%.80s' is not token:deployer, token:admin or stack:NAME",
-                           rule);
+            return err_set(
+                err, ERR_INVALID,
+                "isolate: invalid rule '%.80s': expected token:deployer, token:admin or stack:NAME",
+                rule);
     }
     return 0;
 }
@@ -107,7 +109,7 @@ static void set_isolate(struct apply *apply, const struct cluster *cluster,
     if (!change->set_isolate || record_equal(&cluster_type, cluster, &changed))
         return;
     apply_put(apply, TABLE_CLUSTER, &changed);
-    apply_event(apply, "cluster", cluster->uuid, "the isolation rules changed");
+    apply_event(apply, "cluster", cluster->uuid, "isolation rules changed");
 }
 
 /* --- all of it -------------------------------------------------------------------------------- */
@@ -117,21 +119,21 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
     cleanup_of(cluster) struct cluster cluster = {0};
     const char *spread = str_or_empty(change->spread);
     if (change->set_spread && *spread && !label_key_is_valid(spread))
-        return err_set(err, ERR_INVALID,
-                       "'%.80s' is no key of a label: 1 to 63 printable characters without '='",
-                       spread);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid label key '%.80s': expected 1 to 63 printable characters without '='", spread);
     if (check_backup(&change->backup, err) < 0 || check_isolate(change, err) < 0)
         return err->code;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_NOTFOUND, "there is no cluster");
+        return err_set(err, ERR_NOTFOUND, "no cluster exists");
     if (change->set_spread && !str_equal(str_or_empty(cluster.spread), spread)) {
         free(cluster.spread);
         cluster.spread = str_copy(spread);
         apply_put(apply, TABLE_CLUSTER, &cluster);
         if (*spread)
-            apply_event(apply, "cluster", cluster.uuid, "voters are spread over label %s", spread);
+            apply_event(apply, "cluster", cluster.uuid, "voters are spread by label %s", spread);
         else
-            apply_event(apply, "cluster", cluster.uuid, "voters are not spread any more");
+            apply_event(apply, "cluster", cluster.uuid, "voters are no longer spread by label");
     }
     if (change->set_rebalance && cluster.no_rebalance != change->no_rebalance) {
         cluster.no_rebalance = change->no_rebalance;

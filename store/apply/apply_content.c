@@ -21,7 +21,7 @@ static int check_refs(struct apply *apply, const struct content_ref *refs, size_
         size_t found_n;
         contents_between(apply, name, name, &found, &found_n);
         if (found_n == 0)
-            return err_set(err, ERR_CONFLICT, "%s: %s does not exist (any more)", object, name);
+            return err_set(err, ERR_CONFLICT, "%s: %s does not exist or was removed", object, name);
         bool foreign = *str_or_empty(found->stack) && !str_equal(found->stack, stack);
         record_free_list(&content_type, found, found_n);
         if (foreign)
@@ -55,19 +55,19 @@ static int check_content(struct apply *apply, const struct content *content, str
     if (!content_name_is_valid(base))
         return err_set(
             err, ERR_INVALID,
-            "'%.120s' is no name for a %s: letters, digits, '_', '.' and '-', at most %d", base,
-            content_kind_names[content->kind], CONTENT_NAME_MAX);
+            "'%.120s' is not a valid %s name: use at most %d letters, digits, '_', '.' and '-'",
+            base, content_kind_names[content->kind], CONTENT_NAME_MAX);
     if (content->data.len > most || content->size < 0 || content->size > CONTENT_BYTES_MAX)
-        return err_set(err, ERR_TOOBIG, "%s %s is larger than %d bytes",
+        return err_set(err, ERR_TOOBIG, "%s %s is too large (limit %d bytes)",
                        content_kind_names[content->kind], base, CONTENT_BYTES_MAX);
     if (store_count(apply->store, TABLE_CONTENT) >= CONTENTS_MAX)
-        return err_set(err, ERR_TOOBIG, "there are %d versions of configs and secrets already",
+        return err_set(err, ERR_TOOBIG, "too many config and secret versions (limit %d)",
                        CONTENTS_MAX);
     cleanup_of(cluster) struct cluster cluster = {0};
     check(store_get(apply->store, TABLE_CLUSTER, 1, &cluster) == 0);
     int64_t generation = cluster.keys.generation;
     if (secret && (content->key.generation != generation || content->key.data.len == 0))
-        return err_set(err, ERR_CONFLICT, "the cluster key was changed meanwhile; try again");
+        return err_set(err, ERR_CONFLICT, "the cluster key was changed concurrently; try again");
     return 0;
 }
 
@@ -129,13 +129,14 @@ static int add_version(struct apply *apply, const struct content *given, struct 
         if (!*str_or_empty(versions[i].stack))
             adopt(apply, &versions[i], given->stack);
     if (n > 0 && !str_equal(versions[n - 1].stack, given->stack))
-        return err_set_reason(
-            err, ERR_EXISTS,
-            given->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS : REASON_CONFIG_EXISTS,
-            given->base, "%s %s %s; call one of them otherwise", word, given->base,
-            *str_or_empty(versions[n - 1].stack) ? "belongs to another stack" : "was made by hand");
+        return err_set_reason(err, ERR_EXISTS,
+                              given->kind == CONTENT_SECRET ? REASON_SECRET_EXISTS
+                                                            : REASON_CONFIG_EXISTS,
+                              given->base, "%s %s %s; rename one of them", word, given->base,
+                              *str_or_empty(versions[n - 1].stack) ? "belongs to another stack"
+                                                                   : "was created manually");
     if (given->version <= newest || (newest > 0 && given->version != newest + 1))
-        return err_set(err, ERR_CONFLICT, "%s %s was changed meanwhile; try again", word,
+        return err_set(err, ERR_CONFLICT, "%s %s was modified concurrently; try again", word,
                        given->base);
     struct content content = *given; /* borrowed */
     content.id = apply->made = apply_next_id(apply);
@@ -199,10 +200,10 @@ static int remove_versions(struct apply *apply, const char *word, const char *ba
                               str_equal(word, content_kind_names[CONTENT_SECRET])
                                   ? REASON_NO_SUCH_SECRET
                                   : REASON_NO_SUCH_CONFIG,
-                              base, "there is no %s %.120s", word, base);
+                              base, "no such %s: %.120s", word, base);
     if (*str_or_empty(versions[0].stack))
-        return err_set(err, ERR_DENIED, "%s %s belongs to stack %s and goes with it", word, base,
-                       versions[0].stack);
+        return err_set(err, ERR_DENIED, "%s %s belongs to stack %s and can only be removed with it",
+                       word, base, versions[0].stack);
     for (size_t i = 0; i < n && rv == 0; i++)
         rv = check_unused(apply, &versions[i], err);
     for (size_t i = 0; i < n && rv == 0; i++)

@@ -40,12 +40,13 @@ static int visit(const struct graph *graph, struct vertex *vertex, struct err *e
         struct vertex *next = find(graph, name);
         if (!next)
             return err_set(err, ERR_INVALID,
-                           "service %s.%s depends on \"%.80s\", which the stack does not have",
+                           "service %s.%s depends on \"%.80s\", which is not in the stack",
                            graph->stack, vertex->name, name);
         if (next->seen == ON_PATH)
-            return err_set(err, ERR_INVALID,
-                           "service %s.%s depends on %s, which depends on it in turn", graph->stack,
-                           vertex->name, name);
+            return err_set(
+                err, ERR_INVALID,
+                "dependency cycle: service %s.%s depends on %s, which in turn depends on it",
+                graph->stack, vertex->name, name);
         int rv = next->seen == DONE ? 0 : visit(graph, next, err);
         if (rv < 0)
             return rv;
@@ -62,14 +63,15 @@ static int check_network_of(const struct graph *graph, const struct vertex *vert
     if (!*name)
         return 0;
     const struct vertex *host = find(graph, name);
-    const char *why =
-        !host                                   ? "which the stack does not have"
-        : host == vertex                        ? "which it is itself"
-        : *str_or_empty(host->spec->network_of) ? "which shares another's in turn"
-        : mode_is_job(host->spec->mode)         ? "which is a job"
-        : host->spec->options.network_host ? "which is in its machine's: say network_mode: host"
-        : host->spec->mode != vertex->spec->mode ? "of which one is global and one is not"
-                                                 : NULL;
+    const char *why = !host            ? "which is not in the stack"
+                      : host == vertex ? "which is the service itself"
+                      : *str_or_empty(host->spec->network_of)
+                          ? "which itself shares another service's network"
+                      : mode_is_job(host->spec->mode) ? "which is a job"
+                      : host->spec->options.network_host
+                          ? "which uses the host network; use network_mode: host instead"
+                      : host->spec->mode != vertex->spec->mode ? "but only one of the two is global"
+                                                               : NULL;
     if (why)
         return err_set(err, ERR_INVALID, "service %s.%s shares the network of %.63s, %s",
                        graph->stack, vertex->name, name, why);
@@ -86,7 +88,7 @@ int depends_validate(const char *stack, const struct service *services, size_t n
                 (struct vertex){.name = services[i].name, .spec = &services[i].spec};
     qsort(vertices, graph.n, sizeof(*vertices), by_name);
     if (graph.n > SERVICES_MAX)
-        return err_set(err, ERR_TOOBIG, "stack %s would have more than %d services", stack,
+        return err_set(err, ERR_TOOBIG, "stack %s would have too many services (limit %d)", stack,
                        SERVICES_MAX);
     for (size_t i = 0; i < graph.n; i++) {
         int rv = vertices[i].seen == DONE ? 0 : visit(&graph, &vertices[i], err);

@@ -40,18 +40,20 @@ static int check_record(const struct change_dns_set *change, struct err *err)
 {
     if (!is_name(str_or_empty(change->name)))
         return err_set(err, ERR_INVALID,
-                       "'%.100s' is no name: labels of letters, digits, '-' and '_' with dots "
-                       "between them, in lower case",
+                       "invalid DNS name '%.100s': expected dot-separated labels of lowercase "
+                       "letters, digits, '-' and '_'",
                        str_or_empty(change->name));
     if (!is_type(str_or_empty(change->type)))
-        return err_set(err, ERR_INVALID, "'%.20s' is none of A, AAAA, CNAME, TXT, SRV and MX",
+        return err_set(err, ERR_INVALID,
+                       "invalid record type '%.20s': expected A, AAAA, CNAME, TXT, SRV or MX",
                        str_or_empty(change->type));
     if (!is_plain(str_or_empty(change->value), DNS_VALUE_MAX))
-        return err_set(err, ERR_INVALID,
-                       "%s: its value is empty, not plain or longer than %d bytes", change->name,
-                       DNS_VALUE_MAX);
+        return err_set(
+            err, ERR_INVALID,
+            "%s: the value is empty, contains invalid characters or is too long (limit %d bytes)",
+            change->name, DNS_VALUE_MAX);
     if (change->ttl < 0 || change->ttl > 7 * 24 * 3600)
-        return err_set(err, ERR_INVALID, "%s: its time to live is not within 0 s to a week",
+        return err_set(err, ERR_INVALID, "%s: the TTL must be between 0 s and one week",
                        change->name);
     return 0;
 }
@@ -67,11 +69,10 @@ static int check_others(const struct change_dns_set *change, const struct dns_re
         bool other = str_equal(records[i].type, "CNAME") != alias ||
                      (alias && !str_equal(records[i].value, change->value));
         if (other)
-            return err_set_reason(
-                err, ERR_EXISTS, REASON_DNS_RECORD_EXISTS, change->name,
-                "%s has a record already, and a CNAME stands alone (RFC 1034): remove "
-                "that first, 'wherry dns rm %s'",
-                change->name, change->name);
+            return err_set_reason(err, ERR_EXISTS, REASON_DNS_RECORD_EXISTS, change->name,
+                                  "%s already has a record, and a CNAME cannot coexist with other "
+                                  "records (RFC 1034); run 'wherry dns rm %s' first",
+                                  change->name, change->name);
     }
     return 0;
 }
@@ -87,7 +88,7 @@ int apply_dns_set(struct apply *apply, const struct change_dns_set *change, stru
     rows_mentioning(apply->store, TABLE_DNS_RECORD, MENTION_NAME, change->name, &records, &n);
     rv = check_others(change, records, n, err);
     if (rv == 0 && store_count(apply->store, TABLE_DNS_RECORD) >= DNS_RECORDS_MAX)
-        rv = err_set(err, ERR_TOOBIG, "there are %d records already", DNS_RECORDS_MAX);
+        rv = err_set(err, ERR_TOOBIG, "too many DNS records (limit %d)", DNS_RECORDS_MAX);
     for (size_t i = 0; i < n && rv == 0 && record.id == 0; i++)
         if (str_equal(records[i].name, change->name) && str_equal(records[i].type, change->type) &&
             str_equal(records[i].value, change->value))
@@ -127,7 +128,7 @@ int apply_dns_remove(struct apply *apply, const struct change_dns_remove *change
     record_free_list(&dns_record_type, records, n);
     if (removed == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_DNS_RECORD, name,
-                              "there is no such record of %.100s", name);
+                              "no matching DNS record for %.100s", name);
     apply_event(apply, "dns", name, "%zu record%s removed", removed, removed == 1 ? "" : "s");
     return 0;
 }

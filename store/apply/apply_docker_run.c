@@ -56,8 +56,8 @@ int docker_run_refuse(const struct service *service, struct err *err)
     if (!spec_is_solo(&service->spec))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "%.60s is a single container, which stays on its member: use 'wherry container "
-                   "start', 'stop', 'restart' or 'rm'",
+                   "%.60s is a standalone container, which stays on its node; use 'wherry "
+                   "container start', 'stop', 'restart' or 'rm'",
                    service->spec.solo.name);
 }
 
@@ -84,8 +84,8 @@ static int take_name(struct apply *apply, struct service *s, const char *name, s
         if (!other.removed && docker_run_task(apply->store, other.id, &task) < 0)
             return err_set_reason(
                 err, ERR_EXISTS, REASON_CONTAINER_EXISTS, name,
-                "Conflict. The container name \"/%.60s\" is already in use by one that "
-                "waits for a member: 'wherry container rm' removes it",
+                "Conflict. The container name \"/%.60s\" is already in use by a container that is "
+                "waiting for a node. Remove it with 'wherry container rm'.",
                 name);
         if (!other.removed)
             return err_set_reason(
@@ -114,9 +114,10 @@ static int enter_stack(struct apply *apply, struct service *s, struct err *err)
         apply_put(apply, TABLE_STACK, &stack);
     }
     if (!str_equal(stack.project, SOLO_PROJECT))
-        return err_set(err, ERR_EXISTS,
-                       "single containers need the name of your stack " SOLO_STACK
-                       ": deploy it under another");
+        return err_set(
+            err, ERR_EXISTS,
+            "the stack name " SOLO_STACK
+            " is needed for standalone containers; deploy your stack under another name");
     s->stack_id = stack.id;
     s->stack = str_copy(SOLO_STACK);
     return 0;
@@ -145,7 +146,7 @@ static int create(struct apply *apply, struct service *s, const struct spec *spe
         spec->single || strlen(str_or_empty(spec->solo.id)) != DIGEST_HEX ||
         spec->solo.remove_ms < 0 || spec->solo.remove_ms > DURATION_MS_MAX)
         return err_set(err, ERR_INVALID,
-                       "this is the spec of a service, not of a single container");
+                       "expected a standalone container spec, not a service spec");
     running.replicas = 1;
     running.no_rebalance = true;
     running.endpoint_mode = ENDPOINT_DNSRR;
@@ -221,7 +222,8 @@ static int rewire(struct apply *apply, struct service *s, struct task *task,
     struct spec *spec = &s->spec;
     size_t at = 0, n = spec->networks_n;
     if (change->spec.networks_n != 1 || task->id == 0 || task->addresses_n != n)
-        return err_set(err, ERR_INVALID, "name one network, and a container that is placed");
+        return err_set(err, ERR_INVALID,
+                       "specify exactly one network, and a container that is assigned to a node");
     while (at < n && !str_equal(spec->networks[at].network, a->network))
         at++;
     if ((at < n) == (change->action == SOLO_CONNECT))
@@ -261,10 +263,10 @@ static int act(struct apply *apply, struct service *s, struct task *task,
         return 0;
     case SOLO_REMOVE:
         if (!s->stopped && given->solo.grace_ms >= 0)
-            return err_set(
-                err, ERR_CONFLICT,
-                "container %.100s is running: stop the container before removing it, or force that",
-                s->spec.solo.name);
+            return err_set(err, ERR_CONFLICT,
+                           "container %.100s is running: stop the container before removing it, or "
+                           "force remove",
+                           s->spec.solo.name);
         s->spec.solo.grace_ms = given->solo.grace_ms;
         stop(apply, s);
         service_mark_removed(apply, s);
@@ -291,7 +293,7 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
     cleanup_of(service) struct service s = {0};
     cleanup_of(task) struct task task = {0};
     if (change->spec.solo.grace_ms > DURATION_MS_MAX)
-        return err_set(err, ERR_INVALID, "the time to stop in is too long");
+        return err_set(err, ERR_INVALID, "the stop timeout is too long");
     if (change->action != SOLO_CREATE) {
         if (store_get(apply->store, TABLE_SERVICE, change->service_id, &s) < 0 ||
             !spec_is_solo(&s.spec) || (s.removed && change->action != SOLO_REMOVE))
@@ -302,10 +304,11 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
     if (act(apply, &s, &task, change, err) < 0 || spec_validate(&s.spec, s.spec.solo.name, err) < 0)
         return err->code;
     if (s.spec.networks_n > NETWORKS_MAX)
-        return err_set(err, ERR_INVALID, "a container is in at most %d networks", NETWORKS_MAX);
+        return err_set(err, ERR_INVALID, "too many networks for one container (limit %d)",
+                       NETWORKS_MAX);
     if (s.spec.solo.remove_ms && s.spec.restart.condition != RESTART_NONE)
         return err_set(err, ERR_INVALID,
-                       "a container that is removed when it ends cannot be restarted: leave out "
+                       "a container that is removed on exit cannot have a restart policy; omit "
                        "--rm or --restart");
     s.updated_ms = apply->now_ms;
     apply_put(apply, TABLE_SERVICE, &s);

@@ -40,17 +40,16 @@ static int check_lan(struct apply *apply, const struct service *service,
     if (!network->lan.on)
         return 0;
     if (!*asked && !*str_or_empty(network->ip_range))
-        return err_set(
-            err, ERR_INVALID,
-            "service %s.%s: network %s is on the machines' own link: give it an ip_range "
-            "that nobody else has there, or the service an ipv4_address",
-            service->stack, service->name, network->name);
+        return err_set(err, ERR_INVALID,
+                       "service %s.%s: network %s is on the nodes' LAN; set an ip_range that no "
+                       "other device uses, or give the service an ipv4_address",
+                       service->stack, service->name, network->name);
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         const char *address = str_or_empty(nodes[i].address);
         size_t len = strcspn(address, ":");
         if (*asked && strlen(asked) == len && strncmp(asked, address, len) == 0)
-            rv = err_set(err, ERR_EXISTS, "service %s.%s: %s is the address of member %s",
+            rv = err_set(err, ERR_EXISTS, "service %s.%s: %s is the address of node %s",
                          service->stack, service->name, asked, nodes[i].name);
     }
     record_free_list(&node_type, nodes, n);
@@ -72,9 +71,10 @@ static int settle_one(struct apply *apply, const struct service *service,
     if (store_find(apply->store, TABLE_NETWORK, name, &network) < 0)
         return 0; /* a spec of before, rolled back to: its tasks cannot be placed, which says so */
     if (*asked && !network.own_range)
-        rv = err_set(err, ERR_INVALID,
-                     "service %s.%s: network %s needs a subnet of its own for the address %s in it",
-                     service->stack, service->name, name, asked);
+        rv = err_set(
+            err, ERR_INVALID,
+            "service %s.%s: network %s requires an explicit subnet to use the static address %s",
+            service->stack, service->name, name, asked);
     else if (*asked)
         rv = address_claim(apply->store, &network, asked, service->id, err);
     if (rv == 0)
@@ -169,8 +169,8 @@ int service_settle_addresses(struct apply *apply, struct service *service, struc
     }
     if (rv == 0 && lans > 0 && lans == service->spec.networks_n)
         rv = err_set(err, ERR_INVALID,
-                     "service %s.%s is in macvlan networks alone: name one of the cluster's too, "
-                     "such as default, for names and health",
+                     "service %s.%s is only in macvlan networks; add a cluster network, such as "
+                     "default, for DNS names and health checks",
                      service->stack, service->name);
     if (rv == 0) {
         drop_others(apply, service->addresses, service->addresses_n, to.addresses, to.addresses_n,

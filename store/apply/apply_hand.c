@@ -12,7 +12,7 @@ static int find_service(struct apply *apply, const char *stack, const char *name
     cleanup_free char *title = str_printf("%s.%s", str_or_empty(stack), str_or_empty(name));
     if (store_find(apply->store, TABLE_SERVICE, title, ret_service) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
-                              "service %.130s does not exist", title);
+                              "no such service: %.130s", title);
     apply->made = ret_service->id;
     if (ret_service->removed)
         return err_set(err, ERR_NOTFOUND, "service %.130s is being removed", title);
@@ -60,13 +60,13 @@ int apply_service_rollback(struct apply *apply, const struct change_service_roll
     int64_t to = change->revision ? change->revision : service.stable_revision;
     if (service.revision != change->expected_revision)
         return err_set(err, ERR_CONFLICT,
-                       "service %s.%s is at revision %" PRId64 ", the rollback was planned from "
-                       "%" PRId64,
+                       "service %s.%s is at revision %" PRId64
+                       ", but the rollback was planned from revision %" PRId64,
                        service.stack, service.name, service.revision, change->expected_revision);
     cleanup_free char *title = service_title(&service);
     if (to == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
-                              "service %s.%s has no revision before this one", service.stack,
+                              "service %s.%s has no previous revision", service.stack,
                               service.name);
     return service_roll_back(apply, &service, to, CAUSE_MANUAL, err);
 }
@@ -96,25 +96,28 @@ static int move_task(struct apply *apply, struct task *task, const struct change
     cleanup_free char *title = task_title(task);
     cleanup_of(service) struct service service = {0};
     cleanup_of(node) struct node node = {0};
-    const char *name = "another member";
+    const char *name = "another node";
     if (task->desired == DESIRED_END || task_is_terminal(task->state))
-        return err_set(err, ERR_CONFLICT, "task %s is to end already", title);
+        return err_set(err, ERR_CONFLICT, "task %s is already stopping or stopped", title);
     if (store_get(apply->store, TABLE_SERVICE, task->service_id, &service) < 0)
         return err_set(err, ERR_NOTFOUND, "the service of task %s does not exist", title);
     if (docker_run_refuse(&service, err) < 0)
         return err->code;
     if (mode_is_job(service.spec.mode) && change->node_id != 0)
-        return err_set(err, ERR_INVALID, "task %s is of a job: it runs to its end where it is",
-                       title);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot move task %s: it belongs to a job and runs to completion on its node", title);
     if (mode_is_global(service.spec.mode))
-        return err_set(err, ERR_INVALID,
-                       "task %s is of a global service: it has one on every member", title);
+        return err_set(
+            err, ERR_INVALID,
+            "cannot move task %s: it belongs to a global service, which runs on every node", title);
     if (task->network_task != 0 && change->node_id != 0)
         return err_set(err, ERR_INVALID,
-                       "task %s is where %s.%s.%" PRId64 " is, whose network it shares: move that",
+                       "task %s shares the network of %s.%s.%" PRId64
+                       " and must run on the same node; move that task instead",
                        title, task->stack, str_or_empty(service.spec.network_of), task->slot);
     if (change->node_id == task->node_id)
-        return err_set(err, ERR_INVALID, "task %s is on that member already", title);
+        return err_set(err, ERR_INVALID, "task %s is already on that node", title);
     if (change->node_id > 0) {
         if (task_node_get(apply, change->node_id, &node, err) < 0)
             return err->code;
@@ -125,7 +128,7 @@ static int move_task(struct apply *apply, struct task *task, const struct change
     task->move_reason = str_copy(str_or_empty(change->reason));
     apply_put(apply, TABLE_TASK, task);
     if (task->move_to != 0)
-        apply_event(apply, "task", title, "is to move to %s%s%.150s", name,
+        apply_event(apply, "task", title, "moving to %s%s%.150s", name,
                     *task->move_reason ? ": " : "", task->move_reason);
     else
         apply_event(apply, "task", title, "stays%s%.150s", *task->move_reason ? ": " : "",
@@ -166,14 +169,14 @@ int apply_task_release(struct apply *apply, const struct change_task_release *ch
     cleanup_free char *title = task_title(&task);
     apply->made = task.id;
     if (task.desired == DESIRED_END)
-        return err_set(err, ERR_CONFLICT, "task %s is to end", title);
+        return err_set(err, ERR_CONFLICT, "task %s is stopping or stopped", title);
     if (has_other(apply, &task))
-        return err_set(err, ERR_CONFLICT, "another task of %s is meant to run", title);
+        return err_set(err, ERR_CONFLICT, "another task of %s is already set to run", title);
     if (task.desired == DESIRED_READY) {
         task.desired = DESIRED_RUN;
         task.ready = false;
         apply_put(apply, TABLE_TASK, &task);
-        apply_event(apply, "task", title, "is to start");
+        apply_event(apply, "task", title, "start requested");
     }
     return 0;
 }

@@ -65,20 +65,21 @@ static int check_start(struct apply *apply, const struct service *service,
     cleanup_free char *title = service_title(service);
     if (!mode_is_job(service->spec.mode))
         return err_set(err, ERR_INVALID,
-                       "service %s is no job: its mode is %s, and not replicated-job or global-job",
+                       "service %s is not a job: its mode is %s, not replicated-job or global-job",
                        title, service_mode_names[service->spec.mode]);
     if (service->removed)
         return err_set(err, ERR_CONFLICT, "service %s is being removed", title);
     if (service->stopped)
-        return err_set(err, ERR_CONFLICT, "service %s is stopped ('wherry start %s')", title,
-                       title);
+        return err_set(err, ERR_CONFLICT, "service %s is stopped; run 'wherry start %s' first",
+                       title, title);
     if (service->modified_index != change->service_index)
         return err_set(err, ERR_CONFLICT,
-                       "service %s changed at %" PRId64 ", the run was planned from %" PRId64,
+                       "service %s changed at index %" PRId64
+                       ", but the run was planned from index %" PRId64,
                        title, service->modified_index, change->service_index);
     if (!change->skip && active(apply, service->id) >= JOB_ACTIVE_MAX)
-        return err_set(err, ERR_CONFLICT, "service %s: %d runs are under way, which is the most",
-                       title, JOB_ACTIVE_MAX);
+        return err_set(err, ERR_CONFLICT, "service %s: too many runs in progress (limit %d)", title,
+                       JOB_ACTIVE_MAX);
     return 0;
 }
 
@@ -119,7 +120,7 @@ static void start(struct apply *apply, struct service *service,
         apply_event(apply, "job", title, "run %" PRId64 " skipped%s%.150s", run.number,
                     *message ? ": " : "", message);
     else
-        apply_event(apply, "job", title, "run %" PRId64 " begins: %.150s", run.number,
+        apply_event(apply, "job", title, "run %" PRId64 " started: %.150s", run.number,
                     str_or_empty(change->cause));
     trim(apply, service);
     apply->made = run.id;
@@ -159,7 +160,8 @@ int apply_job_end(struct apply *apply, const struct change_job_end *change, stru
         return err->code;
     apply->made = run.id;
     if (change->state == JOB_RUNNING)
-        return err_set(err, ERR_INVALID, "run %" PRId64 " cannot be made to run again", run.number);
+        return err_set(err, ERR_INVALID, "run %" PRId64 " cannot be set back to running",
+                       run.number);
     if (run.state == JOB_RUNNING)
         end(apply, &run, change);
     return 0;

@@ -23,11 +23,11 @@ int keys_validate(const struct cluster_keys *keys, struct err *err)
     bool wrapped = keys->wrap.data.len > 0 || keys->unlock.data.len > 0;
     if (keys->generation < 1 || keys->check.len != DIGEST_BYTES ||
         !is_sealed_by(&keys->ca_key, keys->generation))
-        return err_set(err, ERR_INVALID, "the cluster key is not described as a key is");
+        return err_set(err, ERR_INVALID, "invalid cluster key metadata");
     if (keys->locked
             ? !is_sealed_by(&keys->wrap, 0) || !is_sealed_by(&keys->unlock, keys->generation)
             : wrapped)
-        return err_set(err, ERR_INVALID, "a lock without its key, or a key without its lock");
+        return err_set(err, ERR_INVALID, "the lock setting and the unlock key are inconsistent");
     return 0;
 }
 
@@ -39,7 +39,7 @@ static int get_cluster(struct apply *apply, int64_t expected_revision, struct cl
     if (ret->keys.revision == expected_revision)
         return 0;
     record_release(&cluster_type, ret);
-    return err_set(err, ERR_CONFLICT, "the cluster's keys were changed meanwhile; try again");
+    return err_set(err, ERR_CONFLICT, "the cluster keys were changed concurrently; try again");
 }
 
 static void replace_keys(struct cluster *cluster, const struct cluster_keys *keys)
@@ -58,7 +58,7 @@ static int set_keys(struct apply *apply, struct cluster *cluster,
     bool same = keys->generation == old->generation && keys->check.len == old->check.len &&
                 memcmp(keys->check.data, old->check.data, keys->check.len) == 0;
     if (!same && keys->generation != old->generation + 1)
-        return err_set(err, ERR_INVALID, "cluster key %" PRId64 " does not come after %" PRId64,
+        return err_set(err, ERR_INVALID, "cluster key %" PRId64 " does not follow key %" PRId64,
                        keys->generation, old->generation);
     if (!same && registries_reseal(apply, change->registries, change->registries_n,
                                    keys->generation, err) < 0)
@@ -74,7 +74,7 @@ static int set_keys(struct apply *apply, struct cluster *cluster,
     replace_keys(cluster, keys);
     apply_put(apply, TABLE_CLUSTER, cluster);
     if (!same)
-        apply_event(apply, "cluster", cluster->uuid, "cluster key %" PRId64 " is in use",
+        apply_event(apply, "cluster", cluster->uuid, "cluster key %" PRId64 " is now in use",
                     keys->generation);
     if (was_locked != keys->locked)
         apply_event(apply, "cluster", cluster->uuid, "lock set to %s", keys->locked ? "on" : "off");
@@ -105,11 +105,13 @@ static int rotate_ca(struct apply *apply, struct cluster *cluster,
                      const struct change_ca_rotate *change, struct err *err)
 {
     if (*str_or_empty(cluster->ca_old))
-        return err_set(err, ERR_CONFLICT,
-                       "the CA is being changed already; end that with wherry ca rotate --finish");
+        return err_set(
+            err, ERR_CONFLICT,
+            "a CA rotation is already in progress; complete it with 'wherry ca rotate --finish'");
     if (!is_cert(change->ca) || !is_cert(change->cross) || cluster->keys.generation == 0 ||
         !is_sealed_by(&change->ca_key, cluster->keys.generation))
-        return err_set(err, ERR_INVALID, "a new CA without its certificates or its sealed key");
+        return err_set(err, ERR_INVALID,
+                       "the new CA is missing its certificates or its encrypted key");
     free(cluster->ca_old);
     free(cluster->ca_cross);
     cluster->ca_old = cluster->ca;
@@ -119,7 +121,7 @@ static int rotate_ca(struct apply *apply, struct cluster *cluster,
     bytes_set(&cluster->keys.ca_key.data, change->ca_key.data.data, change->ca_key.data.len);
     cluster->keys.revision++;
     apply_put(apply, TABLE_CLUSTER, cluster);
-    apply_event(apply, "cluster", cluster->uuid, "a new CA takes over");
+    apply_event(apply, "cluster", cluster->uuid, "switched to a new CA");
     return 0;
 }
 
@@ -154,9 +156,9 @@ static int finish_ca(struct apply *apply, struct cluster *cluster,
                      const struct change_ca_finish *change, struct err *err)
 {
     if (!*str_or_empty(cluster->ca_old))
-        return err_set(err, ERR_NOTFOUND, "there is no change of the CA to finish");
+        return err_set(err, ERR_NOTFOUND, "no CA rotation is in progress");
     if (change->ca_hash.len != DIGEST_BYTES)
-        return err_set(err, ERR_INVALID, "the hash of the CA has not %d bytes", DIGEST_BYTES);
+        return err_set(err, ERR_INVALID, "the CA hash must be %d bytes", DIGEST_BYTES);
     free(cluster->ca_old);
     free(cluster->ca_cross);
     cluster->ca_old = cluster->ca_cross = NULL;
@@ -164,7 +166,7 @@ static int finish_ca(struct apply *apply, struct cluster *cluster,
     apply_put(apply, TABLE_CLUSTER, cluster);
     int64_t dropped = drop_tokens(apply, &change->ca_hash);
     apply_event(apply, "cluster", cluster->uuid,
-                "the CA before is forgotten, and %" PRId64 " tokens that named it", dropped);
+                "removed the previous CA and %" PRId64 " tokens that referenced it", dropped);
     return 0;
 }
 

@@ -9,13 +9,13 @@ int apply_level_raise(struct apply *apply, const struct change_level_raise *chan
 {
     int active = store_level(apply->store);
     if (change->level <= active)
-        return err_set(err, ERR_EXISTS, "the cluster is at level %d already", active);
+        return err_set(err, ERR_EXISTS, "the cluster is already at feature level %d", active);
     cleanup_of(cluster) struct cluster cluster = {0};
     if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "there is no cluster yet");
+        return err_set(err, ERR_UNAVAILABLE, "no cluster exists yet");
     cluster.level = change->level;
     apply_put(apply, TABLE_CLUSTER, &cluster);
-    apply_event(apply, "cluster", cluster.uuid, "all members know level %" PRId64 ": it is in use",
-                cluster.level);
+    apply_event(apply, "cluster", cluster.uuid,
+                "feature level %" PRId64 " enabled: all nodes support it", cluster.level);
     return 0;
 }

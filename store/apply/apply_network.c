@@ -19,16 +19,15 @@ static int check_name(const char *name, struct err *err)
         return 0;
     return err_set(
         err, ERR_INVALID,
-        "\"%.130s\" is no name for a network: letters, digits, '_', '.' and '-', at most "
-        "%d",
-        name, CONTENT_NAME_MAX);
+        "invalid network name \"%.130s\": use at most %d letters, digits, '_', '.' and '-'", name,
+        CONTENT_NAME_MAX);
 }
 
 int network_given_check(const struct deploy_network *given, struct err *err)
 {
     int rv = check_name(str_or_empty(given->name), err);
     if (rv == 0 && *str_or_empty(given->ip_range) && !*str_or_empty(given->prefix))
-        rv = err_set(err, ERR_INVALID, "network %s: ip_range needs a subnet", given->name);
+        rv = err_set(err, ERR_INVALID, "network %s: ip_range requires a subnet", given->name);
     return rv;
 }
 
@@ -38,8 +37,8 @@ int network_attach_check(const struct network *network, int64_t stack_id, const 
     if (network->stack_id == 0 || network->stack_id == stack_id || network->attachable)
         return 0;
     return err_set(err, ERR_DENIED,
-                   "%s: network %s belongs to another stack; give it 'attachable: true' there, or "
-                   "make one for both with 'wherry network create'",
+                   "%s: network %s belongs to another stack; set 'attachable: true' on it there, "
+                   "or create a shared network with 'wherry network create'",
                    object, network->name);
 }
 
@@ -54,19 +53,19 @@ static int check_lan(const struct network *network, bool ipv6, struct err *err)
     if (!lan->on)
         return 0;
     if (!*str_or_empty(network->prefix))
-        why = "needs the subnet that the link has";
+        why = "requires the subnet of its parent interface";
     else if (ipv6)
-        why = "takes no subnet of IPv6: what is in it has what the link's routers advertise";
+        why = "cannot have an IPv6 subnet: its containers get addresses from router advertisements";
     else if (network->internal)
-        why = "cannot be internal: leave the gateway out instead";
+        why = "cannot be internal; omit the gateway instead";
     else if (strlen(parent) > LINK_NAME_MAX || strpbrk(parent, " /:\t\n") ||
              str_equal(parent, ".") || str_equal(parent, ".."))
-        why = "has a parent that is no name of a link";
+        why = "has an invalid parent interface name";
     else if (*gateway &&
              (!netip_parse(gateway, &address) || !netip_is4(&address) ||
               !netprefix_parse(network->prefix, &range) || !netprefix_contains(&range, &address)))
-        why = "has a gateway that is no address of its subnet";
-    return why ? err_set(err, ERR_INVALID, "network %s, a macvlan, %s", network->name, why) : 0;
+        why = "has a gateway that is not an address in its subnet";
+    return why ? err_set(err, ERR_INVALID, "macvlan network %s %s", network->name, why) : 0;
 }
 
 /* The gateway of @network is nobody else's. */
@@ -83,7 +82,7 @@ static int create(struct apply *apply, struct network *network, bool ipv6, struc
     cleanup_of(cluster) struct cluster cluster = {0};
     int rv = 0;
     if (store_count(apply->store, TABLE_NETWORK) >= NETWORKS_MAX)
-        return err_set(err, ERR_TOOBIG, "there are %d networks already", NETWORKS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many networks (limit %d)", NETWORKS_MAX);
     if (*str_or_empty(network->prefix)) {
         rv = own_range_check(apply->store, network->prefix, str_or_empty(network->ip_range), err);
         if (rv < 0)
@@ -172,8 +171,8 @@ static int settle_ipv6(struct apply *apply, struct network *network,
         if (!has || (*asked ? str_equal(asked, network->prefix6) : !network->own_range6))
             return 0;
         return err_set(err, ERR_CONFLICT,
-                       "network %s has the range %s, and its tasks their addresses: remove the "
-                       "stack first, or name the network anew",
+                       "network %s already has the range %s, which its tasks use; remove the stack "
+                       "first, or rename the network",
                        network->name, network->prefix6);
     }
     free(steal(&network->prefix6));
@@ -198,17 +197,18 @@ static int redescribe(struct apply *apply, struct network *network, const struct
         return err_set_reason(
             err, ERR_EXISTS, REASON_NETWORK_EXISTS, network->name,
             "network %s %s; rename one of them, or declare it external", network->name,
-            network->stack_id == 0 ? "was made by hand" : "belongs to another stack");
+            network->stack_id == 0 ? "was created manually" : "belongs to another stack");
     if (given->lan.on != network->lan.on)
         return err_set(err, ERR_CONFLICT,
-                       "network %s %s a macvlan: remove the stack first, or name the network anew",
+                       "existing network %s %s a macvlan network; remove the stack first, or "
+                       "rename the network",
                        network->name, network->lan.on ? "is" : "is not");
     bool same = *str_or_empty(given->prefix) ? str_equal(given->prefix, network->prefix)
                                              : !network->own_range;
     if (!same)
         return err_set(err, ERR_CONFLICT,
-                       "network %s has the range %s, and its tasks their addresses: remove the "
-                       "stack first, or name the network anew",
+                       "network %s already has the range %s, which its tasks use; remove the stack "
+                       "first, or rename the network",
                        network->name, network->prefix);
     if (settle_ipv6(apply, network, given, err) < 0)
         return err->code;
@@ -262,7 +262,7 @@ int apply_network_create(struct apply *apply, const struct change_network_create
         return rv;
     if (store_find(apply->store, TABLE_NETWORK, name, &network) == 0)
         return err_set_reason(err, ERR_EXISTS, REASON_NETWORK_EXISTS, name,
-                              "there is a network %s already", name);
+                              "network %s already exists", name);
     record_copy(&network_type, &change->network, &network);
     network.stack_id = 0;
     network.created_index = 0;
@@ -311,7 +311,8 @@ static char *task_in(struct apply *apply, const struct network *network)
 static int remove_network(struct apply *apply, const struct network *network, struct err *err)
 {
     if (network->stack_id != 0)
-        return err_set(err, ERR_DENIED, "network %s belongs to a stack and goes with it",
+        return err_set(err, ERR_DENIED,
+                       "network %s belongs to a stack and can only be removed with it",
                        network->name);
     cleanup_free char *service = user_of(apply, network);
     cleanup_free char *task = service ? NULL : task_in(apply, network);
@@ -331,6 +332,6 @@ int apply_network_remove(struct apply *apply, const struct change_network_remove
     const char *name = str_or_empty(change->name);
     if (store_find(apply->store, TABLE_NETWORK, name, &network) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
-                              "there is no network %.130s", name);
+                              "no such network: %.130s", name);
     return remove_network(apply, &network, err);
 }

@@ -38,7 +38,7 @@ static void delete_tasks(struct apply *apply, const struct node *node)
             continue;
         cleanup_free char *title = task_title(&tasks[i]);
         task_delete(apply, &tasks[i]);
-        apply_event(apply, "task", title, "lost: member %s was removed", node->name);
+        apply_event(apply, "task", title, "lost: node %s was removed", node->name);
     }
     record_free_list(&task_type, tasks, n);
 }
@@ -60,7 +60,7 @@ static void release_volumes(struct apply *apply, const struct node *node, int64_
         apply_put(apply, TABLE_VOLUME, &volumes[i]);
         if (heir == 0)
             apply_event(apply, "volume", volumes[i].name,
-                        "its content stayed on removed member %s; it starts empty", node->name);
+                        "its data was left on removed node %s; it will start empty", node->name);
     }
     record_free_list(&volume_type, volumes, n);
 }
@@ -72,7 +72,7 @@ static void take_out(struct apply *apply, const struct node *node, int64_t heir)
     release_volumes(apply, node, heir);
     apply_delete(apply, TABLE_NODE, node->id);
     apply_event(apply, "node", node->name, "%s",
-                heir ? "removed: another machine takes its place" : "removed");
+                heir ? "removed: replaced by another node" : "removed");
 }
 
 int apply_node_remove(struct apply *apply, const struct change_node_remove *change, struct err *err)
@@ -82,10 +82,10 @@ int apply_node_remove(struct apply *apply, const struct change_node_remove *chan
         return err->code;
     if (store_count(apply->store, TABLE_NODE) == 1)
         return err_set_reason(err, ERR_INVALID, REASON_LAST_NODE, node.name,
-                              "%s is the last member of the cluster", node.name);
+                              "%s is the last node in the cluster", node.name);
     if (node.status == NODE_UP && !change->force)
         return err_set(err, ERR_INVALID,
-                       "member %s is up: stop its daemon first, or remove it with --force",
+                       "node %s is up; stop its daemon first, or remove it with --force",
                        node.name);
     take_out(apply, &node, 0);
     return 0;
@@ -97,25 +97,24 @@ static int node_validate(const struct node *node, struct err *err)
 {
     const char *name = str_or_empty(node->name);
     if (!node_name_is_valid(name))
-        return err_set(err, ERR_INVALID,
-                       "\"%.80s\" is no name for a member: letters, digits, '.', '_' and '-', "
-                       "at most 63",
-                       name);
+        return err_set(
+            err, ERR_INVALID,
+            "invalid node name \"%.80s\": use at most 63 letters, digits, '.', '_' and '-'", name);
     if (*str_or_empty(node->address) == '\0')
-        return err_set(err, ERR_INVALID, "member %s gives no address", name);
+        return err_set(err, ERR_INVALID, "node %s reported no address", name);
     if (node->public_key.len == 0 || node->public_key.len > PUBLIC_KEY_BYTES_MAX)
-        return err_set(err, ERR_INVALID, "member %s gives no public key", name);
+        return err_set(err, ERR_INVALID, "node %s reported no public key", name);
     if (node->cert_ca.len != 0 && node->cert_ca.len != DIGEST_BYTES)
-        return err_set(err, ERR_INVALID, "member %s gives no valid hash of its CA", name);
+        return err_set(err, ERR_INVALID, "node %s reported an invalid CA hash", name);
     if (node->call_port < 0 || node->call_port > 65535)
-        return err_set(err, ERR_INVALID, "member %s gives no valid call port", name);
+        return err_set(err, ERR_INVALID, "node %s reported an invalid API port", name);
     if (node->cpu_milli < 0 || node->cpu_milli > CPU_MILLI_MAX || node->memory_bytes < 0 ||
         node->memory_bytes > MEMORY_BYTES_MAX)
-        return err_set(err, ERR_INVALID, "member %s gives a capacity that no machine has", name);
+        return err_set(err, ERR_INVALID, "node %s reported an invalid capacity", name);
     if (strlen(str_or_empty(node->backup_error)) >= sizeof(((struct err *)0)->msg))
-        return err_set(err, ERR_INVALID, "member %s gives a reason that is too long", name);
+        return err_set(err, ERR_INVALID, "node %s reported a backup error that is too long", name);
     if (!resources_are_valid(node->resources, node->resources_n))
-        return err_set(err, ERR_INVALID, "member %s gives resources that are none", name);
+        return err_set(err, ERR_INVALID, "node %s reported invalid resources", name);
     return 0;
 }
 
@@ -134,24 +133,22 @@ static int node_is_new(struct apply *apply, const struct node *node, struct err 
     for (size_t i = 0; i < n && rv == 0; i++) {
         if (same_key(&nodes[i], node))
             rv = err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, nodes[i].name,
-                                "this machine is a member already: %s", nodes[i].name);
+                                "this node is already in the cluster as %s", nodes[i].name);
         else if (str_equal(nodes[i].name, node->name))
             rv = nodes[i].status == NODE_UP
-                     ? err_set_reason(
-                           err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
-                           "a member named %s exists and is up: give this machine another "
-                           "name with 'wherry node --name'",
-                           node->name)
-                     : err_set_reason(
-                           err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
-                           "a member named %s exists, and is down: 'wherry join --replace' "
-                           "takes its place; 'wherry node rm %s' on a member removes it; "
-                           "or give this machine another name with 'wherry node --name'",
-                           node->name, node->name);
+                     ? err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
+                                      "a node named %s already exists and is up; choose another "
+                                      "name with 'wherry node --name'",
+                                      node->name)
+                     : err_set_reason(err, ERR_EXISTS, REASON_NODE_EXISTS, node->name,
+                                      "node %s already exists but is down; replace it with 'wherry "
+                                      "join --replace', run 'wherry node rm %s' on a node in the "
+                                      "cluster, or choose another name with 'wherry node --name'",
+                                      node->name, node->name);
         else if (nodes[i].status == NODE_UP && str_equal(nodes[i].address, node->address))
             rv = err_set(err, ERR_EXISTS,
-                         "member %s is at %s already: start this machine with another --address, "
-                         "or remove that one if it is gone (wherry node rm)",
+                         "node %s already has the address %s; start this node with another "
+                         "--address, or run 'wherry node rm' if that node is gone",
                          nodes[i].name, node->address);
     }
     record_free_list(&node_type, nodes, n);
@@ -172,7 +169,7 @@ static void return_volumes(struct apply *apply, const struct node *node)
         v->home_name = NULL;
         v->home_node_id = node->id;
         apply_put(apply, TABLE_VOLUME, v);
-        apply_event(apply, "volume", v->name, "its home is %s again", node->name);
+        apply_event(apply, "volume", v->name, "assigned to node %s again", node->name);
     }
     record_free_list(&volume_type, volumes, n);
 }
@@ -185,9 +182,9 @@ int node_join(struct apply *apply, const struct node *given, struct err *err)
     if (rv < 0)
         return rv;
     if (apply->store->meta.last_node_id >= NODE_ID_MAX)
-        return err_set(err, ERR_NOSPACE, "all %d numbers for members were given out", NODE_ID_MAX);
+        return err_set(err, ERR_NOSPACE, "all %d node IDs have been used", NODE_ID_MAX);
     if (given->witness && apply->store->meta.last_node_id == 0)
-        return err_set(err, ERR_INVALID, "a witness cannot be the first member of a cluster");
+        return err_set(err, ERR_INVALID, "a witness cannot be the first node of a cluster");
     cleanup_of(node) struct node node;
     record_copy(&node_type, given, &node);
     node.id = ++apply->store->meta.last_node_id;
@@ -208,10 +205,10 @@ int cluster_validate(const struct cluster *cluster, struct err *err)
 {
     const char *uuid = str_or_empty(cluster->uuid);
     if (strlen(uuid) != UUID_DIGITS || strspn(uuid, "0123456789abcdef") != UUID_DIGITS)
-        return err_set(err, ERR_INVALID, "the cluster's id is not of %d hexadecimal digits",
+        return err_set(err, ERR_INVALID, "the cluster ID must be %d hexadecimal digits",
                        UUID_DIGITS);
     if (cluster->vxlan_id < 1 || cluster->vxlan_id > VXLAN_ID_MAX)
-        return err_set(err, ERR_INVALID, "VXLAN id %" PRId64 " is not from 1 to %d",
+        return err_set(err, ERR_INVALID, "VXLAN ID %" PRId64 " is out of range: expected 1 to %d",
                        cluster->vxlan_id, VXLAN_ID_MAX);
     if (cluster->keys.generation != 0 && keys_validate(&cluster->keys, err) < 0)
         return err->code;
@@ -222,7 +219,7 @@ int apply_cluster_init(struct apply *apply, const struct change_cluster_init *ch
                        struct err *err)
 {
     if (store_count(apply->store, TABLE_CLUSTER) > 0)
-        return err_set(err, ERR_EXISTS, "this cluster exists already");
+        return err_set(err, ERR_EXISTS, "this cluster already exists");
     if (cluster_validate(&change->cluster, err) < 0)
         return err->code;
     cleanup_of(cluster) struct cluster cluster;
@@ -242,15 +239,16 @@ static int join_is_allowed(struct apply *apply, const struct bytes *hash, bool w
     hex_encode(hash->data, hash->len, hex);
     cleanup_of(token) struct token token = {0};
     if (store_find(apply->store, TABLE_TOKEN, hex, &token) < 0 || token.kind != TOKEN_JOIN)
-        return err_set(err, ERR_DENIED,
-                       "the join token is not known to this cluster; get one with wherry token");
+        return err_set(
+            err, ERR_DENIED,
+            "this cluster does not recognize the join token; run 'wherry token' to get one");
     if (token.expires_ms != 0 && token.expires_ms <= apply->now_ms)
         return err_set(err, ERR_DENIED,
-                       "the join token has expired; get a new one with wherry token");
+                       "the join token has expired; run 'wherry token' to get a new one");
     if (token.witness && !witness)
         return err_set(err, ERR_DENIED,
-                       "this join token is for a witness; start the daemon with --witness, or get "
-                       "a token for a member with wherry token");
+                       "this join token is for a witness; start the daemon with --witness, or run "
+                       "'wherry token' to get a token for a regular node");
     return 0;
 }
 
@@ -272,8 +270,8 @@ int apply_node_add(struct apply *apply, const struct change_node_add *change, st
     int active = store_level(apply->store);
     if (rv == 0 && level_of(change->node.level) < active)
         rv = err_set(err, ERR_UNSUPPORTED,
-                     "wherry %.40s on this machine is too old for this cluster: it knows level "
-                     "%d, the cluster is at %d; install the members' version",
+                     "wherry %.40s on this node is too old: it supports feature level %d, but the "
+                     "cluster is at %d; install the version that the other nodes run",
                      str_or_empty(change->node.version), level_of(change->node.level), active);
     if (rv < 0)
         return rv;
@@ -318,9 +316,9 @@ static void note_backup(struct apply *apply, const struct node *node, const stru
     if (str_equal(reason, str_or_empty(before->backup_error)))
         return;
     if (*reason)
-        apply_event(apply, "node", node->name, "has no new backup: %s", reason);
+        apply_event(apply, "node", node->name, "backup failed: %s", reason);
     else
-        apply_event(apply, "node", node->name, "backups do not fail any more");
+        apply_event(apply, "node", node->name, "backups are no longer failing");
 }
 
 static int update_node(struct apply *apply, const struct change_node_update *change,
@@ -343,7 +341,7 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
             apply_event(apply, "node", node->name, "set to %s",
                         availability_names[node->availability]);
         if (!str_equal(node->address, before.address))
-            apply_event(apply, "node", node->name, "moved to %s", node->address);
+            apply_event(apply, "node", node->name, "address changed to %s", node->address);
         note_backup(apply, node, &before);
     }
     return rv;
@@ -378,13 +376,14 @@ int apply_node_renew(struct apply *apply, const struct change_node_renew *change
         return err->code;
     struct node other = {.public_key = change->public_key};
     if (!same_key(&node, &other))
-        return err_set(err, ERR_DENIED, "member %s has another key", node.name);
+        return err_set(err, ERR_DENIED, "node %s has a different key", node.name);
     if (apply->store->meta.last_node_id >= NODE_ID_MAX)
-        return err_set(err, ERR_NOSPACE, "all %d numbers for members were given out", NODE_ID_MAX);
+        return err_set(err, ERR_NOSPACE, "all %d node IDs have been used", NODE_ID_MAX);
     node.raft_id = ++apply->store->meta.last_node_id;
     node.cut_off = false;
     apply->made = node.raft_id;
     apply_put(apply, TABLE_NODE, &node);
-    apply_event(apply, "node", node.name, "lost its log and gets a new one from the others");
+    apply_event(apply, "node", node.name,
+                "lost its Raft log and is getting a new copy from the other nodes");
     return 0;
 }

@@ -10,19 +10,20 @@ static int check_notifier(struct apply *apply, const struct notifier *n, struct 
     cleanup_of(cluster) struct cluster cluster = {0};
     if (!name_is_valid(str_or_empty(n->name)))
         return err_set(err, ERR_INVALID,
-                       "'%.64s' is not a name: use lower-case letters, digits and '-'",
+                       "invalid name '%.64s': use lowercase letters, digits and '-'",
                        str_or_empty(n->name));
     for (size_t i = 0; i < n->rules.stacks_n; i++)
         if (!name_is_valid(str_or_empty(n->rules.stacks[i])))
-            return err_set(err, ERR_INVALID, "'%.64s' is not the name of a stack",
+            return err_set(err, ERR_INVALID, "invalid stack name '%.64s'",
                            str_or_empty(n->rules.stacks[i]));
     if (n->address.data.len > NOTIFIER_ADDRESS_MAX)
-        return err_set(err, ERR_TOOBIG, "URL, secret and CA may have %d bytes together",
+        return err_set(err, ERR_TOOBIG,
+                       "the URL, secret and CA are too large (limit %d bytes in total)",
                        NOTIFIER_ADDRESS_MAX);
     if (apply_get(apply, TABLE_CLUSTER, 1, &cluster, err) < 0)
         return err->code;
     if (n->address.generation != cluster.keys.generation)
-        return err_set(err, ERR_CONFLICT, "the cluster key was changed meanwhile; try again");
+        return err_set(err, ERR_CONFLICT, "the cluster key was changed concurrently; try again");
     return 0;
 }
 
@@ -35,11 +36,11 @@ int apply_notifier_add(struct apply *apply, const struct change_notifier_add *ch
         return err->code;
     bool exists = store_find(apply->store, TABLE_NOTIFIER, row.name, &old) == 0;
     if (exists && !change->replace && old.address.data.len > 0)
-        return err_set_reason(
-            err, ERR_EXISTS, REASON_NOTIFIER_EXISTS, row.name,
-            "there is a notifier %s already: give another --name, or --replace it", row.name);
+        return err_set_reason(err, ERR_EXISTS, REASON_NOTIFIER_EXISTS, row.name,
+                              "notifier %s already exists; use another --name, or --replace",
+                              row.name);
     if (!exists && store_count(apply->store, TABLE_NOTIFIER) >= NOTIFIERS_MAX)
-        return err_set(err, ERR_TOOBIG, "there are %d notifiers already", NOTIFIERS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many notifiers (limit %d)", NOTIFIERS_MAX);
     row.id = apply->made = exists ? old.id : apply_next_id(apply);
     row.created_index = old.created_index;
     row.delivery = old.delivery;
@@ -53,10 +54,9 @@ int apply_notifier_remove(struct apply *apply, const struct change_notifier_remo
 {
     cleanup_of(notifier) struct notifier row = {0};
     if (store_find(apply->store, TABLE_NOTIFIER, str_or_empty(change->name), &row) < 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER,
-                              str_or_empty(change->name),
-                              "there is no notifier '%.64s' ('wherry notify ls' lists them)",
-                              str_or_empty(change->name));
+        return err_set_reason(
+            err, ERR_NOTFOUND, REASON_NO_SUCH_NOTIFIER, str_or_empty(change->name),
+            "notifier '%.64s' not found; see 'wherry notify ls'", str_or_empty(change->name));
     apply_delete(apply, TABLE_NOTIFIER, row.id);
     apply_event(apply, "cluster", row.name, "notifier removed");
     return 0;
@@ -69,7 +69,7 @@ int apply_notifier_mark(struct apply *apply, const struct change_notifier_mark *
     if (apply_get(apply, TABLE_NOTIFIER, change->notifier_id, &old, err) < 0)
         return err->code;
     if (old.delivery.stamp != change->expected_stamp)
-        return err_set(err, ERR_CONFLICT, "notifier %s: another member was first", old.name);
+        return err_set(err, ERR_CONFLICT, "notifier %s: another node updated it first", old.name);
     if (change->delivery.alerts_n > NOTIFIER_ALERTS_MAX)
         return err_set(err, ERR_TOOBIG, "notifier %s: too many alerts", old.name);
     struct notifier row = old; /* borrows */
@@ -102,7 +102,7 @@ int notifiers_reseal(struct apply *apply, const struct change_key_set *change, s
         const struct sealed *address =
             change && row.address.data.len > 0 ? find_resealed(change, &row) : &none;
         if (!address) {
-            rv = err_set(err, ERR_CONFLICT, "notifier %s was changed meanwhile; try again",
+            rv = err_set(err, ERR_CONFLICT, "notifier %s was modified concurrently; try again",
                          row.name);
             break;
         }

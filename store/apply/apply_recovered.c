@@ -14,7 +14,7 @@ static void cut_off(struct apply *apply, struct node *node)
         node->status_ms = apply->now_ms;
     }
     apply_put(apply, TABLE_NODE, node);
-    apply_event(apply, "node", node->name, "is cut off until it has a new log");
+    apply_event(apply, "node", node->name, "is excluded until it gets a new Raft log");
 }
 
 int apply_recovered(struct apply *apply, const struct change_recovered *change, struct err *err)
@@ -24,19 +24,19 @@ int apply_recovered(struct apply *apply, const struct change_recovered *change, 
     struct node *nodes;
     size_t n;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &cluster) < 0)
-        return err_set(err, ERR_UNAVAILABLE, "there is no cluster yet");
+        return err_set(err, ERR_UNAVAILABLE, "no cluster exists yet");
     int rv = 0;
     if (change->epoch <= cluster.epoch)
         rv =
-            err_set(err, ERR_EXISTS, "this cluster is in epoch %" PRId64 " already", cluster.epoch);
+            err_set(err, ERR_EXISTS, "this cluster is already in epoch %" PRId64 "", cluster.epoch);
     else if (store_get(apply->store, TABLE_NODE, change->node_id, &survivor) < 0)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, NULL,
-                            "member %" PRId64 " does not exist", change->node_id);
+                            "node %" PRId64 " does not exist", change->node_id);
     if (rv < 0)
         return rv;
     cluster.epoch = change->epoch;
     apply_put(apply, TABLE_CLUSTER, &cluster);
-    apply_event(apply, "cluster", cluster.uuid, "recovered on %s after its quorum was lost",
+    apply_event(apply, "cluster", cluster.uuid, "recovered on %s after losing quorum",
                 survivor.name);
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)

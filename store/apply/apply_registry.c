@@ -30,8 +30,8 @@ static int check_mirror(const struct registry *registry, const char *url, struct
         plain = *c > ' ' && *c < 0x7f && !strchr("@?#\\\"", *c);
     if (!plain || *rest == '\0' || *rest == '/')
         return err_set(err, ERR_INVALID,
-                       "registry %s: '%.100s' is no mirror: give http(s)://HOST[:PORT][/PATH] "
-                       "without a user",
+                       "registry %s: invalid mirror '%.100s': expected "
+                       "http(s)://HOST[:PORT][/PATH] without a user name",
                        registry->name, url);
     return 0;
 }
@@ -41,13 +41,14 @@ static int check_login(const struct registry *registry, struct err *err)
     const char *user = str_or_empty(registry->username);
     if (strlen(user) > REGISTRY_USER_MAX || strchr(user, ':') || !is_plain(user))
         return err_set(err, ERR_INVALID,
-                       "registry %s: a user's name has at most %d bytes, no colon and no control "
-                       "characters",
+                       "registry %s: the user name must be at most %d bytes, without colons or "
+                       "control characters",
                        registry->name, REGISTRY_USER_MAX);
     if (*user == '\0' && registry->password.data.len > 0)
-        return err_set(err, ERR_INVALID, "registry %s: a password without a user", registry->name);
+        return err_set(err, ERR_INVALID, "registry %s: a password requires a user name",
+                       registry->name);
     if (registry->password.data.len > REGISTRY_PASSWORD_MAX + SEALED_OVERHEAD)
-        return err_set(err, ERR_TOOBIG, "registry %s: the password is longer than %d bytes",
+        return err_set(err, ERR_TOOBIG, "registry %s: the password is too long (limit %d bytes)",
                        registry->name, REGISTRY_PASSWORD_MAX);
     return 0;
 }
@@ -57,14 +58,15 @@ static int check_registry(const struct registry *registry, struct err *err)
     const char *name = str_or_empty(registry->name);
     if (!registry_name_is_valid(name))
         return err_set(err, ERR_INVALID,
-                       "'%.100s' is no registry: HOST or HOST:PORT, in lower case, without "
-                       "https:// and path",
+                       "invalid registry '%.100s': expected lowercase HOST or HOST:PORT, without "
+                       "https:// or a path",
                        name);
     if (strlen(str_or_empty(registry->ca)) > REGISTRY_CA_MAX)
-        return err_set(err, ERR_TOOBIG, "registry %s: more than %d bytes of certificates", name,
+        return err_set(err, ERR_TOOBIG,
+                       "registry %s: the certificates are too large (limit %d bytes)", name,
                        REGISTRY_CA_MAX);
     if (registry->mirrors_n > REGISTRY_MIRRORS_MAX)
-        return err_set(err, ERR_TOOBIG, "registry %s: more than %d mirrors", name,
+        return err_set(err, ERR_TOOBIG, "registry %s: too many mirrors (limit %d)", name,
                        REGISTRY_MIRRORS_MAX);
     for (size_t i = 0; i < registry->mirrors_n; i++)
         if (check_mirror(registry, str_or_empty(registry->mirrors[i]), err) < 0)
@@ -83,7 +85,7 @@ static int64_t generation_in_use(struct apply *apply)
 
 static int changed_meanwhile(const char *name, struct err *err)
 {
-    return err_set(err, ERR_CONFLICT, "registry %s was changed meanwhile; try again", name);
+    return err_set(err, ERR_CONFLICT, "registry %s was modified concurrently; try again", name);
 }
 
 /* There is room, and the row is the one that the change was planned from: its id and when it was
@@ -103,7 +105,7 @@ static int check_place(struct apply *apply, const struct change_registry_set *ch
         return changed_meanwhile(change->registry.name, err);
     if (store_count(apply->store, TABLE_REGISTRY) >= REGISTRIES_MAX)
         return err_set(err, ERR_TOOBIG,
-                       "there are %d registries already: remove some ('wherry registry ls')",
+                       "too many registries (limit %d); see 'wherry registry ls' and remove some",
                        REGISTRIES_MAX);
     made->id = apply_next_id(apply);
     made->created_ms = apply->now_ms;
@@ -118,7 +120,7 @@ int apply_registry_set(struct apply *apply, const struct change_registry_set *ch
     struct registry made = {0};
     int rv = check_registry(&change->registry, err);
     if (rv == 0 && password->data.len > 0 && password->generation != generation_in_use(apply))
-        rv = err_set(err, ERR_CONFLICT, "the cluster key was changed meanwhile; try again");
+        rv = err_set(err, ERR_CONFLICT, "the cluster key was changed concurrently; try again");
     if (rv == 0)
         rv = check_place(apply, change, &made, err);
     if (rv < 0)
@@ -145,7 +147,7 @@ int apply_registry_remove(struct apply *apply, const struct change_registry_remo
     int rv = 0;
     if (store_get(apply->store, TABLE_REGISTRY, change->registry_id, &registry) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REGISTRY, NULL,
-                              "registry %" PRId64 " does not exist (any more)",
+                              "registry %" PRId64 " does not exist or was removed",
                               change->registry_id);
     if (registry.modified_index != change->expected_index) {
         rv = changed_meanwhile(registry.name, err);
@@ -173,7 +175,8 @@ static int reseal(struct apply *apply, struct registry *registry, const struct r
         return changed_meanwhile(registry->name, err);
     if (by->password.generation != generation || by->password.data.len == 0 ||
         by->password.data.len > REGISTRY_PASSWORD_MAX + SEALED_OVERHEAD)
-        return err_set(err, ERR_INVALID, "registry %s: its password is not sealed by the new key",
+        return err_set(err, ERR_INVALID,
+                       "registry %s: its password is not encrypted with the new key",
                        registry->name);
     registry->password.generation = generation;
     bytes_set(&registry->password.data, by->password.data.data, by->password.data.len);

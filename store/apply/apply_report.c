@@ -132,7 +132,7 @@ int apply_task_report(struct apply *apply, const struct change_task_report *chan
     cleanup_of(node) struct node node = {0};
     if (store_get(apply->store, TABLE_NODE, change->node_id, &node) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, NULL,
-                              "member %" PRId64 " does not exist", change->node_id);
+                              "node %" PRId64 " does not exist", change->node_id);
     for (size_t i = 0; i < change->observations_n; i++)
         observe(apply, &node, &change->observations[i]);
     return 0;

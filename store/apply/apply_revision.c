@@ -51,8 +51,7 @@ int revision_spec(struct apply *apply, const struct service *service, int64_t re
         cleanup_free char *title = service_title(service);
         return err_set_reason(
             err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, title,
-            "service %s.%s: revision %" PRId64 " is not kept; 'wherry history %s.%s' "
-            "lists those that are",
+            "service %s.%s: revision %" PRId64 " is not in the history; see 'wherry history %s.%s'",
             service->stack, service->name, revision, service->stack, service->name);
     }
     struct revision row;

@@ -56,14 +56,13 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
         return rv;
     if (!changed || service->revision == before)
         return err_set_reason(err, ERR_INVALID, REASON_REVISION_IS_CURRENT, title,
-                              "service %s: revision %" PRId64 " is what it has now", title,
-                              revision);
+                              "service %s is already at revision %" PRId64 "", title, revision);
     service->rollout =
         service->rollout == ROLLOUT_DONE ? ROLLOUT_ROLLED_BACK : ROLLOUT_ROLLING_BACK;
     free(service->rollout_message);
     service->rollout_message = str_copy(str_or_empty(message));
     apply_put(apply, TABLE_SERVICE, service);
-    apply_event(apply, "service", title, "goes back to revision %" PRId64 "%s%.150s", revision,
+    apply_event(apply, "service", title, "rolling back to revision %" PRId64 "%s%.150s", revision,
                 *str_or_empty(message) ? ": " : "", str_or_empty(message));
     return 0;
 }

@@ -48,10 +48,10 @@ static int check_pair(const struct service *service, const struct route_spec *ou
     if (other->removed || !str_equal(ours->host, theirs->host))
         return 0;
     if (other->stack_id != service->stack_id)
-        return err_set_reason(err, ERR_EXISTS, REASON_SITE_EXISTS, ours->host,
-                              "%s belongs to stack %s (service %s); remove it there first, or use "
-                              "another name",
-                              ours->host, other->stack, other->name);
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_SITE_EXISTS, ours->host,
+            "%s is in use by stack %s (service %s); remove it there first, or use another name",
+            ours->host, other->stack, other->name);
     if (ours->tls != theirs->tls ||
         strcmp(str_or_empty(ours->certificate), str_or_empty(theirs->certificate)) != 0)
         return err_set(err, ERR_INVALID,
@@ -61,14 +61,14 @@ static int check_pair(const struct service *service, const struct route_spec *ou
         return 0;
     if (strcmp(str_or_empty(ours->redirect), str_or_empty(theirs->redirect)) != 0 ||
         (!*str_or_empty(ours->redirect) && ours->weight == 0 && theirs->weight == 0))
-        return err_set(err, ERR_EXISTS,
-                       "%s%s is also an address of service %s; give one of them a path:, or a "
-                       "weight: to share it",
-                       ours->host, path, other->name);
+        return err_set(
+            err, ERR_EXISTS,
+            "%s%s is also used by service %s; set path: on one of them, or weight: to share it",
+            ours->host, path, other->name);
     if (!record_equal(&route_rules_type, &ours->rules, &theirs->rules))
         return err_set(err, ERR_INVALID,
-                       "%s%s is shared with service %s, so both need the same settings; only "
-                       "port, protocol and weight may differ",
+                       "%s%s is shared with service %s, so their settings must match; only port, "
+                       "protocol and weight may differ",
                        ours->host, path, other->name);
     return 0;
 }
@@ -171,7 +171,8 @@ int apply_ingress_pause(struct apply *apply, const struct change_ingress_pause *
     struct service *services;
     size_t n, found = 0;
     if (strlen(str_or_empty(change->message)) > ROUTE_MESSAGE_MAX)
-        return err_set(err, ERR_INVALID, "the message is longer than %d bytes", ROUTE_MESSAGE_MAX);
+        return err_set(err, ERR_INVALID, "the message is too long (limit %d bytes)",
+                       ROUTE_MESSAGE_MAX);
     rows_mentioning(apply->store, TABLE_SERVICE, MENTION_HOST, host, &services, &n);
     for (size_t i = 0; i < n; i++) {
         struct service *service = &services[i];
@@ -182,13 +183,13 @@ int apply_ingress_pause(struct apply *apply, const struct change_ingress_pause *
         set_pause(service, change);
         apply_put(apply, TABLE_SERVICE, service);
         apply_event(apply, "service", title, "%s is %s", host,
-                    change->resume ? "served again" : "paused");
+                    change->resume ? "resumed" : "paused");
         found++;
     }
     record_free_list(&service_type, services, n);
     return found ? 0
                  : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SITE, host,
-                                  "no service has the host %.100s", host);
+                                  "no service uses the host name %.100s", host);
 }
 
 /* --- weights --------------------------------------------------------------------------------- */
@@ -264,9 +265,9 @@ static int weigh_all(struct apply *apply, const struct change_ingress_weight *ch
     record_free_list(&service_type, services, n);
     if (rv >= 0 && shared == 0)
         return err_set(err, ERR_INVALID,
-                       "%s.%s shares no address with %s; 'wherry ingress ls' shows the addresses",
+                       "%s.%s does not share an address with %s; see 'wherry ingress ls'",
                        first->stack, first->name,
-                       change->weights_n > 1 ? "all the others" : "another service");
+                       change->weights_n > 1 ? "all the other services" : "another service");
     return rv < 0 ? rv : 0;
 }
 
@@ -275,7 +276,7 @@ int apply_ingress_weight(struct apply *apply, const struct change_ingress_weight
 {
     cleanup_of(service) struct service service = {0};
     if (change->weights_n == 0 || change->weights_n > ROUTE_LIST_MAX)
-        return err_set(err, ERR_INVALID, "name 1 to %d services", ROUTE_LIST_MAX);
+        return err_set(err, ERR_INVALID, "specify 1 to %d services", ROUTE_LIST_MAX);
     for (size_t i = 0; i < change->weights_n; i++) {
         const struct service_weight *weight = &change->weights[i];
         cleanup_free char *title =
@@ -283,10 +284,10 @@ int apply_ingress_weight(struct apply *apply, const struct change_ingress_weight
         record_release(&service_type, &service);
         if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
             return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
-                                  "service %.130s does not exist", title);
+                                  "no such service: %.130s", title);
         if (weight->percent < 0 || weight->percent > 100)
-            return err_set(err, ERR_INVALID, "a weight is a percentage, from 0 to 100");
-        apply_event(apply, "service", title, "gets %" PRId64 "%% of the requests", weight->percent);
+            return err_set(err, ERR_INVALID, "a weight must be a percentage from 0 to 100");
+        apply_event(apply, "service", title, "receives %" PRId64 "%% of requests", weight->percent);
     }
     return weigh_all(apply, change, &service, err);
 }

@@ -52,7 +52,7 @@ static int port_is_taken(struct apply *apply, const struct service *service,
     cleanup_of(service) struct service owner = {0};
     check(store_get(apply->store, TABLE_SERVICE, owner_id, &owner) == 0);
     err_set(err, ERR_EXISTS,
-            "%s.%s: port %" PRId64 "/%s is published by %s.%s already; publish another",
+            "%s.%s: port %" PRId64 "/%s is already published by %s.%s; choose another port",
             service->stack, service->name, port->published, protocol_names[port->protocol],
             owner.stack, owner.name);
     return ERR_EXISTS;
@@ -103,11 +103,12 @@ static int scale(struct apply *apply, struct service *service, int64_t replicas,
         return err->code;
     if (mode_is_global(service->spec.mode))
         return err_set(err, ERR_INVALID,
-                       "service %s is global: it runs once on every member and has no replicas",
+                       "cannot scale service %s: it is global and runs one task on every node",
                        title);
     if (replicas < 0 || replicas > REPLICAS_MAX)
-        return err_set(err, ERR_INVALID, "service %s: %" PRId64 " replicas are not within 0 to %d",
-                       title, replicas, REPLICAS_MAX);
+        return err_set(err, ERR_INVALID,
+                       "service %s: invalid replica count %" PRId64 ": expected 0 to %d", title,
+                       replicas, REPLICAS_MAX);
     apply->made = service->id;
     if (service->spec.replicas == replicas)
         return 0;
@@ -126,7 +127,7 @@ int apply_service_scale(struct apply *apply, const struct change_service_scale *
     cleanup_of(service) struct service service = {0};
     if (store_find(apply->store, TABLE_SERVICE, title, &service) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_SERVICE, title,
-                              "service %.130s does not exist", title);
+                              "no such service: %.130s", title);
     return scale(apply, &service, change->replicas, err);
 }
 

@@ -28,7 +28,7 @@ static bool is_same_text(const char *a, const char *b)
 
 static int changed_meanwhile(struct err *err)
 {
-    return err_set(err, ERR_CONFLICT, "the certificates were changed meanwhile; try again");
+    return err_set(err, ERR_CONFLICT, "the certificates were modified concurrently; try again");
 }
 
 /* --- the issuer ------------------------------------------------------------------------------- */
@@ -40,8 +40,8 @@ static int check_all_sealed_by(struct apply *apply, int64_t generation, struct e
     if (!certificate_not_sealed_by(apply->store, generation, &row))
         return 0;
     return err_set(err, ERR_BUSY,
-                   "%.100s has had no new certificate since the site key was last replaced; "
-                   "'wherry ingress ls' says why",
+                   "%.100s has not received a new certificate since the site key was last rotated; "
+                   "see 'wherry ingress ls'",
                    row.host);
 }
 
@@ -73,7 +73,8 @@ int apply_issuer_set(struct apply *apply, const struct change_issuer_set *change
         issuer.key.generation != cluster.keys.generation)
         return changed_meanwhile(err);
     if (issuer.addresses_n > ISSUER_ADDRESSES_MAX)
-        return err_set(err, ERR_TOOBIG, "at most %d addresses can move", ISSUER_ADDRESSES_MAX);
+        return err_set(err, ERR_TOOBIG, "too many floating addresses (limit %d)",
+                       ISSUER_ADDRESSES_MAX);
     bool new_key = issuer.secrets.generation != old.secrets.generation;
     bool new_era = new_key || !is_same_text(old.acme.url, issuer.acme.url);
     if (new_key && check_all_sealed_by(apply, old.secrets.generation, err) < 0)
@@ -144,7 +145,7 @@ static int check_certificate(const struct certificate *c, struct err *err)
         host[strspn(host, "abcdefghijklmnopqrstuvwxyz0123456789-_.*")] != '\0' ||
         !*str_or_empty(c->chain) || strlen(c->chain) > CERTIFICATE_PEM_MAX ||
         !is_token(c->thumbprint) || !is_token(c->txt))
-        return err_set(err, ERR_INVALID, "the certificate of '%.100s' is malformed", host);
+        return err_set(err, ERR_INVALID, "the certificate for '%.100s' is malformed", host);
     return 0;
 }
 
@@ -177,7 +178,7 @@ int apply_certificate_set(struct apply *apply, const struct change_certificate_s
         return 0;
     }
     if (is_new && store_count(apply->store, TABLE_CERTIFICATE) >= CERTIFICATES_MAX)
-        return err_set(err, ERR_TOOBIG, "there are %d certificates already", CERTIFICATES_MAX);
+        return err_set(err, ERR_TOOBIG, "too many certificates (limit %d)", CERTIFICATES_MAX);
     row.id = is_new ? apply_next_id(apply) : old.id;
     row.created_index = old.created_index;
     apply_put(apply, TABLE_CERTIFICATE, &row);

@@ -30,11 +30,11 @@ static int check_ports(const struct spec *spec, const char *object, struct err *
         if (port->published < 1 || port->published > 65535 || port->target < 1 ||
             port->target > 65535)
             return err_set(err, ERR_INVALID,
-                           "%s: port %" PRId64 ":%" PRId64 " is not within 1 to 65535", object,
-                           port->published, port->target);
+                           "%s: port %" PRId64 ":%" PRId64 " is out of range: expected 1 to 65535",
+                           object, port->published, port->target);
         if (*str_or_empty(port->host_ip) && !is_one_address(port->host_ip))
             return err_set(err, ERR_INVALID,
-                           "%s: host_ip '%.64s' is not an IP address in its shortest form", object,
+                           "%s: host_ip '%.64s' is not an IP address in canonical form", object,
                            port->host_ip);
         for (size_t k = 0; k < i; k++)
             if (ports_collide(&spec->ports[k], port))
@@ -56,18 +56,19 @@ static int check_mounts(const struct spec *spec, const char *object, struct err 
         const char *target = str_or_empty(mount->target);
         if (!is_absolute(target) || target[1] == '\0')
             return err_set(err, ERR_INVALID,
-                           "%s: mount target \"%.100s\" is not an absolute path below /", object,
-                           target);
+                           "%s: mount target \"%.100s\" must be an absolute path other than /",
+                           object, target);
         if (mount->kind == MOUNT_BIND && !is_absolute(mount->source) && !mount_travels(mount))
             return err_set(err, ERR_INVALID,
                            "%s: bind mount source \"%.100s\" is not an absolute path", object,
                            str_or_empty(mount->source));
         if (mount->kind == MOUNT_FILES)
-            return err_set(err, ERR_INVALID, "%s: the files of \"%.100s\" were not sent", object,
-                           str_or_empty(mount->source));
+            return err_set(err, ERR_INVALID, "%s: the files for \"%.100s\" were not uploaded",
+                           object, str_or_empty(mount->source));
         for (size_t k = 0; k < i; k++)
             if (str_equal(spec->mounts[k].target, target))
-                return err_set(err, ERR_INVALID, "%s: two mounts at %.100s", object, target);
+                return err_set(err, ERR_INVALID, "%s: duplicate mount point %.100s", object,
+                               target);
     }
     return 0;
 }
@@ -78,8 +79,8 @@ static int check_networks(const struct spec *spec, const char *object, struct er
         for (size_t k = 0; k < i; k++)
             if (str_equal(spec->networks[k].network, spec->networks[i].network) &&
                 spec->networks[k].full == spec->networks[i].full)
-                return err_set(err, ERR_INVALID, "%s: network %s is given twice", object,
-                               str_or_empty(spec->networks[i].network));
+                return err_set(err, ERR_INVALID, "%s: network %s is specified more than once",
+                               object, str_or_empty(spec->networks[i].network));
     return 0;
 }
 
@@ -93,12 +94,13 @@ static int check_addresses(const struct spec *spec, const char *object, struct e
         struct in6_addr ip;
         char text[INET6_ADDRSTRLEN];
         if (*asked && (spec->replicas > 1 || mode_is_global(spec->mode)))
-            return err_set(err, ERR_INVALID,
-                           "%s: has the address %.40s, which only one task can have: one replica",
-                           object, asked);
+            return err_set(
+                err, ERR_INVALID,
+                "%s: the static address %.40s can only be used by one task; use a single replica",
+                object, asked);
         if (*six &&
             (!netip_parse(six, &ip) || netip_is4(&ip) || strcmp(netip_text(&ip, text), six)))
-            return err_set(err, ERR_INVALID, "%s: '%.64s' is no IPv6 address in its shortest form",
+            return err_set(err, ERR_INVALID, "%s: '%.64s' is not an IPv6 address in canonical form",
                            object, six);
     }
     return 0;
@@ -113,16 +115,16 @@ static int check_constraints(const struct spec *spec, const char *object, struct
             strcmp(key, "node.platform.os") == 0 || strcmp(key, "node.platform.arch") == 0;
         if (!label && !platform && strcmp(key, "node.id") != 0 && strcmp(key, "node.hostname") != 0)
             return err_set(err, ERR_INVALID,
-                           "%s: constraint on \"%.80s\": only node.id, node.hostname and "
-                           "node.labels.KEY are known",
+                           "%s: unsupported constraint key \"%.80s\": expected node.id, "
+                           "node.hostname or node.labels.KEY",
                            object, key);
     }
     for (size_t i = 0; i < spec->spread_n; i++)
         if (!str_starts(str_or_empty(spec->spread[i]), "node.labels.") ||
             spec->spread_n > SPREAD_MAX)
             return err_set(err, ERR_INVALID,
-                           "%s: tasks are spread over at most %d labels, node.labels.KEY", object,
-                           SPREAD_MAX);
+                           "%s: spread accepts at most %d labels, each of the form node.labels.KEY",
+                           object, SPREAD_MAX);
     return 0;
 }
 
@@ -130,21 +132,22 @@ static int check_strings(const struct spec *spec, const char *object, struct err
 {
     size_t image_len = strlen(str_or_empty(spec->image));
     if (image_len == 0)
-        return err_set(err, ERR_INVALID, "%s: has no image", object);
+        return err_set(err, ERR_INVALID, "%s: no image specified", object);
     if (image_len > IMAGE_BYTES_MAX)
-        return err_set(err, ERR_INVALID, "%s: its image's name is longer than %d bytes", object,
+        return err_set(err, ERR_INVALID, "%s: the image name is too long (limit %d bytes)", object,
                        IMAGE_BYTES_MAX);
     if (strlen(str_or_empty(spec->built.source)) > IMAGE_BYTES_MAX ||
         strlen(str_or_empty(spec->image_digest)) > IMAGE_BYTES_MAX)
-        return err_set(err, ERR_INVALID, "%s: its image's digest is longer than %d bytes", object,
-                       IMAGE_BYTES_MAX);
+        return err_set(err, ERR_INVALID, "%s: the image digest is too long (limit %d bytes)",
+                       object, IMAGE_BYTES_MAX);
     if (strlen(str_or_empty(spec->image_architectures)) > IMAGE_BYTES_MAX)
-        return err_set(err, ERR_INVALID, "%s: its image has too many architectures", object);
+        return err_set(err, ERR_INVALID, "%s: the image has too many architectures", object);
     for (size_t i = 0; i < spec->environment_n; i++) {
         const char *pair = str_or_empty(spec->environment[i]);
         const char *equals = strchr(pair, '=');
         if (!equals || equals == pair)
-            return err_set(err, ERR_INVALID, "%s: environment \"%.80s\" is not NAME=VALUE", object,
+            return err_set(err, ERR_INVALID,
+                           "%s: invalid environment entry \"%.80s\": expected NAME=VALUE", object,
                            pair);
     }
     return 0;
@@ -159,8 +162,8 @@ static int check_numbers(const struct spec *spec, const char *object, struct err
         int64_t max;
     } numbers[] = {
         {"replicas", spec->replicas, REPLICAS_MAX},
-        {"the length of post_start", (int64_t)spec->post_start_n, HOOKS_MAX},
-        {"the length of pre_stop", (int64_t)spec->pre_stop_n, HOOKS_MAX},
+        {"the number of post_start hooks", (int64_t)spec->post_start_n, HOOKS_MAX},
+        {"the number of pre_stop hooks", (int64_t)spec->pre_stop_n, HOOKS_MAX},
         {"stop_grace_period", spec->stop_grace_ms, DURATION_MS_MAX},
         {"restart_policy.delay", spec->restart.delay_ms, DURATION_MS_MAX},
         {"restart_policy.max_attempts", spec->restart.max_attempts, COUNT_MAX},
@@ -189,7 +192,7 @@ static int check_numbers(const struct spec *spec, const char *object, struct err
         {"x-wherry.failover", spec->failover_ms < 0 ? 0 : spec->failover_ms, DURATION_MS_MAX},
         {"x-wherry.drain", spec->drain_ms < 0 ? 0 : spec->drain_ms, DURATION_MS_MAX},
         {"x-wherry.rollout-deadline", spec->rollout_deadline_ms, DURATION_MS_MAX},
-        {"parallelism of a job", spec->job.parallelism, COUNT_MAX},
+        {"job parallelism", spec->job.parallelism, COUNT_MAX},
         {"x-wherry.deadline", spec->job.deadline_ms, DURATION_MS_MAX},
         {"x-wherry.catch-up", spec->job.catch_up_ms < 0 ? 0 : spec->job.catch_up_ms,
          DURATION_MS_MAX},
@@ -197,7 +200,7 @@ static int check_numbers(const struct spec *spec, const char *object, struct err
     };
     for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
         if (numbers[i].value < 0 || numbers[i].value > numbers[i].max)
-            return err_set(err, ERR_INVALID, "%s: %s is %" PRId64 ", not within 0 to %" PRId64,
+            return err_set(err, ERR_INVALID, "%s: %s is %" PRId64 ", expected 0 to %" PRId64,
                            object, numbers[i].name, numbers[i].value, numbers[i].max);
     return 0;
 }
@@ -208,14 +211,14 @@ static int check_content(const struct content_ref *ref, const char *object, stru
     static const char digits[] = "0123456789";
     if (!is_absolute(target) || target[1] == '\0' || strlen(target) > PATH_BYTES_MAX ||
         strstr(target, "/../"))
-        return err_set(err, ERR_INVALID, "%s: \"%.100s\" is no absolute path for a file", object,
+        return err_set(err, ERR_INVALID, "%s: \"%.100s\" is not an absolute file path", object,
                        target);
     if (strspn(str_or_empty(ref->uid), digits) != strlen(str_or_empty(ref->uid)) ||
         strspn(str_or_empty(ref->gid), digits) != strlen(str_or_empty(ref->gid)) ||
         strlen(str_or_empty(ref->uid)) > 9 || strlen(str_or_empty(ref->gid)) > 9)
-        return err_set(err, ERR_INVALID, "%s: %.100s: uid and gid are numbers", object, target);
+        return err_set(err, ERR_INVALID, "%s: %.100s: uid and gid must be numeric", object, target);
     if (ref->mode < 0 || ref->mode > 07777)
-        return err_set(err, ERR_INVALID, "%s: %.100s: its mode is not within 0 to 07777", object,
+        return err_set(err, ERR_INVALID, "%s: %.100s: mode must be between 0 and 07777", object,
                        target);
     return 0;
 }
@@ -228,7 +231,7 @@ static int check_contents(const struct spec *spec, const char *object, struct er
         size_t n;
     } lists[] = {{spec->configs, spec->configs_n}, {spec->secrets, spec->secrets_n}};
     if (spec->configs_n + spec->secrets_n > CONTENT_REFS_MAX)
-        return err_set(err, ERR_TOOBIG, "%s: more than %d configs and secrets", object,
+        return err_set(err, ERR_TOOBIG, "%s: too many configs and secrets (limit %d)", object,
                        CONTENT_REFS_MAX);
     for (size_t l = 0; l < ARRAY_SIZE(lists); l++)
         for (size_t i = 0; i < lists[l].n; i++) {
@@ -237,7 +240,7 @@ static int check_contents(const struct spec *spec, const char *object, struct er
             for (size_t m = 0; m <= l; m++)
                 for (size_t k = 0; k < (m == l ? i : lists[m].n); k++)
                     if (str_equal(lists[m].refs[k].target, lists[l].refs[i].target))
-                        return err_set(err, ERR_INVALID, "%s: two files at %.100s", object,
+                        return err_set(err, ERR_INVALID, "%s: duplicate file target %.100s", object,
                                        lists[l].refs[i].target);
         }
     return 0;
@@ -248,14 +251,17 @@ static int check_single(const struct spec *spec, const char *object, struct err 
     if (!spec->single && spec->lease_ms == 0)
         return 0;
     if (!spec->single)
-        return err_set(err, ERR_INVALID, "%s: has a lease, but is not single", object);
+        return err_set(err, ERR_INVALID, "%s: lease requires single", object);
     if (spec->mode != MODE_REPLICATED)
-        return err_set(err, ERR_INVALID, "%s: only replicated services are single", object);
-    if (*str_or_empty(spec->options.pid))
-        return err_set(err, ERR_INVALID, "%s: is single, and with 'pid' its end cannot be seen to",
+        return err_set(err, ERR_INVALID, "%s: single is only supported for replicated services",
                        object);
+    if (*str_or_empty(spec->options.pid))
+        return err_set(
+            err, ERR_INVALID,
+            "%s: single cannot be combined with 'pid': the task could not be stopped reliably",
+            object);
     if (spec->lease_ms != 0 && (spec->lease_ms < LEASE_MIN_MS || spec->lease_ms > LEASE_MAX_MS))
-        return err_set(err, ERR_INVALID, "%s: lease: is not within %d s to %d s", object,
+        return err_set(err, ERR_INVALID, "%s: lease must be between %d s and %d s", object,
                        LEASE_MIN_MS / 1000, LEASE_MAX_MS / 1000);
     return 0;
 }
@@ -265,7 +271,8 @@ static int check_resources(const struct spec *spec, const char *object, struct e
     if (resources_are_valid(spec->resources, spec->resources_n))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "%s: generic resources: at most %d kinds, in order and once each, of 1 to %d",
+                   "%s: generic resources: expected at most %d kinds, sorted and unique, each with "
+                   "a count of 1 to %d",
                    object, RESOURCES_MAX, RESOURCE_COUNT_MAX);
 }
 
@@ -286,19 +293,19 @@ static int check_probe(const struct spec *spec, const char *object, struct err *
     if (health->probe == PROBE_COMMAND)
         return 0;
     if (health->test_n > 0)
-        return err_set(err, ERR_INVALID, "%s: has both a healthcheck with a test and a probe",
+        return err_set(err, ERR_INVALID, "%s: a healthcheck test cannot be combined with a probe",
                        object);
     if (health->port < 1 || health->port > 65535)
-        return err_set(err, ERR_INVALID, "%s: probe: port %" PRId64 " is not within 1 to 65535",
-                       object, health->port);
+        return err_set(err, ERR_INVALID,
+                       "%s: probe: port %" PRId64 " is out of range: expected 1 to 65535", object,
+                       health->port);
     if (strlen(path) > PROBE_PATH_MAX || strlen(host) > PROBE_NAME_MAX ||
         strlen(service) > PROBE_NAME_MAX)
-        return err_set(err, ERR_INVALID, "%s: probe: its path, host or service is too long",
-                       object);
+        return err_set(err, ERR_INVALID, "%s: probe: path, host or service is too long", object);
     if (!is_plain(path) || !is_plain(host) || !is_plain(service) || (*path && *path != '/'))
         return err_set(err, ERR_INVALID,
-                       "%s: probe: its path must begin with '/', and path, host and service have "
-                       "neither blanks nor control characters",
+                       "%s: probe: path must start with '/', and path, host and service cannot "
+                       "contain spaces or control characters",
                        object);
     return 0;
 }
@@ -314,17 +321,17 @@ static int check_job(const struct spec *spec, const char *object, struct err *er
                                       spec);
     if (any && !mode_is_job(spec->mode))
         return err_set(err, ERR_INVALID,
-                       "%s: is no job, so that it has no schedule, deadline or parallelism: "
-                       "deploy.mode must be replicated-job or global-job",
+                       "%s: schedule, deadline and parallelism are only for jobs; set deploy.mode "
+                       "to replicated-job or global-job",
                        object);
     if (strlen(str_or_empty(job->schedule)) > SCHEDULE_MAX ||
         strlen(str_or_empty(job->time_zone)) > TIME_ZONE_MAX)
-        return err_set(err, ERR_INVALID, "%s: its schedule is too long", object);
+        return err_set(err, ERR_INVALID, "%s: the schedule is too long", object);
     struct cron cron;
     if (*str_or_empty(job->schedule) && cron_parse(job->schedule, &cron, err) < 0)
         return err_wrap(err, "%s: schedule", object);
     if (*str_or_empty(job->time_zone) && !zone_name_is_valid(job->time_zone))
-        return err_set(err, ERR_INVALID, "%s: '%.64s' is not the name of a time zone", object,
+        return err_set(err, ERR_INVALID, "%s: invalid time zone name '%.64s'", object,
                        job->time_zone);
     return 0;
 }

@@ -46,10 +46,10 @@ static int check_name(const char *what, const char *name, struct err *err)
 {
     if (name_is_valid(str_or_empty(name)))
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "\"%.80s\" is no name for a %s: lower-case letters, digits, '_' and '-', "
-                   "at most 63",
-                   str_or_empty(name), what);
+    return err_set(
+        err, ERR_INVALID,
+        "\"%.80s\" is not a valid %s name: use at most 63 lowercase letters, digits, '_' and '-'",
+        str_or_empty(name), what);
 }
 
 static int by_name(const void *a, const void *b)
@@ -91,13 +91,13 @@ static int check_names(struct deploy *deploy, struct err *err)
     const struct change_stack_deploy *change = deploy->change;
     int rv = check_name("stack", change->name, err);
     if (rv == 0 && change->services_n > SERVICES_MAX)
-        rv = err_set(err, ERR_TOOBIG, "stack %s has more than %d services", change->name,
+        rv = err_set(err, ERR_TOOBIG, "stack %s has too many services (limit %d)", change->name,
                      SERVICES_MAX);
     size_t twice = rv == 0 ? sort_names(deploy) : NOT_THERE;
     for (size_t i = 0; i < change->services_n && rv == 0; i++) {
         rv = check_name("service", change->services[i].name, err);
         if (rv == 0 && i == twice)
-            rv = err_set(err, ERR_INVALID, "service %s.%s is given twice", change->name,
+            rv = err_set(err, ERR_INVALID, "service %s.%s is defined more than once", change->name,
                          change->services[i].name);
     }
     for (size_t i = 0; i < change->networks_n && rv == 0; i++)
@@ -119,14 +119,16 @@ static int check_precondition(const struct deploy *deploy, bool exists, struct e
     const struct stack *stack = &deploy->stack;
     if (!exists && change->expected_revision != 0)
         return err_set(err, ERR_CONFLICT,
-                       "stack %s does not exist, the deploy was planned from revision %" PRId64,
+                       "stack %s does not exist, but the deploy was planned from revision %" PRId64,
                        change->name, change->expected_revision);
     if (!exists)
         return 0;
     if (str_equal(stack->name, SOLO_STACK) && str_equal(stack->project, SOLO_PROJECT) &&
         store_level(deploy->apply->store) > LEVEL_FIRST)
-        return err_set_reason(err, ERR_EXISTS, REASON_STACK_EXISTS, stack->name,
-                              "stack %s holds single containers; choose another name", stack->name);
+        return err_set_reason(
+            err, ERR_EXISTS, REASON_STACK_EXISTS, stack->name,
+            "stack name %s is reserved for standalone containers; choose another name",
+            stack->name);
     if (strcmp(str_or_empty(stack->project), str_or_empty(change->project)) != 0 && !change->adopt)
         return err_set_reason(
             err, ERR_EXISTS, REASON_STACK_EXISTS, stack->name,
@@ -134,12 +136,12 @@ static int check_precondition(const struct deploy *deploy, bool exists, struct e
             "it over with --adopt",
             stack->name);
     if (change->expected_revision == 0)
-        return err_set(err, ERR_CONFLICT, "stack %s exists already, at revision %" PRId64,
+        return err_set(err, ERR_CONFLICT, "stack %s already exists, at revision %" PRId64,
                        stack->name, stack->revision);
     if (stack->revision != change->expected_revision)
         return err_set(err, ERR_CONFLICT,
-                       "stack %s is at revision %" PRId64 ", the deploy was planned from %" PRId64
-                       "; deploy again",
+                       "stack %s is at revision %" PRId64
+                       ", but the deploy was planned from revision %" PRId64 "; deploy again",
                        stack->name, stack->revision, change->expected_revision);
     return 0;
 }
@@ -155,7 +157,8 @@ static int deploy_stack(struct deploy *deploy, struct err *err)
     if (rv < 0)
         return rv;
     if (deploy->change->source.len > STACK_SOURCE_MAX)
-        return err_set(err, ERR_TOOBIG, "a stack's source may have %d KiB", STACK_SOURCE_MAX >> 10);
+        return err_set(err, ERR_TOOBIG, "the stack's source is too large (limit %d KiB)",
+                       STACK_SOURCE_MAX >> 10);
     bytes_set(&stack->source, deploy->change->source.data, deploy->change->source.len);
     if (!exists) {
         stack->id = apply_next_id(apply);
@@ -223,7 +226,7 @@ static int check_references(struct deploy *deploy, const struct spec *spec, cons
         if (store_find(store, TABLE_NETWORK, name, &network) < 0)
             return err_set(err, ERR_INVALID, "%s: network \"%.80s\" does not exist%s", object,
                            attachment->full ? name : attachment->network,
-                           attachment->full ? "; make it with 'wherry network create'" : "");
+                           attachment->full ? "; create it with 'wherry network create'" : "");
         int rv = network_attach_check(&network, deploy->stack.id, object, err);
         record_release(&network_type, &network);
         if (rv < 0)
@@ -236,7 +239,7 @@ static int check_references(struct deploy *deploy, const struct spec *spec, cons
             continue;
         if (store_find(store, TABLE_VOLUME, source, &volume) < 0)
             return err_set(err, ERR_INVALID,
-                           "%s: volume \"%.130s\" does not exist; an external one is made with "
+                           "%s: volume \"%.130s\" does not exist; create external volumes with "
                            "'wherry volume create'",
                            object, source);
         record_release(&volume_type, &volume);
@@ -283,7 +286,8 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     cleanup_free char *title = joined(deploy->stack.name, '.', given->name);
     cleanup_free char *object = joined("service", ' ', title);
     if (spec_is_solo(&given->spec))
-        return err_set(err, ERR_INVALID, "%s: a single container cannot be deployed", object);
+        return err_set(err, ERR_INVALID, "%s: a standalone container cannot be deployed in a stack",
+                       object);
     int rv = spec_validate(&given->spec, object, err);
     if (rv == 0)
         rv = check_references(deploy, &given->spec, object, err);
@@ -402,8 +406,8 @@ int apply_stack_remove(struct apply *apply, const struct change_stack_remove *ch
     struct stack stack;
     const char *name = str_or_empty(change->name);
     if (store_find(apply->store, TABLE_STACK, name, &stack) < 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name,
-                              "stack %.80s does not exist", name);
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_STACK, name, "no such stack: %.80s",
+                              name);
     struct service *services;
     size_t n;
     bool marked = false;

@@ -25,7 +25,8 @@ static int check_service(const struct service *service, const struct change_task
                        service->name);
     if (service->modified_index != change->service_index)
         return err_set(err, ERR_CONFLICT,
-                       "service %s.%s changed at %" PRId64 ", the task was planned from %" PRId64,
+                       "service %s.%s changed at index %" PRId64
+                       ", but the task was planned from index %" PRId64,
                        service->stack, service->name, service->modified_index,
                        change->service_index);
     bool fits = mode_is_global(service->spec.mode)
@@ -40,14 +41,15 @@ static int check_service(const struct service *service, const struct change_task
 int task_node_get(struct apply *apply, int64_t node_id, struct node *ret_node, struct err *err)
 {
     if (store_get(apply->store, TABLE_NODE, node_id, ret_node) < 0)
-        return err_set(err, ERR_CONFLICT, "member %" PRId64 " does not exist", node_id);
+        return err_set(err, ERR_CONFLICT, "node %" PRId64 " does not exist", node_id);
     int rv = 0;
     if (ret_node->witness)
-        rv = err_set(err, ERR_CONFLICT, "member %s is a witness and runs nothing", ret_node->name);
+        rv =
+            err_set(err, ERR_CONFLICT, "node %s is a witness and cannot run tasks", ret_node->name);
     else if (ret_node->status != NODE_UP)
-        rv = err_set(err, ERR_CONFLICT, "member %s is down", ret_node->name);
+        rv = err_set(err, ERR_CONFLICT, "node %s is down", ret_node->name);
     else if (ret_node->availability != AVAILABLE_ACTIVE)
-        rv = err_set(err, ERR_CONFLICT, "member %s takes no new tasks: it is set to %s",
+        rv = err_set(err, ERR_CONFLICT, "node %s is not accepting new tasks: it is set to %s",
                      ret_node->name, availability_names[ret_node->availability]);
     if (rv < 0)
         record_release(&node_type, ret_node);
@@ -69,7 +71,7 @@ static int check_slot(struct apply *apply, const struct service *service,
         row_decode(TABLE_TASK, stmt, &task);
         bool runs = task.desired != DESIRED_END && task.job_id == change->job_id;
         if (runs && ++others > (change->beside ? 1 : 0))
-            rv = err_set(err, ERR_CONFLICT, "%s.%s.%" PRId64 " has a task already: %" PRId64,
+            rv = err_set(err, ERR_CONFLICT, "%s.%s.%" PRId64 " already has a task: %" PRId64,
                          service->stack, service->name, slot, task.id);
     }
     return rv;
@@ -85,7 +87,7 @@ static int check_run(struct apply *apply, const struct service *service, int64_t
     if (apply_get(apply, TABLE_JOB_RUN, job_id, &run, err) < 0)
         return err->code;
     if (run.service_id != service->id || run.state != JOB_RUNNING)
-        return err_set(err, ERR_CONFLICT, "run %" PRId64 " of %s.%s is over", job_id,
+        return err_set(err, ERR_CONFLICT, "run %" PRId64 " of %s.%s has finished", job_id,
                        service->stack, service->name);
     return 0;
 }
@@ -99,13 +101,14 @@ static int check_host(struct apply *apply, const struct service *service,
     if (!*name && change->network_task == 0)
         return 0;
     if (store_get(apply->store, TABLE_TASK, change->network_task, &host) < 0)
-        return err_set(err, ERR_CONFLICT, "task %" PRId64 ", whose network it shares, is gone",
+        return err_set(err, ERR_CONFLICT,
+                       "task %" PRId64 ", whose network it shares, no longer exists",
                        change->network_task);
     bool fits = str_equal(host.stack, service->stack) && str_equal(host.service, name) &&
                 host.slot == change->slot && host.node_id == change->node_id &&
                 host.desired == DESIRED_RUN;
     if (!fits)
-        return err_set(err, ERR_CONFLICT, "task %" PRId64 " is not one to share its network with",
+        return err_set(err, ERR_CONFLICT, "cannot share the network of task %" PRId64 "",
                        change->network_task);
     return 0;
 }
@@ -123,15 +126,14 @@ static int settle_volumes(struct apply *apply, const struct service *service,
             volume_is_anywhere(&volume))
             continue;
         if (volume.home_node_id == 0 && *str_or_empty(volume.home_name)) {
-            rv = err_set(err, ERR_CONFLICT, "volume %s waits for its home %s to join", volume.name,
-                         volume.home_name);
+            rv = err_set(err, ERR_CONFLICT, "volume %s is waiting for its node %s to join",
+                         volume.name, volume.home_name);
         } else if (volume.home_node_id == 0) {
             volume.home_node_id = node->id;
             free(steal(&volume.folder)); /* it was a folder of a member that is gone */
             apply_put(apply, TABLE_VOLUME, &volume);
         } else if (volume.home_node_id != node->id) {
-            rv = err_set(err, ERR_CONFLICT, "volume %s is on another member than %s", volume.name,
-                         node->name);
+            rv = err_set(err, ERR_CONFLICT, "volume %s is not on node %s", volume.name, node->name);
         }
     }
     return rv;
@@ -207,7 +209,7 @@ static int place(struct apply *apply, const struct service *service, const struc
     if (rv == 0) {
         cleanup_free char *title = task_title(&task);
         apply_put(apply, TABLE_TASK, &task);
-        apply_event(apply, "task", title, "placed on %s", node->name);
+        apply_event(apply, "task", title, "assigned to %s", node->name);
         apply->made = task.id;
     }
     record_release(&task_type, &task);
@@ -240,7 +242,7 @@ int apply_task_end(struct apply *apply, const struct change_task_end *change, st
         task.desired = DESIRED_END;
         apply_put(apply, TABLE_TASK, &task);
         const char *reason = str_or_empty(change->reason);
-        apply_event(apply, "task", title, "to end%s%.150s", *reason ? ": " : "", reason);
+        apply_event(apply, "task", title, "stopping%s%.150s", *reason ? ": " : "", reason);
     }
     apply->made = task.id;
     return 0;
@@ -273,13 +275,14 @@ static int remove_task(struct apply *apply, const struct task *task, bool lost, 
     cleanup_free char *title = task_title(task);
     bool over = task->desired == DESIRED_END && task_is_terminal(task->state);
     if (!over && !lost)
-        return err_set(err, ERR_CONFLICT, "task %s is not over: it is %s and desired to %s", title,
-                       task_state_names[task->state], task_desired_names[task->desired]);
+        return err_set(err, ERR_CONFLICT,
+                       "task %s has not finished: its state is %s and its desired state is %s",
+                       title, task_state_names[task->state], task_desired_names[task->desired]);
     if (!over && !node_is_lost(apply, task->node_id))
-        return err_set(err, ERR_CONFLICT, "task %s is not lost: its member is up", title);
+        return err_set(err, ERR_CONFLICT, "task %s is not lost: its node is up", title);
     apply->made = task->id;
     task_delete(apply, task);
-    apply_event(apply, "task", title, "%s", over ? "removed" : "lost with its member");
+    apply_event(apply, "task", title, "%s", over ? "removed" : "lost with its node");
     return 0;
 }
 

@@ -10,7 +10,7 @@ static int check_hash(const struct bytes *hash, struct err *err)
 {
     if (hash->len == DIGEST_BYTES)
         return 0;
-    return err_set(err, ERR_INVALID, "a token's hash has %d bytes, not %zu", DIGEST_BYTES,
+    return err_set(err, ERR_INVALID, "the token hash must be %d bytes, not %zu", DIGEST_BYTES,
                    hash->len);
 }
 
@@ -21,20 +21,21 @@ static int check_unused(struct apply *apply, const struct bytes *hash, struct er
     hex_encode(hash->data, DIGEST_BYTES, hex);
     if (store_find(apply->store, TABLE_TOKEN, hex, &token) < 0)
         return 0;
-    return err_set(err, ERR_EXISTS, "this token exists already");
+    return err_set(err, ERR_EXISTS, "this token already exists");
 }
 
 static int check_scope(const struct token *token, struct err *err)
 {
     if (token->stacks_n > TOKEN_STACKS_MAX)
-        return err_set(err, ERR_TOOBIG, "a token is for at most %d stacks", TOKEN_STACKS_MAX);
+        return err_set(err, ERR_TOOBIG, "too many stacks for one token (limit %d)",
+                       TOKEN_STACKS_MAX);
     if (token->stacks_n > 0 && (token->kind != TOKEN_CALL || token->role == TOKEN_ADMIN))
-        return err_set(err, ERR_INVALID,
-                       "only deployers and viewers may be limited to stacks: an admin may do "
-                       "everything");
+        return err_set(
+            err, ERR_INVALID,
+            "only deployer and viewer tokens can be limited to stacks; an admin has full access");
     for (size_t i = 0; i < token->stacks_n; i++)
         if (!name_is_valid(str_or_empty(token->stacks[i])))
-            return err_set(err, ERR_INVALID, "'%.80s' is no name of a stack",
+            return err_set(err, ERR_INVALID, "invalid stack name '%.80s'",
                            str_or_empty(token->stacks[i]));
     return 0;
 }
@@ -44,19 +45,19 @@ static int check_token(const struct token *token, struct err *err)
     const char *name = str_or_empty(token->name);
     if (*name && !token_name_is_valid(name))
         return err_set(err, ERR_INVALID,
-                       "'%.80s' is no name for a token: at most 63 letters, digits, '_', '.' and "
-                       "'-', not digits alone",
+                       "invalid token name '%.80s': use at most 63 letters, digits, '_', '.' and "
+                       "'-', and not only digits",
                        name);
     if (token->expires_ms < 0)
         return err_set(err, ERR_INVALID, "a token cannot expire before 1970");
     if (token->kind == TOKEN_JOIN && token->role != TOKEN_ADMIN)
-        return err_set(err, ERR_INVALID,
-                       "roles are for call tokens; a machine joins as a member "
-                       "or a witness");
+        return err_set(
+            err, ERR_INVALID,
+            "roles only apply to API tokens; a join token is for a regular node or a witness");
     if (token->kind == TOKEN_CALL && token->witness)
         return err_set(err, ERR_INVALID, "only a join token can be for a witness");
     if (strlen(str_or_empty(token->created_by)) > TOKEN_MAKER_MAX)
-        return err_set(err, ERR_TOOBIG, "the name of the token's maker is too long");
+        return err_set(err, ERR_TOOBIG, "the name of the token's creator is too long");
     return check_scope(token, err);
 }
 
@@ -72,17 +73,17 @@ static int make_room(struct apply *apply, const char *name, struct err *err)
         if (tokens[i].expires_ms != 0 && tokens[i].expires_ms <= apply->now_ms)
             apply_delete(apply, TABLE_TOKEN, tokens[i].id);
         else if (*name && str_equal(tokens[i].name, name))
-            rv = err_set_reason(
-                err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
-                "there is a token named %s: choose another name, or give it a new secret "
-                "with 'wherry token rotate %s'",
-                name, name);
+            rv = err_set_reason(err, ERR_EXISTS, REASON_TOKEN_EXISTS, name,
+                                "token %s already exists; choose another name, or run 'wherry "
+                                "token rotate %s' to replace its secret",
+                                name, name);
         else
             live++;
     }
     if (rv == 0 && live >= TOKENS_MAX)
         rv = err_set(err, ERR_TOOBIG,
-                     "there are %d tokens already: remove some ('wherry token ls')", TOKENS_MAX);
+                     "too many tokens (limit %d); see 'wherry token ls' and remove some",
+                     TOKENS_MAX);
     record_free_list(&token_type, tokens, n);
     return rv;
 }
@@ -144,12 +145,12 @@ int apply_token_rotate(struct apply *apply, const struct change_token_rotate *ch
         apply_get(apply, TABLE_TOKEN, change->token_id, &token, err) < 0)
         return err->code;
     if (token.expires_ms != 0 && token.expires_ms <= apply->now_ms)
-        return err_set(err, ERR_DENIED, "this token has expired: make a new one");
+        return err_set(err, ERR_DENIED, "this token has expired; create a new one");
     bytes_set(&token.hash, change->hash.data, change->hash.len);
     bytes_set(&token.ca, change->ca.data, change->ca.len);
     apply->made = token.id;
     apply_put(apply, TABLE_TOKEN, &token);
-    note(apply, &token, token.id, "has a new secret");
+    note(apply, &token, token.id, "secret rotated");
     return 0;
 }
 
@@ -170,6 +171,6 @@ int apply_token_delete(struct apply *apply, const struct change_token_delete *ch
     if (apply_get(apply, TABLE_TOKEN, change->token_id, &token, err) < 0)
         return err->code;
     apply_delete(apply, TABLE_TOKEN, change->token_id);
-    note(apply, &token, token.id, "taken back");
+    note(apply, &token, token.id, "revoked");
     return 0;
 }

@@ -14,10 +14,9 @@ int volume_name_check(const char *name, struct err *err)
     size_t len = strlen(name);
     if (len > 0 && len <= 127 && !strchr("_.-", name[0]) && strspn(name, inner) == len)
         return 0;
-    return err_set(err, ERR_INVALID,
-                   "\"%.130s\" is no name for a volume: letters, digits, '_', '.' and '-', "
-                   "at most 127",
-                   name);
+    return err_set(
+        err, ERR_INVALID,
+        "invalid volume name \"%.130s\": use at most 127 letters, digits, '_', '.' and '-'", name);
 }
 
 /* --- of a stack ---------------------------------------------------------------------------- */
@@ -42,11 +41,12 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
         return 0;
     if (*folder != '/' ||
         store_find(apply->store, TABLE_NODE, str_or_empty(given->home), &home) < 0 || home.witness)
-        return err_set(err, ERR_INVALID, "volume %s: %.60s is not a folder of a member",
+        return err_set(err, ERR_INVALID,
+                       "volume %s: %.60s is not an absolute path on a node that can store volumes",
                        given->name, folder);
     if (store_find(apply->store, TABLE_VOLUME, given->name, &volume) == 0 && volume.home_node_id &&
         (volume.home_node_id != home.id || !*str_or_empty(volume.folder)))
-        return err_set(err, ERR_EXISTS, "volume %s has its content elsewhere by now; deploy again",
+        return err_set(err, ERR_EXISTS, "volume %s now has its data elsewhere; deploy again",
                        given->name);
     return 0;
 }
@@ -120,7 +120,7 @@ int apply_volume_create(struct apply *apply, const struct change_volume_create *
         return err->code;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) == 0)
         return err_set_reason(err, ERR_EXISTS, REASON_VOLUME_EXISTS, name,
-                              "there is a volume %s already", name);
+                              "volume %s already exists", name);
     record_copy(&volume_type, &change->volume, &volume);
     volume.id = apply->made = apply_next_id(apply);
     volume.stack_id = 0;
@@ -177,10 +177,11 @@ static int find_volume(struct apply *apply, const char *name, int64_t home_node_
 {
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(name), ret) < 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, str_or_empty(name),
-                              "there is no volume %.130s", str_or_empty(name));
+                              "no such volume: %.130s", str_or_empty(name));
     if (ret->home_node_id == home_node_id)
         return 0;
-    return err_set(err, ERR_CONFLICT, "volume %.130s went to another member meanwhile", name);
+    return err_set(err, ERR_CONFLICT, "volume %.130s was moved to another node in the meantime",
+                   name);
 }
 
 int apply_volume_remove(struct apply *apply, const struct change_volume_remove *change,
@@ -205,21 +206,22 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
     cleanup_free char *task = task_with(apply, volume->name);
     if (task)
         return err_set(err, ERR_CONFLICT,
-                       "volume %s is in use by %s, which may write to it: stop its service first",
+                       "volume %s is in use by %s, which may write to it; stop its service first",
                        volume->name, task);
     if (node_id != 0 && apply_get(apply, TABLE_NODE, node_id, &node, err) < 0)
         return err->code;
     if (node.witness)
-        return err_set(err, ERR_INVALID, "member %s is a witness and keeps no volumes", node.name);
+        return err_set(err, ERR_INVALID, "node %s is a witness and cannot store volumes",
+                       node.name);
     volume->home_node_id = node_id;
     volume->files_ms = 0;
     free(steal(&volume->folder));
     free(steal(&volume->home_name));
     apply_put(apply, TABLE_VOLUME, volume);
     if (node_id == 0)
-        apply_event(apply, "volume", volume->name, "given up; the next task makes it anew");
+        apply_event(apply, "volume", volume->name, "abandoned; the next task will create it again");
     else
-        apply_event(apply, "volume", volume->name, "is on %s from now on", node.name);
+        apply_event(apply, "volume", volume->name, "now on %s", node.name);
     return 0;
 }
 

@@ -161,7 +161,7 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     if (rv == 0) {
         apply_put(apply, TABLE_CLUSTER, &cluster);
         apply_event(apply, "cluster", cluster.uuid,
-                    "founded from a backup of cluster %.32s, which was at index %lld", old->uuid,
+                    "created from a backup of cluster %.32s at index %lld", old->uuid,
                     (long long)apply->index - 1);
     }
     return rv;
@@ -174,7 +174,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     struct node *nodes;
     size_t n;
     if (store_get(apply->store, TABLE_CLUSTER, 1, &old) < 0)
-        return err_set(err, ERR_NOTFOUND, "the backup has no cluster in it");
+        return err_set(err, ERR_NOTFOUND, "the backup does not contain a cluster");
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
     drop_tasks(apply, result);

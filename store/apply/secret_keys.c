@@ -82,7 +82,7 @@ static int reseal(struct apply *apply, int64_t id, const struct sealed *key, str
     if (content.key.data.len == 0)
         return 0;
     if (!key)
-        return err_set(err, ERR_CONFLICT, "secret %s was changed meanwhile; try again",
+        return err_set(err, ERR_CONFLICT, "secret %s was modified concurrently; try again",
                        content.base);
     struct content resealed = content; /* borrows all of it */
     resealed.key = *key;

@@ -103,7 +103,7 @@ static int counters_verify(struct sql *sql_, const struct store_meta *meta, stru
                        : table == TABLE_CLUSTER ? 1
                                                 : meta->last_id;
         if (largest_id(sql_, (enum table)table) > last)
-            return err_set(err, ERR_CORRUPT, "snapshot: a %s has an id that was not given out",
+            return err_set(err, ERR_CORRUPT, "snapshot: a %s has an ID that was never allocated",
                            table_info((enum table)table)->name);
     }
     return 0;

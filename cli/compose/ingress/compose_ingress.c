@@ -55,12 +55,12 @@ void compose_add_route(struct reader *r, const struct compose_draft *draft, cons
         if (route_compare(&route, &spec->routes[i]) != 0)
             continue;
         if (!record_equal(&route_spec_type, &route, &spec->routes[i]))
-            compose_error(r, at, "%s%s is given twice, with different settings", route.host,
+            compose_error(r, at, "%s%s is defined twice with different settings", route.host,
                           str_or_empty(route.path));
         return;
     }
     if (spec->routes_n == ROUTES_MAX) {
-        compose_error(r, at, "a service can have %d addresses at most", ROUTES_MAX);
+        compose_error(r, at, "too many addresses for one service (limit %d)", ROUTES_MAX);
         return;
     }
     if (route.certificate)
@@ -97,11 +97,11 @@ static void read_short(struct reader *r, const struct compose_draft *draft, cons
         *port++ = '\0';
     route.port = port ? 0 : compose_only_port(r, draft);
     if (port && !compose_number(port, 1, UINT16_MAX, &route.port))
-        compose_error(r, at, "'%.64s' is not a port; write HOST:PORT, as in shop.example.com:8000",
-                      port);
+        compose_error(
+            r, at, "invalid port '%.64s': expected HOST:PORT, such as shop.example.com:8000", port);
     else if (route.port == 0 || (!port && !strchr(route.host, '.')))
         compose_error(r, at,
-                      "needs a host name and the port that the service listens on, as in "
+                      "requires a host name and the port that the service listens on, such as "
                       "shop.example.com:8000");
     else
         compose_add_route(r, draft, at, &route);
@@ -123,7 +123,7 @@ static void read_allow(struct reader *r, const struct yaml *value, void *object)
 {
     struct route_rules *rules = &((struct route_spec *)object)->rules;
     if (!item_of(value, 0))
-        compose_error(r, value, "is empty; name ranges, or leave it out to allow everybody");
+        compose_error(r, value, "is empty; list address ranges, or omit it to allow all clients");
     for (size_t i = 0; item_of(value, i); i++) {
         cleanup_free char *text = compose_text(r, item_of(value, i));
         struct err err;
@@ -225,8 +225,8 @@ static void read_long(struct reader *r, const struct compose_draft *draft, const
     if (route.port == 0)
         route.port = compose_only_port(r, draft);
     if (!first || route.port == 0) {
-        compose_error(r, map, "needs %s",
-                      first ? "port:, the one that the service listens on"
+        compose_error(r, map, "requires %s",
+                      first ? "port:, the port that the service listens on"
                             : "host:, such as shop.example.com");
         return;
     }
@@ -262,7 +262,7 @@ static void read_x_ports(struct reader *r, const struct compose_draft *draft,
             read_short(r, draft, item);
         else
             compose_warn(r, item,
-                         "is not published; write a site as shop.example.com:8000/https, and "
+                         "is not published; write sites as shop.example.com:8000/https, and list "
                          "other ports under ports:");
     }
 }
@@ -287,8 +287,8 @@ static void read_service(struct reader *r, const struct compose_draft *draft,
         read_x_ports(r, draft, x_ports);
     } else if (x_ports && !foreign->x_ports_known) {
         compose_warn(r, x_ports,
-                     "to have Wherry serve these, add 'x-wherry: {uncloud-ports: true}' at the "
-                     "top level; false hides this note");
+                     "to have Wherry serve these, add 'x-wherry: {uncloud-ports: true}' at the top "
+                     "level; set it to false to hide this warning");
         foreign->x_ports_known = true;
     }
     compose_leave(r, before);

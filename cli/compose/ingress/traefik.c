@@ -35,8 +35,9 @@ static void read_entrypoints(struct reader *r, const char *router, struct entry 
         else if (fnmatch("web*secure*", name, FNM_CASEFOLD) == 0 || strcasecmp(name, "https") == 0)
             entry->https = true;
         else
-            traefik_refuse(r, list, "which port is '%.64s'? Write web for 80, websecure for 443",
-                           name);
+            traefik_refuse(
+                r, list,
+                "unknown entry point '%.64s': use web for port 80 or websecure for port 443", name);
     }
     if (!entry->http && !entry->https)
         entry->http = entry->https = true;
@@ -67,17 +68,19 @@ static void read_balancer(struct reader *r, const char *router, struct entry *en
     struct traefik_label cookie = traefik_find(draft, "%s.sticky.cookie.name", prefix);
     route->port = compose_only_port(r, draft);
     if (name && !traefik_find(draft, "%s.*", prefix).key)
-        traefik_refuse(r, service,
-                       "'%.64s' is not defined here; put the router on the service that answers",
-                       name);
+        traefik_refuse(
+            r, service,
+            "'%.64s' is not defined here; put the router on the service that handles the requests",
+            name);
     else if (!name && has_several_ports(draft))
         traefik_refuse(r, entry->rule,
-                       "there are several ports; choose with " ROUTERS "%.64s.service", router);
+                       "the service has several ports; select one with " ROUTERS "%.64s.service",
+                       router);
     else if (port.key && !compose_number(port.value, 1, UINT16_MAX, &route->port))
-        traefik_refuse(r, port, "'%.64s' is not a port", port.value);
+        traefik_refuse(r, port, "invalid port '%.64s'", port.value);
     else if (route->port == 0)
         traefik_refuse(r, entry->rule,
-                       "needs a port; add the label " SERVICES "%.64s.loadbalancer.server.port",
+                       "requires a port; add the label " SERVICES "%.64s.loadbalancer.server.port",
                        name ? name : router);
     while (scheme.key && route->protocol < ROUTE_HTTPS &&
            strcasecmp(scheme.value, route_protocol_names[route->protocol]) != 0)
@@ -103,7 +106,7 @@ static void read_router(struct reader *r, struct traefik_label rule, const char 
         if (common.https || !traefik_middlewares(r, middlewares, &any))
             traefik_refuse(r, rule, "%s", err.msg);
     } else if (all->n + matches.n > ENTRIES_MAX) {
-        traefik_refuse(r, rule, "the labels have more than %d addresses", ENTRIES_MAX);
+        traefik_refuse(r, rule, "too many addresses in the labels (limit %d)", ENTRIES_MAX);
         rv = ERR_TOOBIG;
     }
     for (size_t i = 0; i < matches.n && rv == 0; i++) {
@@ -135,8 +138,8 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
     struct traefik_label enable = traefik_find(draft, "traefik.enable");
     if (is_proxy(spec)) {
         compose_error(r, draft->key,
-                      "services.%s: publishes port 80 or 443, which the ingress needs; leave "
-                      "this service out, and deploy with --prune",
+                      "services.%s: publishes port 80 or 443, which the ingress needs; remove this "
+                      "service and deploy with --prune",
                       draft->key->text);
         return;
     }
@@ -144,8 +147,9 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
         return;
     if ((enable.key != NULL) != (traefik_find(draft, ROUTERS "*").key != NULL))
         compose_warn(r, draft->key, "services.%s: %s", draft->key->text,
-                     enable.key ? "is not served, since its labels have no router"
-                                : "is served without traefik.enable=true; false would hide it");
+                     enable.key ? "is not served because its labels define no router"
+                                : "is served even without traefik.enable=true; set it to false to "
+                                  "hide the service");
     for (size_t i = 0; i < spec->labels_n; i++) {
         struct traefik_label label = traefik_label_at(draft, i);
         traefik_check(r, label);
@@ -155,7 +159,8 @@ static void read_service(struct reader *r, const struct compose_draft *draft, st
         router[strcspn(router, ".")] = '\0';
         struct traefik_label rule = traefik_find(draft, ROUTERS "%s.rule", router);
         if (!rule.key)
-            traefik_refuse(r, label, "its router needs a rule, such as Host(`shop.example.com`)");
+            traefik_refuse(r, label,
+                           "its router requires a rule, such as Host(`shop.example.com`)");
         else if (rule.key == label.key)
             read_router(r, rule, router, all);
     }
@@ -172,10 +177,10 @@ static void check_priority(struct reader *r, const struct entry *wide, const str
         atoll(wide->priority.value) > (narrow->priority.key
                                            ? atoll(narrow->priority.value)
                                            : (long long)strlen(narrow->rule.value)))
-        traefik_refuse(
-            r, wide->priority,
-            "would hide %.100s, but the longest path always wins; remove that router or this label",
-            narrow->route.path);
+        traefik_refuse(r, wide->priority,
+                       "would take priority over %.100s, but the longest path always wins; remove "
+                       "that router or this label",
+                       narrow->route.path);
 }
 
 /* Traefik has a router for each scheme, where we have one route. */
@@ -197,9 +202,10 @@ static void add_entry(struct reader *r, const struct entries *all, const struct 
         if (entry->https || !other->https)
             continue;
         if (!alike)
-            compose_warn(r, traefik_place(r, entry->rule),
-                         "%.150s: differs from the router for https, so it redirects there",
-                         entry->rule.key);
+            compose_warn(
+                r, traefik_place(r, entry->rule),
+                "%.150s: differs from the HTTPS router, so requests are redirected to HTTPS",
+                entry->rule.key);
         return;
     }
     route.tls = secure ? ROUTE_TLS_ACME : ROUTE_TLS_NONE;
@@ -232,8 +238,7 @@ void traefik_mention(struct reader *r)
             rule = traefik_find(&r->drafts[i], ROUTERS "*.rule");
     }
     if (rule.key)
-        compose_warn(
-            r, traefik_place(r, rule),
-            "to have Wherry serve Traefik's labels, add 'x-wherry: {traefik-labels: true}' "
-            "at the top level; false hides this note");
+        compose_warn(r, traefik_place(r, rule),
+                     "to have Wherry use Traefik labels, add 'x-wherry: {traefik-labels: true}' at "
+                     "the top level; set it to false to hide this warning");
 }

@@ -91,8 +91,8 @@ static const char *const known[][2] = {
     {SERVICES "*.loadbalancer.healthcheck.*", "use healthcheck: or x-wherry.probe"},
     {"traefik.tcp.*", "publish the port under ports:"},
     {"traefik.udp.*", "publish the port under ports:"},
-    {"traefik.http.*", "leave it out"},
-    {"traefik.*", "for labels of Traefik v1 write x-wherry: {ingress: HOST:PORT}"},
+    {"traefik.http.*", "remove it"},
+    {"traefik.*", "replace Traefik v1 labels with x-wherry: {ingress: HOST:PORT}"},
 };
 
 void traefik_check(struct reader *r, struct traefik_label label)

@@ -49,8 +49,9 @@ static void apply_strip(struct applying *a, struct traefik_label label)
         overlaps |= str_starts(prefix, path) || str_starts(path, prefix);
     }
     if (overlaps && !a->route->rules.strip)
-        traefik_refuse(a->reader, label,
-                       "only a router's own PathPrefix is stripped; add a router for this prefix");
+        traefik_refuse(
+            a->reader, label,
+            "only the router's own PathPrefix can be stripped; add a router for this prefix");
 }
 
 static void fill_list(struct applying *a, struct traefik_label label, char ***list, size_t *n)
@@ -105,7 +106,7 @@ static void apply_regex(struct applying *a, struct traefik_label label)
         to[strspn(to, "${}0123456789/")] || (path && !strchr("(.?]", path[1])) ||
         (path && path != strchr(regex + 2, '/') && !strstr(regex, "[^/]")))
         traefik_refuse(a->reader, label,
-                       "only redirects to and from www. are understood; for other hosts use "
+                       "only redirects to and from www. are supported; for other hosts, use "
                        "redirect-from: under x-wherry.ingress");
     else if (adds == (bare == host) && !a->route->redirect)
         a->route->redirect = str_printf("%s%s", adds ? "www." : "", bare);
@@ -137,15 +138,17 @@ static const struct option {
     {.pattern = "redirectregex.*"},
     {.pattern = "stripprefix.forceslash=*"},
     {.pattern = "buffering.mem*"},
-    {"basicauth.usersfile=*", .advice = "make the file a secret, for auth: under x-wherry.ingress"},
-    {"ip*list.ipstrategy.*", .advice = "name the proxies with 'wherry ingress set --trust'"},
+    {"basicauth.usersfile=*",
+     .advice = "store the file as a secret and use auth: under x-wherry.ingress"},
+    {"ip*list.ipstrategy.*", .advice = "set trusted proxies with 'wherry ingress set --trust'"},
     {"ratelimit.*", .advice = "use rate-limit: under x-wherry.ingress"},
     {"errors.*", .advice = "use maintenance-page: under x-wherry.ingress"},
-    {"retry.*", .advice = "leave it out, since safe requests are retried anyway"},
-    {"headers.*", .advice = "let the application set this header"},
-    {"forwardauth.*", .advice = "give the address to an authenticating proxy, such as "
+    {"retry.*", .advice = "remove it: safe requests are retried automatically"},
+    {"headers.*", .advice = "set this header in the application"},
+    {"forwardauth.*", .advice = "route the address to an authenticating proxy, such as "
                                 "oauth2-proxy, in front of the service"},
-    {"*", .advice = "leave it out, or give the address to a proxy service that does this"},
+    {"*",
+     .advice = "remove it, or route the address to a proxy service that provides this feature"},
 };
 
 /* False: @draft does not define the middleware whose labels begin with @prefix. */
@@ -179,7 +182,8 @@ static void apply_list(struct applying *a, struct traefik_label list)
     for (char *rest = copy, *name; (name = traefik_next(&rest));) {
         cleanup_free char *prefix = str_printf("traefik.http.middlewares.%s.", name);
         if (++a->count > MIDDLEWARES_MAX) {
-            traefik_refuse(a->reader, list, "more than %d middlewares, or a chain in itself",
+            traefik_refuse(a->reader, list,
+                           "too many middlewares (limit %d), or a chain includes itself",
                            MIDDLEWARES_MAX);
             return;
         }
@@ -187,10 +191,10 @@ static void apply_list(struct applying *a, struct traefik_label list)
         for (size_t i = 0; i < a->reader->drafts_n && !found; i++)
             found = apply_from(a, &a->reader->drafts[i], prefix);
         if (!found)
-            traefik_refuse(a->reader, list,
-                           "no label of this file defines the middleware '%.64s'; add its labels "
-                           "to a service",
-                           name);
+            traefik_refuse(
+                a->reader, list,
+                "middleware '%.64s' is not defined in this file; add its labels to a service",
+                name);
     }
 }
 

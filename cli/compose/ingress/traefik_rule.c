@@ -34,15 +34,16 @@ static bool take(struct parser *p, const char *token)
 static int refuse(const struct parser *p)
 {
     return err_set(p->err, ERR_INVALID,
-                   "cannot follow the rule at '%.40s'; Host, Path and PathPrefix work, joined by "
-                   "&& and ||. For subdomains write Host(`*.example.com`)",
+                   "cannot parse the rule at '%.40s': only Host, Path and PathPrefix, joined by && "
+                   "and ||, are supported; for subdomains, use Host(`*.example.com`)",
                    p->at);
 }
 
 static int add(struct parser *p, struct traefik_matches *to, const struct traefik_match *match)
 {
     if (to->n == ROUTES_MAX)
-        return err_set(p->err, ERR_INVALID, "the rule has more than %d addresses", ROUTES_MAX);
+        return err_set(p->err, ERR_INVALID, "too many addresses in the rule (limit %d)",
+                       ROUTES_MAX);
     ARRAY_ADD(to->items, to->n) = *match;
     return 0;
 }
@@ -82,7 +83,8 @@ static int combine(struct parser *p, const struct traefik_matches *left,
         for (size_t k = 0; k < right->n; k++) {
             const struct traefik_match *a = &left->items[i], *b = &right->items[k];
             if ((*a->host && *b->host) || (*a->path && *b->path))
-                return err_set(p->err, ERR_INVALID, "&& joins one Host and one path; use ||");
+                return err_set(p->err, ERR_INVALID,
+                               "&& can only join one Host and one path; use ||");
             struct traefik_match match = *a->path ? *a : *b;
             str_fill(match.host, sizeof(match.host), *a->host ? a->host : b->host);
             if (add(p, to, &match) < 0)
@@ -128,10 +130,10 @@ int traefik_rule_parse(const char *rule, struct traefik_matches *matches, struct
     for (size_t i = 0; i < matches->n; i++) {
         struct traefik_match *match = &matches->items[i];
         if (!*match->host)
-            return err_set(err, ERR_INVALID,
-                           "needs a host for %.60s, as in Host(`shop.example.com`) && "
-                           "PathPrefix(`/api`)",
-                           match->path);
+            return err_set(
+                err, ERR_INVALID,
+                "requires a host for %.60s, as in Host(`shop.example.com`) && PathPrefix(`/api`)",
+                match->path);
         for (char *c = match->host; *c; c++)
             *c = (char)tolower((unsigned char)*c);
         if (str_ends(match->path, "/"))

@@ -37,7 +37,7 @@ static void read_list(struct reader *r, const struct yaml *value, const struct c
             continue;
         compose_section(r, value->items[i], keys, 2, &io);
         if (r->errs->n == errors && (!io.path || io.value <= 0))
-            compose_error(r, value->items[i], "a device needs path: and %s: (more than 0)",
+            compose_error(r, value->items[i], "a device requires path: and %s: (greater than 0)",
                           keys[1].name);
         ARRAY_ADD(*list, *n) = io;
     }

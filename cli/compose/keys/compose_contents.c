@@ -37,8 +37,8 @@ static void add_reference(struct reader *r, struct compose_draft *draft, enum co
         ref->target = full;
     }
     if (!option_ok(OPTION_PATH, ref->target) || ref->target[1] == '\0')
-        compose_error(r, reference->at, "the place in the container, '%.100s', must be %s",
-                      ref->target, option_meant(OPTION_PATH));
+        compose_error(r, reference->at, "target '%.100s' must be %s", ref->target,
+                      option_meant(OPTION_PATH));
     if (!compose_has_room(r, reference->at, *n, COMPOSE_CONTENTS_MAX)) {
         record_release(&content_ref_type, ref);
         return;
@@ -91,7 +91,7 @@ static void read_references(struct reader *r, const struct yaml *value, struct c
         if (*str_or_empty(reference.ref.source))
             add_reference(r, draft, kind, &reference);
         else if (value->items[i]->kind == YAML_MAP)
-            compose_error(r, value->items[i], "a %s needs a source:", word_of(kind));
+            compose_error(r, value->items[i], "a %s requires source:", word_of(kind));
         record_release(&content_ref_type, &reference.ref);
     }
 }
@@ -128,9 +128,9 @@ static void read_content(struct reader *r, const struct yaml *value, void *objec
     def->source_at = value;
     compose_read_text(r, value, &def->text);
     if (def->content.kind == CONTENT_SECRET)
-        compose_error(r, value,
-                      "a secret does not stand in a file that is shared; use file: or "
-                      "environment:");
+        compose_error(
+            r, value,
+            "secrets cannot be written inline in a Compose file; use file: or environment:");
 }
 
 static void read_name(struct reader *r, const struct yaml *value, void *object)
@@ -138,7 +138,7 @@ static void read_name(struct reader *r, const struct yaml *value, void *object)
     struct compose_content *def = object;
     compose_read_text(r, value, &def->base);
     if (def->base && !content_name_is_valid(def->base))
-        compose_error(r, value, "'%.100s' is no name; use letters, digits, '.', '_' and '-'",
+        compose_error(r, value, "invalid name '%.100s': use letters, digits, '.', '_' and '-'",
                       def->base);
 }
 
@@ -171,7 +171,7 @@ static const struct compose_key content_keys[] = {
     {"labels", .read = read_labels},
     {"driver", .state = KEY_LATER},
     {"driver_opts", .state = KEY_LATER},
-    {"template_driver", KEY_LATER, .advice = "variables of the Compose file work in content:"},
+    {"template_driver", KEY_LATER, .advice = "use Compose variables in content: instead"},
 };
 
 static void read_definition(struct reader *r, const struct yaml_pair *pair, enum content_kind kind)
@@ -182,9 +182,10 @@ static void read_definition(struct reader *r, const struct yaml_pair *pair, enum
     compose_section(r, pair->value, content_keys, ARRAY_SIZE(content_keys), def);
     int sources = (def->file != NULL) + (def->variable != NULL) + (def->text != NULL);
     if (def->external && sources > 0)
-        compose_error(r, pair->key, "is external: its content does not come from here");
+        compose_error(r, pair->key, "is external, so its content cannot be set here");
     else if (!def->external && sources != 1)
-        compose_error(r, pair->key, "needs one of file:, environment:%s and external: true",
+        compose_error(r, pair->key,
+                      "requires exactly one of file:, environment:%s or external: true",
                       kind == CONTENT_CONFIG ? ", content:" : "");
     if (!*str_or_empty(def->base) && def->external)
         def->base = str_copy(def->key);
@@ -198,7 +199,7 @@ void compose_read_contents(struct reader *r, const struct yaml *value, enum cont
         const struct yaml_pair *pair = &value->pairs[i];
         size_t before = compose_enter(r, pair->key->text);
         if (!content_name_is_valid(pair->key->text))
-            compose_error(r, pair->key, "is no name; use letters, digits, '.', '_' and '-'");
+            compose_error(r, pair->key, "invalid name: use letters, digits, '.', '_' and '-'");
         read_definition(r, pair, kind);
         compose_leave(r, before);
     }
@@ -220,7 +221,7 @@ static int read_source_file(struct reader *r, const struct compose_content *def,
     struct err err;
     int rv = file_read(path, CONTENT_BYTES_MAX, out, &err);
     if (rv == ERR_NOTFOUND)
-        compose_error(r, def->source_at, "there is no file '%.200s'", def->file);
+        compose_error(r, def->source_at, "no such file: %.200s", def->file);
     else if (rv < 0)
         compose_error(r, def->source_at, "%.200s", err.msg);
     return rv;
@@ -236,7 +237,7 @@ static void take_content(struct reader *r, struct compose_content *def)
     if (def->variable) {
         value = scope.get(scope.data, def->variable);
         if (!value) {
-            compose_error(r, def->source_at, "the environment has no variable '%.100s'",
+            compose_error(r, def->source_at, "environment variable '%.100s' is not set",
                           def->variable);
             return;
         }
@@ -249,8 +250,8 @@ static void take_content(struct reader *r, struct compose_content *def)
         return;
     if (read.len > CONTENT_BYTES_MAX) {
         compose_error(r, def->source_at,
-                      "has %zu bytes, of at most %d; a volume or the image takes more", read.len,
-                      CONTENT_BYTES_MAX);
+                      "is too large (%zu bytes, limit %d); put it in a volume or the image",
+                      read.len, CONTENT_BYTES_MAX);
         return;
     }
     struct content *content = &LIST_ADD(p->contents);

@@ -94,11 +94,9 @@ static void read_memory_limit(struct reader *r, const struct yaml *value, void *
     if (!compose_read_size(r, value, &bytes))
         return;
     if (bytes > 0 && bytes < MEMORY_MIN)
-        compose_error(
-            r, value,
-            "'%.40s' is less than the 6 MiB that a container takes; give it a unit, as in "
-            "512m",
-            value->text);
+        compose_error(r, value,
+                      "'%.40s' is below the 6 MiB minimum for a container; add a unit, as in 512m",
+                      value->text);
     ((struct resources *)object)->memory_bytes = bytes;
 }
 
@@ -127,7 +125,8 @@ static const struct compose_key reservation_keys[] = {
     {"memory", .read = read_memory},
     {"generic_resources", .read = read_generic},
     {"devices", KEY_IGNORED,
-     .advice = "the task gets no GPU by it; name the device files under the service's devices:"},
+     .advice =
+         "it does not give the task a GPU; list the device files under the service's devices:"},
 };
 
 static const struct compose_key resource_keys[] = {
@@ -178,10 +177,10 @@ static void check_role(struct reader *r, const struct yaml *at, const char *role
         compose_error(r, at, "'%.64s' must be manager or worker", role);
     else if (manager == negated)
         compose_warn(r, at,
-                     "has no effect here: members have no roles; give nodes labels "
-                     "(wherry node --label) and ask for node.labels.KEY");
+                     "is ignored: nodes have no manager or worker role; label them (wherry node "
+                     "--label) and use node.labels.KEY");
     else
-        compose_warn(r, at, "every member of Wherry is a manager: this holds for all");
+        compose_warn(r, at, "matches every node: all Wherry nodes are managers");
 }
 
 static void read_constraint(struct reader *r, const struct yaml *value, struct spec *spec)
@@ -195,8 +194,10 @@ static void read_constraint(struct reader *r, const struct yaml *value, struct s
     cleanup_free char *key = at ? trimmed(text, (size_t)(at - text)) : NULL;
     cleanup_free char *wanted = at ? trimmed(at + 2, strlen(at + 2)) : NULL;
     if (!key || !wanted || !*key || !*wanted) {
-        compose_error(r, value,
-                      "'%.100s' must be such as \"node.labels.zone == a\" or with !=", text);
+        compose_error(
+            r, value,
+            "invalid constraint '%.100s': expected == or !=, as in \"node.labels.zone == a\"",
+            text);
         return;
     }
     if (strcmp(key, "node.role") == 0) {
@@ -207,8 +208,8 @@ static void read_constraint(struct reader *r, const struct yaml *value, struct s
         strcmp(key, "node.platform.os") != 0 && strcmp(key, "node.platform.arch") != 0 &&
         !(str_starts(key, "node.labels.") && key[strlen("node.labels.")])) {
         compose_error(r, value,
-                      "'%.64s' is not supported yet; node.labels.KEY, node.hostname (the node's "
-                      "name), node.id, node.platform.os and node.platform.arch are",
+                      "'%.64s' is not supported yet; use node.labels.KEY, node.hostname (the "
+                      "node's name), node.id, node.platform.os or node.platform.arch",
                       key);
         return;
     }
@@ -221,7 +222,7 @@ static void read_constraints(struct reader *r, const struct yaml *value, void *o
     if (!compose_is_list(r, value, "a list of constraints"))
         return;
     if (value->n > CONSTRAINTS_MAX) {
-        compose_error(r, value, "more than %d constraints", CONSTRAINTS_MAX);
+        compose_error(r, value, "too many constraints (limit %d)", CONSTRAINTS_MAX);
         return;
     }
     for (size_t i = 0; i < value->n; i++)
@@ -235,7 +236,7 @@ static void read_spread(struct reader *r, const struct yaml *value, void *object
     if (!text)
         return;
     if (!str_starts(text, "node.labels.") || !label_key_is_valid(text + strlen("node.labels."))) {
-        compose_error(r, value, "'%.64s' is no label of nodes: node.labels.KEY is", text);
+        compose_error(r, value, "invalid node label '%.64s': expected node.labels.KEY", text);
         free(text);
         return;
     }
@@ -251,7 +252,7 @@ static void read_preferences(struct reader *r, const struct yaml *value, void *o
     if (!compose_is_list(r, value, "a list of preferences"))
         return;
     if (value->n > SPREAD_MAX) {
-        compose_error(r, value, "more than %d preferences", SPREAD_MAX);
+        compose_error(r, value, "too many preferences (limit %d)", SPREAD_MAX);
         return;
     }
     for (size_t i = 0; i < value->n; i++)
@@ -332,16 +333,18 @@ static void settle_replicas(struct reader *r, struct compose_draft *d)
     struct spec *spec = &d->service->spec;
     const struct yaml *given = d->replicas ? d->replicas : d->scale;
     if (d->replicas && d->scale && d->replicas_n != d->scale_n)
-        compose_error(r, d->scale, "scale and deploy.replicas differ; keep one of them");
+        compose_error(r, d->scale, "scale and deploy.replicas conflict; remove one of them");
     if (given && mode_is_global(spec->mode) && (d->replicas ? d->replicas_n : d->scale_n) != 1) {
-        compose_error(r, given, "a global service runs once on every node and takes no replicas");
+        compose_error(r, given,
+                      "replicas cannot be set on a global service, which runs one task per node");
         return;
     }
     spec->replicas = d->replicas ? d->replicas_n : d->scale ? d->scale_n : 1;
     if (mode_is_global(spec->mode))
         spec->replicas = 0;
     if (spec->max_per_node && mode_is_global(spec->mode))
-        compose_error(r, d->max_per_node, "a global service runs once on every node anyway");
+        compose_error(r, d->max_per_node,
+                      "cannot be set on a global service, which runs one task per node");
 }
 
 /* Take @plain for @value unless both are given and differ. */
@@ -349,7 +352,7 @@ static void settle_amount(struct reader *r, const struct compose_draft *d, const
                           int64_t plain, int64_t *value)
 {
     if (plain && *value && plain != *value)
-        compose_error(r, d->plain_at, "%s and deploy.resources differ; keep one of them", name);
+        compose_error(r, d->plain_at, "%s and deploy.resources conflict; remove one of them", name);
     if (plain)
         *value = plain;
 }
@@ -365,9 +368,9 @@ static void settle_resources(struct reader *r, struct compose_draft *d)
     if (spec->limits.memory_bytes == 0 && spec->options.memswap_bytes < 0)
         spec->options.memswap_bytes = 0; /* nothing is limited anyway */
     if (spec->limits.memory_bytes && spec->reservations.memory_bytes > spec->limits.memory_bytes)
-        compose_error(r, d->key, "reserves more memory than its limit allows");
+        compose_error(r, d->key, "the memory reservation exceeds the memory limit");
     if (spec->limits.cpu_milli && spec->reservations.cpu_milli > spec->limits.cpu_milli)
-        compose_error(r, d->key, "reserves more CPUs than its limit allows");
+        compose_error(r, d->key, "the CPU reservation exceeds the CPU limit");
 }
 
 void compose_settle_deploy(struct reader *r, struct compose_draft *draft)

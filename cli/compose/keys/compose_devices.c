@@ -20,8 +20,7 @@ static void add_device(struct reader *r, const struct yaml *at, struct container
         const char *source = str_or_empty(d->source);
         bool cdi = strchr(source, '=') && source[0] != '/';
         if (cdi)
-            compose_warn(r, at,
-                         "'%.64s' has no effect here: name the device files instead of CDI names",
+            compose_warn(r, at, "'%.64s' is ignored: use device paths instead of CDI names",
                          source);
         else
             compose_error(r, at, "'%.64s' must be %s", source, option_meant(OPTION_PATH));

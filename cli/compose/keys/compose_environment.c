@@ -14,14 +14,14 @@ static void add_variable(struct reader *r, const struct yaml *at, struct compose
                          const char *name, const char *value)
 {
     if (strchr(name, ' '))
-        compose_warn(r, at, "'%.64s' has a blank, so programs will not find it; write NAME=VALUE",
-                     name);
+        compose_warn(
+            r, at, "'%.64s' contains a space, so programs will not find it; use NAME=VALUE", name);
     if (!*name || strchr(name, '=')) {
-        compose_error(r, at, "'%.64s' is no name of a variable; write NAME=VALUE", name);
+        compose_error(r, at, "invalid variable name '%.64s'; use NAME=VALUE", name);
         return;
     }
     if (env->n == COMPOSE_ENVIRONMENT_MAX) {
-        compose_error(r, at, "more than %d variables", COMPOSE_ENVIRONMENT_MAX);
+        compose_error(r, at, "too many variables (limit %d)", COMPOSE_ENVIRONMENT_MAX);
         return;
     }
     struct compose_scope scope = compose_scope_at(&(struct compose_place){r, at});
@@ -46,8 +46,8 @@ static void warn_of_long_label(struct reader *r, const struct yaml *at, const ch
     size_t bytes = strlen(name) + strlen(str_or_empty(value));
     if (bytes > LABEL_BYTES_USUAL)
         compose_warn(r, at,
-                     "label '%.64s' has %zu bytes, and other tools take %d at most; use a config "
-                     "for long texts",
+                     "label '%.64s' is %zu bytes long, but other tools accept at most %d; use a "
+                     "config for long values",
                      name, bytes, LABEL_BYTES_USUAL);
 }
 
@@ -56,16 +56,16 @@ static void add_label(struct reader *r, const struct yaml *at, struct compose_en
 {
     value = str_or_empty(value);
     if (!*name) {
-        compose_error(r, at, "a label needs a name");
+        compose_error(r, at, "the label name must not be empty");
         return;
     }
     if (env->n == COMPOSE_ENVIRONMENT_MAX) {
-        compose_error(r, at, "more than %d labels", COMPOSE_ENVIRONMENT_MAX);
+        compose_error(r, at, "too many labels (limit %d)", COMPOSE_ENVIRONMENT_MAX);
         return;
     }
     const char *other = compose_env_get(env, name);
     if (other && strcmp(other, value) != 0)
-        compose_warn(r, at, "label '%.64s' is given twice; the later value counts", name);
+        compose_warn(r, at, "duplicate label '%.64s'; using the last value", name);
     warn_of_long_label(r, at, name, value);
     compose_env_add(env, name, value);
 }
@@ -109,9 +109,9 @@ static void add_pair(struct reader *r, const struct yaml *at, struct compose_env
                      const char *name, const char *value)
 {
     if (!*name)
-        compose_error(r, at, "a name is empty");
+        compose_error(r, at, "the name must not be empty");
     else if (env->n == COMPOSE_ENVIRONMENT_MAX)
-        compose_error(r, at, "more than %d", COMPOSE_ENVIRONMENT_MAX);
+        compose_error(r, at, "too many entries (limit %d)", COMPOSE_ENVIRONMENT_MAX);
     else
         compose_env_add(env, name, str_or_empty(value));
 }
@@ -178,7 +178,7 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
     if (r->text_left == 0 || str_equal(path, "/dev/null"))
         return;
     if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
-        compose_error(r, entry->at, "'%.100s' is no regular file", entry->path);
+        compose_error(r, entry->at, "'%.100s' is not a regular file", entry->path);
         return;
     }
     int rc = compose_read_saved(path, &text, &err);
@@ -186,17 +186,18 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
         return;
     if (rc < 0) {
         compose_error(r, entry->at, "%s%s", err.msg,
-                      rc == ERR_NOTFOUND ? "; make it, or set required: false" : "");
+                      rc == ERR_NOTFOUND ? "; create it, or set required: false" : "");
         return;
     }
     int line = 0;
     struct compose_scope scope = compose_scope_at(&(struct compose_place){r, entry->at});
     if (text.len >= r->text_left) {
         r->text_left = 0;
-        compose_error(r, entry->at, "all env files together are longer than %d MiB",
+        compose_error(r, entry->at, "the env files are too large in total (limit %d MiB)",
                       COMPOSE_TEXTS_MAX >> 20);
     } else if (memchr(str_or_empty(text.data), 0, text.len)) {
-        compose_error(r, entry->at, "'%.100s' holds a 0 byte; is it a text file?", entry->path);
+        compose_error(r, entry->at, "'%.100s' contains a NUL byte; is it a text file?",
+                      entry->path);
     } else if (!entry->raw &&
                compose_env_parse(str_or_empty(text.data), &scope, env, &line, &err) < 0) {
         compose_error(r, entry->at, "'%.100s' line %d: %s", entry->path, line, err.msg);
@@ -205,8 +206,9 @@ static void load_env_file(struct reader *r, const struct env_entry *entry, struc
             compose_env_parse_raw(text.data, &scope, env);
         r->text_left -= text.len;
         if (env->n > 4 * COMPOSE_ENVIRONMENT_MAX)
-            compose_error(r, entry->at, "the files have %zu variables, and a service takes %d",
-                          env->n, COMPOSE_ENVIRONMENT_MAX);
+            compose_error(r, entry->at,
+                          "too many variables in the env files (%zu, limit %d per service)", env->n,
+                          COMPOSE_ENVIRONMENT_MAX);
     }
 }
 
@@ -216,12 +218,12 @@ static void read_entry(struct reader *r, const struct yaml *value, struct compos
     if (value->kind == YAML_MAP) {
         compose_section(r, value, entry_keys, ARRAY_SIZE(entry_keys), &entry);
         if (!yaml_get(value, "path"))
-            compose_error(r, value, "an entry needs a path:");
+            compose_error(r, value, "an entry requires path:");
     } else {
         compose_read_text(r, value, &entry.path);
     }
     if (entry.path && !*entry.path)
-        compose_error(r, value, "a path is empty");
+        compose_error(r, value, "the path must not be empty");
     else if (entry.path && draft->env_files.n <= 4 * COMPOSE_ENVIRONMENT_MAX)
         load_env_file(r, &entry, &draft->env_files);
     free(entry.path);
@@ -246,7 +248,7 @@ static void read_label_file(struct reader *r, const struct yaml *value, struct c
     struct env_entry entry = {.required = true, .at = value};
     compose_read_text(r, value, &entry.path);
     if (entry.path && !*entry.path)
-        compose_error(r, value, "a path is empty");
+        compose_error(r, value, "the path must not be empty");
     else if (entry.path)
         load_env_file(r, &entry, &draft->label_files);
     free(entry.path);
@@ -274,8 +276,8 @@ void compose_settle_environment(struct reader *r, struct compose_draft *draft)
         compose_env_add(all, draft->environment.pairs[i].key, draft->environment.pairs[i].value);
     compose_env_settle(all);
     if (all->n > COMPOSE_ENVIRONMENT_MAX)
-        compose_error(r, draft->key, "%zu variables, and a service takes %d; use a config", all->n,
-                      COMPOSE_ENVIRONMENT_MAX);
+        compose_error(r, draft->key, "too many variables (%zu, limit %d per service); use a config",
+                      all->n, COMPOSE_ENVIRONMENT_MAX);
     for (size_t i = 0; i < all->n; i++) {
         const struct pair *pair = &all->pairs[i];
         struct err err;
@@ -294,7 +296,7 @@ void compose_settle_environment(struct reader *r, struct compose_draft *draft)
         compose_env_add(labels, draft->labels.pairs[i].key, draft->labels.pairs[i].value);
     compose_env_settle(labels);
     if (labels->n > COMPOSE_ENVIRONMENT_MAX)
-        compose_error(r, draft->key, "more than %d labels", COMPOSE_ENVIRONMENT_MAX);
+        compose_error(r, draft->key, "too many labels (limit %d)", COMPOSE_ENVIRONMENT_MAX);
     spec->labels = labels->pairs;
     spec->labels_n = labels->n;
     *labels = (struct compose_env){0};

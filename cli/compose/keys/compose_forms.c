@@ -34,7 +34,7 @@ bool compose_has_room(struct reader *r, const struct yaml *at, size_t n, size_t 
 {
     if (n < max)
         return true;
-    compose_error(r, at, "more than %zu", max);
+    compose_error(r, at, "too many entries (limit %zu)", max);
     return false;
 }
 
@@ -52,8 +52,8 @@ static void read_one(struct reader *r, const struct yaml *node, enum option_form
         compose_strings_add(list, n, steal(&text));
     else if (form == OPTION_NAMESERVER && netip_parse(text, &address))
         compose_warn(r, node,
-                     "'%.64s' is left out: the task's machine asks the servers, over IPv4 and not "
-                     "on loopback",
+                     "'%.64s' is ignored: the task's node queries the DNS servers, so they must "
+                     "have non-loopback IPv4 addresses",
                      text);
     else
         compose_error(r, node, "'%.64s' must be %s", text, option_meant(form));
@@ -68,11 +68,11 @@ void compose_read_forms(struct reader *r, const struct yaml *node, bool single,
         read_one(r, node, form, list, n);
         return;
     }
-    if (!compose_is_list(r, node, single ? "text or a list" : "a list"))
+    if (!compose_is_list(r, node, single ? "a string or a list" : "a list"))
         return;
     for (size_t i = 0; i < node->n; i++) {
         if (form == OPTION_NAMESERVER && *n == max) {
-            compose_warn(r, node->items[i], "only the first %zu servers are asked", max);
+            compose_warn(r, node->items[i], "only the first %zu DNS servers are used", max);
             return;
         }
         if (!compose_has_room(r, node->items[i], *n, max))

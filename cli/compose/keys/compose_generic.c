@@ -10,7 +10,7 @@ static void read_kind(struct reader *r, const struct yaml *value, void *object)
     free(resource->name);
     resource->name = compose_text(r, value);
     if (resource->name && !node_name_is_valid(resource->name))
-        compose_error(r, value, "'%.64s' is no name of a resource", resource->name);
+        compose_error(r, value, "invalid resource name '%.64s'", resource->name);
 }
 
 static const struct compose_key discrete_keys[] = {
@@ -28,7 +28,7 @@ static void add_resource(struct reader *r, const struct yaml *at, struct spec *s
 {
     size_t place = 0;
     if (!resource->name || resource->count == 0) {
-        compose_error(r, at, "needs a discrete_resource_spec with kind and value");
+        compose_error(r, at, "requires a discrete_resource_spec with kind and value");
         free(resource->name);
         return;
     }
@@ -57,7 +57,7 @@ void compose_read_generic(struct reader *r, const struct yaml *value, struct spe
             add_resource(r, value->items[i], spec, &resource);
             continue;
         }
-        compose_error(r, value->items[i], "more than %d kinds of resources", RESOURCES_MAX);
+        compose_error(r, value->items[i], "too many resource kinds (limit %d)", RESOURCES_MAX);
         free(resource.name);
         return;
     }

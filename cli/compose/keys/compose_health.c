@@ -31,12 +31,13 @@ static void read_test_list(struct reader *r, const struct yaml *value, struct co
         compose_error(r, value, "a list must start with CMD, CMD-SHELL or NONE");
     } else if (value->n < 2 || value->n > COMPOSE_WORDS_MAX) {
         compose_error(r, value,
-                      shell ? "CMD-SHELL takes one text" : "CMD needs a program and its arguments");
+                      shell ? "CMD-SHELL requires a single string"
+                            : "CMD requires a program and its arguments");
     } else {
         if (shell && value->n > 2)
             compose_warn(r, value->items[2],
-                         "the shell runs only the first text after CMD-SHELL; write the command as "
-                         "one text");
+                         "the shell runs only the first string after CMD-SHELL; write the command "
+                         "as one string");
         for (size_t i = 1; i < value->n; i++) {
             cleanup_free char *text = compose_text(r, value->items[i]);
             if (text && shell && i == 1)
@@ -53,12 +54,13 @@ static void read_test(struct reader *r, const struct yaml *value, void *object)
     if (value->kind == YAML_SCALAR) {
         cleanup_free char *text = compose_text(r, value);
         if (text && !*text)
-            compose_error(r, value, "the test is empty; to have none, set disable: true");
+            compose_error(r, value,
+                          "the test is empty; to turn off the health check, set disable: true");
         else if (text)
             shell_test(&draft->service->spec.health, text);
         return;
     }
-    if (compose_is_list(r, value, "text or a list") && value->n > 0)
+    if (compose_is_list(r, value, "a string or a list") && value->n > 0)
         read_test_list(r, value, draft);
 }
 
@@ -103,11 +105,11 @@ static void read_text(struct reader *r, const struct yaml *value, char **text, s
     *text = compose_text(r, value);
     for (const char *c = str_or_empty(*text); *c; c++)
         if (*c <= ' ' || *c > '~') {
-            compose_error(r, value, "must be printable, without blanks");
+            compose_error(r, value, "must contain only printable characters and no spaces");
             return;
         }
     if (strlen(str_or_empty(*text)) > max)
-        compose_error(r, value, "is longer than %zu characters", max);
+        compose_error(r, value, "is too long (limit %zu characters)", max);
 }
 
 static void read_probe_path(struct reader *r, const struct yaml *value, void *object)
@@ -115,7 +117,7 @@ static void read_probe_path(struct reader *r, const struct yaml *value, void *ob
     struct health_spec *health = health_of(object);
     read_text(r, value, &health->path, PROBE_PATH_MAX);
     if (health->path && *health->path != '/')
-        compose_error(r, value, "'%.60s' must begin with '/'", health->path);
+        compose_error(r, value, "'%.60s' must start with '/'", health->path);
 }
 
 static void read_probe_host(struct reader *r, const struct yaml *value, void *object)
@@ -146,13 +148,13 @@ static void read_kind(struct reader *r, const struct yaml *value, void *object,
 {
     struct health_spec *health = health_of(object);
     if (health->probe != PROBE_COMMAND) {
-        compose_error(r, value, "a probe is one of http, tcp and grpc");
+        compose_error(r, value, "a probe can have only one of http, tcp and grpc");
         return;
     }
     health->probe = kind;
     compose_section(r, value, keys, n, object);
     if (health->port == 0)
-        compose_error(r, value, "needs a port");
+        compose_error(r, value, "requires a port");
 }
 
 static void read_http(struct reader *r, const struct yaml *value, void *object)
@@ -187,7 +189,7 @@ void compose_read_probe(struct reader *r, const struct yaml *value, void *object
     draft->probe = value;
     compose_section(r, value, probe_keys, ARRAY_SIZE(probe_keys), object);
     if (value->kind == YAML_MAP && health_of(object)->probe == PROBE_COMMAND)
-        compose_error(r, value, "needs one of http, tcp and grpc");
+        compose_error(r, value, "requires one of http, tcp or grpc");
 }
 
 void compose_settle_health(struct reader *r, struct compose_draft *draft)
@@ -196,7 +198,7 @@ void compose_settle_health(struct reader *r, struct compose_draft *draft)
     const struct yaml *section = yaml_get(draft->node, "healthcheck");
     const struct yaml *action = yaml_get(yaml_get(draft->node, "x-wherry"), "on-unhealthy");
     if (draft->probe && (health->test_n > 0 || draft->health_disabled))
-        compose_error(r, draft->probe, "healthcheck and probe: keep one of them");
+        compose_error(r, draft->probe, "healthcheck and probe cannot be used together");
     if (health_is_checked(health))
         return;
     if (draft->health_disabled) {
@@ -206,9 +208,9 @@ void compose_settle_health(struct reader *r, struct compose_draft *draft)
         if (!action)
             health->on_unhealthy = UNHEALTHY_KEEP;
     } else if (action && health->on_unhealthy == UNHEALTHY_RESTART) {
-        compose_warn(
-            r, action,
-            "on-unhealthy needs a check; 'healthcheck: {disable: false}' names the image's");
+        compose_warn(r, action,
+                     "on-unhealthy requires a health check; set 'healthcheck: {disable: false}' to "
+                     "use the image's");
     }
 }
 
@@ -237,7 +239,7 @@ static void add_dependency(struct reader *r, struct compose_draft *draft, const 
         if (strcmp(spec->depends_on[i].service, depends->service) == 0)
             return;
     if (n == DEPENDS_MAX) {
-        compose_error(r, at, "more than %d services", DEPENDS_MAX);
+        compose_error(r, at, "too many dependencies (limit %d)", DEPENDS_MAX);
         return;
     }
     spec->depends_on = mem_resize(spec->depends_on, n + 1, sizeof(*spec->depends_on));

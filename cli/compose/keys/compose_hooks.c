@@ -41,7 +41,7 @@ static void read_hooks(struct reader *r, const struct yaml *value, struct hook_s
         struct hook_spec hook = {0};
         compose_section(r, value->items[i], hook_keys, ARRAY_SIZE(hook_keys), &hook);
         if (hook.command_n == 0)
-            compose_error(r, value->items[i], "needs a command:");
+            compose_error(r, value->items[i], "requires command:");
         ARRAY_ADD(*list, *n) = hook;
     }
 }

@@ -25,13 +25,14 @@ void compose_read_schedule(struct reader *r, const struct yaml *value, void *obj
     if (!text)
         return;
     if (strlen(text) > SCHEDULE_MAX)
-        compose_error(r, value, "is longer than %d characters", SCHEDULE_MAX);
+        compose_error(r, value, "is too long (limit %d characters)", SCHEDULE_MAX);
     else if (cron_parse(text, &cron, &err) < 0)
         compose_error(r, value, "%s", err.msg);
     else {
         note(object, value);
         if (cron_next(&cron, &(struct zone){0}, 0) == INT64_MAX) /* in any zone, at any time */
-            compose_warn(r, value, "'%.60s' never comes: no such month has that day", text);
+            compose_warn(r, value,
+                         "'%.60s' never runs: that day does not exist in the given months", text);
     }
     free(job_of(object)->schedule);
     job_of(object)->schedule = text;
@@ -43,7 +44,7 @@ void compose_read_time_zone(struct reader *r, const struct yaml *value, void *ob
     if (!text)
         return;
     if (!zone_name_is_valid(text))
-        compose_error(r, value, "'%.64s' is not the name of a time zone, such as Europe/Berlin",
+        compose_error(r, value, "invalid time zone '%.64s': expected a name such as Europe/Berlin",
                       text);
     note(object, value);
     free(job_of(object)->time_zone);
@@ -91,11 +92,11 @@ void compose_settle_job(struct reader *r, struct compose_draft *draft)
     const struct job_spec *job = &draft->service->spec.job;
     if (draft->job && !mode_is_job(draft->service->spec.mode)) {
         compose_error(r, draft->job,
-                      "is for jobs: deploy.mode must be replicated-job or global-job");
+                      "only applies to jobs: deploy.mode must be replicated-job or global-job");
         return;
     }
     if (draft->job && !*str_or_empty(job->schedule) &&
         (*str_or_empty(job->time_zone) || job->catch_up_ms != 0 ||
          job->concurrency != CONCURRENCY_FORBID))
-        compose_error(r, draft->job, "means something with a schedule only");
+        compose_error(r, draft->job, "these settings require a schedule");
 }

@@ -166,8 +166,8 @@ static void warn_ignored(struct reader *r, const struct yaml_pair *pair,
 {
     const struct yaml *value = pair->value;
     if (value->kind == YAML_SCALAR ? strcasecmp(value->text, "false") != 0 : value->n > 0)
-        compose_warn(r, pair->key, "'%s' has no effect here%s%s", key->name,
-                     key->advice ? ": " : "", str_or_empty(key->advice));
+        compose_warn(r, pair->key, "'%s' is ignored%s%s", key->name, key->advice ? ": " : "",
+                     str_or_empty(key->advice));
 }
 
 static void read_key(struct reader *r, const struct yaml_pair *pair, const struct compose_key *keys,

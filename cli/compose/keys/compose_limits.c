@@ -56,7 +56,7 @@ void compose_read_cpu_shares(struct reader *r, const struct yaml *value, void *o
     if (!compose_read_number(r, value, 0, OPTIONS_CPU_SHARES_MAX, &shares))
         return;
     if (shares == 1)
-        compose_error(r, value, "must be 0 (not given) or at least %d", OPTIONS_CPU_SHARES_MIN);
+        compose_error(r, value, "must be 0 (unset) or at least %d", OPTIONS_CPU_SHARES_MIN);
     else
         compose_options_of(object)->cpu_shares = shares;
 }
@@ -103,13 +103,13 @@ void compose_settle_limits(struct reader *r, struct compose_draft *draft)
 {
     if (!draft->cpu_quota) {
         if (draft->cpu_period)
-            compose_warn(r, draft->cpu_period, "'cpu_period' has no effect without cpu_quota");
+            compose_warn(r, draft->cpu_period, "'cpu_period' is ignored without cpu_quota");
         return;
     }
     int64_t period = draft->cpu_period ? draft->cpu_period_us : CPU_PERIOD_US;
     int64_t milli = (draft->cpu_quota_us * 1000 + period - 1) / period;
     if (draft->plain_limits.cpu_milli && draft->plain_limits.cpu_milli != milli)
-        compose_error(r, draft->cpu_quota, "cpus and cpu_quota differ; keep one of them");
+        compose_error(r, draft->cpu_quota, "cpus and cpu_quota conflict; remove one of them");
     draft->plain_at = draft->cpu_quota;
     draft->plain_limits.cpu_milli = milli;
 }
@@ -165,13 +165,13 @@ static void read_ulimit(struct reader *r, const struct yaml_pair *pair, struct c
         compose_section(r, pair->value, ulimit_keys, ARRAY_SIZE(ulimit_keys), &entry);
         whole = entry.soft && entry.hard;
         if (!whole && r->errs->n == errors)
-            compose_error(r, pair->key, "needs both soft: and hard:");
+            compose_error(r, pair->key, "requires both soft: and hard:");
     } else {
         whole = read_amount(r, pair->value, &limit.soft);
         limit.hard = limit.soft;
     }
     if (whole && (uint64_t)limit.soft > (uint64_t)limit.hard)
-        compose_error(r, pair->key, "the soft limit is higher than the hard one");
+        compose_error(r, pair->key, "the soft limit exceeds the hard limit");
     compose_leave(r, before);
     limit.name = str_copy(name);
     LIST_ADD(o->ulimits) = limit;

@@ -13,8 +13,7 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
     bool kept = strcmp(text, "json-file") == 0 || strcmp(text, "local") == 0;
     if (!kept && strcmp(text, "none") != 0) {
         compose_warn(r, value,
-                     "'%.64s' has no effect here: the members keep the logs; see `wherry logs`",
-                     text);
+                     "'%.64s' is ignored: logs are stored on the nodes; see 'wherry logs'", text);
         return;
     }
     free(logging->driver);
@@ -33,7 +32,8 @@ static void read_max_size(struct reader *r, const struct yaml *value, void *obje
     if (!compose_read_size(r, value, &bytes))
         return;
     if (bytes < OPTIONS_LOG_BYTES_MIN)
-        compose_error(r, value, "a log file has at least %d bytes", OPTIONS_LOG_BYTES_MIN);
+        compose_error(r, value, "the log file size must be at least %d bytes",
+                      OPTIONS_LOG_BYTES_MIN);
     else
         add_option(&compose_options_of(object)->logging, "max-size", bytes);
 }
@@ -68,7 +68,7 @@ static void read_options(struct reader *r, const struct yaml *value, void *objec
         if (k < ARRAY_SIZE(option_keys))
             option_keys[k].read(r, pair->value, object);
         else
-            compose_warn(r, pair->key, "has no effect here; max-size and max-file have");
+            compose_warn(r, pair->key, "is ignored; only max-size and max-file are supported");
         compose_leave(r, before);
     }
 }

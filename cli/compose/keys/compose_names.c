@@ -106,9 +106,10 @@ static void rename_service(struct reader *r, const struct compose_draft *draft)
     struct compose_service *service = draft->service;
     char *written = service->written = service->name;
     service->name = cluster_name(r, written);
-    compose_warn(r, draft->key,
-                 "service '%.64s' is called '%s' in commands; other services find it by both names",
-                 written, service->name);
+    compose_warn(
+        r, draft->key,
+        "service '%.64s' is called '%s' in commands; other services can reach it by either name",
+        written, service->name);
     for (size_t i = 0; i < service->spec.networks_n; i++) {
         struct attachment *network = &service->spec.networks[i];
         compose_strings_add(&network->aliases, &network->aliases_n, str_copy(written));

@@ -27,7 +27,7 @@ static void read_mode(struct reader *r, const struct yaml *value, const struct m
         free(*ret);
         *ret = str_copy(mode->meant);
     } else if (str_starts(text, "service:") || str_starts(text, "container:")) {
-        compose_warn(r, value, "'%.64s' has no effect here: the other task may be on another node",
+        compose_warn(r, value, "'%.64s' is ignored: the other task may be on a different node",
                      text);
     } else {
         compose_error(r, value, "'%.64s' %s", text, mode->why);
@@ -61,7 +61,7 @@ void compose_read_userns_mode(struct reader *r, const struct yaml *value, void *
     static const struct mode modes[] = {
         {"host", "host", NULL},
         {"auto", "auto", NULL},
-        {NULL, NULL, "must be host, or auto for a range of ids of the container's own"},
+        {NULL, NULL, "must be host, or auto to give the container its own ID range"},
     };
     read_mode(r, value, modes, &compose_options_of(object)->userns);
 }
@@ -81,7 +81,7 @@ void compose_read_domainname(struct reader *r, const struct yaml *value, void *o
     char **name = &compose_options_of(object)->domainname;
     compose_read_form(r, value, OPTION_DOMAIN, name);
     if (*name && strlen(*name) > 63)
-        compose_error(r, value, "'%.64s' is longer than 63 bytes, which is all Linux keeps", *name);
+        compose_error(r, value, "'%.64s' is too long (Linux allows 63 bytes)", *name);
 }
 
 void compose_read_isolation(struct reader *r, const struct yaml *value, void *object)
@@ -89,5 +89,5 @@ void compose_read_isolation(struct reader *r, const struct yaml *value, void *ob
     (void)object;
     cleanup_free char *text = compose_text(r, value);
     if (text && strcmp(text, "default") != 0)
-        compose_warn(r, value, "'%.64s' has no effect here: it is for Windows", text);
+        compose_warn(r, value, "'%.64s' is ignored: it only applies to Windows", text);
 }

@@ -14,11 +14,11 @@ static struct attachment *attach(struct reader *r, struct compose_draft *draft, 
     struct spec *spec = &draft->service->spec;
     for (size_t i = 0; i < spec->networks_n; i++)
         if (strcmp(spec->networks[i].network, name) == 0) {
-            compose_error(r, at, "network '%.64s' is named twice", name);
+            compose_error(r, at, "network '%.64s' is listed twice", name);
             return NULL;
         }
     if (spec->networks_n == COMPOSE_NETWORKS_MAX) {
-        compose_error(r, at, "more than %d networks", COMPOSE_NETWORKS_MAX);
+        compose_error(r, at, "too many networks (limit %d)", COMPOSE_NETWORKS_MAX);
         return NULL;
     }
     struct attachment *attachment = &LIST_ADD(spec->networks);
@@ -41,13 +41,14 @@ static void read_aliases(struct reader *r, const struct yaml *value, void *objec
             continue;
         }
         if (strchr(text, '*'))
-            compose_warn(r, value->items[i], "an alias is no pattern; 'wherry dns add' takes one");
+            compose_warn(r, value->items[i],
+                         "aliases do not support wildcards; use 'wherry dns add' instead");
         else
             compose_check_name(r, value->items[i], text);
         compose_strings_add(&attachment->aliases, &attachment->aliases_n, text);
     }
     if (value->n > COMPOSE_NETWORKS_MAX)
-        compose_error(r, value, "more than %d names", COMPOSE_NETWORKS_MAX);
+        compose_error(r, value, "too many aliases (limit %d)", COMPOSE_NETWORKS_MAX);
 }
 
 static void read_ipv4_address(struct reader *r, const struct yaml *value, void *object)
@@ -56,7 +57,7 @@ static void read_ipv4_address(struct reader *r, const struct yaml *value, void *
     struct in_addr address;
     compose_read_text(r, value, &attachment->address);
     if (attachment->address && inet_pton(AF_INET, attachment->address, &address) != 1)
-        compose_error(r, value, "'%.64s' is no IPv4 address", attachment->address);
+        compose_error(r, value, "invalid IPv4 address '%.64s'", attachment->address);
 }
 
 static void read_ipv6_address(struct reader *r, const struct yaml *value, void *object)
@@ -68,7 +69,7 @@ static void read_ipv6_address(struct reader *r, const struct yaml *value, void *
     if (!attachment->address6)
         return;
     if (!netip_parse(attachment->address6, &address) || netip_is4(&address)) {
-        compose_error(r, value, "'%.64s' is no IPv6 address", attachment->address6);
+        compose_error(r, value, "invalid IPv6 address '%.64s'", attachment->address6);
         return;
     }
     free(attachment->address6);
@@ -77,7 +78,7 @@ static void read_ipv6_address(struct reader *r, const struct yaml *value, void *
 
 static const struct compose_key attachment_keys[] = {
     {"aliases", .read = read_aliases},
-    {"interface_name", KEY_IGNORED, .advice = "a task has all its addresses on eth0"},
+    {"interface_name", KEY_IGNORED, .advice = "all of a task's addresses are on eth0"},
     {"ipv4_address", .read = read_ipv4_address},
     {"ipv6_address", .read = read_ipv6_address},
     {"link_local_ips", .state = KEY_IGNORED},
@@ -129,8 +130,8 @@ void compose_read_network_mode(struct reader *r, const struct yaml *value, void 
         draft->network_bridge = true;
     else if (text && strcmp(text, "none") != 0)
         compose_error(r, value,
-                      "network_mode '%.64s': not host, none, service:NAME or container:NAME; "
-                      "networks are given by networks:",
+                      "invalid network_mode '%.64s': expected host, none, service:NAME or "
+                      "container:NAME; to attach a network, use networks:",
                       text);
 }
 
@@ -138,26 +139,26 @@ void compose_settle_networks(struct reader *r, struct compose_draft *draft)
 {
     struct spec *spec = &draft->service->spec;
     if (draft->network_mode && spec->networks_n > 0)
-        compose_error(r, draft->network_mode, "networks and network_mode exclude each other");
+        compose_error(r, draft->network_mode, "networks and network_mode cannot be used together");
     if (spec->options.network_host && spec->ports_n > 0) {
         compose_warn(
             r, yaml_get(draft->node, "ports"),
-            "'ports' has no effect with network_mode host: the program listens on its machine");
+            "'ports' is ignored with network_mode host: the program listens directly on the host");
         record_free_list(&port_spec_type, steal(&spec->ports), spec->ports_n);
         spec->ports_n = 0;
     }
     if (draft->network_bridge)
-        compose_warn(r, draft->network_mode,
-                     "network_mode: machines have no bridge of their own here; it is the stack's "
-                     "default network");
+        compose_warn(
+            r, draft->network_mode,
+            "network_mode: nodes have no default bridge; using the stack's default network");
     if ((!draft->network_mode || draft->network_bridge) && spec->networks_n == 0)
         attach(r, draft, "default", draft->key);
     if (!draft->container_alias || strcmp(draft->container_alias, draft->service->name) == 0)
         return;
-    compose_warn(r, draft->container_name,
-                 "containers have names of their own here; '%.64s' becomes one more name of the "
-                 "service in its networks",
-                 draft->container_alias);
+    compose_warn(
+        r, draft->container_name,
+        "containers are named automatically; '%.64s' becomes a network alias of the service",
+        draft->container_alias);
     for (size_t i = 0; i < spec->networks_n; i++)
         compose_strings_add(&spec->networks[i].aliases, &spec->networks[i].aliases_n,
                             str_copy(draft->container_alias));
@@ -178,8 +179,8 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
     else if (text && strcmp(text, "bridge") != 0 && strcmp(text, "default") != 0 &&
              strcmp(text, "overlay") != 0)
         compose_error(r, value,
-                      "driver '%.64s' is not supported; macvlan is, and bridge and overlay, which "
-                      "are one and the same here",
+                      "driver '%.64s' is not supported; use macvlan, bridge or overlay (the last "
+                      "two are equivalent)",
                       text);
 }
 
@@ -195,8 +196,7 @@ static void read_name(struct reader *r, const struct yaml *value, void *object)
     compose_read_text(r, value, &network->name);
     if (network->name && !content_name_is_valid(network->name))
         compose_error(r, value,
-                      "'%.100s' is no name for a network; use letters, digits, '.', '_' "
-                      "and '-'",
+                      "invalid network name '%.100s': use letters, digits, '.', '_' and '-'",
                       network->name);
     network->full = network->name != NULL;
 }
@@ -226,9 +226,12 @@ static void read_subnet(struct reader *r, const struct yaml *value, void *object
         return;
     char **to = strchr(text, ':') ? &network->prefix6 : &network->prefix;
     if (!netprefix_parse(text, &range))
-        compose_error(r, value, "'%.64s' is no subnet such as 172.28.0.0/16 or fd00:28::/64", text);
+        compose_error(
+            r, value,
+            "invalid subnet '%.64s': expected a prefix such as 172.28.0.0/16 or fd00:28::/64",
+            text);
     else if (*to)
-        compose_error(r, value, "a network has one subnet of IPv4 here, and one of IPv6");
+        compose_error(r, value, "a network can have only one IPv4 subnet and one IPv6 subnet");
     else
         *to = steal(&text);
     free(text);
@@ -238,7 +241,8 @@ static void read_ip_range(struct reader *r, const struct yaml *value, void *obje
 {
     cleanup_free char *text = compose_text(r, value);
     if (text && strchr(text, ':')) {
-        compose_warn(r, value, "of IPv6 is not used: addresses follow those of IPv4");
+        compose_warn(r, value,
+                     "is ignored for IPv6: IPv6 addresses are derived from the IPv4 addresses");
         return;
     }
     compose_read_text(r, value, &network_of(object)->ip_range);
@@ -259,7 +263,7 @@ static const struct compose_key range_keys[] = {
     {"subnet", .read = read_subnet},
     {"ip_range", .read = read_ip_range},
     {"gateway", .read = read_gateway},
-    {"aux_addresses", KEY_IGNORED, .advice = "keep them out of ip_range"},
+    {"aux_addresses", KEY_IGNORED, .advice = "keep those addresses outside ip_range"},
 };
 
 static void read_ranges(struct reader *r, const struct yaml *value, void *object)
@@ -295,7 +299,7 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
         compose_read_text(r, parent, &def->network.lan.parent);
     cleanup_free char *text = mode ? compose_text(r, mode) : NULL;
     if (text && strcmp(text, "bridge") != 0)
-        compose_error(r, mode, "macvlan_mode '%.40s' is not supported; bridge is", text);
+        compose_error(r, mode, "macvlan_mode '%.40s' is not supported; use bridge", text);
 }
 
 /* What only the machines' own link has. MTU follows the path elsewhere, and a network between
@@ -305,20 +309,23 @@ static void settle_lan(struct reader *r, const struct yaml *at, struct compose_n
     struct deploy_network *network = &def->network;
     if (network->lan.on) {
         if (!*str_or_empty(network->prefix))
-            compose_error(r, at, "a macvlan needs the subnet of the machines' link, under ipam");
+            compose_error(
+                r, at,
+                "a macvlan network requires the subnet of the nodes' physical network under ipam");
         if (network->ipv6 || network->internal)
-            compose_error(r, at, "a macvlan takes no %s",
-                          network->ipv6 ? "enable_ipv6: what is in it has what the link advertises"
-                                        : "internal: leave its gateway out instead");
+            compose_error(
+                r, at, "a macvlan network does not support %s",
+                network->ipv6
+                    ? "enable_ipv6: its containers get the addresses that the link advertises"
+                    : "internal: omit the gateway instead");
         return;
     }
     if (def->options_at)
         compose_warn(r, def->options_at,
-                     "'driver_opts' has no effect here: those options are for Docker's drivers");
+                     "'driver_opts' is ignored: these options only apply to Docker's drivers");
     if (def->gateway_at)
         compose_warn(r, def->gateway_at,
-                     "the gateway is 169.254.1.1, or fe80::1, in every network; this one is not "
-                     "used");
+                     "this gateway is ignored: every network uses 169.254.1.1 or fe80::1");
     record_release(&lan_spec_type, &network->lan);
 }
 
@@ -345,11 +352,11 @@ static void read_network(struct reader *r, const struct yaml_pair *pair)
     if (!*str_or_empty(def->network.name))
         def->network.name = str_copy(def->key);
     if (*str_or_empty(def->network.ip_range) && !*str_or_empty(def->network.prefix))
-        compose_error(r, pair->key, "ip_range needs a subnet beside it");
+        compose_error(r, pair->key, "ip_range requires a subnet");
     if (!def->external)
         settle_lan(r, pair->key, def);
     if (*str_or_empty(def->network.prefix6) && !def->network.ipv6) {
-        compose_warn(r, pair->key, "the subnet of IPv6 has no effect without 'enable_ipv6: true'");
+        compose_warn(r, pair->key, "the IPv6 subnet is ignored without 'enable_ipv6: true'");
         free(steal(&def->network.prefix6));
     }
 }
@@ -413,10 +420,9 @@ static void settle_subnet(struct reader *r, const struct compose_network *def)
     }
     if (needed <= INT64_C(1) << (NETIP_BITS - range.length))
         return;
-    compose_warn(
-        r, yaml_get(r->networks, def->key),
-        "subnet %s has no room for an address of each service; they get 'endpoint_mode: dnsrr'",
-        def->network.prefix);
+    compose_warn(r, yaml_get(r->networks, def->key),
+                 "subnet %s is too small for one address per service; using 'endpoint_mode: dnsrr'",
+                 def->network.prefix);
     for (size_t i = 0; i < r->drafts_n; i++) {
         struct spec *spec = &r->drafts[i].service->spec;
         if (is_in(spec, def->key) && spec->endpoint_mode == ENDPOINT_DEFAULT)

@@ -77,7 +77,8 @@ static bool take_address(struct reader *r, const struct yaml *at, char *text, st
     if (str_equal(e->host_ip, "0.0.0.0"))
         e->host_ip[0] = '\0';
     if (str_equal(e->host_ip, "::1")) {
-        compose_warn(r, at, "Linux cannot forward from ::1; the port is on 127.0.0.1");
+        compose_warn(r, at,
+                     "Linux cannot forward from ::1; publishing the port on 127.0.0.1 instead");
         str_fill(e->host_ip, sizeof(e->host_ip), "127.0.0.1");
     }
     return true;
@@ -106,10 +107,11 @@ static bool is_published(struct reader *r, const struct compose_draft *draft, co
             if (!ports_collide(other, port))
                 continue;
             if (i != draft->index && has_entry(&r->drafts[i], at)) {
-                compose_warn(
-                    r, at,
-                    "service '%s' inherits port %lld/%s too, and keeps it; this one goes without",
-                    service->name, (long long)port->published, protocol_names[port->protocol]);
+                compose_warn(r, at,
+                             "service '%s' also inherits port %lld/%s and publishes it, so this "
+                             "service does not",
+                             service->name, (long long)port->published,
+                             protocol_names[port->protocol]);
                 *ret_clash = false;
                 return true;
             }
@@ -117,8 +119,8 @@ static bool is_published(struct reader *r, const struct compose_draft *draft, co
             *ret_clash = i != draft->index || !record_equal(&port_spec_type, other, port);
             if (*ret_clash)
                 compose_error(r, at,
-                              "port %lld/%s is published by service '%s' already; --service "
-                              "deploys only some",
+                              "port %lld/%s is already published by service '%s'; use --service to "
+                              "deploy only some services",
                               (long long)port->published, protocol_names[port->protocol],
                               service->name);
             return true;
@@ -136,13 +138,13 @@ static bool add_port(struct reader *r, struct compose_draft *draft, const struct
     bool clash;
     r->port_work += *seen ? r->ports_n : NEW_PORT_WORK;
     if (r->port_work > WORK_MAX) {
-        compose_error(r, at, "too many ports in one file; deploy it as several");
+        compose_error(r, at, "too many ports in one file; split it into several stacks");
         return false;
     }
     if (*seen && is_published(r, draft, at, &port, &clash))
         return !clash;
     if (spec->ports_n == COMPOSE_PORTS_MAX) {
-        compose_error(r, at, "more than %d ports", COMPOSE_PORTS_MAX);
+        compose_error(r, at, "too many ports (limit %d)", COMPOSE_PORTS_MAX);
         return false;
     }
     *seen = port.published != 0;
@@ -165,7 +167,7 @@ static void add_entry(struct reader *r, struct compose_draft *draft, struct port
         port.pick_from = e->published.first;
         port.pick_to = e->published.last;
     } else if (given != n) {
-        compose_error(r, e->at, "the two ranges differ in length");
+        compose_error(r, e->at, "the published and target port ranges must be the same length");
         return;
     }
     for (int64_t i = 0; i < n; i++) {
@@ -260,7 +262,7 @@ static void read_long(struct reader *r, const struct yaml *value, struct compose
     size_t errors = r->errs->n + r->errs->more;
     compose_section(r, value, port_keys, ARRAY_SIZE(port_keys), &e);
     if (!yaml_get(value, "target"))
-        compose_error(r, value, "a port needs a target:");
+        compose_error(r, value, "a port requires target:");
     else if (r->errs->n + r->errs->more == errors)
         add_entry(r, draft, &e);
 }

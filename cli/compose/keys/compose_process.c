@@ -51,7 +51,8 @@ void compose_read_platform(struct reader *r, const struct yaml *value, void *obj
     }
     char *slash = strchr(text, '/');
     if (slash && strncmp(text, "linux/", strlen("linux/")) != 0) {
-        compose_error(r, value, "'%.64s': the nodes run Linux: linux/ARCHITECTURE", text);
+        compose_error(r, value,
+                      "invalid platform '%.64s': nodes run Linux, so use linux/ARCHITECTURE", text);
         return;
     }
     if (slash)
@@ -81,7 +82,7 @@ void compose_read_pull_policy(struct reader *r, const struct yaml *value, void *
     else if (strcmp(text, "daily") == 0 || strcmp(text, "weekly") == 0 ||
              strcmp(text, "refresh") == 0 || str_starts(text, "every_"))
         compose_warn(r, value,
-                     "'%.64s' has no effect here: 'wherry deploy --pull' looks for newer images",
+                     "'%.64s' is ignored: use 'wherry deploy --pull' to check for newer images",
                      text);
     else
         compose_error(r, value, "'%.64s' must be missing (or if_not_present), always or never",
@@ -101,7 +102,7 @@ void compose_read_annotations(struct reader *r, const struct yaml *value, void *
             compose_error(r, value, "'%.64s' must be %s", pairs.pairs[i].key,
                           option_meant(OPTION_ANNOTATION));
     if (pairs.n > OPTIONS_ANNOTATIONS_MAX)
-        compose_error(r, value, "more than %d", OPTIONS_ANNOTATIONS_MAX);
+        compose_error(r, value, "too many annotations (limit %d)", OPTIONS_ANNOTATIONS_MAX);
     o->annotations = pairs.pairs;
     o->annotations_n = pairs.n;
 }

@@ -10,7 +10,7 @@ static void read_ratio(struct reader *r, const struct yaml *value, void *object)
     if (!compose_read_milli(r, value, &permille))
         return;
     if (permille > 1000)
-        compose_error(r, value, "must be a ratio, 0 to 1, such as 0.25");
+        compose_error(r, value, "must be a ratio from 0 to 1, such as 0.25");
     else
         ((struct update_policy *)object)->max_failure_permille = permille;
 }

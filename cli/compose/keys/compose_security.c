@@ -54,12 +54,13 @@ static char *profile_of(struct reader *r, const struct yaml *at, const char *tex
     json_error_t error;
     json_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
     if (!root) {
-        compose_error(r, at, "the seccomp profile is no JSON: line %d: %s", error.line, error.text);
+        compose_error(r, at, "the seccomp profile is not valid JSON: line %d: %s", error.line,
+                      error.text);
         return NULL;
     }
     char *compact = NULL;
     if (!json_is_object(root) || !json_is_string(json_object_get(root, "defaultAction")))
-        compose_error(r, at, "a seccomp profile is a JSON object with a defaultAction");
+        compose_error(r, at, "the seccomp profile must be a JSON object with a defaultAction");
     else
         compact = json_dumps(root, JSON_COMPACT);
     json_decref(root);
@@ -73,16 +74,17 @@ static void read_profile(struct reader *r, const struct yaml *at, const char *na
     struct stat st;
     struct err err;
     if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
-        compose_error(r, at, "'%.100s' is no regular file", name);
+        compose_error(r, at, "'%.100s' is not a regular file", name);
         return;
     }
     if (file_read(path, OPTIONS_SECCOMP_BYTES_MAX, &text, &err) < 0) {
-        compose_error(r, at, "the seccomp profile: %s", err.msg);
+        compose_error(r, at, "seccomp profile: %s", err.msg);
         return;
     }
     if (text.len >= r->text_left) {
         r->text_left = 0;
-        compose_error(r, at, "all texts together are longer than %d MiB", COMPOSE_TEXTS_MAX >> 20);
+        compose_error(r, at, "the files and values are too large in total (limit %d MiB)",
+                      COMPOSE_TEXTS_MAX >> 20);
         return;
     }
     r->text_left -= text.len;
@@ -102,7 +104,7 @@ static void read_seccomp(struct reader *r, const struct yaml *at, const char *va
     } else if (*value) {
         read_profile(r, at, value, &o->seccomp);
     } else {
-        compose_error(r, at, "seccomp takes a profile's file, unconfined or builtin");
+        compose_error(r, at, "seccomp must be the path of a profile, unconfined or builtin");
     }
 }
 
@@ -110,7 +112,7 @@ static void read_apparmor(struct reader *r, const struct yaml *at, const char *v
                           struct container_options *o)
 {
     if (!option_ok(OPTION_PROFILE, value)) {
-        compose_error(r, at, "apparmor takes %s", option_meant(OPTION_PROFILE));
+        compose_error(r, at, "apparmor must be %s", option_meant(OPTION_PROFILE));
         return;
     }
     free(o->apparmor);
@@ -125,7 +127,7 @@ static void read_no_new_privileges(struct reader *r, const struct yaml *at, cons
     else if (strcasecmp(value, "false") == 0)
         o->no_new_privileges = false;
     else
-        compose_error(r, at, "no-new-privileges is true or false");
+        compose_error(r, at, "no-new-privileges must be true or false");
 }
 
 /* NAME, NAME=VALUE or NAME:VALUE. */
@@ -144,12 +146,12 @@ static void read_security(struct reader *r, const struct yaml *at, struct contai
     else if (strcmp(text, "apparmor") == 0)
         read_apparmor(r, at, str_or_empty(value), o);
     else if (strcmp(text, "label") == 0 && !str_equal(value, "disable"))
-        compose_warn(r, at, "'label' has no effect here: the nodes use no SELinux labels");
+        compose_warn(r, at, "'label' is ignored: nodes do not use SELinux labels");
     else if (str_equal(text, "systempaths") || str_equal(text, "writable-cgroups"))
-        compose_warn(r, at, "'%s' has no effect here; 'privileged: true' includes it", text);
+        compose_warn(r, at, "'%s' is ignored; 'privileged: true' includes it", text);
     else if (strcmp(text, "label") != 0)
         compose_error(r, at,
-                      "'%.64s' is not supported yet; no-new-privileges, seccomp and apparmor are",
+                      "'%.64s' is not supported yet; use no-new-privileges, seccomp or apparmor",
                       text);
 }
 
@@ -174,10 +176,11 @@ void compose_read_sysctls(struct reader *r, const struct yaml *value, void *obje
         if (!option_ok(OPTION_SYSCTL, key))
             compose_error(r, value, "'%.64s' must be %s", key, option_meant(OPTION_SYSCTL));
         else if (!option_ok(OPTION_SYSCTL_VALUE, text))
-            compose_error(r, value, "'%.64s' takes %s", key, option_meant(OPTION_SYSCTL_VALUE));
+            compose_error(r, value, "the value of '%.64s' must be %s", key,
+                          option_meant(OPTION_SYSCTL_VALUE));
     }
     if (pairs.n > OPTIONS_SYSCTLS_MAX)
-        compose_error(r, value, "more than %d", OPTIONS_SYSCTLS_MAX);
+        compose_error(r, value, "too many sysctls (limit %d)", OPTIONS_SYSCTLS_MAX);
     o->sysctls = pairs.pairs;
     o->sysctls_n = pairs.n;
 }

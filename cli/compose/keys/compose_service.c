@@ -36,13 +36,13 @@ static void read_image(struct reader *r, const struct yaml *value, void *object)
     if (len == 0 || len > 512 || strspn(text, letters) != len || strchr("._-/:@", text[0]) ||
         strchr("._-/:@", text[len - 1])) {
         compose_error(r, value,
-                      "'%.100s' is no image name; write one such as nginx:1.25 or "
+                      "invalid image name '%.100s': expected a name such as nginx:1.25 or "
                       "registry.example:5000/app@sha256:...",
                       text);
         return;
     }
     if (has_upper_case(text)) {
-        compose_error(r, value, "'%.100s': names of images are in lower case", text);
+        compose_error(r, value, "invalid image name '%.100s': must be lowercase", text);
         return;
     }
     free(spec_of(draft)->image);
@@ -59,8 +59,8 @@ static void warn_shell_words(struct reader *r, const struct yaml *value, char *c
         for (size_t k = 0; k < ARRAY_SIZE(shell); k++)
             if (strcmp(words[i], shell[k]) == 0) {
                 compose_warn(r, value,
-                             "no shell reads this, so '%s' is an argument of the program; if a "
-                             "shell is meant, write [\"/bin/sh\", \"-c\", \"...\"]",
+                             "this is not run in a shell, so '%s' is passed as an argument; to use "
+                             "a shell, write [\"/bin/sh\", \"-c\", \"...\"]",
                              shell[k]);
                 return;
             }
@@ -74,15 +74,15 @@ bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret,
         cleanup_free char *text = compose_text(r, value);
         struct err err;
         if (text && compose_split(text, ret, ret_n, &err) < 0)
-            compose_error(r, value, "%s; a list [\"program\", \"argument\"] needs no quoting",
+            compose_error(r, value, "%s; to avoid quoting, use a list: [\"program\", \"argument\"]",
                           err.msg);
         warn_shell_words(r, value, *ret, *ret_n);
         return true;
     }
-    if (!compose_is_list(r, value, "text or a list"))
+    if (!compose_is_list(r, value, "a string or a list"))
         return true;
     if (value->n > COMPOSE_WORDS_MAX) {
-        compose_error(r, value, "more than %d words", COMPOSE_WORDS_MAX);
+        compose_error(r, value, "too many arguments (limit %d)", COMPOSE_WORDS_MAX);
         return true;
     }
     for (size_t i = 0; i < value->n; i++) {
@@ -124,12 +124,12 @@ static void read_hostname(struct reader *r, const struct yaml *value, void *obje
     size_t len = strlen(str_or_empty(*name));
     if (*name && strstr(*name, "{{")) {
         compose_warn(r, value,
-                     "Swarm's templates are not filled in; each task is called SERVICE-SLOT");
+                     "Swarm templates are not expanded; each task's host name is SERVICE-SLOT");
         free(steal(name));
     }
     if (*name && (len == 0 || len > 63 || strspn(*name, letters) != len || (*name)[0] == '-'))
         compose_error(r, value,
-                      "'%.64s' is no host name; use letters, digits, '.', '_' and '-', 63 at most",
+                      "invalid host name '%.64s': use up to 63 letters, digits, '.', '_' and '-'",
                       *name);
 }
 
@@ -140,7 +140,9 @@ static void read_stop_signal(struct reader *r, const struct yaml *value, void *o
     if (!*name)
         return;
     if (container_signal_number(*name) == 0)
-        compose_error(r, value, "'%.64s' is no signal; write one such as SIGINT, QUIT or 3", *name);
+        compose_error(r, value,
+                      "invalid signal '%.64s': expected a name or number such as SIGINT, QUIT or 3",
+                      *name);
     char *text = container_signal_text(*name);
     free(*name);
     *name = text;
@@ -170,10 +172,11 @@ static void read_expose(struct reader *r, const struct yaml *value, void *object
 
 /* --- the table ----------------------------------------------------------------------------- */
 
-static const char windows[] = "it is for Windows containers; use cpus: or deploy.resources";
-static const char realtime[] = "it takes a kernel that shares out real time between groups, which "
-                               "those with cgroups of version 2 do not; ulimits: {rtprio: N} and "
-                               "cap_add: [SYS_NICE] let a program ask for it itself";
+static const char windows[] =
+    "it only applies to Windows containers; use cpus: or deploy.resources";
+static const char realtime[] =
+    "it requires real-time group scheduling, which cgroup v2 does not support; use ulimits: "
+    "{rtprio: N} and cap_add: [SYS_NICE] to let the program request real-time priority itself";
 
 static const struct compose_key service_keys[] = {
     {"x-wherry", .read = compose_read_wherry},
@@ -252,37 +255,37 @@ static const struct compose_key service_keys[] = {
     {"isolation", .read = compose_read_isolation},
     {"build", .state = KEY_NOTED}, /* compose_settle_builds */
     {"cgroup_parent", KEY_IGNORED,
-     .advice =
-         "each task has a group of its own below the daemon's, by which it is limited, counted and "
-         "ended; limit it with deploy.resources"},
+     .advice = "each task has its own cgroup under the daemon's, used to limit, measure and stop "
+               "it; set limits with deploy.resources"},
     {"cpu_count", KEY_IGNORED, .advice = windows},
     {"cpu_percent", KEY_IGNORED, .advice = windows},
     {"cpu_rt_period", KEY_IGNORED, .advice = realtime},
     {"cpu_rt_runtime", KEY_IGNORED, .advice = realtime},
-    {"credential_spec", KEY_IGNORED, .advice = "it is for Windows containers"},
+    {"credential_spec", KEY_IGNORED, .advice = "it only applies to Windows containers"},
     {"gpus", KEY_IGNORED,
-     .advice = "drivers of GPUs are not set up in containers yet; name the device files of the "
-               "nodes under "
-               "devices:, and bind-mount the driver's libraries"},
-    {"attach", KEY_IGNORED, .advice = "a deploy attaches to nothing; see `wherry logs`"},
+     .advice = "GPU drivers are not set up in containers yet; list the nodes' device files under "
+               "devices: and bind-mount the driver's libraries"},
+    {"attach", KEY_IGNORED, .advice = "a deploy does not attach to containers; see 'wherry logs'"},
     {"configs", .read = compose_read_configs},
-    {"develop", KEY_IGNORED, .advice = "no files are watched; deploy again after a change"},
+    {"develop", KEY_IGNORED, .advice = "files are not watched; deploy again after a change"},
     {"extends", .state = KEY_NOTED}, /* compose_extend */
     {"external_links", .read = compose_read_external_links},
     {"links", .state = KEY_NOTED}, /* after depends_on */
-    {"mac_address", KEY_IGNORED, .advice = "a task's MAC follows from its address"},
+    {"mac_address", KEY_IGNORED, .advice = "a task's MAC address is derived from its IP address"},
     {"models", KEY_IGNORED,
      .advice = "run the model as a service, and set its URL in environment:"},
     {"post_start", .read = compose_read_post_start},
     {"pre_start", KEY_LATER,
-     .advice = "make it a service, and depend on that with service_completed_successfully"},
+     .advice = "make it a service and depend on it with service_completed_successfully"},
     {"pre_stop", .read = compose_read_pre_stop},
     {"profiles", .state = KEY_NOTED}, /* see compose_profiles.c */
     {"provider", KEY_REFUSED,
-     .advice = "needs a plug-in of Docker; run an image, or remove the service"},
-    {"pull_refresh_after", KEY_IGNORED, .advice = "'wherry deploy --pull' looks for newer images"},
+     .advice = "requires a Docker plugin; use an image, or remove the service"},
+    {"pull_refresh_after", KEY_IGNORED,
+     .advice = "use 'wherry deploy --pull' to check for newer images"},
     {"secrets", .read = compose_read_secrets},
-    {"use_api_socket", KEY_IGNORED, .advice = "Wherry has no Docker API"},
+    {"use_api_socket", KEY_IGNORED,
+     .advice = "bind-mount /var/run/docker.sock to give the service the Docker API"},
     {"volumes_from", .state = KEY_NOTED}, /* compose_settle_volumes_from */
 };
 
@@ -319,7 +322,7 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
     draft->build = build && build->kind != YAML_NULL ? build : NULL;
     compose_section(r, node, service_keys, ARRAY_SIZE(service_keys), draft);
     if (!draft->image && !draft->build)
-        compose_error(r, draft->key, "has no image; name one with image:");
+        compose_error(r, draft->key, "has no image; specify one with image:");
     if (spec->entrypoint_set && !spec->command_set)
         spec->command_set = true; /* the image's command is for the image's entrypoint */
     draft->node = node;

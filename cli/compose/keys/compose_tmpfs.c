@@ -23,10 +23,10 @@ static bool octal(const char *text, int64_t *ret)
 static bool take_size(struct reader *r, const struct yaml *at, const char *text, int64_t *ret)
 {
     if (strchr(text, '%'))
-        compose_error(r, at,
-                      "a share of the memory, '%.64s', is another size on each node; give "
-                      "one such as 64m",
-                      text);
+        compose_error(
+            r, at,
+            "'%.64s' is a percentage of memory, which varies by node; use a size such as 64m",
+            text);
     else if (!compose_size(text, ret))
         compose_error(r, at, "'%.64s' must be a size such as 64m", text);
     else
@@ -41,7 +41,7 @@ static bool take_mode(struct reader *r, const struct yaml *at, const char *text,
     /* Programs write 0444 as 292. */
     if (*text != '0' && compose_number(text, 1, 0777, ret))
         return true;
-    compose_error(r, at, "'%.64s' must be permission bits in octal, such as 1777 or 0700", text);
+    compose_error(r, at, "'%.64s' must be an octal file mode, such as 1777 or 0700", text);
     return false;
 }
 
@@ -60,11 +60,11 @@ static void add(struct reader *r, struct compose_draft *draft, const struct yaml
     for (size_t len = strlen(t->target); len > 1 && t->target[len - 1] == '/'; len--)
         t->target[len - 1] = '\0';
     if (!option_ok(OPTION_PATH, t->target) || t->target[1] == '\0')
-        compose_error(r, at, "the place in the container, '%.100s', must be %s, below /", t->target,
+        compose_error(r, at, "target '%.100s' must be %s, and cannot be /", t->target,
                       option_meant(OPTION_PATH));
     for (size_t i = 0; i < o->tmpfs_n; i++)
         if (strcmp(o->tmpfs[i].target, t->target) == 0)
-            compose_error(r, at, "'%.100s' is mounted twice", t->target);
+            compose_error(r, at, "duplicate mount point '%.100s'", t->target);
     if (!compose_has_room(r, at, o->tmpfs_n, OPTIONS_TMPFS_MAX)) {
         free(t->target);
         for (size_t i = 0; i < t->options_n; i++)

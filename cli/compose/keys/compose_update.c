@@ -17,7 +17,7 @@ static void read_schedule(struct reader *r, const struct yaml *value, void *obje
     if (cron_parse(update->schedule, &cron, &err) < 0)
         compose_error(r, value, "%s", err.msg);
     else if (cron_next(&cron, &(struct zone){0}, 0) == INT64_MAX)
-        compose_error(r, value, "never comes: no such month has that day");
+        compose_error(r, value, "never runs: that day does not exist in the given months");
 }
 
 static void read_time_zone(struct reader *r, const struct yaml *value, void *object)

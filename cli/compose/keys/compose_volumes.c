@@ -37,27 +37,27 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
 {
     struct spec *spec = &draft->service->spec;
     if (!e->target || e->target[0] != '/') {
-        compose_error(r, e->at, "the place in the container, '%.100s', must be an absolute path",
+        compose_error(r, e->at, "target '%.100s' must be an absolute path",
                       str_or_empty(e->target));
         return false;
     }
     for (size_t len = strlen(e->target); len > 1 && e->target[len - 1] == '/'; len--)
         e->target[len - 1] = '\0';
     if (e->target[1] == '\0') {
-        compose_error(r, e->at, "nothing can be mounted over a container's whole root, '/'");
+        compose_error(r, e->at, "cannot mount over the container's root directory, '/'");
         return false;
     }
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (strcmp(spec->mounts[i].target, e->target) == 0) {
             (r->project.file ? compose_warn
-                             : compose_error)(r, e->at, "'%.100s' is mounted twice%s", e->target,
-                                              r->project.file ? "; this one counts" : "");
+                             : compose_error)(r, e->at, "duplicate mount point '%.100s'%s",
+                                              e->target, r->project.file ? "; using this one" : "");
             record_release(&mount_spec_type, &spec->mounts[i]);
             memmove(&spec->mounts[i], &spec->mounts[i + 1],
                     (--spec->mounts_n - i) * sizeof(*spec->mounts));
         }
     if (spec->mounts_n == COMPOSE_MOUNTS_MAX) {
-        compose_error(r, e->at, "more than %d mounts", COMPOSE_MOUNTS_MAX);
+        compose_error(r, e->at, "too many mounts (limit %d)", COMPOSE_MOUNTS_MAX);
         return false;
     }
     LIST_ADD(spec->mounts) = (struct mount_spec){
@@ -76,7 +76,7 @@ static bool add_mount(struct reader *r, struct compose_draft *draft, struct moun
 static void add_volume(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
 {
     if (e->propagation) {
-        compose_error(r, e->at, "propagation '%.64s' is for bind mounts", e->propagation);
+        compose_error(r, e->at, "propagation '%.64s' only applies to bind mounts", e->propagation);
         return;
     }
     cleanup_free char *name = str_copy(str_or_empty(e->source));
@@ -87,18 +87,18 @@ static void add_volume(struct reader *r, struct compose_draft *draft, struct mou
 static void add_bind(struct reader *r, struct compose_draft *draft, struct mount_entry *e)
 {
     if (!*str_or_empty(e->source)) {
-        compose_error(r, e->at, "a bind mount needs a source:");
+        compose_error(r, e->at, "a bind mount requires source:");
     } else if (e->source[0] == '/') {
         if (r->project.file && e->at->kind != YAML_MAP && !e->read_only)
             compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
                                 str_copy(e->source));
         if (r->project.file && str_ends(e->source, "/docker.sock"))
             compose_warn(r, e->at,
-                         "this socket makes the service an admin of the cluster; a "
-                         "member that runs Docker mounts Docker's instead");
+                         "this socket gives the service admin access to the cluster; on a node "
+                         "that runs Docker, Docker's socket is mounted instead");
         add_mount(r, draft, e, MOUNT_BIND);
     } else if (!r->project.file) { /* an option of 'wherry run' */
-        compose_error(r, e->at, "'%.100s': a path on the machine must be absolute", e->source);
+        compose_error(r, e->at, "host path '%.100s' must be absolute", e->source);
     } else {
         cleanup_free char *written = e->source;
         e->source = compose_source_name(r, e->at, written);
@@ -135,8 +135,8 @@ static void take_options(struct reader *r, struct mount_entry *e, char *options)
             /* Docker Compose passes over it; 'docker run' does not. */
             (r->project.file ? compose_warn
                              : compose_error)(r, e->at,
-                                              "unknown mount option '%.64s'; there are ro, rw, "
-                                              "nocopy and propagations such as rslave",
+                                              "unknown mount option '%.64s': expected ro, rw, "
+                                              "nocopy or a propagation mode such as rslave",
                                               option);
         }
     }
@@ -154,8 +154,7 @@ static void read_short(struct reader *r, const struct yaml *value, struct compos
         if (text[0] == '/')
             add_volume(r, draft, &e);
         else
-            compose_error(r, value, "'%.100s' names no place in the container; write NAME:/path",
-                          text);
+            compose_error(r, value, "'%.100s' has no container path; use NAME:/path", text);
         entry_release(&e);
         return;
     }
@@ -169,10 +168,10 @@ static void read_short(struct reader *r, const struct yaml *value, struct compos
     take_options(r, &e, drive ? NULL : options);
     if (drive)
         compose_error(r, value,
-                      "'%s:%.100s' is a Windows path; write it relative to the Compose file", text,
-                      target);
+                      "'%s:%.100s' is a Windows path; use a path relative to the Compose file",
+                      text, target);
     else if (!*text)
-        compose_error(r, value, "the part before ':' is empty");
+        compose_error(r, value, "the source before ':' is empty");
     else if (strchr("./~", text[0]) || strchr(text, '/'))
         add_bind(r, draft, &e);
     else
@@ -192,7 +191,7 @@ static void read_type(struct reader *r, const struct yaml *value, void *object)
         return;
     for (size_t i = 0; i < ARRAY_SIZE(later); i++)
         if (strcmp(*type, later[i]) == 0) {
-            compose_error(r, value, "'%s' is not supported yet; volume, bind and tmpfs are",
+            compose_error(r, value, "'%s' is not supported yet; use volume, bind or tmpfs",
                           later[i]);
             return;
         }
@@ -228,7 +227,8 @@ static void read_recursive(struct reader *r, const struct yaml *value, void *obj
     (void)object;
     if (compose_read_choice(r, value, ways) >= 2)
         compose_warn(r, value,
-                     "ignored: mounts below the source always come along, read-only if it is");
+                     "is ignored: submounts of the source are always included, and are read-only "
+                     "if the mount is");
 }
 
 static const struct compose_key bind_option_keys[] = {
@@ -272,8 +272,8 @@ static bool is_of_its_type(struct reader *r, const struct mount_entry *e)
     } said[] = {{"bind", e->bind}, {"volume", e->volume}, {"tmpfs", e->tmpfs}};
     for (size_t i = 0; i < ARRAY_SIZE(said); i++)
         if (said[i].at && !str_equal(e->type, said[i].type)) {
-            compose_error(r, said[i].at, "%s: is not for a mount of type %.64s", said[i].type,
-                          str_or_empty(e->type));
+            compose_error(r, said[i].at, "%s: cannot be used with a mount of type %.64s",
+                          said[i].type, str_or_empty(e->type));
             return false;
         }
     return true;
@@ -286,7 +286,7 @@ static void add_long(struct reader *r, struct compose_draft *draft, struct mount
     else if (str_equal(e->type, "volume"))
         add_volume(r, draft, e);
     else if (str_equal(e->type, "tmpfs") && e->source && *e->source)
-        compose_error(r, e->at, "a tmpfs has no source");
+        compose_error(r, e->at, "a tmpfs mount cannot have a source");
     else if (str_equal(e->type, "tmpfs"))
         compose_add_tmpfs(r, draft, e->at, e->target, e->read_only, e->tmpfs);
 }
@@ -296,9 +296,9 @@ static void read_long(struct reader *r, const struct yaml *value, struct compose
     struct mount_entry e = {.at = value};
     compose_section(r, value, mount_keys, ARRAY_SIZE(mount_keys), &e);
     if (!yaml_get(value, "type"))
-        compose_error(r, value, "a mount needs a type: volume, bind or tmpfs");
+        compose_error(r, value, "a mount requires type: volume, bind or tmpfs");
     else if (!yaml_get(value, "target"))
-        compose_error(r, value, "a mount needs a target:");
+        compose_error(r, value, "a mount requires target:");
     else if (e.target && is_of_its_type(r, &e))
         add_long(r, draft, &e);
     entry_release(&e);
@@ -323,7 +323,7 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
     (void)object;
     cleanup_free char *text = compose_text(r, value);
     if (text && *text && strcmp(text, "local") != 0)
-        compose_error(r, value, "driver '%.64s' is not supported yet; local is", text);
+        compose_error(r, value, "driver '%.64s' is not supported yet; use local", text);
 }
 
 static struct deploy_volume *volume_of(void *object)

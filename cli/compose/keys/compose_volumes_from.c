@@ -26,8 +26,8 @@ static struct compose_draft *source_of(struct reader *r, const struct yaml *at, 
         if (str_equal(name, container ? r->drafts[i].container_alias : r->drafts[i].service->name))
             return &r->drafts[i];
     compose_error(r, at,
-                  "volumes_from: no active service of this file is '%.64s'; share a volume with "
-                  "'external: true'",
+                  "volumes_from: '%.64s' is not an active service in this file; share a volume "
+                  "with 'external: true' instead",
                   name);
     return NULL;
 }
@@ -58,10 +58,10 @@ static void copy_mounts(struct reader *r, const struct yaml *at, const struct co
 {
     struct spec *spec = &from->service->spec;
     if (spec->mounts_n == 0)
-        compose_warn(
-            r, at,
-            "volumes_from: '%.64s' has no volumes:; list those of its image there to share them",
-            from->service->name);
+        compose_warn(r, at,
+                     "volumes_from: '%.64s' has no volumes: section; list its image's volumes "
+                     "there to share them",
+                     from->service->name);
     for (size_t i = 0; i < spec->mounts_n; i++) {
         struct mount_spec *mount = &spec->mounts[i];
         if (has_mount(to, mount->target) ||

@@ -89,7 +89,8 @@ static int add_weight(struct parser *p, struct yaml *node, const struct yaml *ch
     node->weight += child->weight;
     if (node->weight > YAML_EXPANDED_MAX)
         return fail(p, child->line, child->column,
-                    "aliases make this more than %d values; use fewer of them", YAML_EXPANDED_MAX);
+                    "too many values after expanding aliases (limit %d); use fewer aliases",
+                    YAML_EXPANDED_MAX);
     return 0;
 }
 
@@ -127,7 +128,7 @@ static int anchor_add(struct parser *p, struct fy_token *token, struct yaml *nod
     if (!name)
         return 0;
     if (p->anchors_n == YAML_ANCHORS_MAX)
-        return fail(p, node->line, node->column, "more than %d anchors", YAML_ANCHORS_MAX);
+        return fail(p, node->line, node->column, "too many anchors (limit %d)", YAML_ANCHORS_MAX);
     p->anchors = mem_resize(p->anchors, p->anchors_n + 1, sizeof(*p->anchors));
     p->anchors[p->anchors_n] = (struct anchor){.name = str_copy(name), .node = node};
     *ret_index = p->anchors_n++;
@@ -149,11 +150,12 @@ static int find_alias(struct parser *p, struct fy_event *event, struct yaml **re
         if (strcmp(p->anchors[i].name, name) != 0)
             continue;
         if (!p->anchors[i].complete)
-            return fail(p, line, column, "alias '*%.60s' lies inside its own anchor", name);
+            return fail(p, line, column, "alias '*%.60s' is inside its own anchor", name);
         *ret = p->anchors[i].node;
         return 0;
     }
-    return fail(p, line, column, "no anchor '&%.60s' before this alias", name ? name : "");
+    return fail(p, line, column, "anchor '&%.60s' is not defined before this alias",
+                name ? name : "");
 }
 
 /* --- mappings: duplicates and merge keys --------------------------------------------------- */
@@ -191,7 +193,7 @@ static int refuse_duplicates(struct parser *p, const struct yaml *map)
     for (size_t i = 1; i < map->n; i++)
         if (strcmp(sorted[i - 1].key->text, sorted[i].key->text) == 0)
             return fail(p, sorted[i].key->line, sorted[i].key->column,
-                        "key '%.60s' is there twice, first in line %d", sorted[i].key->text,
+                        "duplicate key '%.60s' (first defined on line %d)", sorted[i].key->text,
                         sorted[i - 1].key->line);
     return 0;
 }
@@ -209,10 +211,10 @@ void yaml_add_pair(struct yaml *map, struct yaml *key, struct yaml *value)
 static int merge_one(struct parser *p, struct yaml *map, const struct yaml *from)
 {
     if (from->kind != YAML_MAP)
-        return fail(p, from->line, from->column, "'<<' takes a mapping or a list of mappings");
+        return fail(p, from->line, from->column, "'<<' requires a mapping or a list of mappings");
     p->merged += from->n;
     if (p->merged > YAML_EXPANDED_MAX)
-        return fail(p, from->line, from->column, "merge keys add more than %d values",
+        return fail(p, from->line, from->column, "merge keys add too many values (limit %d)",
                     YAML_EXPANDED_MAX);
     cleanup_free struct yaml_pair *sorted = sorted_pairs(map);
     size_t own = map->n;
@@ -255,9 +257,9 @@ static int library_error(struct parser *p)
     struct fy_diag_error *e = fy_diag_errors_iterate(p->diag, &prev);
     if (e)
         fail(p, e->line > 0 ? e->line : 1, e->column > 0 ? e->column : 1, "YAML: %.200s",
-             e->msg ? e->msg : "not understood");
+             e->msg ? e->msg : "syntax error");
     else
-        fail(p, 1, 1, "YAML: not understood");
+        fail(p, 1, 1, "YAML: syntax error");
     return ERR_INVALID;
 }
 
@@ -301,7 +303,7 @@ static int check_tag(struct parser *p, struct fy_token *token, struct yaml *node
             if (strcmp(name, known[i]) == 0)
                 return 0;
     }
-    return fail(p, node->line, node->column, "tag '%.60s' is not supported yet; leave it out", tag);
+    return fail(p, node->line, node->column, "tag '%.60s' is not supported yet; remove it", tag);
 }
 
 static int parse_scalar(struct parser *p, struct fy_event *event, struct yaml *node)
@@ -313,7 +315,7 @@ static int parse_scalar(struct parser *p, struct fy_event *event, struct yaml *n
     if (style == FYSS_SINGLE_QUOTED || style == FYSS_DOUBLE_QUOTED)
         node->column--; /* to the quote, which the library does not count in */
     if (text && memchr(text, 0, len))
-        return fail(p, node->line, node->column, "a text with a 0 byte in it");
+        return fail(p, node->line, node->column, "string contains a NUL byte");
     node->text = mem_alloc(len + 1, 1);
     memcpy(node->text, text ? text : "", len);
     if (node->plain && is_null_text(node->text))
@@ -332,7 +334,7 @@ static int refuse_over(struct parser *p, const struct yaml *node)
     if (node->over == YAML_OVER_MERGE)
         return 0;
     return fail(p, node->line, node->column,
-                "tag '%s' is for the value of a key, as in 'ports: %s'",
+                "tag '%s' can only be used on the value of a key, as in 'ports: %s'",
                 node->over == YAML_OVER_RESET ? "!reset" : "!override",
                 node->over == YAML_OVER_RESET ? "!reset []" : "!override [\"80:80\"]");
 }
@@ -389,7 +391,7 @@ static int parse_map(struct parser *p, struct yaml *node, int depth)
         if (end)
             break;
         if (!scalar)
-            return fail(p, key->line, key->column, "a key must be plain text");
+            return fail(p, key->line, key->column, "a key must be a plain string");
         if (refuse_over(p, key) < 0 || parse_value(p, depth, &value) < 0)
             return ERR_INVALID;
         yaml_add_pair(node, key, value);
@@ -407,7 +409,8 @@ static int parse_collection(struct parser *p, struct fy_event *event, int depth,
     size_t anchor;
     p->too_deep = depth >= YAML_DEPTH_MAX;
     if (p->too_deep)
-        return fail(p, node->line, node->column, "nested deeper than %d levels", YAML_DEPTH_MAX);
+        return fail(p, node->line, node->column, "nested too deeply (limit %d levels)",
+                    YAML_DEPTH_MAX);
     if (check_tag(p, list ? event->sequence_start.tag : event->mapping_start.tag, node) < 0 ||
         anchor_add(p, list ? event->sequence_start.anchor : event->mapping_start.anchor, node,
                    &anchor) < 0)
@@ -428,10 +431,10 @@ static int parse_node(struct parser *p, struct fy_event *event, int depth, struc
         return find_alias(p, event, ret);
     bool scalar = event->type == FYET_SCALAR, list = event->type == FYET_SEQUENCE_START;
     if (!scalar && !list && event->type != FYET_MAPPING_START)
-        return fail(p, 1, 1, "YAML: not understood");
+        return fail(p, 1, 1, "YAML: syntax error");
     struct yaml *node = node_new(p, scalar ? YAML_SCALAR : (list ? YAML_LIST : YAML_MAP), event);
     if (p->document.nodes_n > YAML_NODES_MAX)
-        return fail(p, node->line, node->column, "more than %d values", YAML_NODES_MAX);
+        return fail(p, node->line, node->column, "too many values (limit %d)", YAML_NODES_MAX);
     *ret = node;
     if (!scalar)
         return parse_collection(p, event, depth, node);
@@ -500,7 +503,8 @@ static int check_bytes(struct parser *p, const char *text, size_t len)
         unsigned char c = (unsigned char)text[i];
         size_t n = utf8_length(text + i, len - i);
         if (n == 0)
-            return fail(p, line, column, "byte 0x%02x is no UTF-8; save the file as UTF-8", c);
+            return fail(p, line, column, "byte 0x%02x is not valid UTF-8; save the file as UTF-8",
+                        c);
         if ((c < 0x20 && c != '\t' && c != '\n' && c != '\r') || c == 0x7f)
             return fail(p, line, column, "control character 0x%02x; is this a text file?", c);
         column = c == '\n' ? 1 : column + 1;
@@ -552,7 +556,7 @@ static int parse_text(const char *text, size_t len, struct yaml_document *ret,
     p.fy = fy_parser_create(&config);
     check(p.fy);
     int rc = fy_parser_set_string(p.fy, text, len) == 0 ? parse_stream(&p)
-                                                        : fail(&p, 1, 1, "YAML: not understood");
+                                                        : fail(&p, 1, 1, "YAML: syntax error");
     fy_parser_destroy(p.fy);
     fy_diag_destroy(p.diag);
     for (size_t i = 0; i < p.anchors_n; i++)
@@ -591,7 +595,7 @@ static void name_lookalike(char *text, struct yaml_error *error)
         const char *name = n >= error->line - 1 ? text_encoding_lookalike(line) : NULL;
         size_t len = strlen(error->msg);
         if (name) {
-            snprintf(error->msg + len, sizeof(error->msg) - len, "; line %d has %s", n, name);
+            snprintf(error->msg + len, sizeof(error->msg) - len, "; line %d contains %s", n, name);
             return;
         }
     }

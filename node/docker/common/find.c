@@ -239,7 +239,7 @@ static bool choose(struct docker_request *q, bool by_prefix)
         if (by_prefix ? !str_starts(s->all[i].id, s->text) : !is_called(&s->all[i], s->text))
             continue;
         if (match) {
-            docker_refuse(q, 400, "several containers match %s: give more of the id", s->text);
+            docker_refuse(q, 400, "multiple containers match %s: use a longer ID prefix", s->text);
             return true;
         }
         match = &s->all[i];

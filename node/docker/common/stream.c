@@ -58,7 +58,7 @@ bool docker_read_period(struct docker_request *q, int64_t *ret_since_ns, int64_t
     if (docker_parse_time(docker_query(q, "since"), ret_since_ns) &&
         docker_parse_time(docker_query(q, "until"), ret_until_ns))
         return true;
-    docker_refuse(q, 400, "since and until are seconds since 1970, such as 1700000000.5");
+    docker_refuse(q, 400, "since and until must be Unix timestamps, such as 1700000000.5");
     return false;
 }
 

@@ -116,9 +116,10 @@ bool swarm_in_sequence(struct docker_request *q, int64_t version)
     char *end;
     const long long given = strtoll(text, &end, 10);
     if (!*text || *end)
-        docker_refuse(q, 400, "invalid version '%.40s': send Version.Index as it was read", text);
+        docker_refuse(q, 400, "invalid version '%.40s': expected the object's Version.Index", text);
     else if (given != version) /* clients retry on this status and these words */
-        docker_refuse(q, 500, "update out of sequence: it was changed meanwhile; try again");
+        docker_refuse(q, 500,
+                      "update out of sequence: the object was changed in the meantime; try again");
     else
         return true;
     return false;

@@ -31,8 +31,8 @@ static int apply_step(const struct dockerfile *file, const struct instruction *s
         add_pairs(config, word, &scope);
     } else {
         return err_set(err, ERR_UNSUPPORTED,
-                       "a commit changes only CMD, ENTRYPOINT, USER, WORKDIR, and ENV and LABEL "
-                       "without variables: build a Dockerfile for this %s",
+                       "commit can only change CMD, ENTRYPOINT, USER, WORKDIR, and ENV and LABEL "
+                       "without variables: use a Dockerfile for %s",
                        word);
     }
     return 0;

@@ -107,7 +107,7 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
     if (err)
         docker_fail(q, err);
     else if (docker_run_find(q->daemon->store, str_or_empty(made->name), &s) < 0)
-        docker_refuse(q, 409, "the container was removed meanwhile");
+        docker_refuse(q, 409, "the container was removed in the meantime");
     else
         docker_answer(q, 201, json_pack("{ss sO}", "Id", s.spec.solo.id, "Warnings", w->warnings));
 }
@@ -196,7 +196,7 @@ static void create(struct docker_request *q)
     if (*docker_string(q->body, "Image"))
         ask(q, NULL);
     else
-        docker_refuse(q, 400, "the configuration of a container needs an Image");
+        docker_refuse(q, 400, "the container configuration requires an Image");
 }
 
 const struct docker_route docker_container_create_routes[] = {

@@ -43,7 +43,7 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
         "{ss sb sb sb sb sb sI sI so so so}", "Status", status, "Running", runs || restarting,
         "Paused", paused, "Restarting", restarting, "OOMKilled", c->info.oom_killed, "Dead", dead,
         "Pid", (json_int_t)c->info.pid, "ExitCode", (json_int_t)(runs ? 0 : code), "Error",
-        dead ? json_sprintf("its member %s is down", c->node) : docker_text(failed ? message : ""),
+        dead ? json_sprintf("its node %s is down", c->node) : docker_text(failed ? message : ""),
         "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
         docker_time(c->info.finished_ms));
     if (t->health != HEALTH_NONE || health_is_checked(&c->spec.health))

@@ -108,8 +108,8 @@ static void kill_task(struct docker_request *q)
 
 static void give_up(struct docker_request *q)
 {
-    docker_refuse(q, 504, "%s has not reported the end of %s: see 'wherry ps'", q->container->node,
-                  q->container->name);
+    docker_refuse(q, 504, "%s has not reported that %s stopped: see 'wherry ps'",
+                  q->container->node, q->container->name);
 }
 
 static bool is_removal(const struct docker_request *q)
@@ -244,7 +244,8 @@ static void remove_it(struct docker_request *q)
     struct docker_container *c = q->container;
     docker_state(q, sizeof(size_t), NULL);
     if (docker_flag(q, "link"))
-        docker_refuse(q, 501, "a link cannot be removed: make the container again without it");
+        docker_refuse(q, 501,
+                      "removing a link is not supported: recreate the container without it");
     else if (is_task(c) && docker_flag(q, "force"))
         end_task(q);
     else if (is_task(c))

@@ -79,10 +79,12 @@ static int read_mount(const json_t *given, struct spec *spec, struct err *err)
         return 0;
     }
     if (!bind && !str_equal(type, "volume"))
-        return err_set(err, ERR_INVALID, "mount type '%.40s': Wherry has bind, volume and tmpfs",
-                       type);
+        return err_set(err, ERR_INVALID,
+                       "unsupported mount type '%.40s': expected bind, volume or tmpfs", type);
     if (json_object_size(docker_get(given, "VolumeOptions.DriverConfig.Options")) > 0)
-        return err_set(err, ERR_INVALID, "give the options of a volume to 'docker volume create'");
+        return err_set(
+            err, ERR_INVALID,
+            "volume options are not supported here: pass them to 'docker volume create'");
     struct mount_spec *m =
         add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
     m->read_only = swarm_flag(given, "ReadOnly", err);
@@ -153,7 +155,7 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
         if (*str_or_empty(image->volumes[i]) == '/' && !is_taken(spec, image->volumes[i]))
             add(spec, MOUNT_VOLUME, "", image->volumes[i]);
     if (spec->mounts_n + spec->options.tmpfs_n > MOUNTS_MAX)
-        return err_set(err, ERR_INVALID, "a container has at most %d mounts", MOUNTS_MAX);
+        return err_set(err, ERR_INVALID, "too many mounts (limit %d)", MOUNTS_MAX);
     return 0;
 }
 

@@ -69,13 +69,14 @@ static int read_port(const char *key, const json_t *binding, struct spec *spec, 
     bool all = !*ip || str_equal(ip, "0.0.0.0") || str_equal(ip, "::");
     port.protocol = str_equal(protocol, "/udp") ? PROTOCOL_UDP : PROTOCOL_TCP;
     if (*protocol && port.protocol == PROTOCOL_TCP && !str_equal(protocol, "/tcp"))
-        return err_set(err, ERR_INVALID, "invalid port %.40s: Wherry publishes tcp and udp", key);
+        return err_set(err, ERR_INVALID,
+                       "invalid port %.40s: only tcp and udp ports can be published", key);
     if (*end || first < 0 || last < first || last > 65535 || port.target < 1 ||
         port.target > 65535 || (!all && !netip_parse(ip, &address)))
         return err_set(err, ERR_INVALID, "invalid port specification: %.50s:%.20s:%.20s", ip, host,
                        key);
     if (spec->solo.ports_n == PORTS_MAX)
-        return err_set(err, ERR_INVALID, "a container publishes at most %d ports", PORTS_MAX);
+        return err_set(err, ERR_INVALID, "too many published ports (limit %d)", PORTS_MAX);
     if (first > 0 && first == last) {
         port.published = first;
     } else {
@@ -122,8 +123,8 @@ static int share_network(struct docker_request *q, const char *name, struct spec
     docker_container_release(&other);
     return fits ? 0
                 : err_set(err, ERR_INVALID,
-                          "cannot share the network of %.100s: it must be made by 'docker run', "
-                          "with a network of its own",
+                          "cannot share the network of %.100s: it must be created by 'docker run' "
+                          "and have its own network namespace",
                           name);
 }
 

@@ -39,8 +39,8 @@ static int read_security(const char *text, struct container_options *o, struct e
         o->apparmor = str_copy(str_equal(value, "unconfined") ? "" : value);
     } else if (!str_starts(text, "label") || !str_equal(value, "disable")) {
         return err_set(err, ERR_INVALID,
-                       "security option '%.60s': Wherry has no-new-privileges, seccomp and "
-                       "apparmor, once each",
+                       "invalid security option '%.60s': expected no-new-privileges, seccomp or "
+                       "apparmor, each at most once",
                        text);
     }
     return 0;
@@ -58,13 +58,13 @@ static void read_logging(const json_t *given, struct logging_spec *logging, json
     if (*driver && !str_equal(driver, "json-file") && !str_equal(driver, "local"))
         json_array_append_new(
             warnings,
-            json_sprintf("Wherry has no log driver %s: the member keeps the log", driver));
+            json_sprintf("log driver %s is not supported: logs are stored on the node", driver));
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
         const char *text = swarm_text(swarm_map(given, "Config", err), sizes[i], err);
         int64_t value = docker_size(text);
         if (i == 0 && value > OPTIONS_LOG_FILES_MAX) {
             value = OPTIONS_LOG_FILES_MAX;
-            json_array_append_new(warnings, json_sprintf("max-file is cut to %d", (int)value));
+            json_array_append_new(warnings, json_sprintf("max-file was reduced to %d", (int)value));
         }
         if (*text)
             LIST_ADD(logging->options) =
@@ -119,7 +119,7 @@ int docker_options_read(const json_t *host, struct container_options *o, json_t 
     const json_t *item, *security = swarm_list(host, "SecurityOpt", err);
     int64_t swappiness = swarm_number(host, "MemorySwappiness", err);
     if (json_array_size(swarm_list(host, "DeviceRequests", err)) > 0)
-        return err_set(err, ERR_INVALID, "Wherry has no --gpus: pass the card with --device");
+        return err_set(err, ERR_INVALID, "--gpus is not supported: pass the GPU with --device");
     JSON_EACH (item, security)
         if (read_security(swarm_text(item, "", err), o, err) < 0)
             return err->code;

@@ -16,7 +16,8 @@ int docker_detach_parse(const char *text, struct docker_detach *ret, struct err 
                                                      : -1;
         if (key < 0 || d.n == sizeof(d.keys))
             return err_set(err, ERR_INVALID,
-                           "invalid detach keys '%.80s': give up to 16, as in ctrl-a,d", text);
+                           "invalid detach keys '%.80s': expected up to 16 keys, such as ctrl-a,d",
+                           text);
         d.keys[d.n++] = (char)key;
     }
     *ret = d;

@@ -156,7 +156,8 @@ static void on_changes(struct docker_request *q, const struct err *err, const vo
         return docker_fail(q, err);
     if (r->cut)
         return docker_refuse(
-            q, 500, "there are more than %zu changes: 'wherry container diff' shows the first",
+            q, 500,
+            "too many changes (limit %zu): run 'wherry container diff' to see the first ones",
             r->changes_n);
     json_t *list = json_array();
     for (size_t i = 0; i < r->changes_n; i++) {

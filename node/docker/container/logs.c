@@ -124,7 +124,7 @@ static void on_failure(struct docker_request *q, struct source *s, const struct 
     if (s->resting && !rests)
         docker_after(q, 0, DOCKER_RETRY_MS, on_rested);
     if (s->ended && err->code != ERR_NOTFOUND) /* not made yet, or removed */
-        err_set_from(&l->failure, err, err->code, "the log on %s is missing: %s", s->request.node,
+        err_set_from(&l->failure, err, err->code, "cannot get the log from %s: %s", s->request.node,
                      err->msg);
     l->follow &= err->code != ERR_DENIED;
 }

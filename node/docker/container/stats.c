@@ -255,7 +255,8 @@ static void top(struct docker_request *q)
 {
     struct container_request request = {q->container->node, q->container->local};
     if (strchr(docker_query(q, "ps_args"), 'o'))
-        docker_refuse(q, 501, "Wherry runs no ps, so the columns cannot be chosen: leave out -o");
+        docker_refuse(q, 501,
+                      "choosing columns is not supported, because Wherry does not run ps: omit -o");
     else
         docker_call(q, "container.top", &request, on_processes, NULL);
 }

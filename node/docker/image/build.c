@@ -10,7 +10,7 @@
 static void no_buildkit(struct docker_request *q)
 {
     docker_refuse(q, 501,
-                  "Wherry has no BuildKit: build with DOCKER_BUILDKIT=0, or with 'wherry build'");
+                  "BuildKit is not supported: build with DOCKER_BUILDKIT=0, or use 'wherry build'");
 }
 
 static json_t *json_query(const struct docker_request *q, const char *name)
@@ -67,13 +67,14 @@ static int read_order(const struct docker_request *q, struct build_order *order,
     read_all(q, "extrahosts", &recipe->extra_hosts, &recipe->extra_hosts_n);
     if (!read_map(q, "buildargs", &recipe->args, &recipe->args_n) ||
         !read_map(q, "labels", &recipe->labels, &recipe->labels_n))
-        return err_set(err, ERR_INVALID, "buildargs and labels are JSON objects");
+        return err_set(err, ERR_INVALID, "buildargs and labels must be JSON objects");
     if (*docker_query(q, "remote"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "Wherry does not fetch a context: download it and build the folder");
+                       "remote build contexts are not supported: download the context and build "
+                       "from the directory");
     if (docker_flag(q, "squash"))
         return err_set(err, ERR_UNSUPPORTED,
-                       "Wherry does not squash: copy the files into a last stage");
+                       "--squash is not supported: copy the files into a final build stage");
     return 0;
 }
 
@@ -149,7 +150,7 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
     bool host = str_equal(docker_query(q, "networkmode"), "host");
     if (!docker_flag(q, "q"))
         say(q, json_sprintf("Building on %s%s\n", c->transfer.node,
-                            host ? ", in a network of its own instead of the host's" : ""));
+                            host ? ", in an isolated network instead of the host network" : ""));
     ask_lines(q);
 }
 
@@ -170,7 +171,7 @@ static void on_builder(struct docker_request *q, const struct err *err, const vo
     if (err)
         return docker_fail(q, err);
     if (r->found_n == 0 || !*str_or_empty(r->found->node))
-        return docker_refuse(q, 503, "no member can build this: %s",
+        return docker_refuse(q, 503, "no node can build this image: %s",
                              r->found_n ? str_or_empty(r->found->problem) : "");
     str_fill(c->transfer.node, sizeof(c->transfer.node), r->found->node);
     docker_receive(q, start);

@@ -173,7 +173,7 @@ struct image_copy *docker_catalog_find(struct docker_request *q, const char *tex
     if (named || (numbered && !several))
         return named ? named : numbered;
     if (several)
-        err_set(&err, ERR_INVALID, "several images match %s: give more of the id", text);
+        err_set(&err, ERR_INVALID, "multiple images match %s: use a longer ID prefix", text);
     else
         err_set(&err, ERR_NOTFOUND, "No such image: %s", name ? docker_familiar(name) : text);
     docker_catalog_fail(q, &err);

@@ -128,7 +128,7 @@ static void save_listed(struct docker_request *q)
 {
     const char *key, *value;
     if (http_query_at(q->http, HTTP_QUERY_MAX - 1, &value))
-        return docker_refuse(q, 400, "save fewer than %d images at once", HTTP_QUERY_MAX);
+        return docker_refuse(q, 400, "too many images: save fewer than %d at once", HTTP_QUERY_MAX);
     if (q->name)
         add_name(q->state, q->name);
     for (size_t i = 0; (key = http_query_at(q->http, i, &value)); i++)

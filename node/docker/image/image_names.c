@@ -194,7 +194,7 @@ static void remove_found(struct docker_request *q)
     if (!any || (named && !found->chosen))
         return docker_refuse(
             q, 409,
-            "conflict: %s is in the cluster's registry: 'wherry image rm --pushed' removes it",
+            "conflict: %s is in the cluster's registry: remove it with 'wherry image rm --pushed'",
             q->name);
     bool may_force = json_array_size(tags) > 0;
     for (size_t i = 0; i < c->copies_n && !(force && may_force); i++) {

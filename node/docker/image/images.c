@@ -230,7 +230,7 @@ static void inspect(struct docker_request *q)
 
 static void search(struct docker_request *q)
 {
-    docker_refuse(q, 501, "Wherry does not search registries: use the registry's web site");
+    docker_refuse(q, 501, "searching registries is not supported: use the registry's website");
 }
 
 const struct docker_route docker_images_routes[] = {

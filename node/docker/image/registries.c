@@ -108,8 +108,8 @@ static void pull(struct docker_request *q)
 {
     if (*docker_query(q, "fromSrc"))
         return docker_refuse(q, 501,
-                             "Wherry does not import file systems: build a Dockerfile with 'FROM "
-                             "scratch' and 'ADD root.tar /'");
+                             "importing a file system is not supported: build a Dockerfile with "
+                             "'FROM scratch' and 'ADD root.tar /'");
     docker_catalog_new(q)->shows_progress = true;
     if (docker_catalog_name(q, docker_query(q, "fromImage"), docker_query(q, "tag")) &&
         docker_watch(q, NULL))
@@ -222,7 +222,7 @@ static void ask(struct docker_request *q, struct registry_login login, const cha
     *w = mem_copy(&question, sizeof(question));
     if (question.runtime && !q->daemon->stopping)
         return jobs_run(q->daemon->resolve_jobs, work, on_asked, *w);
-    err_set(&(*w)->err, ERR_UNAVAILABLE, "%s asks no registries: call another member",
+    err_set(&(*w)->err, ERR_UNAVAILABLE, "%s cannot contact registries: use another node",
             q->daemon->name);
     on_asked(*w);
 }
@@ -233,7 +233,7 @@ static void auth(struct docker_request *q)
     if (login.registry && registry_name_is_valid(login.registry))
         return ask(q, login, NULL);
     registry_login_cleanup(&login);
-    docker_refuse(q, 400, "a login needs a password, and a registry as HOST or HOST:PORT");
+    docker_refuse(q, 400, "login requires a password, and a registry as HOST or HOST:PORT");
 }
 
 static void distribution(struct docker_request *q)

@@ -118,10 +118,10 @@ static int read_spec(struct docker_request *q, struct content_set_request *r, st
     r->name = str_copy(swarm_text(q->body, "Name", err));
     swarm_pairs(q->body, "Labels", &r->labels, &r->labels_n, err);
     if (!base64_decode(swarm_text(q->body, "Data", err), &data))
-        swarm_refuse(err, "Data must be in base64");
+        swarm_refuse(err, "Data must be base64-encoded");
     r->data = (struct bytes){(unsigned char *)data.data, data.len};
     if (*swarm_text(q->body, "Driver.Name", err) || *swarm_text(q->body, "Templating.Name", err))
-        swarm_refuse(err, "Wherry has no drivers or templates for a %s: send the finished content",
+        swarm_refuse(err, "%s drivers and templates are not supported: send the final content",
                      content_kind_names[r->kind]);
     return err->code;
 }
@@ -176,7 +176,8 @@ static void update(struct docker_request *q)
     else if (!str_equal(r.name, row.base))
         docker_refuse(q, 400, "a %s cannot be renamed", content_kind_names[r.kind]);
     else if (r.data.len == 0)
-        docker_refuse(q, 400, "labels change only together with the content: send Data too");
+        docker_refuse(q, 400,
+                      "labels can only be changed together with the content: send Data too");
     else if (stack_of(&row) && is_unchanged(q->daemon, &row, &r.data))
         docker_answer(q, 200, NULL);
     else

@@ -17,9 +17,10 @@ static void read_range(json_t *range, struct network_create_request *r, json_t *
     const bool six = strchr(subnet, ':');
     char **to = six ? &r->subnet6 : &r->subnet;
     if (*to)
-        swarm_refuse(err, "a network has one subnet of IPv4 and one of IPv6 at most");
+        swarm_refuse(err, "a network can have at most one IPv4 subnet and one IPv6 subnet");
     if (!swarm_is_empty(swarm_at(range, "AuxiliaryAddresses", err)))
-        swarm_refuse(err, "auxiliary addresses are not supported: keep them out of an --ip-range");
+        swarm_refuse(err,
+                     "auxiliary addresses are not supported: use an --ip-range that excludes them");
     if (*to || !*subnet || (six && !r->ipv6))
         return;
     *to = str_copy(subnet);
@@ -43,11 +44,11 @@ static void read_options(json_t *body, struct network_create_request *r, json_t 
         const char *key = options[i].key, *value = options[i].value;
         cleanup_free char *note = str_printf(NOTE_PREFIX "option.%s", key);
         if (str_equal(key, "encrypted") && !str_equal(value, "false"))
-            swarm_refuse(err, "Wherry does not encrypt networks: join the members over WireGuard, "
-                              "and leave 'encrypted' out");
+            swarm_refuse(err, "encrypted networks are not supported: connect the nodes over "
+                              "WireGuard, and omit 'encrypted'");
         if (str_ends(key, ".enable_icc") && str_equal(value, "false"))
-            swarm_refuse(err,
-                         "containers in one network always reach each other: give each its own");
+            swarm_refuse(
+                err, "enable_icc=false is not supported: put the containers in separate networks");
         if (str_ends(key, ".host_binding_ipv4") && !str_equal(value, "0.0.0.0"))
             swarm_refuse(
                 err, "host_binding_ipv4 is not supported: publish each port as ADDRESS:PORT:PORT");
@@ -74,7 +75,7 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
     else
         docker_answer(q, 201,
                       json_pack("{ss ss}", "Id", swarm_id(q->daemon, TABLE_NETWORK, row.id).text,
-                                "Warning", idle ? "driver options have no effect in Wherry" : ""));
+                                "Warning", idle ? "Wherry ignores driver options" : ""));
 }
 
 static void create(struct docker_request *q)
@@ -97,12 +98,13 @@ static void create(struct docker_request *q)
     read_options(q->body, &r, notes, &err);
     docker_row_read_labels(q, notes, &r.labels, &r.labels_n, &err);
     if (json_is_false(four))
-        swarm_refuse(&err, "every network has IPv4; --ipv6 adds IPv6");
+        swarm_refuse(&err, "IPv4 cannot be disabled; use --ipv6 to add IPv6");
     if (swarm_flag(q->body, "Ingress", &err))
-        swarm_refuse(&err, "published ports need no ingress network in Wherry");
+        swarm_refuse(&err,
+                     "ingress networks are not supported: Wherry publishes ports without one");
     if (swarm_flag(q->body, "ConfigOnly", &err) || *swarm_text(q->body, "ConfigFrom.Network", &err))
-        swarm_refuse(
-            &err, "a network is the same on all members: give it its subnet and parent directly");
+        swarm_refuse(&err, "per-node network configuration is not supported: set the subnet and "
+                           "parent on the network itself");
     if (err.code)
         docker_fail(q, &err);
     else if (docker_network_is_builtin(r.name))

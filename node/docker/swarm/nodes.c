@@ -77,7 +77,9 @@ static void on_changed(struct docker_request *q, const struct err *err, const vo
     if (err)
         docker_fail(q, err);
     else if (!change->done)
-        docker_refuse(q, 409, "%s\nTo do it anyway, use 'wherry node rm --yes'",
+        docker_refuse(q, 409,
+                      "%s\n"
+                      "To remove it anyway, use 'wherry node rm --yes'",
                       str_or_empty(change->warning));
     else
         docker_answer(q, 200, NULL);
@@ -101,14 +103,16 @@ static void update(struct docker_request *q)
         const char *key = r.labels[i].key;
         if (!label_key_is_valid(key))
             swarm_refuse(
-                &err, "label '%.80s': use at most 63 printable characters, without blanks and '='",
+                &err,
+                "invalid label '%.80s': use at most 63 printable characters, without spaces or '='",
                 key);
         if (pair_get(row.labels, row.labels_n, key) && !pair_get(row.assigned, row.assigned_n, key))
             swarm_refuse(&err, "label %s is set by the daemon of %s: change its --label option",
                          key, row.name);
     }
     if (str_equal(swarm_text(q->body, "Role", &err), "worker"))
-        swarm_refuse(&err, "every member is a manager, and the cluster chooses its voters itself");
+        swarm_refuse(&err,
+                     "every node is a manager, and the cluster chooses its voters automatically");
     if (err.code)
         docker_fail(q, &err);
     else

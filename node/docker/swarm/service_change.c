@@ -93,9 +93,10 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
         return;
     store_find(q->daemon->store, TABLE_REGISTRY, ref.registry, &row);
     if (!*str_or_empty(row.username))
-        json_array_append_new(warnings, json_sprintf("the client's login is not kept; for private "
-                                                     "images use 'wherry registry login %s' once",
-                                                     ref.registry));
+        json_array_append_new(warnings,
+                              json_sprintf("the client's credentials are not stored; for private "
+                                           "images, run 'wherry registry login %s' once",
+                                           ref.registry));
 }
 
 static void deploy(struct docker_request *q, const char *stack_name, const char *service,

@@ -110,7 +110,9 @@ static void take_constraint(struct swarm_reading *r, const char *given)
     cleanup_of(node) struct node node = {0};
     char *sign = text + strcspn(text, "=!");
     if (!*sign || sign[1] != '=') {
-        swarm_refuse(r->err, "'%.80s' must be such as node.labels.zone==a, or with !=", given);
+        swarm_refuse(r->err,
+                     "invalid constraint '%.80s': expected == or !=, such as node.labels.zone==a",
+                     given);
         return;
     }
     const bool negated = *sign == '!';
@@ -118,7 +120,7 @@ static void take_constraint(struct swarm_reading *r, const char *given)
     const char *key = trim(text), *value = trim(sign + 2);
     if (str_equal(key, "node.role")) {
         if (str_equal(value, "manager") == negated)
-            swarm_warn(r, "%s has no effect: every member is a manager; use a label", given);
+            swarm_warn(r, "%s is ignored: every node is a manager; use a label", given);
         return;
     }
     if (str_equal(key, "node.platform.arch"))
@@ -159,8 +161,8 @@ static void check_platforms(struct swarm_reading *r, json_t *value)
     }
     record_free_list(&node_type, nodes, nodes_n);
     if (!fits)
-        swarm_warn(r, "Placement.Platforms has no effect: tasks go to any member that can run "
-                      "the image; to narrow that, use a constraint on node.platform.arch");
+        swarm_warn(r, "Placement.Platforms is ignored: tasks run on any node that can run the "
+                      "image; to restrict them, use a constraint on node.platform.arch");
 }
 
 static json_t *show_spread(const struct swarm_scope *scope, const struct spec *spec)
@@ -210,7 +212,7 @@ static void take_generic(struct swarm_reading *r, json_t *value)
     for (size_t i = 0; i < n; i++) {
         json_t *one = swarm_at(json_array_get(value, i), "DiscreteResourceSpec", r->err);
         if (!one)
-            swarm_refuse(r->err, "only counted resources can be reserved, such as gpu=2");
+            swarm_refuse(r->err, "only discrete resources can be reserved, such as gpu=2");
         r->spec->resources[r->spec->resources_n++] = (struct resource){
             str_copy(swarm_text(one, "Kind", r->err)), swarm_number(one, "Value", r->err)};
     }

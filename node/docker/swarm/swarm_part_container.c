@@ -17,7 +17,7 @@ static void take_image(struct swarm_reading *r, json_t *value)
     cleanup_free char *pinned = str_printf("%s%s", str_or_empty(spec->image), str_or_empty(digest));
     cleanup_free char *latest = str_printf("%s:latest", str_or_empty(spec->image));
     if (!*image)
-        swarm_refuse(r->err, "a service needs an image");
+        swarm_refuse(r->err, "a service requires an image");
     if (str_equal(image, pinned) || str_equal(image, latest))
         return;
     free(spec->image);
@@ -71,7 +71,7 @@ static void take_hostname(struct swarm_reading *r, json_t *value)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
     const char *name = swarm_text(value, "", r->err);
     if (strstr(name, "{{")) {
-        swarm_warn(r, "Swarm's templates are not filled in; each task is called SERVICE-SLOT");
+        swarm_warn(r, "Swarm templates are not expanded; each task's host name is SERVICE-SLOT");
         free(steal(&r->spec->hostname));
     } else if (strlen(name) > 63 || name[strspn(name, letters)]) {
         swarm_refuse(r->err, "use at most 63 letters, digits, '.', '_' and '-'");
@@ -82,7 +82,7 @@ static void take_signal(struct swarm_reading *r, json_t *value)
 {
     const char *name = swarm_text(value, "", r->err);
     if (*name && container_signal_number(name) == 0)
-        swarm_refuse(r->err, "'%.40s' is not a signal", name);
+        swarm_refuse(r->err, "invalid signal: %.40s", name);
 }
 
 static json_t *show_init(const struct swarm_scope *scope, const struct spec *spec)
@@ -124,7 +124,7 @@ static void take_test(struct swarm_reading *r, json_t *value)
     const int form = swarm_choice(json_array_get(words, 0), "", forms, r->err);
     const bool given = json_array_remove(words, 0) == 0;
     if (form != NONE && json_array_size(words) == 0)
-        swarm_refuse(r->err, "%s needs a command", forms[form]);
+        swarm_refuse(r->err, "%s requires a command", forms[form]);
     if (form == SHELL) {
         json_array_insert_new(words, 0, json_string("-c"));
         json_array_insert_new(words, 0, json_string("/bin/sh"));
@@ -161,7 +161,7 @@ static void take_hosts(struct swarm_reading *r, json_t *value)
         char *rest, *address = strtok_r(o->extra_hosts[i], " \t", &rest);
         char *name = address ? strtok_r(NULL, " \t", &rest) : NULL;
         if (!name)
-            swarm_refuse(r->err, "each must be an address and names");
+            swarm_refuse(r->err, "each entry must be an IP address followed by host names");
         for (; name; name = strtok_r(NULL, " \t", &rest))
             json_array_append_new(hosts, json_sprintf("%s %.64s", name, address));
     }
@@ -246,7 +246,7 @@ static void take_seccomp(struct swarm_reading *r, json_t *value)
         buf_puts(&profile, mode);
     else if (str_equal(mode, "custom") &&
              (!base64_decode(swarm_text(value, "Profile", r->err), &profile) || !profile.len))
-        swarm_refuse(r->err, "Profile must be a profile in base64");
+        swarm_refuse(r->err, "Profile must be a base64-encoded profile");
     free(r->spec->options.seccomp);
     r->spec->options.seccomp = buf_take(&profile);
 }
@@ -257,7 +257,7 @@ static void take_log_driver(struct swarm_reading *r, json_t *value)
     if (!*name || str_equal(name, "json-file") || str_equal(name, "none"))
         return;
     if (!str_equal(name, "local"))
-        swarm_warn(r, "the log driver %s has no effect: the members keep the logs", name);
+        swarm_warn(r, "log driver %s is ignored: logs are stored on the nodes", name);
     free(steal(&r->spec->options.logging.driver));
 }
 
@@ -271,7 +271,8 @@ static void take_log_options(struct swarm_reading *r, json_t *value)
         if (str_equal(option.key, "max-size") || str_equal(option.key, "max-file"))
             log->options[kept++] = (struct pair){steal(&option.key), swarm_size(option.value)};
         else
-            swarm_warn(r, "the log option %s has no effect; max-size and max-file do", option.key);
+            swarm_warn(r, "log option %s is ignored; only max-size and max-file are supported",
+                       option.key);
     }
     log->options_n = kept;
 }

@@ -59,9 +59,9 @@ void swarm_volume_options(json_t *json, const char *driver, const char *options,
 {
     const char *name = swarm_text(json, driver, err);
     if (*name && !str_equal(name, "local"))
-        swarm_refuse(err,
-                     "there is no volume driver '%.60s': use local, which also mounts NFS and CIFS",
-                     name);
+        swarm_refuse(
+            err, "volume driver '%.60s' not found: use local, which can also mount NFS and CIFS",
+            name);
     swarm_pairs(json, options, list, n, err);
     for (size_t i = 0; i < *n; i++)
         if (str_equal((*list)[i].key, "size")) {
@@ -78,7 +78,7 @@ static void need_volume(struct swarm_reading *r, const char *name, json_t *optio
     struct deploy_request *d = r->deploy;
     cleanup_of(volume) struct volume row = {0};
     if (!*name && !swarm_is_empty(swarm_at(options, "DriverConfig.Options", r->err)))
-        swarm_refuse(r->err, "a volume with options needs a name");
+        swarm_refuse(r->err, "a volume with options requires a name");
     if (!*name || store_find(r->scope->daemon->store, TABLE_VOLUME, name, &row) == 0)
         return;
     for (size_t i = 0; i < d->own_volumes_n; i++)
@@ -210,7 +210,7 @@ static void take_refs(struct swarm_reading *r, enum content_kind kind, json_t *v
             .gid = str_equal(gid, "0") ? NULL : str_copy(gid),
             .mode = mode == 0444 ? 0 : mode};
         if (!*name || !*(*refs)[i].source)
-            swarm_refuse(r->err, "each needs %s and File.Name", kinds[kind].name);
+            swarm_refuse(r->err, "each entry requires %s and File.Name", kinds[kind].name);
     }
 }
 

@@ -81,7 +81,7 @@ static void take_networks(struct swarm_reading *r, json_t *value)
         const char *target = swarm_text(json, "Target", r->err);
         cleanup_of(network) struct network network = {0};
         if (!swarm_is_empty(swarm_at(json, "DriverOpts", r->err)))
-            swarm_warn(r, "a network's DriverOpts have no effect in Wherry");
+            swarm_warn(r, "a network's DriverOpts are ignored by Wherry");
         if (is_builtin(r, target, "host"))
             r->spec->options.network_host = true;
         else if (is_builtin(r, target, "bridge"))

@@ -165,7 +165,7 @@ static void refuse_templates(struct swarm_reading *r, json_t *shown, json_t *giv
         for (size_t k = 0; fresh && k < json_array_size(shown); k++)
             fresh = !is_alike(json_array_get(shown, k), item);
         if (fresh)
-            swarm_refuse(r->err, "Swarm's templates are not filled in: replace %.*s}} with a value",
+            swarm_refuse(r->err, "Swarm templates are not expanded: replace %.*s}} with a value",
                          (int)strcspn(at, "}"), at);
     }
 }
@@ -184,7 +184,7 @@ static int take_part(struct swarm_reading *r, const struct swarm_part *part, jso
         if (part->take && r->err->code == 0)
             part->take(r, value);
         if (part->ignored && !swarm_is_empty(value))
-            swarm_warn(r, "%s has no effect in Wherry", part->path);
+            swarm_warn(r, "%s is ignored by Wherry", part->path);
     }
     return r->err->code ? err_wrap(r->err, "%s", part->path) : 0;
 }

@@ -39,14 +39,15 @@ int image_json_load(const char *what, const char *data, size_t len, json_t **ret
                     struct err *err)
 {
     if (len > IMAGE_DOCUMENT_MAX)
-        return err_set(err, ERR_TOOBIG, "%s has %zu bytes, the limit is %d", what, len,
+        return err_set(err, ERR_TOOBIG, "%s is too large (%zu bytes, limit %d)", what, len,
                        IMAGE_DOCUMENT_MAX);
     if (count_values(data, len) > JSON_VALUES_MAX)
-        return err_set(err, ERR_TOOBIG, "%s has more than %d values", what, JSON_VALUES_MAX);
+        return err_set(err, ERR_TOOBIG, "%s has too many values (limit %d)", what, JSON_VALUES_MAX);
     json_error_t at;
     json_t *root = json_loadb(data, len, JSON_REJECT_DUPLICATES, &at);
     if (!root)
-        return err_set(err, ERR_CORRUPT, "%s is no JSON: line %d: %s", what, at.line, at.text);
+        return err_set(err, ERR_CORRUPT, "%s is not valid JSON: line %d: %s", what, at.line,
+                       at.text);
     *ret_root = root;
     return 0;
 }
@@ -66,9 +67,9 @@ int image_document_kind(const char *data, size_t len, enum image_document *ret_k
     bool index = json_object_get(root, "manifests");
     bool manifest = json_object_get(root, "layers") || json_object_get(root, "config");
     if (json_integer_value(json_object_get(root, "schemaVersion")) == 1)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the image has a manifest of schema version 1; push it again with a newer "
-                       "tool");
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "the image has a schema version 1 manifest; push it again with a newer tool");
     if (index == manifest)
         return err_set(err, ERR_CORRUPT, "the document is neither a manifest nor an index");
     *ret_kind = index ? IMAGE_DOCUMENT_INDEX : IMAGE_DOCUMENT_MANIFEST;
@@ -95,11 +96,11 @@ static int check_layer_type(json_t *layer, struct err *err)
 {
     const char *type = string_of(layer, "mediaType");
     if (strstr(type, "foreign") || strstr(type, "nondistributable"))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "the image has a layer that its registry may not give away (%.80s)", type);
-    if (type[0] && !strstr(type, "tar") && strcmp(type, FILESET_BLOB_TYPE) != 0)
-        return err_set(err, ERR_UNSUPPORTED, "the image has a layer of type %.100s, not a tar",
+        return err_set(err, ERR_UNSUPPORTED, "the image has a non-distributable layer (%.80s)",
                        type);
+    if (type[0] && !strstr(type, "tar") && strcmp(type, FILESET_BLOB_TYPE) != 0)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "unsupported layer type %.100s: expected a tar archive", type);
     return 0;
 }
 
@@ -111,24 +112,24 @@ int image_manifest_parse(const char *data, size_t len, struct image_manifest *re
     if (rv < 0)
         return rv;
     if (json_object_get(root, "manifests"))
-        return err_set(err, ERR_CORRUPT, "the manifest is an index as well");
+        return err_set(err, ERR_CORRUPT, "the manifest is also an index");
     json_t *config = json_object_get(root, "config");
     if ((rv = parse_blob(config, "the manifest's config", &m.config, err)) < 0)
         return rv;
     if (m.config.size > IMAGE_DOCUMENT_MAX)
-        return err_set(err, ERR_TOOBIG, "the image's config has %lld bytes, the limit is %d",
+        return err_set(err, ERR_TOOBIG, "the image config is too large (%lld bytes, limit %d)",
                        (long long)m.config.size, IMAGE_DOCUMENT_MAX);
     json_t *layers = json_object_get(root, "layers");
     if (!json_is_array(layers) || json_array_size(layers) == 0)
         return err_set(err, ERR_CORRUPT, "the manifest has no layers");
     if (json_array_size(layers) > IMAGE_LAYERS_MAX)
-        return err_set(err, ERR_TOOBIG, "the image has %zu layers, the limit is %d",
+        return err_set(err, ERR_TOOBIG, "the image has too many layers (%zu, limit %d)",
                        json_array_size(layers), IMAGE_LAYERS_MAX);
     size_t i;
     json_t *layer;
     json_array_foreach (layers, i, layer) {
         if ((rv = check_layer_type(layer, err)) < 0 ||
-            (rv = parse_blob(layer, "a layer of the manifest", &m.layers[i], err)) < 0)
+            (rv = parse_blob(layer, "a layer in the manifest", &m.layers[i], err)) < 0)
             return rv;
     }
     m.layers_n = json_array_size(layers);
@@ -177,9 +178,9 @@ int image_index_parse(const char *data, size_t len, struct image_index *ret, str
     json_t *manifests = json_object_get(root, "manifests");
     bool list = json_is_array(manifests) || json_is_null(manifests); /* Docker 25 writes null */
     if (!list || json_object_get(root, "layers"))
-        return err_set(err, ERR_CORRUPT, "the document is no image index");
+        return err_set(err, ERR_CORRUPT, "the document is not an image index");
     if (json_array_size(manifests) > IMAGE_INDEX_MAX)
-        return err_set(err, ERR_TOOBIG, "the image index has more than %d entries",
+        return err_set(err, ERR_TOOBIG, "the image index has too many entries (limit %d)",
                        IMAGE_INDEX_MAX);
     struct image_index index = {0};
     index.entries = mem_alloc(json_array_size(manifests) + 1, sizeof(*index.entries));
@@ -187,7 +188,7 @@ int image_index_parse(const char *data, size_t len, struct image_index *ret, str
     json_t *entry;
     json_array_foreach (manifests, i, entry) {
         struct image_index_entry *e = &index.entries[index.n];
-        if ((rv = parse_blob(entry, "an entry of the image index", &e->blob, err)) < 0) {
+        if ((rv = parse_blob(entry, "an entry in the image index", &e->blob, err)) < 0) {
             image_index_release(&index);
             return rv;
         }

@@ -117,8 +117,8 @@ static int cut_version(char *rest, struct image_ref *ref, const char *text, stru
         *at = '\0';
         if (!image_digest_valid(at + 1))
             return err_set(err, ERR_INVALID,
-                           "image name '%s': after '@' comes sha256: and 64 lower-case "
-                           "hexadecimal digits",
+                           "invalid image name '%s': expected sha256: and 64 lowercase hexadecimal "
+                           "digits after '@'",
                            text);
         str_fill(ref->digest, sizeof(ref->digest), at + 1);
     }
@@ -128,8 +128,8 @@ static int cut_version(char *rest, struct image_ref *ref, const char *text, stru
         *colon = '\0';
         if (!tag_valid(colon + 1))
             return err_set(err, ERR_INVALID,
-                           "image name '%s': the tag after ':' is 1 to 128 letters, digits, "
-                           "'_', '.' or '-' and starts with none of the last two",
+                           "invalid image name '%s': the tag must be 1 to 128 letters, digits, "
+                           "'_', '.' or '-', and cannot start with '.' or '-'",
                            text);
         str_fill(ref->tag, sizeof(ref->tag), colon + 1);
     } else if (!at) {
@@ -165,8 +165,8 @@ static void split_registry(const char *rest, struct image_ref *ref)
 static int too_long(const char *text, struct err *err)
 {
     return err_set(err, ERR_INVALID,
-                   "image name '%.60s...' has %zu characters, where %d may stand before the tag: "
-                   "give it a shorter one ('docker tag', 'wherry image tag')",
+                   "image name '%.60s...' is too long (%zu characters, limit %d before the tag); "
+                   "rename it with 'docker tag' or 'wherry image tag'",
                    text, strlen(text), (int)GIVEN_NAME_MAX);
 }
 
@@ -176,7 +176,7 @@ int image_ref_parse(const char *text, struct image_ref *ret_ref, struct err *err
     char rest[IMAGE_NAME_MAX + IMAGE_TAG_MAX + IMAGE_DIGEST_SIZE + 2];
     unsigned char raw[DIGEST_BYTES];
     if (text[0] == '\0')
-        return err_set(err, ERR_INVALID, "an image name is empty");
+        return err_set(err, ERR_INVALID, "the image name is empty");
     if (!str_fill(rest, sizeof(rest), text))
         return too_long(text, err);
     int rv = cut_version(rest, &ref, text, err);
@@ -186,16 +186,17 @@ int image_ref_parse(const char *text, struct image_ref *ret_ref, struct err *err
         return too_long(text, err);
     split_registry(rest, &ref);
     if (!registry_valid(ref.registry))
-        return err_set(err, ERR_INVALID, "image name '%s': '%.80s' is no registry address", text,
+        return err_set(err, ERR_INVALID,
+                       "invalid image name '%s': '%.80s' is not a registry address", text,
                        ref.registry);
     if (!repository_valid(ref.repository))
         return err_set(err, ERR_INVALID,
-                       "image name '%s': '%.80s' must be lower-case letters and digits, joined by "
-                       "single '.', '_', '-' or '/'",
+                       "invalid image name '%s': '%.80s' must be lowercase letters and digits, "
+                       "separated by a single '.', '_', '-' or '/'",
                        text, ref.repository);
     if (hex_decode(rest, raw, sizeof(raw)))
-        return err_set(err, ERR_INVALID, "'%.80s' is a digest, not a name: write sha256:%.64s",
-                       text, text);
+        return err_set(err, ERR_INVALID, "'%.80s' is a digest, not a name; use sha256:%.64s", text,
+                       text);
     *ret_ref = ref;
     return 0;
 }

@@ -61,8 +61,8 @@ int image_platform_parse(const char *text, struct image_platform *ret, struct er
         !str_fill(p.architecture, sizeof(p.architecture), words[1]) ||
         !str_fill(p.variant, sizeof(p.variant), str_or_empty(words[2])))
         return err_set(err, ERR_INVALID,
-                       "platform '%.60s': write OS/ARCHITECTURE or OS/ARCHITECTURE/VARIANT, as in "
-                       "linux/arm64 or linux/arm/v7",
+                       "invalid platform '%.60s': expected OS/ARCHITECTURE or "
+                       "OS/ARCHITECTURE/VARIANT, such as linux/arm64 or linux/arm/v7",
                        text);
     if (strcmp(p.os, "linux") != 0)
         return err_set(err, ERR_UNSUPPORTED, "platform '%.60s': only linux is supported", text);

@@ -33,8 +33,8 @@ int index_open(const char *path, struct index **ret_index, struct err *err)
         rv = index_set_up(index, err);
     if (rv == ERR_CORRUPT)
         err_set(err, rv,
-                "image index %s is damaged (%s): move it away, then load or pull images anew", path,
-                sqlite3_errmsg(index->db));
+                "image index %s is corrupt (%s); move it aside, then load or pull the images again",
+                path, sqlite3_errmsg(index->db));
     if (rv < 0) {
         index_close(index);
         return rv;
@@ -127,7 +127,7 @@ int index_tag(struct index *index, const char *name, const char *digest, int64_t
                        "ssi", name, digest, now_ms);
     if (rv == 0 && sqlite3_changes(index->db) == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
-                              "image %s is not on this machine", digest);
+                              "image %s is not on this node", digest);
     return rv;
 }
 
@@ -170,7 +170,7 @@ int index_name_find(struct index *index, const char *name, struct index_image *r
         rv = index_step(index, st, err);
     if (rv == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, name,
-                              "image %s is not on this machine", name);
+                              "image %s is not on this node", name);
     if (rv == 1)
         read_image(st, ret_image);
     return rv < 0 ? rv : 0;
@@ -189,7 +189,7 @@ int index_manifest_find(struct index *index, const char *digest, struct index_im
         rv = index_step(index, st, err);
     if (rv == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
-                              "image %s is not on this machine", digest);
+                              "image %s is not on this node", digest);
     if (rv == 1)
         read_image(st, ret_image);
     return rv < 0 ? rv : 0;

@@ -154,12 +154,12 @@ int index_manifest_layers(struct index *index, const char *digest,
         rv = index_step(index, st, err);
     if (rv == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
-                              "image %s is not on this machine", digest);
+                              "image %s is not on this node", digest);
     if (rv < 0)
         return rv;
     if (!*index_text(st, 0))
         return err_set(err, ERR_NOTFOUND,
-                       "%s is stored here, but is no image that this machine can run", digest);
+                       "%s is stored on this node, but is not an image that it can run", digest);
     cleanup_stmt sqlite3_stmt *layers = NULL;
     rv = index_prepare(index, &layers, err,
                        "SELECT m.chain_id, l.number, l.tree, l.bytes, l.entries, l.damaged"
@@ -242,8 +242,8 @@ int index_integrity(struct index *index, struct err *err)
         return rv;
     if (str_equal(index_text(st, 0), "ok"))
         return 0;
-    return err_set(err, ERR_CORRUPT,
-                   "image index %s is damaged (%.100s): move it away, then load or pull images "
-                   "anew",
-                   index->path, index_text(st, 0));
+    return err_set(
+        err, ERR_CORRUPT,
+        "image index %s is corrupt (%.100s); move it aside, then load or pull the images again",
+        index->path, index_text(st, 0));
 }

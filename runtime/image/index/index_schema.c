@@ -68,7 +68,7 @@ static void reserve(struct index *index)
     cleanup_free char *path = str_printf("%s-wal", index->path);
     cleanup_close int fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd >= 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, RESERVE_BYTES) < 0)
-        log_debug("image", "no blocks for %s: %s", path, strerror(errno));
+        log_debug("image", "cannot preallocate %s: %s", path, strerror(errno));
 }
 
 /* Exclusive before the first use of the write-ahead log: its index is then in the heap, not in a
@@ -92,8 +92,8 @@ int index_set_up(struct index *index, struct err *err)
         return 0;
     if (version != 0)
         return err_set(err, ERR_UNSUPPORTED,
-                       "image index %s has version %d, this program knows %d: it was written by "
-                       "another wherry",
+                       "image index %s has unsupported version %d (this build supports %d): it was "
+                       "written by another version of wherry",
                        index->path, version, SCHEMA_VERSION);
     if ((rv = index_run(index, "BEGIN IMMEDIATE", err)) < 0)
         return rv;

@@ -24,9 +24,9 @@ static int refuse_held(struct index *index, const char *name, struct err *err)
     if (sqlite3_column_type(st, 0) == SQLITE_NULL)
         return 0;
     if (strchr(index_text(st, 0), ' '))
-        return err_set(err, ERR_BUSY, "image %s is being saved: try again later", name);
-    return err_set(err, ERR_BUSY, "image %s is used by container %s: remove that first", name,
-                   index_text(st, 0));
+        return err_set(err, ERR_BUSY, "image %s is being saved; try again later", name);
+    return err_set(err, ERR_BUSY, "image %s is in use by container %s; remove the container first",
+                   name, index_text(st, 0));
 }
 
 #define BY_DIGEST "LIKE '%@sha256:%'"
@@ -59,7 +59,7 @@ static int remove_name(struct index *index, const char *name, struct err *err)
         rv = index_step(index, st, err);
     if (rv == 0)
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, name,
-                              "image %s is not on this machine", name);
+                              "image %s is not on this node", name);
     if (rv < 0)
         return rv;
     str_fill(digest, sizeof(digest), index_text(st, 0));
@@ -130,7 +130,7 @@ int index_hold(struct index *index, const char *holder, const char *digest, int6
                    "ss", holder, digest);
     if (rv == 0 && sqlite3_changes(index->db) == 0)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_IMAGE, digest,
-                            "image %s is not on this machine", digest);
+                            "image %s is not on this node", digest);
     if (rv == 0)
         rv = touch(index, holder, now_ms, err);
     return index_finish(index, rv, err);

@@ -62,14 +62,14 @@ static int enter_namespaces(bool network, struct err *err)
     if (!network)
         flags |= CLONE_NEWNET;
     if (unshare(flags) < 0)
-        return err_errno(err, errno, "make namespaces for wherry-image");
+        return err_errno(err, errno, "create namespaces for wherry-image");
     pid_t child = fork();
     if (child < 0)
         return err_errno(err, errno, "fork wherry-image");
     if (child > 0)
         end_like(child);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
-        return err_errno(err, errno, "tie wherry-image to its parent");
+        return err_errno(err, errno, "set the parent death signal for wherry-image");
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
         return err_errno(err, errno, "make mounts private");
     return 0;
@@ -79,9 +79,9 @@ static int enter_namespaces(bool network, struct err *err)
 static int pivot_here(struct err *err)
 {
     if (syscall(SYS_pivot_root, ".", ".") < 0)
-        return err_errno(err, errno, "change the root");
+        return err_errno(err, errno, "change the root directory");
     if (umount2(".", MNT_DETACH) < 0)
-        return err_errno(err, errno, "leave the old root");
+        return err_errno(err, errno, "unmount the old root");
     if (chdir("/") < 0)
         return err_errno(err, errno, "enter the new root");
     return 0;
@@ -92,9 +92,9 @@ static int root_is_folder(const char *folder, struct err *err)
     unsigned long flags = MS_NODEV | MS_NOSUID | MS_NOEXEC;
     if (mount(folder, folder, NULL, MS_BIND, NULL) < 0 ||
         mount(NULL, folder, NULL, MS_BIND | MS_REMOUNT | flags, NULL) < 0)
-        return err_errno(err, errno, "bind %s", folder);
+        return err_errno(err, errno, "bind mount %s", folder);
     if (chdir(folder) < 0)
-        return err_errno(err, errno, "enter %s", folder);
+        return err_errno(err, errno, "chdir %s", folder);
     return pivot_here(err);
 }
 
@@ -201,7 +201,7 @@ static int drop_capabilities(uint64_t keep, struct err *err)
 int confine_enter(const struct confine *c, struct err *err)
 {
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
-        return err_errno(err, errno, "tie wherry-image to its parent");
+        return err_errno(err, errno, "set the parent death signal for wherry-image");
     if (close_range(FIRST_FREE_FD + c->keep_fds, ~0U, 0) < 0)
         return err_errno(err, errno, "close files");
     int rv = enter_namespaces(c->network, err);

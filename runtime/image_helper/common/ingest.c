@@ -34,7 +34,7 @@ int ingest_open(int dir_fd, const char *name, struct ingest *ret, struct err *er
     struct ingest ingest = {0};
     ingest.fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (ingest.fd < 0)
-        return err_errno(err, errno, "create %s in the ingest folder", name);
+        return err_errno(err, errno, "create %s in the ingest directory", name);
     ingest.hash = digest_new();
     int rv = hash_content(&ingest, err);
     if (rv < 0) {
@@ -48,7 +48,7 @@ int ingest_open(int dir_fd, const char *name, struct ingest *ret, struct err *er
 int ingest_restart(struct ingest *ingest, struct err *err)
 {
     if (ftruncate(ingest->fd, 0) < 0 || lseek(ingest->fd, 0, SEEK_SET) < 0)
-        return err_errno(err, errno, "empty a file of the ingest folder");
+        return err_errno(err, errno, "truncate a file in the ingest directory");
     digest_free(ingest->hash);
     ingest->hash = digest_new();
     ingest->size = 0;
@@ -59,7 +59,7 @@ int ingest_write(struct ingest *ingest, const void *data, size_t len, struct err
 {
     int rv = fd_write_all(ingest->fd, data, len);
     if (rv < 0)
-        return err_errno(err, -rv, "write to the ingest folder");
+        return err_errno(err, -rv, "write to the ingest directory");
     digest_update(ingest->hash, data, len);
     ingest->size += (int64_t)len;
     return 0;
@@ -79,17 +79,17 @@ int ingest_read(int dir_fd, const char *name, size_t max, struct buf *out, struc
 {
     cleanup_close int fd = openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "open %s in the ingest folder", name);
+        return err_errno(err, errno, "open %s in the ingest directory", name);
     for (;;) {
         ssize_t n = read(fd, buf_reserve(out, 16384), 16384);
         if (n < 0)
-            return err_errno(err, errno, "read %s in the ingest folder", name);
+            return err_errno(err, errno, "read %s in the ingest directory", name);
         if (n == 0)
             return 0;
         out->len += (size_t)n;
         out->data[out->len] = '\0';
         if (out->len > max)
-            return err_set(err, ERR_TOOBIG, "a document of the image is larger than %zu bytes",
+            return err_set(err, ERR_TOOBIG, "an image metadata file is too large (limit %zu bytes)",
                            max);
     }
 }

@@ -24,7 +24,7 @@
 #elif defined(__aarch64__)
 #define OUR_ARCH AUDIT_ARCH_AARCH64
 #else
-#error "seccomp.c: name this processor's audit architecture"
+#error "seccomp.c: add the audit architecture for this CPU"
 #endif
 
 static const unsigned refused[] = {
@@ -160,6 +160,6 @@ int confine_system_calls(bool network, struct err *err)
     give(&p, SECCOMP_RET_ALLOW);
     struct sock_fprog prog = {.len = p.len, .filter = p.code};
     if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) < 0)
-        return err_errno(err, errno, "refuse system calls");
+        return err_errno(err, errno, "install seccomp filter");
     return 0;
 }

@@ -48,10 +48,10 @@ int archive_err(struct archive *archive, const char *what, struct err *err)
     int code = archive_errno(archive);
     const char *text = archive_error_string(archive);
     if (code == EFBIG) /* read_for_tar's */
-        return err_set(err, ERR_TOOBIG, "%s: %s", what, text ? text : "too big");
+        return err_set(err, ERR_TOOBIG, "%s: %s", what, text ? text : "too large");
     if (code == ENOSPC || code == ENOMEM || code == EIO)
         return err_errno(err, code, "%s", what);
-    return err_set(err, ERR_CORRUPT, "%s: %s", what, text ? text : "damaged");
+    return err_set(err, ERR_CORRUPT, "%s: %s", what, text ? text : "corrupt data");
 }
 
 /* The next bytes of the file, hashed. */
@@ -248,7 +248,7 @@ int stream_copy(struct stream *s,
     while (rv == 0 && (n = read_unpacked(s->unpacker, s, &block)) > 0)
         rv = sink(arg, block, (size_t)n, err);
     if (rv == 0 && n < 0 && (rv = stream_err(s, err)) == 0)
-        rv = err_set(err, ERR_CORRUPT, "decompress: damaged");
+        rv = err_set(err, ERR_CORRUPT, "decompress: corrupt data");
     return rv;
 }
 
@@ -261,7 +261,7 @@ int stream_finish(struct stream *s, char ret_outer[IMAGE_DIGEST_SIZE],
         continue;
     if (n < 0) {
         int rv = stream_err(s, err);
-        return rv < 0 ? rv : err_set(err, ERR_CORRUPT, "decompress: damaged");
+        return rv < 0 ? rv : err_set(err, ERR_CORRUPT, "decompress: corrupt data");
     }
     while ((n = read_file(NULL, s, &block)) > 0) /* what follows the compressed data */
         continue;

@@ -20,10 +20,11 @@ int tree_clean(const char *name, char ret[TREE_PATH_MAX], struct err *err)
         size_t n = strcspn(p, "/");
         bool skip = n == 0 || (n == 1 && p[0] == '.');
         if (n == 2 && p[0] == '.' && p[1] == '.')
-            return err_set(err, ERR_CORRUPT, "'%.100s' leads out of the layer by '..'", name);
+            return err_set(err, ERR_CORRUPT, "'%.100s' escapes the layer through '..'", name);
         if (!skip && (n > TREE_NAME_MAX || len + n + 2 > TREE_PATH_MAX || ++depth > TREE_DEPTH_MAX))
             return err_set(err, ERR_TOOBIG,
-                           "'%.80s...': a name has at most %d bytes, a path %d and %d folders",
+                           "'%.80s...' is too long (limits: %d bytes per name, %d bytes per path, "
+                           "%d directory levels)",
                            name, TREE_NAME_MAX, TREE_PATH_MAX, TREE_DEPTH_MAX);
         if (!skip) {
             if (len)
@@ -60,7 +61,7 @@ int tree_open_folder(const struct tree *tree, const char *path, int *ret_fd, str
 {
     int fd = open_in_root(tree, path, O_RDONLY);
     if (fd < 0)
-        return err_errno(err, -fd, "open folder '%.100s'", path);
+        return err_errno(err, -fd, "open directory '%.100s'", path);
     *ret_fd = fd;
     return 0;
 }
@@ -81,9 +82,9 @@ static int make_implied(const struct tree *tree, const char *path, int parent_fd
         return err_errno(err, errno, "replace '%.100s'", path);
     if (mkdirat(parent_fd, base, 0755) < 0) {
         if (errno != EEXIST)
-            return err_errno(err, errno, "make folder '%.100s'", path);
+            return err_errno(err, errno, "create directory '%.100s'", path);
         return err_set(err, ERR_CORRUPT,
-                       "'%.100s' is no folder in this layer, yet files are to go into it", path);
+                       "cannot create files in '%.100s': not a directory in this layer", path);
     }
     if (tree->on_implied)
         tree->on_implied(tree->arg, path);
@@ -112,7 +113,7 @@ static int make_parents(const struct tree *tree, const char *path, struct err *e
             next = open_in_root(tree, prefix, O_PATH);
         }
         if (next < 0)
-            return err_errno(err, -next, "open folder '%.100s'", prefix);
+            return err_errno(err, -next, "open directory '%.100s'", prefix);
         close(at);
         at = next;
         if (end == '\0')
@@ -139,7 +140,7 @@ int tree_parent(const struct tree *tree, const char *path, int *ret_fd, const ch
         fd = open_in_root(tree, parent, O_PATH);
     }
     if (fd < 0)
-        return err_errno(err, -fd, "open folder '%.100s'", parent);
+        return err_errno(err, -fd, "open directory '%.100s'", parent);
     *ret_fd = fd;
     *ret_base = slash ? slash + 1 : path;
     return 0;
@@ -153,7 +154,7 @@ int tree_replace(int parent_fd, const char *base, bool folder, bool *ret_exists,
     if (fstatat(parent_fd, base, &st, AT_SYMLINK_NOFOLLOW) < 0) {
         if (errno == ENOENT)
             return 0;
-        return err_errno(err, errno, "look at '%.100s'", base);
+        return err_errno(err, errno, "stat '%.100s'", base);
     }
     if (folder && S_ISDIR(st.st_mode)) {
         *ret_exists = true;

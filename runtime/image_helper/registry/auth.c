@@ -43,8 +43,7 @@ static const char *skip_token(const char *p)
 
 static int malformed(struct err *err)
 {
-    return err_set(err, ERR_CORRUPT,
-                   "it asks for credentials in a way that does not follow RFC 9110");
+    return err_set(err, ERR_CORRUPT, "its authentication challenge does not follow RFC 9110");
 }
 
 /* The end of "=VALUE" at @p, whose text without quotes goes to @value. NULL when malformed or too
@@ -163,9 +162,9 @@ int auth_challenge_parse(const char *header, struct auth_challenge *ret, struct 
     }
     if (!found)
         return err_set(err, ERR_UNSUPPORTED,
-                       "it asks for credentials in a way that is neither Basic nor Bearer");
+                       "unsupported authentication scheme: expected Basic or Bearer");
     if (best.scheme == AUTH_BEARER && !best.realm[0])
-        return err_set(err, ERR_CORRUPT, "it asks for a token but does not name its service");
+        return err_set(err, ERR_CORRUPT, "its Bearer challenge does not name a token service");
     *ret = best;
     return 0;
 }
@@ -197,7 +196,7 @@ int auth_token_parse(const char *json, size_t len, struct auth_token *ret, struc
 {
     struct auth_token token = {0};
     json_t *root;
-    int rv = image_json_load("the token service's answer", json, len, &root, err);
+    int rv = image_json_load("the token service response", json, len, &root, err);
     if (rv < 0)
         return rv;
     token.token = copy_token(root, "token");
@@ -212,7 +211,7 @@ int auth_token_parse(const char *json, size_t len, struct auth_token *ret, struc
         token.expires_s = EXPIRES_MAX_S;
     if (!token.token) {
         auth_token_release(&token);
-        return err_set(err, ERR_CORRUPT, "the token service's answer holds no valid token");
+        return err_set(err, ERR_CORRUPT, "the token service response contains no valid token");
     }
     *ret = token;
     return 0;

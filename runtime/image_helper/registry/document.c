@@ -72,8 +72,7 @@ static int get_at(struct registry *registry, size_t at, void *arg, struct err *e
     digest_text(hash, g->digest);
     if (g->promised[0] && strcmp(g->promised, g->digest) != 0)
         return err_set(err, ERR_CORRUPT,
-                       "registry %.60s: its manifest does not have the digest %.19s... it is "
-                       "asked for",
+                       "registry %.60s: the manifest does not match the requested digest %.19s...",
                        registry_host(registry, at), g->promised);
     return 0;
 }
@@ -113,7 +112,7 @@ int document_get_manifest(struct registry *registry, const struct image_ref *ref
         if (rv < 0 || kind == IMAGE_DOCUMENT_MANIFEST)
             return rv;
         if (depth >= DOCUMENT_DEPTH_MAX)
-            return err_set(err, ERR_UNSUPPORTED, "%.120s is an index of indexes, nested too deep",
+            return err_set(err, ERR_UNSUPPORTED, "%.120s: image indexes are nested too deeply",
                            ref->repository);
         if ((rv = on_index(arg, ret_content, ret_digest, err)) < 0 ||
             (rv = choose(ret_content, platform, chosen, err)) < 0)
@@ -152,7 +151,7 @@ static int on_config(void *arg, const void *data, size_t len, struct err *err)
 {
     struct buf *content = arg;
     if (content->len + len > IMAGE_DOCUMENT_MAX)
-        return err_set(err, ERR_TOOBIG, "the image's config has more than %d bytes",
+        return err_set(err, ERR_TOOBIG, "the image config is too large (limit %d bytes)",
                        IMAGE_DOCUMENT_MAX);
     buf_append(content, data, len);
     return 0;
@@ -169,7 +168,8 @@ static int config_at(struct registry *registry, size_t at, void *arg, struct err
     digest_update(hash, str_or_empty(g->content->data), g->content->len);
     digest_text(hash, g->digest);
     if (strcmp(g->promised, g->digest) != 0)
-        return err_set(err, ERR_CORRUPT, "registry %.60s: the image's config has another digest",
+        return err_set(err, ERR_CORRUPT,
+                       "registry %.60s: the image config does not match its digest",
                        registry_host(registry, at));
     return 0;
 }

@@ -44,9 +44,9 @@ static int on_data(void *arg, const void *data, size_t len, struct err *err)
 {
     struct download *d = arg;
     if (atomic_load(d->target->cancel))
-        return err_set(err, ERR_CANCELED, "another blob of the image failed");
+        return err_set(err, ERR_CANCELED, "canceled because another blob of the image failed");
     if ((int64_t)len > d->blob->size - d->ingest.size)
-        return err_set(err, ERR_CORRUPT, "the registry sends more than the blob's size");
+        return err_set(err, ERR_CORRUPT, "the registry sent more data than the blob's size");
     int rv = ingest_write(&d->ingest, data, len, err);
     count(d, (int64_t)len);
     return rv;
@@ -70,10 +70,10 @@ static int lock_part(const struct download_target *t, const struct image_blob *b
         cleanup_close int fd =
             openat(t->ingest_fd, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
         if (fd < 0)
-            return err_errno(err, errno, "create %s in the ingest folder", name);
+            return err_errno(err, errno, "create %s in the ingest directory", name);
         bool locked = flock(fd, LOCK_EX | LOCK_NB) == 0;
         if (!locked && errno != EWOULDBLOCK)
-            return err_errno(err, errno, "lock %s in the ingest folder", name);
+            return err_errno(err, errno, "lock %s in the ingest directory", name);
         if ((*ret_have = report_have(blob->digest, blob->size))) {
             if (locked && same_file(t->ingest_fd, name, fd))
                 unlinkat(t->ingest_fd, name, 0);
@@ -84,7 +84,7 @@ static int lock_part(const struct download_target *t, const struct image_blob *b
             return 0;
         }
         if (atomic_load(t->cancel))
-            return err_set(err, ERR_CANCELED, "another blob of the image failed");
+            return err_set(err, ERR_CANCELED, "canceled because another blob of the image failed");
         meter_tell(t->meter);
         struct timespec pause = {.tv_nsec = LOCK_POLL_MS * 1000000L};
         if (!locked)
@@ -100,7 +100,7 @@ static int attempt(struct download *d, size_t at, struct err *err)
                                d->target->cancel, err);
     if (rv == 0 && d->ingest.size < d->blob->size)
         return err_set(
-            err, ERR_UNAVAILABLE, "registry %.60s sends only %lld of the blob's %lld bytes",
+            err, ERR_UNAVAILABLE, "registry %.60s sent only %lld of the blob's %lld bytes",
             registry_host(d->registry, at), (long long)d->ingest.size, (long long)d->blob->size);
     if (rv == ERR_CONFLICT) { /* it cannot start there: from the start */
         int restarted = ingest_restart(&d->ingest, err);
@@ -147,7 +147,7 @@ static int fetch_from(struct download *d, size_t at, const char *name, struct er
     meter_add(d->target->meter, -d->counted, 0);
     d->counted = 0;
     unlinkat(d->target->ingest_fd, name, 0);
-    return err_set(err, ERR_CORRUPT, "registry %.60s: its blob %.19s... does not have its digest",
+    return err_set(err, ERR_CORRUPT, "registry %.60s: blob %.19s... does not match its digest",
                    registry_host(d->registry, at), d->blob->digest);
 }
 

@@ -71,7 +71,7 @@ static int check_offset(struct exchange *x, long status)
     bool whole = x->request->offset <= 0 && x->request->length == 0;
     if (whole || (status == 206 && x->range_start == x->request->offset))
         return 0;
-    return err_set(x->err, ERR_CONFLICT, "%.100s cannot resume", x->request->host);
+    return err_set(x->err, ERR_CONFLICT, "%.100s cannot resume the transfer", x->request->host);
 }
 
 /* Only the body of a success goes to the sink; some of others' is kept for its words. */
@@ -163,8 +163,9 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
     (void)one;
     x->header_bytes += len;
     if (x->header_bytes > HEADERS_MAX) {
-        x->stopped = err_set(x->err, ERR_CORRUPT, "%.100s sends more than %d bytes of headers",
-                             x->request->host, HEADERS_MAX);
+        x->stopped =
+            err_set(x->err, ERR_CORRUPT, "%.100s sent too much header data (limit %d bytes)",
+                    x->request->host, HEADERS_MAX);
         return 0;
     }
     if (len > 5 && strncasecmp(line, "HTTP/", 5) == 0) { /* the first of an answer */
@@ -200,8 +201,8 @@ static size_t on_send(char *to, size_t one, size_t len, void *arg)
     size_t want = (int64_t)(one * len) < left ? one * len : (size_t)left;
     ssize_t n = want ? pread(q->file_fd, to, want, x->file_offset) : 0;
     if (n < 0 || (want && n == 0)) {
-        x->stopped = n < 0 ? err_errno(x->err, errno, "read a blob of the image")
-                           : err_set(x->err, ERR_CORRUPT, "a blob of the image is cut off");
+        x->stopped = n < 0 ? err_errno(x->err, errno, "read image blob")
+                           : err_set(x->err, ERR_CORRUPT, "an image blob is truncated");
         return CURL_READFUNC_ABORT;
     }
     x->file_offset += n;
@@ -243,7 +244,7 @@ static int on_tick(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off
     if (clock_boot_ms() - x->moved_ms < patience_s * 1000)
         return 0;
     x->stopped = err_set(x->err, ERR_TIMEOUT, "%.100s %s within %lld s", x->request->host,
-                         sent ? "does not confirm an upload" : "takes nothing of an upload",
+                         sent ? "did not confirm the upload" : "accepted no upload data",
                          (long long)patience_s);
     return 1;
 }
@@ -353,19 +354,19 @@ static int transfer_err(struct exchange *x, CURLcode rc, struct err *err)
     if (rc == CURLE_COULDNT_CONNECT && number)
         return err_set(err, ERR_UNAVAILABLE, "%.100s: %s", host, strerror((int)number));
     if (rc == CURLE_COULDNT_RESOLVE_HOST)
-        return err_set(err, ERR_UNAVAILABLE, "%.100s: its name cannot be resolved", host);
+        return err_set(err, ERR_UNAVAILABLE, "cannot resolve host %.100s", host);
     if (rc == CURLE_PEER_FAILED_VERIFICATION)
         return err_set(err, ERR_FAILED,
-                       "%.70s shows a certificate that cannot be trusted (%.90s); give its CA "
-                       "with 'wherry registry set --ca FILE HOST'",
+                       "%.70s has an untrusted certificate (%.90s); add its CA with 'wherry "
+                       "registry set --ca FILE HOST'",
                        host, why);
     if (rc == CURLE_SSL_CONNECT_ERROR && strstr(why, "wrong version number"))
         return err_set(err, ERR_FAILED,
-                       "%.90s speaks no TLS; name it as a registry for plain HTTP (--plain-http) "
-                       "if it is meant to be one",
+                       "%.90s does not support TLS; if it is meant to be a plain HTTP registry, "
+                       "use --plain-http",
                        host);
     if (rc == CURLE_UNSUPPORTED_PROTOCOL || rc == CURLE_WEIRD_SERVER_REPLY)
-        return err_set(err, ERR_FAILED, "%.100s speaks no HTTP: %.100s", host, why);
+        return err_set(err, ERR_FAILED, "%.100s sent an invalid HTTP response: %.100s", host, why);
     return err_set(err, ERR_UNAVAILABLE, "%.100s: %.130s", host, why);
 }
 
@@ -478,7 +479,7 @@ int http_new(const struct settings *settings, struct http **ret, struct err *err
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     check(pthread_once(&once, start_curl) == 0);
     if (!curl_started)
-        return err_set(err, ERR_INTERNAL, "libcurl does not start");
+        return err_set(err, ERR_INTERNAL, "cannot initialize libcurl");
     struct http *h = mem_alloc(1, sizeof(*h));
     h->settings = settings;
     h->curl = curl_easy_init();

@@ -43,7 +43,7 @@ static int on_page(void *arg, const void *data, size_t len, struct err *err)
 {
     struct buf *page = arg;
     if (page->len + len > PAGE_MAX_BYTES)
-        return err_set(err, ERR_TOOBIG, "the registry's list of tags is too long");
+        return err_set(err, ERR_TOOBIG, "the registry's tag list is too long");
     buf_append(page, data, len);
     return 0;
 }
@@ -57,7 +57,7 @@ static int report_page(const struct buf *page, struct err *err)
         if (*tag && strlen(tag) <= IMAGE_TAG_MAX)
             report_path("tag", tag);
     }
-    int rv = tags ? 0 : err_set(err, ERR_CORRUPT, "the registry's answer is not a list of tags");
+    int rv = tags ? 0 : err_set(err, ERR_CORRUPT, "the registry response is not a tag list");
     json_decref(root);
     return rv;
 }
@@ -73,11 +73,12 @@ static int list_at(struct registry *registry, size_t at, struct err *err)
         struct http_request q = {
             .method = "GET", .url = url, .document = true, .sink = on_page, .arg = &page};
         if (pages == PAGES_MAX)
-            return err_set(err, ERR_TOOBIG, "the registry has more than %d pages of tags", pages);
+            return err_set(err, ERR_TOOBIG, "the registry's tag list has too many pages (limit %d)",
+                           pages);
         if (registry_call(registry, at, &q, err) < 0)
             return err->code;
         if (registry_answer(registry)->status != 200)
-            return registry_status_err(registry, at, "list of tags for", err);
+            return registry_status_err(registry, at, "tag list for", err);
         if (report_page(&page, err) < 0)
             return err->code;
         query = strchr(registry_answer(registry)->next, '?');

@@ -89,10 +89,9 @@ static int open_blob(struct push *p, const struct image_blob *blob, int *ret_fd,
         openat(p->blobs_fd, blob->digest + 7, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     struct stat st;
     if (fd < 0)
-        return err_errno(err, errno, "open blob %.19s... of the image", blob->digest);
+        return err_errno(err, errno, "open blob %.19s...", blob->digest);
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_size != blob->size)
-        return err_set(err, ERR_CORRUPT,
-                       "blob %.19s... of the image is damaged; pull or load it again",
+        return err_set(err, ERR_CORRUPT, "blob %.19s... is corrupt; pull or load the image again",
                        blob->digest);
     *ret_fd = steal_fd(&fd);
     return 0;
@@ -190,7 +189,8 @@ static int read_manifest(struct push *p, struct buf *content, struct err *err)
         return rv;
     digest_of(str_or_empty(content->data), content->len, found);
     if (!hex_decode(hex, wanted, sizeof(wanted)) || memcmp(found, wanted, sizeof(found)) != 0)
-        return err_set(err, ERR_CORRUPT, "the image's manifest is damaged; pull or load it again");
+        return err_set(err, ERR_CORRUPT,
+                       "the image manifest is corrupt; pull or load the image again");
     if ((rv = image_manifest_parse(content->data, content->len, m, err)) < 0)
         return rv;
     int64_t total = m->config.size;

@@ -38,7 +38,7 @@ static int on_data(void *arg, const void *data, size_t len, struct err *err)
 {
     struct range *range = arg;
     if ((int64_t)len > range->left)
-        return err_set(err, ERR_CORRUPT, "the registry sends more than the range");
+        return err_set(err, ERR_CORRUPT, "the registry sent more data than the requested range");
     range->left -= (int64_t)len;
     if (!range->out)
         return put(range->reuse, data, len, true, err);

@@ -49,12 +49,13 @@ static int add(struct redirect *g, const char *url, struct err *err)
 {
     struct host *h = &g->hosts[g->n];
     if (g->n == HOSTS_MAX)
-        return err_set(err, ERR_TOOBIG, "the registry redirects to more than %d hosts", HOSTS_MAX);
+        return err_set(err, ERR_TOOBIG, "the registry redirected to too many hosts (limit %d)",
+                       HOSTS_MAX);
     const char *host = strstr(url, "://") + 3;
     cleanup_free char *origin =
         str_printf("%.*s", (int)(host - url + (ptrdiff_t)strcspn(host, "/?")), url);
     if (!report_ask("login", origin))
-        return err_set(err, ERR_FAILED, "the registry redirects to %.100s, which is no host",
+        return err_set(err, ERR_FAILED, "the registry redirected to an invalid host: %.100s",
                        origin);
     int rv = settings_read_endpoint(g->settings, &h->endpoint, err);
     if (rv < 0)

@@ -144,15 +144,14 @@ static int check_redirect(const struct endpoint *e, const struct http_answer *an
 {
     bool tls;
     if (hops >= REDIRECTS_MAX)
-        return err_set(err, ERR_FAILED, "registry %.80s redirects more than %d times", e->registry,
-                       REDIRECTS_MAX);
+        return err_set(err, ERR_FAILED, "registry %.80s redirected too many times (limit %d)",
+                       e->registry, REDIRECTS_MAX);
     if (!http_url_valid(answer->location, &tls))
         return err_set(err, ERR_FAILED,
-                       "registry %.80s redirects to another protocol than HTTP, or nowhere",
-                       e->registry);
+                       "registry %.80s redirected to a missing or non-HTTP location", e->registry);
     if (!tls && !e->plain)
         return err_set(err, ERR_DENIED,
-                       "registry %.80s redirects from HTTPS to plain HTTP, which is not followed",
+                       "registry %.80s redirected from HTTPS to plain HTTP; refusing to follow",
                        e->registry);
     return 0;
 }
@@ -204,7 +203,7 @@ static int introduce(struct registry *r, struct http_request *q, struct trail *t
                      struct err *err)
 {
     if (trail->renewed)
-        return err_set(err, ERR_DENIED, "%.120s does not let us in%s%.90s", q->host,
+        return err_set(err, ERR_DENIED, "%.120s denied access%s%.90s", q->host,
                        r->answer.words[0] ? ": " : "", r->answer.words);
     trail->renewed = true;
     int rv = session_renew(trail->there.session, r->http, trail->authorization, &r->answer, err);
@@ -278,7 +277,7 @@ int registry_call(struct registry *r, size_t at, const struct http_request *requ
 /* What it does not do when it answers 401 or 403. */
 static const char *entry_words(const struct endpoint *e, const struct http_answer *a)
 {
-    return a->status == 401 && e->password ? "take the credentials" : "let us in";
+    return a->status == 401 && e->password ? "accept the credentials" : "allow access";
 }
 
 /* What an HTTP status other than success means for @what. */
@@ -293,16 +292,16 @@ int registry_status_err(struct registry *r, size_t at, const char *what, struct 
         return err_set(err, ERR_NOTFOUND, "registry %.60s has no %s %.80s%c%.30s", host, what,
                        ref->repository, ref->digest[0] ? '@' : ':', version);
     if (a->status == 401 || a->status == 403)
-        return err_set(err, ERR_DENIED, "registry %.60s does not %s for %.60s%s%.80s", host,
+        return err_set(err, ERR_DENIED, "registry %.60s did not %s for %.60s%s%.80s", host,
                        entry_words(endpoint_at(r, at), a), ref->repository, colon, a->words);
     if (a->status == 416)
-        return err_set(err, ERR_CONFLICT, "registry %.60s cannot resume", host);
+        return err_set(err, ERR_CONFLICT, "registry %.60s cannot resume the transfer", host);
     if (a->status == 429 || a->status >= 500)
         return err_set(err, ERR_UNAVAILABLE,
-                       "registry %.60s answers HTTP status %ld%s%.90s; try later", host, a->status,
-                       colon, a->words);
-    return err_set(err, ERR_FAILED, "registry %.60s answers HTTP status %ld for %.60s%s%.90s", host,
-                   a->status, ref->repository, colon, a->words);
+                       "registry %.60s returned HTTP status %ld%s%.90s; try again later", host,
+                       a->status, colon, a->words);
+    return err_set(err, ERR_FAILED, "registry %.60s returned HTTP status %ld for %.60s%s%.90s",
+                   host, a->status, ref->repository, colon, a->words);
 }
 
 char *registry_url(const struct registry *r, size_t at, const char *kind, const char *version)
@@ -333,10 +332,10 @@ int registry_ping(struct registry *r, size_t at, struct err *err)
     long status = r->answer.status;
     const char *colon = r->answer.words[0] ? ": " : "";
     if (status == 401 || status == 403)
-        return err_set(err, ERR_DENIED, "registry %.80s does not %s%s%.90s", e->registry,
+        return err_set(err, ERR_DENIED, "registry %.80s did not %s%s%.90s", e->registry,
                        entry_words(e, &r->answer), colon, r->answer.words);
     return err_set(err, status >= 500 || status == 429 ? ERR_UNAVAILABLE : ERR_FAILED,
-                   "registry %.80s answers HTTP status %ld to /v2/%s%.100s; is it a registry?",
+                   "registry %.80s returned HTTP status %ld for /v2/%s%.100s; is it a registry?",
                    e->registry, status, colon, r->answer.words);
 }
 
@@ -344,7 +343,7 @@ static int on_document(void *arg, const void *data, size_t len, struct err *err)
 {
     struct buf *out = arg;
     if (out->len + len > IMAGE_DOCUMENT_MAX)
-        return err_set(err, ERR_TOOBIG, "the registry's manifest is larger than %d bytes",
+        return err_set(err, ERR_TOOBIG, "the registry's manifest is too large (limit %d bytes)",
                        IMAGE_DOCUMENT_MAX);
     buf_append(out, data, len);
     return 0;
@@ -388,5 +387,5 @@ int registry_get_blob(struct registry *r, size_t at, const char *digest, int64_t
                              .sink = sink,
                              .arg = arg,
                              .cancel = cancel};
-    return call(r, at, &q, "blob of", err);
+    return call(r, at, &q, "such blob for", err);
 }

@@ -21,7 +21,7 @@ int registry_has_blob(struct registry *r, const char *digest, bool *ret_has, str
         return rv;
     long status = registry_answer(r)->status;
     if (status != 200 && status != 404)
-        return registry_status_err(r, own(r), "blob of", err);
+        return registry_status_err(r, own(r), "such blob for", err);
     *ret_has = status == 200;
     return 0;
 }
@@ -50,16 +50,17 @@ int registry_begin_upload(struct registry *r, const struct image_blob *blob, con
     if (*ret_mounted)
         return 0;
     if (a->status != 202)
-        return registry_status_err(r, own(r), "place for a blob of", err);
+        return registry_status_err(r, own(r), "blob upload endpoint for", err);
     bool tls;
     if (!http_url_valid(a->location, &tls))
-        return err_set(err, ERR_FAILED, "registry %.80s does not say where a blob goes",
+        return err_set(err, ERR_FAILED,
+                       "registry %.80s did not return an upload location for the blob",
                        registry_host(r, own(r)));
     if (!tls && !registry_is_plain(r, own(r)))
-        return err_set(err, ERR_DENIED,
-                       "registry %.80s sends a blob from HTTPS to plain HTTP, which is not "
-                       "followed",
-                       registry_host(r, own(r)));
+        return err_set(
+            err, ERR_DENIED,
+            "registry %.80s redirected a blob upload from HTTPS to plain HTTP; refusing to follow",
+            registry_host(r, own(r)));
     *ret_location = str_copy(a->location);
     return 0;
 }
@@ -71,7 +72,8 @@ static int check_stored(struct registry *r, const char *what, const char *digest
     if (a->status < 200 || a->status > 299)
         return registry_status_err(r, own(r), what, err);
     if (a->digest[0] && strcmp(a->digest, digest) != 0)
-        return err_set(err, ERR_CORRUPT, "registry %.60s stored something else than %.19s...",
+        return err_set(err, ERR_CORRUPT,
+                       "registry %.60s reported a digest other than %.19s... after the upload",
                        registry_host(r, own(r)), digest);
     return 0;
 }
@@ -91,7 +93,7 @@ int registry_put_blob(struct registry *r, const char *location, const struct ima
                              .arg = arg,
                              .cancel = cancel};
     int rv = registry_call(r, own(r), &q, err);
-    return rv < 0 ? rv : check_stored(r, "upload for", blob->digest, err);
+    return rv < 0 ? rv : check_stored(r, "upload session for", blob->digest, err);
 }
 
 int registry_put_manifest(struct registry *r, const char *version, const char *type,
@@ -106,5 +108,5 @@ int registry_put_manifest(struct registry *r, const char *version, const char *t
                              .body = data,
                              .body_len = len};
     int rv = registry_call(r, own(r), &q, err);
-    return rv < 0 ? rv : check_stored(r, "place for", digest, err);
+    return rv < 0 ? rv : check_stored(r, "manifest endpoint for", digest, err);
 }

@@ -67,7 +67,7 @@ static int on_answer(void *arg, const void *data, size_t len, struct err *err)
 {
     struct buf *out = arg;
     if (out->len + len > TOKEN_ANSWER_MAX)
-        return err_set(err, ERR_TOOBIG, "the token service's answer is larger than %d bytes",
+        return err_set(err, ERR_TOOBIG, "the token service response is too large (limit %d bytes)",
                        TOKEN_ANSWER_MAX);
     buf_append(out, data, len);
     return 0;
@@ -166,17 +166,18 @@ static int token_err(const struct session *s, const struct http_answer *a, struc
 {
     const char *registry = s->endpoint->registry;
     if (a->status == 429 || a->status >= 500)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "the token service of registry %.60s answers HTTP status %ld; try later",
-                       registry, a->status);
+        return err_set(
+            err, ERR_UNAVAILABLE,
+            "the token service of registry %.60s returned HTTP status %ld; try again later",
+            registry, a->status);
     if (a->status >= 300 && a->status < 400)
-        return err_set(err, ERR_FAILED,
-                       "the token service of registry %.60s redirects, which is not followed with "
-                       "credentials",
-                       registry);
+        return err_set(
+            err, ERR_FAILED,
+            "the token service of registry %.60s redirected; refusing to follow with credentials",
+            registry);
     return err_set(err, ERR_DENIED, "registry %.60s: %s%s%.100s", registry,
-                   s->endpoint->password ? "its token service does not take the credentials"
-                                         : "its token service gives no token without credentials",
+                   s->endpoint->password ? "its token service rejected the credentials"
+                                         : "its token service requires credentials",
                    a->words[0] ? ": " : "", a->words);
 }
 
@@ -185,13 +186,13 @@ static int check_realm(const struct session *s, struct err *err)
 {
     bool tls;
     if (!http_url_valid(s->challenge.realm, &tls))
-        return err_set(err, ERR_CORRUPT, "registry %.60s names no valid token service",
+        return err_set(err, ERR_CORRUPT, "registry %.60s returned an invalid token service URL",
                        s->endpoint->registry);
     if (!tls && !s->endpoint->plain)
-        return err_set(err, ERR_DENIED,
-                       "registry %.60s names a token service without TLS; no credentials are sent "
-                       "there",
-                       s->endpoint->registry);
+        return err_set(
+            err, ERR_DENIED,
+            "registry %.60s uses a token service without TLS; refusing to send credentials to it",
+            s->endpoint->registry);
     return 0;
 }
 
@@ -267,12 +268,11 @@ static int meet(struct session *s, struct http *http, const char *sent,
     }
     if (!has_password(s))
         return err_set(err, ERR_DENIED,
-                       "registry %.60s asks for credentials; give them with 'wherry registry login "
-                       "%.60s'",
+                       "registry %.60s requires authentication; run 'wherry registry login %.60s'",
                        registry, registry);
     if (sent && str_starts(sent, "Basic "))
-        return err_set(err, ERR_DENIED, "registry %.60s does not take the credentials%s%.100s",
-                       registry, answer->words[0] ? ": " : "", answer->words);
+        return err_set(err, ERR_DENIED, "registry %.60s rejected the credentials%s%.100s", registry,
+                       answer->words[0] ? ": " : "", answer->words);
     auth_wipe(s->authorization);
     s->authorization = auth_basic(s->endpoint->username, s->endpoint->password);
     s->expires_ms = 0;

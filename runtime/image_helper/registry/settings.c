@@ -46,10 +46,10 @@ static int read_endpoint(json_t *object, const char *system, struct endpoint *e,
     e->ca = str_printf("%s\n%s", system, str_or_empty(own));
     e->mirror = json_is_true(json_object_get(object, "mirror"));
     if (!e->url || !e->registry)
-        return err_set(err, ERR_INVALID, "the settings name no registry");
+        return err_set(err, ERR_INVALID, "the settings do not specify a registry");
     e->plain = str_starts(e->url, "http://");
     if (!e->plain && !str_starts(e->url, "https://"))
-        return err_set(err, ERR_INVALID, "'%.100s' begins with neither https:// nor http://",
+        return err_set(err, ERR_INVALID, "invalid URL '%.100s': expected https:// or http://",
                        e->url);
     return 0;
 }
@@ -61,7 +61,7 @@ static int read_push(json_t *push, struct settings *s, struct err *err)
     const char *digest;
     json_t *repository;
     if (!image_digest_valid(manifest))
-        return err_set(err, ERR_INVALID, "the settings name no manifest to push");
+        return err_set(err, ERR_INVALID, "the settings do not specify a manifest to push");
     str_fill(s->push_manifest, sizeof(s->push_manifest), manifest);
     s->mounts = mem_alloc(json_object_size(mounts) + 1, sizeof(*s->mounts));
     json_object_foreach (mounts, digest, repository) {
@@ -88,7 +88,7 @@ static int take(json_t *root, struct settings *s, struct err *err)
         s->stall_s = STALL_DEFAULT_S;
     size_t n = json_array_size(endpoints);
     if (n == 0 || n > SETTINGS_ENDPOINTS_MAX)
-        return err_set(err, ERR_INVALID, "the settings name not 1 to %d registries",
+        return err_set(err, ERR_INVALID, "the settings must list 1 to %d registries",
                        SETTINGS_ENDPOINTS_MAX);
     json_t *push = json_object_get(root, "push");
     int pushed = push ? read_push(push, s, err) : 0;
@@ -110,13 +110,14 @@ static int read_all(int fd, struct buf *out, struct err *err)
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
-            return err_errno(err, errno, "read the settings");
+            return err_errno(err, errno, "read settings");
         if (n == 0)
             return 0;
         out->len += (size_t)n;
         out->data[out->len] = '\0';
         if (out->len > SETTINGS_MAX)
-            return err_set(err, ERR_TOOBIG, "the settings have more than %d bytes", SETTINGS_MAX);
+            return err_set(err, ERR_TOOBIG, "the settings are too large (limit %d bytes)",
+                           SETTINGS_MAX);
     }
 }
 
@@ -126,10 +127,10 @@ static int read_json(int fd, json_t **ret_root, struct err *err)
     cleanup_buf struct buf text = BUF_INIT;
     int rv = read_all(fd, &text, err);
     if (rv == 0 && ftruncate(fd, 0) < 0)
-        rv = err_errno(err, errno, "empty the settings");
+        rv = err_errno(err, errno, "truncate the settings file");
     if (rv == 0) {
         *ret_root = json_loadb(str_or_empty(text.data), text.len, 0, NULL);
-        rv = *ret_root ? 0 : err_set(err, ERR_INVALID, "the settings are no JSON");
+        rv = *ret_root ? 0 : err_set(err, ERR_INVALID, "the settings are not valid JSON");
     }
     if (text.data)
         explicit_bzero(text.data, text.len);

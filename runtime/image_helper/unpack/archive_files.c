@@ -24,10 +24,9 @@ static struct archive_file *append(struct archive_files *files, const char *path
 {
     files->path_bytes += strlen(path);
     if (files->n >= FILES_MAX || files->path_bytes > PATH_BYTES_MAX) {
-        err_set(
-            err, ERR_TOOBIG,
-            "the archive has more than %d files: it is none of an image; 'docker save' makes one",
-            FILES_MAX);
+        err_set(err, ERR_TOOBIG,
+                "not an image archive: too many files (limit %d); create one with 'docker save'",
+                FILES_MAX);
         return NULL;
     }
     if (files->n == files->cap) {
@@ -72,7 +71,7 @@ static int add_link(struct archive_files *files, struct archive_entry *entry, co
     if (hard)
         rv = tree_clean(hard, target, err);
     else if (!soft || !resolve_link(path, soft, target))
-        rv = err_set(err, ERR_CORRUPT, "link '%.100s' leads out of the archive", path);
+        rv = err_set(err, ERR_CORRUPT, "link '%.100s' points outside the archive", path);
     if (rv < 0)
         return rv;
     struct archive_file *file = append(files, path, err);
@@ -97,7 +96,7 @@ static int add_content(struct archive_files *files, struct archive *archive, con
     la_int64_t offset;
     while (rv == 0 && (rv = archive_read_data_block(archive, &data, &n, &offset)) == ARCHIVE_OK) {
         if (offset != ingest.size)
-            rv = err_set(err, ERR_CORRUPT, "'%.100s' has holes", path);
+            rv = err_set(err, ERR_CORRUPT, "'%.100s' is a sparse file", path);
         else
             rv = ingest_write(&ingest, data, n, err);
         if (rv < 0) {
@@ -107,7 +106,7 @@ static int add_content(struct archive_files *files, struct archive *archive, con
     }
     file->size = ingest.size;
     ingest_close(&ingest, file->digest);
-    return rv == ARCHIVE_EOF ? 0 : archive_err(archive, "read the archive", err);
+    return rv == ARCHIVE_EOF ? 0 : archive_err(archive, "read archive", err);
 }
 
 static int add_entry(struct archive_files *files, struct archive *archive,
@@ -116,7 +115,8 @@ static int add_entry(struct archive_files *files, struct archive *archive,
     char path[TREE_PATH_MAX];
     const char *name = archive_entry_pathname(entry);
     if (!name)
-        return err_set(err, ERR_UNSUPPORTED, "the archive has a name that is not UTF-8");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the archive contains a file name that is not valid UTF-8");
     int rv = tree_clean(name, path, err);
     if (rv < 0)
         return rv;
@@ -150,7 +150,7 @@ static int read_entries(struct archive_files *files, struct stream *stream, stru
             break;
     }
     if (rv == ARCHIVE_FATAL || rv == ARCHIVE_FAILED)
-        rv = archive_err(archive, "read the archive", err);
+        rv = archive_err(archive, "read archive", err);
     archive_read_free(archive);
     return rv < 0 ? rv : 0;
 }
@@ -241,7 +241,7 @@ int archive_files_unpack(struct archive_files *files, const struct archive_file 
     struct stream *stream;
     struct ingest ingest;
     if (fd < 0)
-        return err_errno(err, errno, "open '%.100s' of the archive", path);
+        return err_errno(err, errno, "open '%.100s' in the archive", path);
     struct archive_file *whole = append(files, path, err);
     if (!whole)
         return ERR_TOOBIG;
@@ -256,5 +256,5 @@ int archive_files_unpack(struct archive_files *files, const struct archive_file 
     }
     stream_free(stream);
     *ret = whole;
-    return rv < 0 ? err_wrap(err, "'%.60s' of the archive", path) : 0;
+    return rv < 0 ? err_wrap(err, "'%.60s' in the archive", path) : 0;
 }

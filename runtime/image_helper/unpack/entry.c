@@ -38,8 +38,8 @@ static int get_owner(struct archive_entry *entry, const char *path, uid_t *uid, 
     int64_t u = archive_entry_uid(entry);
     int64_t g = archive_entry_gid(entry);
     if (u < 0 || u >= UINT32_MAX || g < 0 || g >= UINT32_MAX)
-        return err_set(err, ERR_CORRUPT, "'%.100s' belongs to user %lld and group %lld", path,
-                       (long long)u, (long long)g);
+        return err_set(err, ERR_CORRUPT, "'%.100s' has an invalid owner: user %lld, group %lld",
+                       path, (long long)u, (long long)g);
     *uid = (uid_t)u;
     *gid = (gid_t)g;
     return 0;
@@ -107,7 +107,7 @@ static int set_acl(struct archive_entry *entry, int fd, int type, const char *na
         return 0;
     while (archive_entry_acl_next(entry, type, &kind, &permset, &tag, &id, &who) == ARCHIVE_OK) {
         if (n == ACL_MAX)
-            return err_set(err, ERR_TOOBIG, "'%.100s' has an ACL of more than %d entries", path,
+            return err_set(err, ERR_TOOBIG, "'%.100s' has too many ACL entries (limit %d)", path,
                            ACL_MAX);
         bool numbered = tag == ARCHIVE_ENTRY_ACL_USER || tag == ARCHIVE_ENTRY_ACL_GROUP;
         if (numbered && id < 0)
@@ -137,9 +137,10 @@ static int set_xattrs(struct archive_entry *entry, int fd, const char *path, str
         if (!name || !xattr_wanted(name))
             continue;
         if (size > XATTR_SIZE_MAX || strlen(name) > TREE_NAME_MAX || ++n > XATTRS_MAX)
-            return err_set(err, ERR_TOOBIG,
-                           "'%.100s' has more than %d xattrs, or one of more than %d bytes", path,
-                           XATTRS_MAX, XATTR_SIZE_MAX);
+            return err_set(
+                err, ERR_TOOBIG,
+                "'%.100s' has too many xattrs (limit %d), or one is too large (limit %d bytes)",
+                path, XATTRS_MAX, XATTR_SIZE_MAX);
         int rv = set_xattr(fd, name, value, size, path, err);
         if (rv < 0)
             return rv;
@@ -162,9 +163,9 @@ static int set_attributes(struct archive_entry *entry, int fd, const char *path,
     if (rv < 0)
         return rv;
     if (fchown(fd, uid, gid) < 0)
-        return err_errno(err, errno, "set the owner of '%.100s'", path);
+        return err_errno(err, errno, "chown '%.100s'", path);
     if (fchmod(fd, mode_of(entry)) < 0)
-        return err_errno(err, errno, "set the mode of '%.100s'", path);
+        return err_errno(err, errno, "chmod '%.100s'", path);
     return set_xattrs(entry, fd, path, err);
 }
 
@@ -173,7 +174,7 @@ int entry_set_folder(struct archive_entry *entry, int parent_fd, const char *bas
 {
     cleanup_close int fd = openat(parent_fd, base, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0)
-        return err_errno(err, errno, "open folder '%.100s'", path);
+        return err_errno(err, errno, "open directory '%.100s'", path);
     return set_attributes(entry, fd, path, err);
 }
 
@@ -202,13 +203,13 @@ static int write_content(struct archive *archive, int fd, int64_t size, const ch
     int rv;
     while ((rv = archive_read_data_block(archive, &data, &n, &offset)) == ARCHIVE_OK) {
         if (offset < 0 || offset > size || (int64_t)n > size - offset)
-            return err_set(err, ERR_CORRUPT, "'%.100s' has more content than its size says", path);
+            return err_set(err, ERR_CORRUPT, "'%.100s' is larger than its declared size", path);
         int failed = write_block(fd, data, n, offset);
         if (failed < 0)
             return err_errno(err, -failed, "write '%.100s'", path);
     }
     if (rv != ARCHIVE_EOF)
-        return archive_err(archive, "read the layer", err);
+        return archive_err(archive, "read layer", err);
     if (ftruncate(fd, size) < 0)
         return err_errno(err, errno, "write '%.100s'", path);
     return 0;
@@ -219,9 +220,9 @@ static int make_file(struct archive *archive, struct archive_entry *entry, int p
 {
     int64_t size = archive_entry_size(entry);
     if (size < 0)
-        return err_set(err, ERR_CORRUPT, "'%.100s' has a size below 0", path);
+        return err_set(err, ERR_CORRUPT, "'%.100s' has a negative size", path);
     if (size > *left) {
-        int rv = err_set(err, ERR_TOOBIG, "'%.100s' has %lld bytes, and there is room for %lld",
+        int rv = err_set(err, ERR_TOOBIG, "'%.100s' is too large (%lld bytes, %lld available)",
                          path, (long long)size, (long long)*left);
         *left = -1;
         return rv;
@@ -236,7 +237,7 @@ static int make_file(struct archive *archive, struct archive_entry *entry, int p
         rv = set_attributes(entry, fd, path, err);
     struct timespec times[2] = {entry_time(entry), entry_time(entry)};
     if (rv == 0 && futimens(fd, times) < 0)
-        return err_errno(err, errno, "set the time of '%.100s'", path);
+        return err_errno(err, errno, "set timestamps of '%.100s'", path);
     return rv;
 }
 
@@ -251,7 +252,7 @@ static int make_hard_link(const struct tree *tree, const char *target, int paren
     if (rv < 0)
         return rv;
     if (strcmp(clean, ".") == 0)
-        return err_set(err, ERR_CORRUPT, "'%.100s' is a hard link to a folder", path);
+        return err_set(err, ERR_CORRUPT, "'%.100s' is a hard link to a directory", path);
     char *slash = strrchr(clean, '/');
     if (slash)
         *slash = '\0';
@@ -266,7 +267,8 @@ static int make_hard_link(const struct tree *tree, const char *target, int paren
         return 0;
     if (errno == ENOENT)
         return err_set(err, ERR_CORRUPT,
-                       "'%.80s' is a hard link to '%.80s', which this layer lacks", path, target);
+                       "'%.80s' is a hard link to '%.80s', which is not in this layer", path,
+                       target);
     return err_errno(err, errno, "link '%.80s' to '%.80s'", path, target);
 }
 
@@ -283,7 +285,7 @@ static int finish_node(struct archive_entry *entry, int parent_fd, const char *b
     if (fchownat(parent_fd, base, uid, gid, AT_SYMLINK_NOFOLLOW) < 0 ||
         (!link && fchmodat(parent_fd, base, mode_of(entry), 0) < 0) ||
         utimensat(parent_fd, base, times, AT_SYMLINK_NOFOLLOW) < 0)
-        return err_errno(err, errno, "set owner, mode and time of '%.100s'", path);
+        return err_errno(err, errno, "set owner, mode and timestamps of '%.100s'", path);
     return 0;
 }
 
@@ -292,9 +294,9 @@ static int make_symlink(struct archive_entry *entry, int parent_fd, const char *
 {
     const char *target = archive_entry_symlink(entry);
     if (!target || !target[0])
-        return err_set(err, ERR_CORRUPT, "'%.100s' is a symbolic link to nothing", path);
+        return err_set(err, ERR_CORRUPT, "symbolic link '%.100s' has an empty target", path);
     if (symlinkat(target, parent_fd, base) < 0)
-        return err_errno(err, errno, "make symbolic link '%.100s'", path);
+        return err_errno(err, errno, "create symbolic link '%.100s'", path);
     return finish_node(entry, parent_fd, base, path, true, err);
 }
 
@@ -307,9 +309,10 @@ static int make_node(struct archive_entry *entry, int parent_fd, const char *bas
         device = makedev((unsigned)archive_entry_rdevmajor(entry),
                          (unsigned)archive_entry_rdevminor(entry));
     if (type != AE_IFIFO && type != AE_IFCHR && type != AE_IFBLK)
-        return err_set(err, ERR_CORRUPT, "'%.100s' is of no kind that a layer may hold", path);
+        return err_set(err, ERR_CORRUPT, "'%.100s' has a file type that is not allowed in a layer",
+                       path);
     if (mknodat(parent_fd, base, type | 0600, device) < 0)
-        return err_errno(err, errno, "make device or pipe '%.100s'", path);
+        return err_errno(err, errno, "create device or pipe '%.100s'", path);
     return finish_node(entry, parent_fd, base, path, false, err);
 }
 
@@ -327,6 +330,6 @@ int entry_make(const struct tree *tree, struct archive *archive, struct archive_
     if (type != AE_IFDIR)
         return make_node(entry, parent_fd, base, path, err);
     if (mkdirat(parent_fd, base, 0700) < 0)
-        return err_errno(err, errno, "make folder '%.100s'", path);
+        return err_errno(err, errno, "create directory '%.100s'", path);
     return entry_set_folder(entry, parent_fd, base, path, err);
 }

@@ -50,7 +50,7 @@ static int remember_folder(struct layer *l, const char *path, struct archive_ent
 {
     l->folder_bytes += strlen(path) + sizeof(struct folder);
     if (l->folder_bytes > LAYER_FOLDER_NAMES_MAX)
-        return err_set(err, ERR_TOOBIG, "the names of the layer's folders have more than %d MB",
+        return err_set(err, ERR_TOOBIG, "the layer's directory names exceed %d MB",
                        LAYER_FOLDER_NAMES_MAX >> 20);
     if (l->folders_n == l->folders_cap) {
         l->folders_cap = l->folders_cap ? 2 * l->folders_cap : 64;
@@ -80,7 +80,7 @@ static int set_folder_times(struct layer *l, struct err *err)
             return rv;
         struct timespec times[2] = {l->folders[i].time, l->folders[i].time};
         if (futimens(fd, times) < 0)
-            return err_errno(err, errno, "set the time of '%.100s'", l->folders[i].path);
+            return err_errno(err, errno, "set timestamps of '%.100s'", l->folders[i].path);
     }
     return 0;
 }
@@ -92,7 +92,7 @@ static int make_whiteout(struct layer *l, const char *path, int parent_fd, const
 {
     struct stat st;
     if (name[0] == '\0' || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
-        return err_set(err, ERR_CORRUPT, "'%.100s' is no valid whiteout", path);
+        return err_set(err, ERR_CORRUPT, "invalid whiteout '%.100s'", path);
     if (fstatat(parent_fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
         if (!S_ISDIR(st.st_mode))
             return 0;
@@ -103,7 +103,7 @@ static int make_whiteout(struct layer *l, const char *path, int parent_fd, const
         return 0;
     }
     if (mknodat(parent_fd, name, S_IFCHR | 0600, makedev(0, 0)) < 0)
-        return err_errno(err, errno, "make a whiteout for '%.100s'", path);
+        return err_errno(err, errno, "create whiteout for '%.100s'", path);
     return 0;
 }
 
@@ -120,7 +120,7 @@ static void make_opaque(struct layer *l, const char *path)
 static int unpack_root(struct layer *l, struct archive_entry *entry, struct err *err)
 {
     if (archive_entry_hardlink(entry) || archive_entry_filetype(entry) != AE_IFDIR)
-        return err_set(err, ERR_CORRUPT, "the layer's root is no folder");
+        return err_set(err, ERR_CORRUPT, "the layer's root is not a directory");
     l->root_seen = true;
     int rv = entry_set_folder(entry, l->tree.root_fd, ".", ".", err);
     return rv < 0 ? rv : remember_folder(l, ".", entry, err);
@@ -131,7 +131,7 @@ static int too_big(const struct layer_job *job, const char *path, struct err *er
     if (job->too_big)
         return err_set_reason(err, ERR_TOOBIG, REASON_SIZE_LIMIT, NULL, "%s, at '%.60s'",
                               job->too_big, path);
-    return err_set(err, ERR_TOOBIG, "the layer unpacks to more than %lld bytes, at '%.60s'",
+    return err_set(err, ERR_TOOBIG, "the unpacked layer exceeds %lld bytes, at '%.60s'",
                    (long long)job->max_bytes, path);
 }
 
@@ -174,13 +174,14 @@ static int unpack_entry(struct layer *l, struct archive_entry *entry, struct err
     char path[TREE_PATH_MAX];
     const char *name = archive_entry_pathname(entry);
     if (!name)
-        return err_set(err, ERR_UNSUPPORTED, "the layer has a name that is not UTF-8");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the layer contains a file name that is not valid UTF-8");
     int rv = tree_clean(name, path, err);
     if (rv < 0)
         return rv;
     if (++l->entries > l->job->max_entries)
         return err_set(err, ERR_TOOBIG,
-                       "with this layer the image has more than %d files and folders, the limit",
+                       "with this layer, the image has too many files and directories (limit %d)",
                        LAYER_ENTRIES_MAX);
     if (strcmp(path, ".") == 0)
         return unpack_root(l, entry, err);
@@ -197,7 +198,7 @@ static int unpack_all(struct layer *l, struct err *err)
             return rv;
     }
     if (rv != ARCHIVE_EOF)
-        return archive_err(l->archive, "read the layer", err);
+        return archive_err(l->archive, "read layer", err);
     if (!l->root_seen)
         l->job->on_implied(l->job->arg, ".");
     return set_folder_times(l, err);
@@ -213,12 +214,11 @@ static int verify(const struct layer_job *job, struct stream *stream, struct err
     if (rv < 0)
         return rv;
     if (size != job->size || strcmp(outer, job->digest) != 0)
-        return err_set(err, ERR_CORRUPT, "the layer's content does not have its digest %.19s...",
+        return err_set(err, ERR_CORRUPT, "the layer does not match its digest %.19s...",
                        job->digest);
     if (strcmp(inner, job->diff_id) != 0)
         return err_set(err, ERR_CORRUPT,
-                       "the unpacked layer does not have the digest %.19s... that the image's "
-                       "config names",
+                       "the unpacked layer does not match the digest %.19s... in the image config",
                        job->diff_id);
     return 0;
 }

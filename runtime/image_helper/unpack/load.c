@@ -49,7 +49,7 @@ static int add_image(struct load *load, const char *digest, const char *name, co
                      struct err *err)
 {
     if (load->images_n >= NAMES_MAX)
-        return err_set(err, ERR_TOOBIG, "the archive has more than %d images", NAMES_MAX);
+        return err_set(err, ERR_TOOBIG, "the archive has too many images (limit %d)", NAMES_MAX);
     struct found *image = &LIST_ADD(load->images);
     str_fill(image->digest, sizeof(image->digest), digest);
     image->name = name ? normalize(name) : NULL;
@@ -77,12 +77,10 @@ static int find_file(struct archive_files *files, const char *path, struct archi
 {
     struct archive_file *file = archive_files_find(files, path);
     if (!file)
-        return err_set(err, ERR_CORRUPT, "the archive lacks '%.100s'", path);
+        return err_set(err, ERR_CORRUPT, "the archive is missing '%.100s'", path);
     if (str_starts(path, BLOBS) && !file->unpacked &&
         strcmp(file->digest + 7, path + strlen(BLOBS)) != 0)
-        return err_set(err, ERR_CORRUPT,
-                       "%.100s in the archive is damaged: it does not have the digest of its name",
-                       path);
+        return err_set(err, ERR_CORRUPT, "%.100s in the archive is corrupt: digest mismatch", path);
     *ret = file;
     return 0;
 }
@@ -95,9 +93,7 @@ static int find_blob(struct archive_files *files, const struct image_blob *blob,
     str_fill(path + strlen(BLOBS), sizeof(path) - strlen(BLOBS), blob->digest + 7);
     int rv = find_file(files, path, ret, err);
     if (rv == 0 && (*ret)->size != blob->size)
-        return err_set(err, ERR_CORRUPT,
-                       "%s in the archive is damaged: it does not have the size that is named",
-                       path);
+        return err_set(err, ERR_CORRUPT, "%s in the archive is corrupt: size mismatch", path);
     return rv;
 }
 
@@ -145,10 +141,12 @@ static int load_oci_image(struct load *load, const struct image_index_entry *ent
             blob = chosen->blob;
         image_index_release(&index);
         if (!chosen)
-            return err_set(err, ERR_UNSUPPORTED, "image %.100s in the archive has no linux/%s",
+            return err_set(err, ERR_UNSUPPORTED,
+                           "image %.100s in the archive is not available for linux/%s",
                            entry->name ? entry->name : blob.digest, image_host_architecture());
     }
-    return err_set(err, ERR_CORRUPT, "the archive has indexes more than %d deep", INDEX_DEPTH_MAX);
+    return err_set(err, ERR_CORRUPT, "the archive's indexes are nested too deeply (limit %d)",
+                   INDEX_DEPTH_MAX);
 }
 
 static int load_oci(struct load *load, const struct archive_file *file, struct err *err)
@@ -205,7 +203,7 @@ static int make_manifest(struct load *load, json_t *line, struct buf *content,
     if (rv < 0)
         return rv;
     if (json_array_size(layers) == 0 || json_array_size(layers) > IMAGE_LAYERS_MAX)
-        return err_set(err, ERR_CORRUPT, "manifest.json names not 1 to %d layers",
+        return err_set(err, ERR_CORRUPT, "manifest.json must list 1 to %d layers",
                        IMAGE_LAYERS_MAX);
     buf_puts(content, file->digest);
     buf_printf(&json,
@@ -289,7 +287,7 @@ static int load_docker_image(struct load *load, json_t *line, struct err *err)
     for (size_t i = 0; i < tags_n; i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
         if (!tag)
-            return err_set(err, ERR_CORRUPT, "manifest.json has a tag that is no text");
+            return err_set(err, ERR_CORRUPT, "manifest.json has a tag that is not a string");
         known = known && is_there(load, tag, NULL);
     }
     int rv = make_manifest(load, line, &content, &manifest, err);
@@ -319,7 +317,7 @@ static int load_docker(struct load *load, const struct archive_file *file, struc
         return rv;
     size_t n = json_array_size(root);
     if (n > DOCKER_IMAGES_MAX)
-        return err_set(err, ERR_TOOBIG, "manifest.json names more than %d images",
+        return err_set(err, ERR_TOOBIG, "manifest.json lists too many images (limit %d)",
                        DOCKER_IMAGES_MAX);
     for (size_t i = 0; rv == 0 && i < n; i++)
         rv = load_docker_image(load, json_array_get(root, i), err);
@@ -334,14 +332,14 @@ int load_archive(int fd, int ingest_fd, int64_t max_bytes, struct err *err)
     struct archive_file *docker = archive_files_find(&load.files, "manifest.json");
     if (rv == 0 && !index && !docker)
         rv = err_set(err, ERR_INVALID,
-                     "it is no image archive: neither index.json (OCI layout) nor manifest.json "
-                     "(docker save) is in it");
+                     "not an image archive: it contains neither index.json (OCI layout) nor "
+                     "manifest.json (docker save)");
     if (rv == 0 && index)
         rv = load_oci(&load, index, err);
     if (rv == 0 && docker)
         rv = load_docker(&load, docker, err);
     if (rv == 0 && load.images_n == 0)
-        rv = err_set(err, ERR_INVALID, "the archive holds no image");
+        rv = err_set(err, ERR_INVALID, "the archive contains no images");
     if (rv == 0)
         rv = report_all(&load, err);
     for (size_t i = 0; i < load.images_n; i++) {

@@ -55,7 +55,7 @@ static int clone_mounts(const char *path, bool all, int *ret_fd, struct err *err
     cleanup_close int its = openat(TARBALL_TREE_FD, "ns/mnt", O_RDONLY | O_CLOEXEC);
     cleanup_close int root = openat(TARBALL_TREE_FD, path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (own < 0 || its < 0 || root < 0 || setns(its, CLONE_NEWNS) < 0)
-        return err_errno(err, errno, "enter the container's mounts (it may have ended)");
+        return err_errno(err, errno, "enter the container's mount namespace (it may have exited)");
     int fd = (int)syscall(SYS_open_tree, root, "",
                           AT_EMPTY_PATH | (all ? AT_RECURSIVE : 0) | OPEN_TREE_CLONE |
                               OPEN_TREE_CLOEXEC);
@@ -63,7 +63,7 @@ static int clone_mounts(const char *path, bool all, int *ret_fd, struct err *err
     if (setns(own, CLONE_NEWNS) < 0) {
         if (fd >= 0)
             close(fd);
-        return err_errno(err, errno, "leave the container's mounts");
+        return err_errno(err, errno, "leave the container's mount namespace");
     }
     if (fd < 0)
         return err_errno(err, failed, "copy the container's mounts");
@@ -80,7 +80,7 @@ int tarball_open_tree(const char *root, bool mounts, uint32_t first, struct err 
         if (rv < 0)
             return rv;
         if (dup2(fd, TARBALL_TREE_FD) < 0)
-            return err_errno(err, errno, "place a descriptor");
+            return err_errno(err, errno, "duplicate file descriptor");
     }
     struct mount_attr attr = {.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC};
     if (mount_setattr(TARBALL_TREE_FD, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) < 0)
@@ -113,7 +113,7 @@ static int open_parent(const char *path, char base[NAME_MAX + 1], struct err *er
         begin--;
     size_t n = len - begin;
     if (n > NAME_MAX)
-        return err_set(err, ERR_INVALID, "%.100s...: a name is too long", path);
+        return err_set(err, ERR_INVALID, "%.100s...: file name is too long", path);
     bool dots = n == 0 || (n == 1 && path[begin] == '.') ||
                 (n == 2 && path[begin] == '.' && path[begin + 1] == '.');
     cleanup_free char *dir = folder || dots ? str_copy(path) : str_printf("%.*s", (int)begin, path);
@@ -247,7 +247,7 @@ static int check_kind(struct archive_entry *entry, const char *path, struct err 
         type == AE_IFIFO)
         return 0;
     return err_set(err, ERR_UNSUPPORTED,
-                   "'%.150s' is a device or socket: those are not copied into containers", path);
+                   "cannot copy '%.150s' into a container: it is a device or socket", path);
 }
 
 /* From what the archive says to what it is on this machine. */
@@ -258,7 +258,7 @@ static int set_owner(struct archive_entry *entry, bool owners, const char *path,
     if (first_id > 0 && (uid < 0 || gid < 0 || uid >= TAR_IDS || gid >= TAR_IDS))
         return err_set(
             err, ERR_INVALID,
-            "'%.120s' belongs to %lld:%lld, which the container's user namespace has not", path,
+            "'%.120s' is owned by %lld:%lld, which is outside the container's user namespace", path,
             (long long)uid, (long long)gid);
     archive_entry_set_uid(entry, uid + first_id);
     archive_entry_set_gid(entry, gid + first_id);
@@ -270,12 +270,13 @@ static int unpack_entry(struct unpack *u, struct archive_entry *entry, struct er
     char path[TREE_PATH_MAX];
     const char *name = archive_entry_pathname(entry);
     if (!name)
-        return err_set(err, ERR_UNSUPPORTED, "the archive has a name that is not UTF-8");
+        return err_set(err, ERR_UNSUPPORTED,
+                       "the archive contains a file name that is not valid UTF-8");
     int rv = tree_clean(name, path, err);
     if (rv < 0)
         return rv;
     if (++u->entries > ENTRIES_MAX)
-        return err_set(err, ERR_TOOBIG, "the archive has more than %d entries", ENTRIES_MAX);
+        return err_set(err, ERR_TOOBIG, "the archive has too many entries (limit %d)", ENTRIES_MAX);
     if (strcmp(path, ".") == 0) /* the folder itself is there */
         return u->root && archive_entry_filetype(entry) == AE_IFDIR
                    ? entry_set_folder(entry, u->tree.root_fd, ".", ".", err)
@@ -294,8 +295,8 @@ static int unpack_entry(struct unpack *u, struct archive_entry *entry, struct er
             return 0;
         if (folder || S_ISDIR(st.st_mode))
             return err_set(err, ERR_EXISTS,
-                           folder ? "'%.100s' is no folder there, and is not replaced by one"
-                                  : "'%.100s' is a folder there, and is not replaced by a file",
+                           folder ? "cannot overwrite non-directory '%.100s' with a directory"
+                                  : "cannot overwrite directory '%.100s' with a file",
                            path);
         if (unlinkat(parent, base, 0) < 0)
             return err_errno(err, errno, "replace '%.100s'", path);
@@ -312,7 +313,7 @@ static int unpack_all(struct unpack *u, struct err *err)
         if ((rv = unpack_entry(u, entry, err)) < 0)
             return rv;
     }
-    return rv == ARCHIVE_EOF ? 0 : archive_err(u->archive, "read the archive", err);
+    return rv == ARCHIVE_EOF ? 0 : archive_err(u->archive, "read archive", err);
 }
 
 int tarball_in(const char *path, bool owners, bool root, int64_t max_bytes, struct err *err)
@@ -331,7 +332,7 @@ int tarball_in(const char *path, bool owners, bool root, int64_t max_bytes, stru
     archive_read_support_filter_zstd(u.archive);
     int rv = 0;
     if (archive_read_open_fd(u.archive, TARBALL_ARCHIVE_FD, READ_BYTES) != ARCHIVE_OK)
-        rv = archive_err(u.archive, "read the archive", err);
+        rv = archive_err(u.archive, "read archive", err);
     if (rv == 0)
         rv = unpack_all(&u, err);
     archive_read_free(u.archive);

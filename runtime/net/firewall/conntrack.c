@@ -172,7 +172,7 @@ int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *
         const struct stale *stale = &prune.list[i];
         info.nfgen_family = stale->family;
         msg = netlink_request(nl, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0, &info,
-                              sizeof(info), "forget a connection");
+                              sizeof(info), "delete conntrack entry");
         mnl_attr_put(msg, CTA_TUPLE_REPLY | NLA_F_NESTED, stale->tuple_len, stale->tuple);
         if (stale->zoned)
             mnl_attr_put(msg, CTA_ZONE, sizeof(stale->zone), &stale->zone);

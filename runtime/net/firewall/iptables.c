@@ -140,7 +140,7 @@ static int open_chain(const char *program, const struct chain *chain, bool forwa
     for (size_t i = 0; rc == 0 && i < ARRAY_SIZE(rules); i++)
         if (rules[i].forward == forward)
             rc = run(program, "-I", chain->name, at, &rules[i], &code, err);
-    return rc < 0 ? err_wrap(err, "accept packets of containers in the chain %s", chain->name) : 0;
+    return rc < 0 ? err_wrap(err, "allow container traffic in chain %s", chain->name) : 0;
 }
 
 static int list(const char *program, struct buf *out, struct err *err)
@@ -187,5 +187,5 @@ int iptables_close(struct iptables_kind kind, struct err *err)
             if (rules[i].forward == (k > 0))
                 rc = remove_rule(program, chains[k], &rules[i], err);
     }
-    return rc < 0 ? err_wrap(err, "take our rules out of iptables' chains") : 0;
+    return rc < 0 ? err_wrap(err, "remove Wherry's iptables rules") : 0;
 }

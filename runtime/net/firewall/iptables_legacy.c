@@ -62,7 +62,7 @@ static bool policy_drops(const char *rules, size_t size, size_t offset, bool six
 /* One call serves both tables: the level says which. */
 _Static_assert((int)IPT_SO_GET_INFO == IP6T_SO_GET_INFO &&
                    (int)IPT_SO_GET_ENTRIES == IP6T_SO_GET_ENTRIES,
-               "options of both are the same");
+               "IPv4 and IPv6 socket options must match");
 
 /* Read the table as it is; all zero when there is none. *@input: INPUT drops. */
 static struct legacy_table read_table(bool six, bool *input)
@@ -106,8 +106,8 @@ static int open_table(struct legacy_table *last, bool six, struct err *err)
     now = read_table(six, &input);
     if (now.drops && !now.known) /* the program may be missing, or of the other kind */
         return err_set(err, ERR_UNSUPPORTED,
-                       "rules of the old %s drop what goes to and from containers, and "
-                       "%s-legacy is not there to open them: install iptables, or remove the rules",
+                       "legacy %s rules drop container traffic, and %s-legacy is not installed to "
+                       "allow it; install iptables or remove the rules",
                        six ? "ip6tables" : "iptables", six ? "ip6tables" : "iptables");
     if (rc == 0)
         *last = now;

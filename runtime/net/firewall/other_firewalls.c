@@ -249,7 +249,7 @@ static void judge(const struct chain *chain, struct foreign *foreign)
     } else if (strcmp(chain->table, FIREWALLD) == 0) {
         foreign->zoneless |= !chain->known;
     } else if (!chain->known && !(six && chain->hook == NF_INET_LOCAL_IN)) {
-        snprintf(foreign->chain, sizeof(foreign->chain), "%s of table %s %s", chain->name,
+        snprintf(foreign->chain, sizeof(foreign->chain), "%s in table %s %s", chain->name,
                  family_name(chain->family), chain->table);
         add_rules(chain, foreign);
     }
@@ -283,9 +283,9 @@ static int open_zone(struct err *err)
     cleanup_buf struct buf said = BUF_INIT;
     int code, rc = process_run(argv, NULL, TIMEOUT_MS, OUTPUT_MAX, &said, &code, err);
     if (rc == 0 && code != 0)
-        rc = err_set(err, ERR_IO, "%.80s", said.len ? said.data : "it says nothing");
-    return rc < 0 ? err_wrap(err, "firewalld drops what goes to and from containers, and "
-                                  "'firewall-cmd --zone=trusted --add-interface=" NETNAME_TUNNEL
+        rc = err_set(err, ERR_IO, "%.80s", said.len ? said.data : "no output");
+    return rc < 0 ? err_wrap(err, "firewalld drops container traffic, and 'firewall-cmd "
+                                  "--zone=trusted --add-interface=" NETNAME_TUNNEL
                                   " --add-interface=" NETNAME_PORT_PREFIX "+' failed")
                   : 0;
 }
@@ -326,10 +326,10 @@ void other_firewalls_advice(const struct foreign *foreign, char out[FOREIGN_TEXT
 {
     out[0] = '\0';
     if (*foreign->chain)
-        snprintf(
-            out, FOREIGN_TEXT,
-            "chain %s drops what goes to and from containers; run, and add to its file: nft '%s'",
-            foreign->chain, foreign->command);
+        snprintf(out, FOREIGN_TEXT,
+                 "chain %s drops container traffic; run this and add it to your nftables config: "
+                 "nft '%s'",
+                 foreign->chain, foreign->command);
 }
 
 void other_firewalls_port_advice(const struct foreign *foreign, char out[FOREIGN_TEXT])
