@@ -82,7 +82,7 @@ static int run_leave(struct cli *cli, const void *options, int words_n, char **w
     if (rv < 0)
         return rv;
     if (!*str_or_empty(s.cluster))
-        rv = err_set(err, ERR_NOTFOUND, "this machine is not in a cluster");
+        rv = err_set(err, ERR_NOTFOUND, "this node is not part of a cluster");
     if (rv == 0)
         rv = agree(cli, o, err);
     if (rv == 0)

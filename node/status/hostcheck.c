@@ -272,7 +272,7 @@ static void check_address(struct host_checks *checks)
         const struct in6_addr mapped = netip_from4(four);
         if (!netprefix_contains(&pool, &mapped))
             continue;
-        say(checks, "container addresses", warning, REASON_ADDRESS_POOL_OVERLAP,
+        say(checks, "addresses of containers", warning, REASON_ADDRESS_POOL_OVERLAP,
             "%s has address %s, which is inside " POOL
             ": create the cluster with 'wherry init --pool RANGE'",
             a->ifa_name, inet_ntop(AF_INET, &four, text, sizeof(text)));

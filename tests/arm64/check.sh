@@ -27,7 +27,7 @@ same() { diff <("$native" "$@" 2>&1) <("$programs/wherry" "$@" 2>&1); }
 test_case "the version" same version
 test_case "the help" same help
 test_case "the manual page" same manual
-test_case "wherry-image starts" says 'started by wherry' "$programs/wherry-image"
+test_case "wherry-image starts" says 'internal helper of wherry' "$programs/wherry-image"
 
 export WHERRY_HOST=unix://$work/run/wherry.sock
 ip link set lo up
@@ -35,8 +35,8 @@ ip link set lo up
 daemon=$!
 # It has asked an OCI runtime to start wherry-shim by then.
 test_case "the daemon starts" wait_for 60 "its socket" test -S "$work/run/wherry.sock"
-test_case "and answers" says 'not a member' "$programs/wherry" node ls
-test_case "also the command line of this machine" says 'not a member' "$native" node ls
+test_case "and answers" says 'not part of a cluster' "$programs/wherry" node ls
+test_case "also the command line of this machine" says 'not part of a cluster' "$native" node ls
 [ "$failed" = 0 ] || cat "$work/log"
 kill "$daemon"
 wait "$daemon"

@@ -223,7 +223,7 @@ unsteady='^(far )?node [a-z]*\[.*\.(arch|clock_offset_ms|cpu_milli|disk_free_byt
 
 # without_prose <LINES: free text is no promise, only that its field is there and not empty
 without_prose() {
-    sed -E 's/^([^=]*\.(text|certificate_state|rollout_message) = ").+"$/\1…"/' | sort -u
+    sed -E 's/^([^=]*\.(text|problem|certificate_state|rollout_message) = ").+"$/\1…"/' | sort -u
 }
 
 # values <SAID: "node ls[n1].status = "up""

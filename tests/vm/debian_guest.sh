@@ -30,7 +30,7 @@ lives_on() { # lives_on COMMAND...: the container does, and the daemon is there 
 status_says() { systemctl show -p StatusText --value wherry | grep -q "$1"; }
 no_address() {
     local out
-    ! out=$(wherry init 2>&1) && grep "no link of this machine has the address 10.9.9.1" <<<"$out"
+    ! out=$(wherry init 2>&1) && grep "no network interface on this node has the address 10.9.9.1" <<<"$out"
 }
 upgrade() { dpkg --force-confold -i /wherry.deb; }
 # Release 0.8.0 kept no record of what the administrator wanted.
@@ -65,7 +65,7 @@ stuck() { # its loop stands still; the watchdog waits for a shorter time than it
 installed() {
     test_case "the package of an image begins its service at the first boot" wait_for 120 systemctl is-active wherry
     test_case "which answers without an address" no_address
-    test_case "and systemd knows how it is" wait_for 30 status_says "In no cluster yet"
+    test_case "and systemd knows how it is" wait_for 30 status_says "Not in a cluster yet"
     systemctl start lan
     test_case "it makes a cluster" wherry init
     test_case "an image is loaded" wherry image load /image.tar
@@ -106,7 +106,7 @@ gone() {
         is "$(ls -d /var/lib/wherry /run/wherry /usr/lib/wherry 2>/dev/null)" ""
 }
 rebooted() {
-    test_case "the daemon waits for its address" wait_for 120 status_says "waits for its address"
+    test_case "the daemon waits for its address" wait_for 120 status_says "is waiting for its address"
     systemctl start lan
     test_case "its end was asked for when the machine went down" times ends 1
     test_case "all of it is back after the reboot" wait_for 90 times starts 2

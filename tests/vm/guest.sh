@@ -174,12 +174,12 @@ builds() {
     mount --make-rshared / # as under systemd
     mount -o remount,nosuid,nodev,noexec /run
     test_case "an image is built" build_says 'inet 169.254.*succeeded' 'ip addr && rm -r /etc/passwd /tmp && mkdir /tmp'
-    test_case "a build's memory is limited" build_says 'ran out of its 200 MiB' 'dd if=/dev/zero of=/dev/null bs=300M count=1'
+    test_case "a build's memory is limited" build_says 'ran out of memory .limit 200 MiB' 'dd if=/dev/zero of=/dev/null bs=300M count=1'
     rm "$(command -v crun)"
     test_case "runc builds too" build_says succeeded 'touch /new'
     test_case "builds leave no cgroup" test ! -e $group/groups/build
     rm "$(command -v buildah)"
-    test_case "a member without buildah says so" build_says 'vm lacks buildah .apt install' true
+    test_case "a member without buildah says so" build_says 'vm is missing buildah .apt install' true
 }
 
 echo "# stage $1, kernel $(uname -r), up $(cut -d' ' -f1 /proc/uptime) s"

@@ -34,9 +34,9 @@ u = socket.socket(type=socket.SOCK_DGRAM); u.bind(('0.0.0.0', 4789))
 open('$LAB_RUN/server', 'w').write(str(os.getpid()))
 time.sleep(120)" >/dev/null 2>&1 &
 wait_for 10 "the server" test -s "$LAB_RUN/server"
-test_case "a port that is taken" says "failed  *ports  *7400/tcp, for the other members, is held by python3" look
-test_case "that of the tunnel, too" says "ports  *4789/udp.* is held by python3" look
-test_case "is a reason" says "this machine cannot be a member: 2 of what it takes are missing" look
+test_case "a port that is taken" says "failed  *ports  *7400/tcp (traffic between nodes) is in use by python3" look
+test_case "that of the tunnel, too" says "ports  *4789/udp.* is in use by python3" look
+test_case "is a reason" says "this machine cannot be a node: 2 required checks failed" look
 kill "$(cat "$LAB_RUN/server")"
 in_host 1 ip addr add 10.200.1.1/24 dev lo
 test_case "an address where containers are to be" is "$(result "addresses of containers")" warning
@@ -62,6 +62,6 @@ open('$LAB_RUN/holder', 'w').write(str(os.getpid()))
 time.sleep(300)" >/dev/null 2>&1 &
 wait_for 10 "the holder" test -s "$LAB_RUN/holder"
 daemon_start 2
-test_case "status names who holds the tunnel's port" wait_for 20 "the warning" unwell "4789/udp is held by python3" 2
+test_case "status names who holds the tunnel's port" wait_for 20 "the warning" unwell "4789/udp is in use by python3" 2
 kill "$(cat "$LAB_RUN/holder")"
 finish

@@ -121,7 +121,7 @@ test_case "a short name will do" [ "$(w 1 ps web2 -q)" = app.web2.1 ]
 test_case "lists in JSON are arrays of objects" json_lists
 test_case "and what --format makes of them" [ "$(w 1 ps app.web --format '{name}={state}' | sort | xargs)" = "app.web.1=running app.web.2=running" ]
 test_case "lists are filtered" [ "$(w 1 ps -q --filter name=web --filter node!=n9 app.web app.web2 | wc -l)" = 3 ]
-test_case "one of several names is none" grep -q "no service 'app.wbe'" <(w 1 ps app.wbe app.web2 2>&1)
+test_case "one of several names is none" grep -q "no such service: app.wbe" <(w 1 ps app.wbe app.web2 2>&1)
 test_case "logs of two tasks are whole and in order" wait_for 20 "the output" logs_whole
 test_case "a long line stays one" wait_for 20 "the output" long_line
 test_case "--tail" [ "$(w 1 logs --tail 3 app.count | wc -l)" = 6 ]
@@ -138,7 +138,7 @@ test_case "a service that left the file stays" grep -q -- 'app.web2 is not in th
     <<<"$(w 1 deploy -f "$(compose other < <(sed '/web2:/,/stop_grace/d' "$file"))" app)"
 test_case "and goes with --prune" w 1 deploy --prune -f "$LAB_RUN/projects/other/compose.yaml" app
 test_case "it is gone" exits 3 w 1 ps app.web2
-test_case "a member that is recovered is not called" says 'calls no member' w 1 recover -H "$PREFIX.1" --show
+test_case "a member that is recovered is not called" says 'does not work remotely' w 1 recover -H "$PREFIX.1" --show
 offers_a_member() { w 1 help "$1" | grep -q -e --host; }
 test_case "help of a command that calls a member" offers_a_member ls
 test_case "help of one that calls none" not offers_a_member recover

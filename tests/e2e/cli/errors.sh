@@ -93,10 +93,10 @@ mistakes 4 <<'TABLE'
 nothing typed                    | a# wherry                                 | 2 | Usage: wherry
 a slip in a command              | a# wherry deplyo                          | 2 | unknown command 'deplyo' (did you mean 'wherry deploy'?)
 a slip below a command           | a# wherry node drian n1                   | 2 | 'node drian' (did you mean 'wherry node drain'?)
-no such command                  | a# wherry frobnicate                      | 2 | 'wherry help' lists them
-a word of Compose                | a# wherry up -d                           | 2 | 'wherry deploy' runs a Compose file
-… and another                    | a# wherry down                            | 2 | 'wherry rm STACK' removes a stack
-Compose by name                  | a# wherry docker compose up               | 2 | 'wherry deploy' runs a Compose file
+no such command                  | a# wherry frobnicate                      | 2 | unknown command 'frobnicate' (see 'wherry help')
+a word of Compose                | a# wherry up -d                           | 2 | use 'wherry deploy' to run a Compose file
+… and another                    | a# wherry down                            | 2 | use 'wherry rm STACK' to remove a stack
+Compose by name                  | a# wherry docker compose up               | 2 | use 'wherry deploy' to run a Compose file
 Docker by name                   | a# wherry docker ps                       | 2 | did you mean 'wherry ps'?
 Swarm's services                 | a# wherry service ls                      | 2 | did you mean 'wherry ls'?
 Swarm's stacks                   | a# wherry stack deploy -c x.yaml app      | 2 | did you mean 'wherry deploy -f FILE STACK'?
@@ -110,44 +110,44 @@ a build                          | a# wherry build .                         | 2
 a slip in an option              | a# wherry ls --jsn                        | 2 | did you mean --json?
 … where commands may follow      | a# wherry token --til 5m                  | 2 | did you mean --ttl?
 a long option with one dash      | a# wherry ls -json                        | 2 | did you mean --json?
-no such option                   | a# wherry deploy --frobnicate 3           | 2 | 'wherry help deploy' lists them
-an option of Swarm               | a# wherry deploy --replicas 3             | 2 | no option --replicas here: 'wherry scale SERVICE=NUMBER'
-… of Docker, near to one of ours | a# wherry container run --ip 10.0.0.9 x   | 2 | no option --ip here: a network gives out addresses
+no such option                   | a# wherry deploy --frobnicate 3           | 2 | unknown option --frobnicate (see 'wherry help deploy')
+an option of Swarm               | a# wherry deploy --replicas 3             | 2 | option --replicas is not supported: use 'wherry scale SERVICE=NUMBER'
+… of Docker, near to one of ours | a# wherry container run --ip 10.0.0.9 x   | 2 | option --ip is not supported: addresses are assigned automatically
 a word of Consul                 | a# wherry leader                          | 2 | did you mean 'wherry node ls'?
-an option without its value      | a# wherry deploy -f                       | 2 | option -f needs a value: FILE
+an option without its value      | a# wherry deploy -f                       | 2 | option -f requires a value: FILE
 a word too few                   | a# wherry exec web                        | 2 | usage: wherry exec
-a word too many                  | a# wherry node pause n1 n2                 | 2 | from 'n2' on; usage: wherry node pause
+a word too many                  | a# wherry node pause n1 n2                 | 2 | unexpected argument 'n2'; usage: wherry node pause
 a duration with a blank          | a# wherry deploy --timeout '5 min'        | 2 | such as 30s, 5m, 1h30m or 30d, not '5 min'
 a duration without a unit        | a# wherry deploy --timeout 30             | 2 | such as 30s*not '30'
 a time of day                    | a# wherry logs --since yesterday web      | 2 | a time such as 10m (ago)*not 'yesterday'
-no number                        | a# wherry logs -n all web                 | 2 | option -n needs a number, not 'all'
+no number                        | a# wherry logs -n all web                 | 2 | option -n requires a number, not 'all'
 a slip in the settings           | a# WHERRY_CONFIG=settings wherry ls       | 2 | settings:2:1: unknown key 'timeot' (did you mean 'timeout'?)
-no daemon                        | a# wherry ls                              | 7 | no daemon listens*start one with 'wherry node'
-a daemon that is to call one     | a# wherry node -H 192.0.2.1               | 2 | is the daemon and calls no member
+no daemon                        | a# wherry ls                              | 7 | cannot connect to the daemon*start it with 'wherry node'
+a daemon that is to call one     | a# wherry node -H 192.0.2.1               | 2 | runs the daemon and does not connect to a node
 a daemon without root            | user$ wherry node                         | 6 | must run as root: try 'sudo wherry node'
 the file is not there            | a# wherry deploy -f no/such.yaml          | 3 | no/such.yaml: no such file
-no file at all                   | a# wherry deploy                          | 3 | there is none here*name the file with -f
-the file without -f              | a# wherry deploy app.yaml                 | 2 | a file is given by -f, as in -f app.yaml
-a folder                         | a# wherry deploy -f folder                | 2 | folder: it is a folder; name the file in it
+no file at all                   | a# wherry deploy                          | 3 | compose.yaml: not found*specify the file with -f
+the file without -f              | a# wherry deploy app.yaml                 | 2 | to specify a file, use -f app.yaml
+a folder                         | a# wherry deploy -f folder                | 2 | folder: is a directory; specify a file in it
 tabs                             | a# wherry deploy -f tabs.yaml             | 2 | tabs.yaml:2:1: *tab character
 wrong indentation                | a# wherry deploy -f indent.yaml           | 2 | indent.yaml:4:4: *indentation
-no indentation                   | a# wherry deploy -f flat.yaml             | 2 | flat.yaml:1:1: services: *indent below it what belongs to it
+no indentation                   | a# wherry deploy -f flat.yaml             | 2 | flat.yaml:1:1: services: *indent its contents below it
 an unknown key                   | a# wherry deploy -f key.yaml              | 2 | key.yaml:3:5: services.web: unknown key 'imge' (did you mean 'image'?)
-a port twice                     | a# wherry deploy -f twice.yaml            | 2 | services.api.ports: port 8080/tcp is published by service 'web' already
-an image in upper case           | a# wherry deploy -f upper.yaml            | 2 | 'Demo/Busybox': names of images are in lower case
-an image to build                | a# wherry deploy -f build.yaml            | 3 | there is no Dockerfile
+a port twice                     | a# wherry deploy -f twice.yaml            | 2 | services.api.ports: port 8080/tcp is already published by service 'web'
+an image in upper case           | a# wherry deploy -f upper.yaml            | 2 | invalid image name 'Demo/Busybox': must be lowercase
+an image to build                | a# wherry deploy -f build.yaml            | 3 | Dockerfile not found
 a size in words                  | a# wherry deploy -f size.yaml             | 2 | size.yaml:2:*'10 megs' must be a size
-a size without a unit            | a# wherry deploy -f limit.yaml            | 2 | '512' is less than the 6 MiB that a container takes; give it a unit, as in 512m
-a duration in words              | a# wherry deploy -f duration.yaml         | 2 | '5 min' must be a duration with its unit, such as 10s
-an undeclared secret             | a# wherry deploy -f secret.yaml           | 2 | no secret 'db'; declare it under the file's own secrets:
-an undeclared volume             | a# wherry deploy -f volume.yaml           | 2 | no volume 'data'; declare it under the file's own volumes:
-a variable that is not set       | a# wherry deploy -f variable.yaml         | 2 | variable 'TAG' is not set*'a:' is no image name
-a constraint that is none        | a# wherry deploy -f constraint.yaml       | 2 | must be such as "node.labels.zone == a"
-a manifest of Kubernetes         | a# wherry deploy -f manifest.yaml         | 2 | a manifest of Kubernetes; a Compose file has services:
-a name that is none              | a# wherry deploy -f app.yaml 'My App'     | 2 | 'My App' is no valid name for a stack
-another machine without a token  | laptop$ wherry -H $PREFIX.1 ls            | 6 | needs a token*'wherry token create'
-a URL for an address             | laptop$ wherry -H http://$PREFIX.1 ls     | 2 | is no member's address: give ADDRESS
-a context that is not there      | laptop$ wherry --context home ls          | 3 | there is no context 'home'*'wherry login ADDRESS --name home' makes it
+a size without a unit            | a# wherry deploy -f limit.yaml            | 2 | '512' is below the 6 MiB minimum for a container; add a unit, as in 512m
+a duration in words              | a# wherry deploy -f duration.yaml         | 2 | '5 min' must be a duration with a unit, such as 10s
+an undeclared secret             | a# wherry deploy -f secret.yaml           | 2 | undefined secret 'db'; declare it under the top-level secrets:
+an undeclared volume             | a# wherry deploy -f volume.yaml           | 2 | undefined volume 'data'; declare it under the top-level volumes:
+a variable that is not set       | a# wherry deploy -f variable.yaml         | 2 | variable 'TAG' is not set*invalid image name 'a:'
+a constraint that is none        | a# wherry deploy -f constraint.yaml       | 2 | expected == or !=, as in "node.labels.zone == a"
+a manifest of Kubernetes         | a# wherry deploy -f manifest.yaml         | 2 | a Kubernetes manifest; expected a Compose file with a services: section
+a name that is none              | a# wherry deploy -f app.yaml 'My App'     | 2 | invalid stack name 'My App'
+another machine without a token  | laptop$ wherry -H $PREFIX.1 ls            | 6 | requires a token*'wherry token create'
+a URL for an address             | laptop$ wherry -H http://$PREFIX.1 ls     | 2 | invalid node address*expected ADDRESS
+a context that is not there      | laptop$ wherry --context home ls          | 3 | context 'home' not found*create it with 'wherry login ADDRESS --name home'
 TABLE
 
 ip netns del "$LAB-1"
@@ -155,9 +155,9 @@ ip -n "$LAB-lan" link del p1 2>/dev/null
 host_up 1
 host_up 2
 mistakes 4 <<'TABLE'
-no cluster yet                   | a# wherry ls                              | 7 | 'wherry init' founds one
-no root                          | user$ wherry ls                           | 6 | permission denied; be root or in the group wherry
-leaving no cluster               | a# wherry leave                           | 3 | in no cluster: there is nothing to leave
+no cluster yet                   | a# wherry ls                              | 7 | run 'wherry init' to create one
+no root                          | user$ wherry ls                           | 6 | permission denied; run as root or as a user in the wherry group
+leaving no cluster               | a# wherry leave                           | 3 | this node is not part of a cluster
 TABLE
 test_case "init" w 1 init
 load busybox 1 2
@@ -172,79 +172,79 @@ nsenter --net="/run/netns/$LAB-1" socat TCP-LISTEN:9090,fork - &
 squatter=$!
 
 mistakes 1 <<'TABLE'
-join without a token             | b# wherry join $PREFIX.1                  | 2 | a token is needed: 'wherry token' on any member makes one
-… with the token as a word       | b# wherry join $PREFIX.1 $join            | 2 | a token is given by --token
-… with half a token              | b# wherry join $PREFIX.1 --token ${join%????} | 2 | has 103 characters, not 107; was it cut?
-… with what is no token          | b# wherry join $PREFIX.1 --token secret   | 2 | not a token: it begins with 'wherry1-'
-… with another token             | b# wherry join $PREFIX.1 --token ${join%????}0000 | 6 | not known to this cluster, or has expired; get one with wherry token
-… with a token for calls         | b# wherry join $PREFIX.1 --token $call    | 2 | for calls, not for joining; 'wherry token' on a member prints one
-… itself                         | b# wherry join $PREFIX.2 --token $join    | 2 | is this machine itself: give the address of a member
-… a URL                          | b# wherry join http://$PREFIX.1:7400 --token $join | 2 | is not an address: write 10.
-… at the port of Swarm           | b# wherry join $PREFIX.1:2377 --token $join | 7 | connection refused; does 'wherry node' run there, and with that port? It is 7400
-… at the port for calls          | b# wherry join $PREFIX.1:7401 --token $join | 9 | machines join at 7400
+join without a token             | b# wherry join $PREFIX.1                  | 2 | a join token is required: run 'wherry token' on any node
+… with the token as a word       | b# wherry join $PREFIX.1 $join            | 2 | pass the token with --token
+… with half a token              | b# wherry join $PREFIX.1 --token ${join%????} | 2 | 103 characters, expected 107; check that you copied all of it
+… with what is no token          | b# wherry join $PREFIX.1 --token secret   | 2 | invalid token: it must start with 'wherry1-'
+… with another token             | b# wherry join $PREFIX.1 --token ${join%????}0000 | 6 | invalid for this cluster or has expired; get a new one with 'wherry token'
+… with a token for calls         | b# wherry join $PREFIX.1 --token $call    | 2 | an API token, not a join token; run 'wherry token' on a cluster node
+… itself                         | b# wherry join $PREFIX.2 --token $join    | 2 | is this node's own address: specify the address of a node in the cluster
+… a URL                          | b# wherry join http://$PREFIX.1:7400 --token $join | 2 | invalid address 'http://*': use 10.
+… at the port of Swarm           | b# wherry join $PREFIX.1:2377 --token $join | 7 | connection refused; is 'wherry node' running there on that port (the default is 7400)?
+… at the port for calls          | b# wherry join $PREFIX.1:7401 --token $join | 9 | nodes join on port 7400
 TABLE
 mistakes 4 <<'TABLE'
-init twice                       | a# wherry init                            | 4 | is a member of cluster*'wherry token' makes what another machine joins it with
-join from within                 | a# wherry join $PREFIX.2 --token $join    | 4 | already: 'wherry leave' takes it out
-login with a token for joining   | laptop$ wherry login $PREFIX.1 --token $join | 6 | for joining, not for calls*'wherry token create'
-login with an expired token      | laptop$ wherry login $PREFIX.1 --token $gone | 6 | an admin makes another with 'wherry token create'
-a viewer who changes something   | laptop$ wherry scale app.web=2            | 6 | takes a token of role deployer; the one given is a viewer's
-a slip in a context              | laptop$ wherry context use hmoe           | 3 | there is no context 'hmoe' (did you mean 'home'?)
-Docker's template                | a# wherry ps --format '{{.Names}}'        | 2 | write a field as {name}
-a slip in a field                | a# wherry ps --format '{nmae}'            | 2 | there is no field 'nmae' (did you mean 'name'?)
-a slip in a service              | a# wherry ps app.wbe                      | 3 | there is no service 'app.wbe' (did you mean 'app.web'?)
-a slip in a stack                | a# wherry rm ap                           | 3 | there is no stack 'ap' (did you mean 'app'?)
-… in one of two                  | a# wherry rm ap sop                       | 3 | there is no stack 'ap' (did you mean 'app'?)*there is no stack 'sop'
-a volume and a file of several   | a# wherry volume rm no1 no2               | 3 | no volume 'no1' on n1*no volume 'no2' on n1
+init twice                       | a# wherry init                            | 4 | is already part of cluster*to add another node, get a join token with 'wherry token'
+join from within                 | a# wherry join $PREFIX.2 --token $join    | 4 | is already part of cluster*run 'wherry leave' first
+login with a token for joining   | laptop$ wherry login $PREFIX.1 --token $join | 6 | a join token, not an API token*'wherry token create'
+login with an expired token      | laptop$ wherry login $PREFIX.1 --token $gone | 6 | was revoked; ask an admin to create one with 'wherry token create'
+a viewer who changes something   | laptop$ wherry scale app.web=2            | 6 | requires the deployer role, but the token has the viewer role
+a slip in a context              | laptop$ wherry context use hmoe           | 3 | no such context: hmoe (did you mean 'home'?)
+Docker's template                | a# wherry ps --format '{{.Names}}'        | 2 | write fields as {name}
+a slip in a field                | a# wherry ps --format '{nmae}'            | 2 | unknown field 'nmae' (did you mean 'name'?)
+a slip in a service              | a# wherry ps app.wbe                      | 3 | no such service: app.wbe (did you mean 'app.web'?)
+a slip in a stack                | a# wherry rm ap                           | 3 | no such stack: ap (did you mean 'app'?)
+… in one of two                  | a# wherry rm ap sop                       | 3 | no such stack: ap (did you mean 'app'?)*no such stack: sop
+a volume and a file of several   | a# wherry volume rm no1 no2               | 3 | volume 'no1' not found on n1*volume 'no2' not found on n1
 … to be loaded                   | a# wherry image load no1.tar no2.tar      | 3 | no1.tar*no2.tar
-a name with an underscore        | a# wherry container run -d --name my_DB demo/busybox:1 | 2 | at most 30 of a-z, 0-9 and -, such as 'my-db'
-a service for a stack            | a# wherry rm web                          | 3 | there is no stack 'web' (did you mean 'app.web'?)
-stop what is not there           | a# wherry stop shop                       | 3 | there is no stack or service 'shop' ('wherry ls' lists them)
-a task that is not there         | a# wherry exec app.web.7 sh               | 3 | there is no task 'app.web.7' ('wherry ps' lists them)
-logs of a task that is not there | a# wherry logs app.web.7                  | 3 | there is no task 'app.web.7' ('wherry ps' lists them)
+a name with an underscore        | a# wherry container run -d --name my_DB demo/busybox:1 | 2 | at most 30 characters from a-z, 0-9 and -, such as 'my-db'
+a service for a stack            | a# wherry rm web                          | 3 | no such stack: web (did you mean 'app.web'?)
+stop what is not there           | a# wherry stop shop                       | 3 | no such stack or service: shop (see 'wherry ls')
+a task that is not there         | a# wherry exec app.web.7 sh               | 3 | no such task: app.web.7 (see 'wherry ps')
+logs of a task that is not there | a# wherry logs app.web.7                  | 3 | no such task: app.web.7 (see 'wherry ps')
 a program that is not there      | a# wherry exec app.web bsh                | 127 | `bsh` not found
 a stack where a task is meant    | a# wherry exec app sh                     | 3 | did you mean 'app.
-scale without a number           | a# wherry scale app.web                   | 2 | is not SERVICE=NUMBER, such as app.web=3
-… without the =                  | a# wherry scale app.web 3                 | 2 | write it with a '=': app.web=3
-… below nothing                  | a# wherry scale app.web=-1                | 2 | '-1' is no number of replicas from 0 to 10000
-… of a stack                     | a# wherry scale app=3                     | 2 | 'app' is a stack: name a service of it, app.SERVICE
-… of a global service            | a# wherry scale app.every=3               | 2 | is global: it runs once on every member and has no replicas
-a rollback to nothing            | a# wherry rollback app.web                | 3 | has no revision before this one
-a member that is not there       | a# wherry node drain n9                   | 3 | there is no node 'n9' ('wherry node ls' lists them)
-the last member removed          | a# wherry node rm n1                      | 2 | n1 is the last member of the cluster: with it the cluster ends
-the last member leaves           | a# wherry leave                           | 2 | this is the last member: with it the cluster ends
-a secret that is not there       | a# wherry deploy -f external.yaml         | 3 | there is no secret db: make it first, 'wherry secret create db FILE'
+scale without a number           | a# wherry scale app.web                   | 2 | expected SERVICE=NUMBER, such as app.web=3
+… without the =                  | a# wherry scale app.web 3                 | 2 | missing '=': use app.web=3
+… below nothing                  | a# wherry scale app.web=-1                | 2 | invalid replica count '-1': expected 0 to 10000
+… of a stack                     | a# wherry scale app=3                     | 2 | 'app' is a stack: specify one of its services, as in app.SERVICE
+… of a global service            | a# wherry scale app.every=3               | 2 | it is global and runs one task on every node
+a rollback to nothing            | a# wherry rollback app.web                | 3 | has no previous revision
+a member that is not there       | a# wherry node drain n9                   | 3 | no such node: n9 (see 'wherry node ls')
+the last member removed          | a# wherry node rm n1                      | 2 | n1 is the last node in the cluster; to delete the cluster
+the last member leaves           | a# wherry leave                           | 2 | the last node cannot leave the cluster; to delete the cluster
+a secret that is not there       | a# wherry deploy -f external.yaml         | 3 | secret db not found: create it first with 'wherry secret create db FILE'
 a folder that is missing         | a# wherry deploy -f folder.yaml           | 3 | mounts ./nowhere, which does not exist; create it
-no filter                        | a# wherry ps --filter colour=red          | 2 | there is no 'colour' here, but id, name
-a volume that is not there       | a# wherry volume rm data                  | 3 | there is no volume 'data' on n1 ('wherry volume ls' lists them)
-an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this machine ('wherry image ls' lists what is)
+no filter                        | a# wherry ps --filter colour=red          | 2 | unknown field 'colour'; valid fields: id, name
+a volume that is not there       | a# wherry volume rm data                  | 3 | volume 'data' not found on n1 (see 'wherry volume ls')
+an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this node (see 'wherry image ls')
 a registry that is not there     | a# wherry deploy -f registry.yaml registry --timeout 5s | 8 | 127.0.0.1:5999: Connection refused
-an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image shop:1; if it is private: 'wherry registry login
+an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image shop:1; if it is private, run 'wherry registry login
 a program that the image has not | a# wherry deploy -f program.yaml program  | 1 | executable file `slep` not found
-a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | 0 of 1 nodes fit: 1 do not meet the constraints*'wherry why' says
-more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | 0 of 1 nodes fit: 1 short of memory
-a port that another program has  | a# wherry deploy -f taken.yaml taken      | 5 | port 9090/tcp is held by socat*on n1: publish others, or stop those
-a backup over a file             | a# wherry backup app.yaml                 | 4 | app.yaml exists: give another name, or --force to replace it
-a backup into no folder          | a# wherry backup no/such.backup           | 3 | cannot be made: there is no such folder
-a restore of something else      | b# wherry restore app.yaml                | 10 | app.yaml: this is not a backup of wherry
-a restore into a cluster         | a# wherry backup b && wherry restore b    | 4 | a backup is restored on a machine that is in no cluster
+a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | 0 of 1 nodes are suitable: 1 do* not meet the constraints*run 'wherry why'
+more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | 0 of 1 nodes are suitable: 1 with insufficient memory
+a port that another program has  | a# wherry deploy -f taken.yaml taken      | 5 | port 9090/tcp is in use by socat*on n1: publish different ports, or stop what is using them
+a backup over a file             | a# wherry backup app.yaml                 | 4 | app.yaml already exists: choose another name, or use --force to overwrite it
+a backup into no folder          | a# wherry backup no/such.backup           | 3 | cannot create no/such.backup: no such directory
+a restore of something else      | b# wherry restore app.yaml                | 10 | app.yaml: not a Wherry backup
+a restore into a cluster         | a# wherry backup b && wherry restore b    | 4 | a backup can only be restored on a node that is not in a cluster
 an archive that is none          | a# wherry image load app.yaml             | 10 | archive
 TABLE
 kill "$squatter"
 registry_stop
 
 test_case "ps says why a task waits" grep -q 'constraints' <(w 1 ps moon)
-test_case "the status has it on top" unwell '^  [a-z]+.web +no task runs: .*constraints' 1
-test_case "and counts it" unwell 'services .* as wanted.* [1-9][0-9]* waiting' 1
+test_case "the status has it on top" unwell '^  [a-z]+.web +no tasks running: .*constraints' 1
+test_case "and counts it" unwell 'services .* healthy.* [1-9][0-9]* waiting' 1
 test_case "the other host joins after all" w 2 join "$PREFIX.1" --token "$join"
 test_case "a volume has its home there" w 1 deploy -f home.yaml home
 test_case "its service is stopped" w 1 stop home
 test_case "an image has a name there only" w 2 image tag demo/busybox:1 alone:1
 mistakes 4 <<'TABLE'
-a volume of another member       | a# wherry volume rm home_data             | 3 | there is no volume 'home_data' on n1: it is on n2, so add --node n2
-an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this machine: it is on n2, so add --node n2
-exec into what is stopped        | a# wherry exec home.db sh                 | 3 | no task of home.db runs: it is stopped
-a member that is up removed      | a# wherry node rm n2                      | 2 | member n2 is up: stop its daemon first, or remove it with --force
+a volume of another member       | a# wherry volume rm home_data             | 3 | volume 'home_data' not found on n1: it is on n2, so add --node n2
+an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this node: it is on n2; add --node n2
+exec into what is stopped        | a# wherry exec home.db sh                 | 3 | home.db has no running tasks: it is stopped
+a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; stop its daemon first, or remove it with --force
 the only copy of a volume        | a# wherry node rm --force n2              | 12 | home_data
 TABLE
 test_case "garbage on the socket does no harm" garbage

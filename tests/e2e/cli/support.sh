@@ -32,7 +32,7 @@ test_case "as JSON" json
 test_case "with the names of variables" grep -q '"PASSWORD=\*\*\*"' "$got/service.list.json"
 none() { ! grep -rqE "hunter2|geheim|PRIVATE KEY|${token#wherry1-c-}" "$got"; }
 test_case "without their values, secrets, keys and tokens" none
-test_case "no file is written over" says "give another name" w 1 support "$LAB_RUN/s.tar"
+test_case "no file is written over" says "choose another name" w 1 support "$LAB_RUN/s.tar"
 test_case "for nobody else to read" [ "$(stat -c %a "$LAB_RUN/s.tar")" = 600 ]
 daemon_kill 2
 test_case "without a quorum, too" w 1 support --force "$LAB_RUN/s.tar"

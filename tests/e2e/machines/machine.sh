@@ -13,32 +13,32 @@ untouched() { ! on "$1" find /layers /run -iname '*wherry*' ! -type c ! -path /l
 daemons() { for n; do on "$n" cat /run/wherry.pid; done; }
 
 # --- bad input ------------------------------------------------------------------------------------
-test_case "a host that looks like an option" says 'is not \[USER@\]HOST' laptop machine add -- -v
-test_case "a host that does not answer" says 'does not answer: .*refused' laptop machine add "$a:23"
+test_case "a host that looks like an option" says 'invalid host .*expected \[USER@\]HOST' laptop machine add -- -v
+test_case "a host that does not answer" says 'is not responding: .*refused' laptop machine add "$a:23"
 ssh-keygen -q -t ed25519 -N '' -f "$home/other"
-test_case "a wrong key" says 'accepts none of your keys' laptop machine add -i other "$a"
+test_case "a wrong key" says 'none of your ssh keys was accepted' laptop machine add -i other "$a"
 echo 'UserKnownHostsFile /dev/null' >"$home/stranger"
-test_case "an unknown host key" says 'host key is not known' laptop machine add -F stranger "$a"
+test_case "an unknown host key" says 'unknown host key' laptop machine add -F stranger "$a"
 mkdir -pm 755 "$home/foreign/DEBIAN"
 printf 'Package: wherry\nVersion: 1\nArchitecture: riscv64\nMaintainer: -\nDescription: -\n' >"$home/foreign/DEBIAN/control"
 dpkg-deb -b "$home/foreign" "$home/other.deb" >/dev/null
-test_case "another architecture" says 'the programs are for riscv64' laptop machine add --from other.deb "$a"
-test_case "a wrong checksum" says 'its checksum is' laptop machine add --from other.deb --sha256 00 "$a"
-test_case "a key that is not there" says 'read the key missing' laptop machine add -i missing "$a"
+test_case "another architecture" says 'the binaries are for riscv64' laptop machine add --from other.deb "$a"
+test_case "a wrong checksum" says 'checksum .* does not match --sha256' laptop machine add --from other.deb --sha256 00 "$a"
+test_case "a key that is not there" says 'read key missing' laptop machine add -i missing "$a"
 test_case "a user without a shell" says 'cannot run commands' laptop machine add "nobody@$PREFIX.1"
-test_case "a host twice" says 'named twice' laptop machine add "$a" "$a"
-test_case "a bundle as a host" says 'given as .--bundle' laptop machine add shop.bundle
-test_case "a pool that is too small" says 'is no range' laptop machine add --pool 10.9.0.0/24 "$a"
+test_case "a host twice" says 'specified twice' laptop machine add "$a" "$a"
+test_case "a bundle as a host" says 'use .--bundle shop.bundle' laptop machine add shop.bundle
+test_case "a pool that is too small" says 'invalid address pool' laptop machine add --pool 10.9.0.0/24 "$a"
 test_case "none of it changed the machine" untouched 1
 
 # --- add ------------------------------------------------------------------------------------------
 on 3 mount -t tmpfs -o size=20m small /usr/local
 on 2 sh -c "echo 'WHERRY_NODE_OPTIONS=--http off' >/etc/default/wherry"
-test_case "no space on one of three" says "$c: only 20 MiB are free on /usr/local" laptop machine add "$a" "$b" "$c"
+test_case "no space on one of three" says "$c: not enough disk space: 20 MiB free on /usr/local" laptop machine add "$a" "$b" "$c"
 test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
 on 3 umount /usr/local
 before=$(daemons 1 2)
-test_case "the same command goes on" prints 'has 3 members' laptop machine add "$a" "$b" "$c"
+test_case "the same command goes on" prints 'has 3 nodes' laptop machine add "$a" "$b" "$c"
 test_case "and leaves members alone" [ "$(daemons 1 2)" = "$before" ]
 
 # --- apply ----------------------------------------------------------------------------------------
@@ -129,11 +129,11 @@ laptop image load "$images/busybox.tar" >/dev/null 2>&1
 test_case "a bundle is written" laptop bundle --no-packages --cluster site.yaml shop/compose.yaml
 echo "from the update" >"$home/shop/www/index.html"
 since() { laptop bundle --no-packages --cluster site.yaml --since "$@" shop/compose.yaml; }
-test_case "changes do not replace their base" says 'another name with -o' since shop.bundle --force
+test_case "changes do not replace their base" says 'another output name with -o' since shop.bundle --force
 test_case "nor is any file a base" says 'is not a bundle' since site.yaml -o update.bundle
 test_case "a bundle of changes is written" since shop.bundle -o update.bundle
 test_case "in a tenth of the bytes" [ "$(stat -c %s "$home/update.bundle")" -lt $(($(stat -c %s "$home/shop.bundle") / 10)) ]
-test_case "it is no base itself" says 'the last whole bundle' since update.bundle -o third.bundle
+test_case "it is no base itself" says 'the last full bundle' since update.bundle -o third.bundle
 rm -r "$home/shop"
 LC_ALL=C sed 's/from the bundle/from the bungle/' "$home/shop.bundle" >"$home/damaged.bundle"
 test_case "a damaged one is refused" says 'checksum mismatch' laptop machine add --bundle damaged.bundle
@@ -142,17 +142,17 @@ test_case "it is installed without a default route" laptop machine add --bundle 
 test_case "and serves" wait_for 10 "the site" prints 'from the bundle' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
 mkdir "$home/stick" && mv "$home/update.bundle" "$home/stick"
 update() { laptop machine add --bundle "stick/$1.bundle" "${@:2}"; }
-test_case "changes without their base are refused" says 'since shop.bundle, which is missing' update update
-test_case "and with another base" says 'not the bundle that it was made from' update update --since damaged.bundle
+test_case "changes without their base are refused" says 'base bundle shop.bundle is missing' update update
+test_case "and with another base" says 'is not the base of this bundle' update update --since damaged.bundle
 mv "$home/shop.bundle" "$home/stick"
 LC_ALL=C sed 's/from the update/from the upgate/' "$home/stick/update.bundle" >"$home/stick/damaged.bundle"
-test_case "and when they are damaged" says 'is damaged' update damaged
+test_case "and when they are damaged" says 'the bundle is corrupt' update damaged
 test_case "beside their base they are deployed" update update
 test_case "and served" wait_for 10 "the site" prints 'from the update' on 9 curl -fsS -m 2 "http://$PREFIX.3:8080/"
 test_case "a machine of another cluster is not added" says 'belongs to another cluster' laptop machine add "$a"
-test_case "nor is its file applied" says 'seems to be for another cluster' apply
+test_case "nor is its file applied" says 'appears to describe another cluster' apply
 test_case "nor removed" says 'belongs to another cluster' laptop machine rm --yes --force "$a"
-test_case "a mistyped member" says 'no member is called fra' laptop machine rm --yes fra
+test_case "a mistyped member" says 'no node is named fra' laptop machine rm --yes fra
 test_case "the last member goes, with its container" prints '^This deletes all' laptop machine rm --yes far
 test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
 test_case "no connection stays open" wait_for 10 "the end of ssh" not on 9 pgrep -x ssh

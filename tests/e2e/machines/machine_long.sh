@@ -31,7 +31,7 @@ services:
     deploy: {replicas: 3}
   one: {<<: *web, ports: ["8081:80"], deploy: {replicas: 1}}
 YAML
-test_case "a dry run checks a bare machine" prints 'can become member n1' laptop machine add --dry-run --from previous "$PREFIX.1"
+test_case "a dry run checks a bare machine" prints 'can become node n1' laptop machine add --dry-run --from previous "$PREFIX.1"
 test_case "and installs nothing" [ -z "$(on 1 find /layers/usr -type f)" ]
 begun=$SECONDS
 test_case "three bare machines become a cluster" laptop machine add --minimal --from previous "$PREFIX".{1,2,3}
@@ -53,9 +53,9 @@ mkdir "$home/broken"
 cp "${WHERRY%/*}"/wherry-{shim,image} "$home/broken"
 printf '#!/bin/sh\n[ "$1" = version ] && echo wherry 99\n' >"$home/broken/wherry"
 chmod +x "$home/broken/wherry"
-test_case "a release that does not start goes back" says 'all members run what they ran before' laptop upgrade --from broken
+test_case "a release that does not start goes back" says 'all nodes are running their previous version' laptop upgrade --from broken
 test_case "to $RELEASE" runs "$RELEASE"
-test_case "a URL needs a checksum" says 'needs its checksum' laptop upgrade --from "$url"
+test_case "a URL needs a checksum" says 'requires a checksum' laptop upgrade --from "$url"
 test_case "the upgrade from a URL" laptop upgrade --from "$url" --sha256 "$sum"
 test_case "all run this release" runs "$version"
 kill -INT "${clients[@]}"
@@ -87,8 +87,8 @@ typing() { # the password, on a terminal, when it is asked for
     : >"$home/screen"
     on 9 sh -c "{ timeout 120 sh -c 'until grep -q Password screen; do sleep 0.2; done'; sleep 1; echo sesame; } | timeout --foreground 600 script -qefc 'wherry $*' screen"
 }
-test_case "without a terminal nobody is asked" says 'sudo wants a password' laptop --context walled machine add ops@walled
-test_case "with one it is added, through ssh alone" prints 'has 1 member' typing --context walled machine add --open-firewall ops@walled
+test_case "without a terminal nobody is asked" says 'sudo requires a password' laptop --context walled machine add ops@walled
+test_case "with one it is added, through ssh alone" prints 'has 1 node' typing --context walled machine add --open-firewall ops@walled
 test_case "the firewall is open" prints 7400/tcp on 5 ufw status
 test_case "the password is not shown or kept" not grep -r sesame "$home/screen" "$home/.config"
 on 5 sh -c "echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers"

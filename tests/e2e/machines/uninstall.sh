@@ -49,9 +49,9 @@ YAML
 TOKEN=x test_case "a stack with all that leaves traces" w 1 deploy -f "$file"
 test_case "and a container of no stack" w 2 container run -d --name alone demo/busybox:1 sleep 100000
 w 2 volume create kept >/dev/null
-test_case "a running daemon is not taken away" says "a daemon runs on" uninstall 1
+test_case "a running daemon is not taken away" says "a daemon is running on" uninstall 1
 mkdir "$LAB_DATA/other"
-test_case "a folder of somebody else's" says "no data folder" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/other" --run "$LAB_RUN/other" --yes
+test_case "a folder of somebody else's" says "not a Wherry data directory" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/other" --run "$LAB_RUN/other" --yes
 test_case "nobody is there to be asked" says "yes" in_host 1 "$WHERRY" uninstall --data "$LAB_DATA/1" --run "$LAB_RUN/1"
 
 # A daemon that was killed, with its containers running.
@@ -78,5 +78,5 @@ test_case "volumes are there" bash -c "grep -rq precious $LAB_DATA/2/volumes"
 test_case "backups too" grep -q state "$LAB_DATA/2/backups/state.backup"
 test_case "and nothing else" [ "$(ls -A "$LAB_DATA/2" | xargs)" = "backups volumes" ]
 test_case "no control groups there either" gone
-test_case "a second time says so" says "no data folder" uninstall 2
+test_case "a second time says so" says "not a Wherry data directory" uninstall 2
 finish

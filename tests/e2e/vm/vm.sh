@@ -16,7 +16,7 @@ because() { w 1 why "$1" --json | jq -e --arg c "$2" 'any(.cause // "" | test($c
 restart() { daemon_stop 1 && daemon_start 1 && wait_for 30 "a leader" has_leader 1; }
 
 for key in 'privileged: true' 'pid: host' 'network_mode: host' 'devices: [/dev/null]'; do
-    test_case "$key is refused with its line" says "compose.yaml:7:.*${key%%:*} does not work with runtime vm" \
+    test_case "$key is refused with its line" says "compose.yaml:7:.*${key%%:*} is not supported with runtime vm" \
         deploy no 'runtime: vm' "$key"
 done
 test_case "run says what to set up" says "wherry-vm setup" w 1 container run --pull never --runtime vm demo/busybox:1 true
@@ -29,11 +29,11 @@ test_case "why: the member's own reason" wait_for 20 "the reason" because big "c
 test_case "setup refuses what is no kernel" says "not a Linux kernel" setup --kernel "$0"
 test_case "and changes nothing" is "$(ls "$LAB_DATA/1/vm")" ""
 grep -qwE 'vmx|svm' /proc/cpuinfo ||
-    test_case "emulation must be allowed" says "no hardware virtualization" setup --kernel /bin/true
+    test_case "emulation must be allowed" says "hardware virtualization (KVM) is not available" setup --kernel /bin/true
 test_case "setup takes an ELF file" setup --kernel /bin/true --emulate
 restart
-test_case "the machine's memory is reserved on top" wait_for 20 "the reason" because big "33792208 are asked for, its virtual machine included"
-test_case "run refuses too" says "privileged does not work" w 1 container run --pull never --runtime vm --privileged demo/busybox:1 true
+test_case "the machine's memory is reserved on top" wait_for 20 "the reason" because big "33792208 MiB requested, including its virtual machine"
+test_case "run refuses too" says "privileged is not supported" w 1 container run --pull never --runtime vm --privileged demo/busybox:1 true
 
 # --- rules ----------------------------------------------------------------------------------------
 
@@ -44,29 +44,29 @@ idle='deploy: {replicas: 0}'
 test_case "a stranger deploys before the rules" stranger deploy -d -f "$(file_of theirs "$idle")"
 deploy old 'command: [sleep, "1000"]' 'stop_grace_period: 0s' >/dev/null
 test_case "and goes into a container" wait_for 30 "exec" stranger exec old.a true
-test_case "a wrong rule" says "is not token:deployer" w 1 cluster set --isolate role:deployer
+test_case "a wrong rule" says "invalid rule .*expected token:deployer" w 1 cluster set --isolate role:deployer
 test_case "rules are set" w 1 cluster set --isolate token:deployer --isolate stack:shop
 test_case "and shown" is "$(w 1 cluster inspect | jq -c '.[0].isolate')" '["token:deployer","stack:shop"]'
-test_case "a deployer cannot lift them" says "role admin" stranger cluster set --isolate none
+test_case "a deployer cannot lift them" says "requires the admin role" stranger cluster set --isolate none
 stranger deploy -d -f "$(file_of theirs "$idle" 'runtime: runc')" >/dev/null
 test_case "by role, whatever the file says" is "$(runtime_of theirs)" vm
-test_case "no rollback leads out" says "isolates token:deployer" stranger rollback -d theirs.a 1
-test_case "nor does exec" says "isolates token:deployer" stranger exec old.a true
-test_case "nor cp" says "isolates token:deployer" stranger container cp "$0" old.a:/
+test_case "no rollback leads out" says "enforces VM isolation for token:deployer" stranger rollback -d theirs.a 1
+test_case "nor does exec" says "enforces VM isolation for token:deployer" stranger exec old.a true
+test_case "nor cp" says "enforces VM isolation for token:deployer" stranger container cp "$0" old.a:/
 test_case "an admin still goes in" w 1 exec old.a true
 built=$(compose built <<<'services: {a: {build: {dockerfile_inline: "FROM scratch"}}}')
-test_case "builds are refused" says "isolates token:deployer, and builds" stranger deploy -d -f "$built"
+test_case "builds are refused" says "enforces VM isolation for token:deployer, but builds" stranger deploy -d -f "$built"
 deploy shop "$idle" >/dev/null
 test_case "by stack" is "$(runtime_of shop)" vm
 plan() { w 1 plan -f "$(file_of shop "$idle" "$@")" --json | jq -r '.. | objects | select(.object == "shop.a") | "\(.action) \(.detail)"'; }
 test_case "the same file is unchanged" is "$(plan)" "keep "
-test_case "new limits replace the tasks" eval 'plan "mem_limit: 1g" | grep ^update | grep -v "no task is replaced"'
-test_case "a refusal names the rule" says "isolates stack:shop: privileged does not work" deploy shop "$idle" 'privileged: true'
+test_case "new limits replace the tasks" eval 'plan "mem_limit: 1g" | grep ^update | grep -v "no tasks are replaced"'
+test_case "a refusal names the rule" says "enforces VM isolation for stack:shop: privileged is not supported" deploy shop "$idle" 'privileged: true'
 deploy ours "$idle" 'runtime: runc' >/dev/null
 test_case "others are left alone" is "$(runtime_of ours)" runc
 w 1 cluster set --isolate token:admin --isolate stack:docker-run --isolate stack:swarm >/dev/null
 token=$(w 1 token create -q --role admin boss)
-test_case "a container of no stack" says "isolates token:admin: privileged" stranger container run --pull never --privileged demo/busybox:1 true
+test_case "a container of no stack" says "enforces VM isolation for token:admin: privileged" stranger container run --pull never --privileged demo/busybox:1 true
 api() { curl -sS -m 120 -H 'Content-Type: application/json' --unix-socket "$LAB_RUN/1/docker.sock" "http://localhost/$1" ${2:+-d "$2"}; }
 api services/create '{"Name": "swarm_b", "Labels": {"com.docker.stack.namespace": "swarm"}, "Mode": {"Replicated": {"Replicas": 0}},
     "TaskTemplate": {"ContainerSpec": {"Image": "localhost:1/none@sha256:'"$(printf %064d 0)"'"}}}' >/dev/null

@@ -125,7 +125,7 @@ before=$(pids_in 2 "$id" | paste -sd,)
 kill -9 "$(named qemu)"
 test_case "QEMU's death leaves no process" wait_for 20 "their end" not ps -p "$before"
 test_case "the task starts again, with its network" wait_for 60 "the port" fetch "$PREFIX.1:8080" 5
-test_case "and its log says why" has "virtual machine ended" "$(w 1 logs app.guest 2>&1)"
+test_case "and its log says why" has "virtual machine exited" "$(w 1 logs app.guest 2>&1)"
 sed -i 's|64m|96m|; s|x-wherry: .*|healthcheck: {test: "touch /tmp/well", interval: 10s, timeout: 30s}|' "$file"
 test_case "a new limit and a health check are deployed" w 1 deploy -f "$file" --timeout 200s
 test_case "by a new machine, after a clean stop" is "$(inside 'cat /tmp/well && cat /data/bye /sys/fs/cgroup/memory.max' | xargs)" "bye 100663296"
