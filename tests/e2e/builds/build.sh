@@ -22,7 +22,7 @@ END
 mkdir src data
 echo one | tee src/page src/debug.log data/rows >/dev/null
 printf '**/*.log\r\n' >.dockerignore
-test_case "a plan says what is built, and where" shows '^build +shop.web +n1 +shop-web: a new image' w 1 plan
+test_case "a plan says what is built, and where" shows '^build +shop.web +n1 +shop-web: new image' w 1 plan
 test_case "--no-build needs an earlier build" says 'has not been built' w 1 deploy --no-build
 test_case "a deploy builds on another member's image" shows 'web \| \[4/4\] COPY src' w 1 deploy
 test_case "another member runs the result" holds shop.web /greeting "hello world"
@@ -43,7 +43,7 @@ named=$(w 1 image inspect shop-web --format '{digest}')
 test_case "a laptop's build goes to the member with the cache" shows 'cached' laptop deploy
 test_case "the changed file runs" holds shop.web /src/page two
 test_case "a token for one stack moves no common name" shows "${named:-none}" w 1 image inspect shop-web
-test_case "nor does it build for another stack" says 'for other stacks' laptop build --stack other
+test_case "nor does it build for another stack" says 'has no access to stack .other.' laptop build --stack other
 
 project old '{context: ., nonsense: 1}' 'image: demo/busybox:1' <<<'FROM scratch'
 test_case "an image that exists is deployed, whatever build: says" w 1 deploy -d

@@ -128,11 +128,11 @@ fails() { # fails PATTERN BUILD STEP
     project bad "$2" <<<"FROM demo/busybox:1"$'\n'"$3"
     says "$1" w 1 build && no_traces 1
 }
-test_case "a missing file" fails 'Dockerfile:2: COPY.*in the context' . 'COPY absent /'
+test_case "a missing file" fails 'Dockerfile:2: COPY.*in the build context' . 'COPY absent /'
 test_case "a platform that nobody has" fails 'n1 is not linux/s390x' '{platforms: [linux/s390x]}' ''
-test_case "the limit of memory" fails 'ran out of its 150 MiB' '{x-wherry: {memory: 150m}}' \
+test_case "the limit of memory" fails 'ran out of memory \(limit 150 MiB\)' '{x-wherry: {memory: 150m}}' \
     'RUN dd if=/dev/zero of=/dev/null bs=300M count=1'
-test_case "the limit of time" fails 'more than 3 s' '{x-wherry: {timeout: 3s}}' 'RUN sleep 100000'
+test_case "the limit of time" fails 'timed out after 3 s' '{x-wherry: {timeout: 3s}}' 'RUN sleep 100000'
 test_case "the limit of disk" fails 'more than 20 MiB' '{x-wherry: {disk: 20m}}' \
     'RUN for i in $(seq 100); do head -c 10000000 /dev/zero >/$i; sleep 0.2; done'
 test_case "a step leaves deep folders for the next daemon to remove" fails 'exit status 1' . \
@@ -151,7 +151,7 @@ is_empty() { ! host_cgroup_dirs 1 | sed -n 's|/build$|&/cgroup.procs|p' | xargs 
 test_case "a build dies with its daemon" wait_for 20 "its end" is_empty
 daemon_start 1
 wait $client
-test_case "its caller is told" showed 'has lost the build'
+test_case "its caller is told" showed 'build not found on n1'
 test_case "the next daemon cleans up" wait_for 20 "the sweep" no_traces 1
 
 project lost . 'deploy: {placement: {constraints: [node.hostname == n$ON]}}' <<<$'FROM demo/busybox:1\nRUN echo kept >/page'

@@ -214,7 +214,7 @@ YAML
 }
 for key in 'privileged: true' 'cap_add: [SYS_ADMIN]' 'devices: [/dev/null]' 'pid: host' 'network_mode: host' \
     'security_opt: ["seccomp=unconfined"]' 'volumes: ["/:/host"]' 'annotations: {run.oci.keep: x}'; do
-    test_case "a deployer may not have $key" says 'only an admin may deploy this' c deploy -f "$(small "$key")" --detach
+    test_case "a deployer may not have $key" says 'deploying it requires the admin role' c deploy -f "$(small "$key")" --detach
 done
 test_case "he may have less" c deploy -f "$(small 'cap_drop: [ALL]')" --detach
 test_case "rm" w 1 rm small

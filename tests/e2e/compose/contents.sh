@@ -40,7 +40,7 @@ show() { w 1 exec "$1" cat "$2"; }
 
 by_hand() {
     deploy >"$dir/out" 2>&1
-    grep -q "there is no config site: make it first, 'wherry config create site FILE'" "$dir/out" || return 1
+    grep -q "config site not found: create it first with 'wherry config create site FILE'" "$dir/out" || return 1
     printf 'listen 80;' | w 2 config create -l tier=front site - | grep -qx 'site, version 1' || return 1
     ! printf x | w 2 config create site - 2>/dev/null || return 1
     w 3 config inspect site | jq -e '.[0].data == "listen 80;" and .[0].labels[0].key == "tier"'
@@ -104,7 +104,7 @@ in_place_with_a_signal() {
 }
 
 update_by_hand() {
-    printf 'listen 81;' | w 3 config update site - | grep -q 'app.web gets it' || return 1
+    printf 'listen 81;' | w 3 config update site - | grep -q 'updating app.web' || return 1
     wait_for 30 "it" sh -c "[ \"\$($WHERRY -H unix://$LAB_RUN/1/wherry.sock exec app.web.1 cat /etc/site.conf)\" = 'listen 81;' ]" || return 1
     ! w 1 config rm site 2>"$dir/err" || return 1
     grep -q 'in use by app.web' "$dir/err"

@@ -13,7 +13,7 @@ serves() { [ "$(curl -fsS -m 10 "http://$PREFIX.$1:$2/page")" = "$3" ]; } # serv
 in_docker() { [ "$(docker ps -q | wc -l)" = "$1" ]; }
 
 test_case "an empty Docker" has "no Compose project" w 1 import
-test_case "no Docker" says "ask Docker what it runs" eval 'DOCKER_HOST=unix://$LAB_RUN/none w 1 import'
+test_case "no Docker" says "query Docker" eval 'DOCKER_HOST=unix://$LAB_RUN/none w 1 import'
 
 # --- Compose --------------------------------------------------------------------------------------
 
@@ -40,8 +40,8 @@ cd "$LAB_RUN" || exit
 
 test_case "it is listed" has '^shop +compose +1' w 1 import
 test_case "a wrong name" says "no project or stack 'shap'" w 1 import shap
-test_case "the plan says how long a service is away" has 'service +web +away for about [0-9]+s' w 1 import --dry-run shop
-test_case "a variable that would change stops it" says 'PASSWORD has another value' w 1 import --yes shop
+test_case "the plan says how long a service is away" has 'service +web +down for about [0-9]+s' w 1 import --dry-run shop
+test_case "a variable that would change stops it" says 'PASSWORD has a different value' w 1 import --yes shop
 export PASSWORD=sesame
 test_case "so does data without a named volume" says 'data in /cache is not copied' w 1 import --yes shop
 sed -i 's, /cache], "cache:/cache"],; s/{data: {}}/{data: {}, cache: {}}/' "$file"
@@ -49,9 +49,9 @@ test_case "it asks first" says 'add --yes' w 1 import shop </dev/null
 test_case "none of this has stopped anything" serves 1 8080 sold
 
 echo 'services: {web: {command: "false", restart: "no"}}' >broken.yaml
-test_case "a failed deploy goes back" says 'run in Docker again' w 1 import --yes -f "$file" -f broken.yaml shop
+test_case "a failed deploy goes back" says 'running in Docker again' w 1 import --yes -f "$file" -f broken.yaml shop
 test_case "and Docker serves" wait_for 20 "the page" serves 1 8080 sold
-test_case "the cluster's volumes are not overwritten unasked" says 'has a volume shop_.* already' w 1 import --yes shop
+test_case "the cluster's volumes are not overwritten unasked" says 'volume shop_.* already exists' w 1 import --yes shop
 
 interrupted() {
     echo 'services: {web: {healthcheck: {test: "false", start_period: 1h}}}' >slow.yaml
@@ -70,7 +70,7 @@ test_case "owners and modes are kept" has '^70:71:750 70:71:644 warm photo$' \
     w 1 exec shop.web sh -c 'echo $(stat -c %u:%g:%a /data /data/page) $(cat /cache/file /uploads/file)'
 test_case "Docker keeps container and data" has '^more$' eval 'in_docker 0 && docker cp $web:/data/page - | tar -xO'
 test_case "the file deploys as unchanged" has 'Nothing to do' w 1 deploy -f "$file"
-test_case "a second import is refused" says 'has a stack shop already' w 1 import --yes shop
+test_case "a second import is refused" says 'stack shop already exists' w 1 import --yes shop
 
 # --- Swarm ----------------------------------------------------------------------------------------
 

@@ -61,7 +61,7 @@ on_member() { w 1 "$@" -f "$server/compose.yaml"; }
 from_laptop() { laptop --context admin "$@" --adopt -f "$shop/compose.yaml"; }
 
 on_member plan >"$LAB_RUN/plan"
-test_case "a plan says what travels, and how much" prints 'shop.web .*./html at /srv: travels.* 2 files.* 3(\.0)? MB to send' cat "$LAB_RUN/plan"
+test_case "a plan says what travels, and how much" prints 'shop.web .*./html at /srv: uploaded with the deploy.* 2 files.* 3(\.0)? MB to send' cat "$LAB_RUN/plan"
 test_case "and what stays" prints "shop.db +n1 +./data at /data: volume shop_dir.data, which is $server/data" cat "$LAB_RUN/plan"
 test_case "the project deploys on a member" on_member deploy
 all_read() { # all_read FILES WORDS
@@ -90,7 +90,7 @@ test_case "and leaves what programs wrote" reads shop.db "/data/settings /data/o
 
 inside shop.db 'echo theirs >/data/settings'
 put "$shop/data/settings" ours
-test_case "a file changed on both sides stops the deploy" says 'changed both here and on n1' from_laptop deploy
+test_case "a file changed on both sides stops the deploy" says 'changed both locally and on n1' from_laptop deploy
 test_case "--keep-data deploys around it" replaces shop "" from_laptop deploy --keep-data
 test_case "--yes replaces it" replaces shop db from_laptop deploy --yes
 test_case "and keeps the program's version" reads shop.db "/data/settings /data/settings.kept-1" "ours theirs"
@@ -100,22 +100,22 @@ rm -r "$shop/data"
 test_case "a checkout without the folder leaves the volume alone" replaces shop "" from_laptop deploy
 
 inside shop.proxy 'echo written >/etc/proxy.conf'
-test_case "a plan tells of a single file that a program changed" prints 'proxy.conf: a program changed its copy' from_laptop plan
+test_case "a plan tells of a single file that a program changed" prints 'proxy.conf: a container changed its copy' from_laptop plan
 put "$shop/proxy.conf" second
-test_case "a single file changed on both sides stops the deploy" says 'proxy.conf: changed both here and by a program' from_laptop deploy
+test_case "a single file changed on both sides stops the deploy" says 'proxy.conf: changed both locally and by a container' from_laptop deploy
 test_case "until the user agrees" replaces shop proxy from_laptop deploy --yes
 test_case "the program's version is kept" is "$(cat "$LAB_DATA"/?/files/*/data/proxy.conf | sort | xargs)" "second written"
 
 # --- a deployer -----------------------------------------------------------------------------------
-test_case "a deployer gets no folder of a member" says 'only an admin' laptop --context ci deploy -f "$shop/compose.yaml"
-test_case "nor into a container that has one" says 'only an admin' laptop --context ci exec shop.db true
+test_case "a deployer gets no folder of a member" says 'deploying it requires the admin role' laptop --context ci deploy -f "$shop/compose.yaml"
+test_case "nor into a container that has one" says 'accessing .* requires the admin role' laptop --context ci exec shop.db true
 blog=$LAB_DATA/laptop/blog
 project "$blog" <<'YAML'
   app: {<<: *box, volumes: ["data:/data"]}
 volumes: {data: {external: true, name: shop_dir.data}}
 YAML
 from_ci() { laptop --context ci "$@" -f "$blog/compose.yaml"; }
-test_case "nor by the volume's name" says 'only an admin' from_ci deploy
+test_case "nor by the volume's name" says 'deploying it requires the admin role' from_ci deploy
 project "$blog" <<'YAML'
   app: {<<: *box, user: "1000", volumes: ["uploads:/uploads", "~/notes:/notes:ro"]}
   front: {<<: *box, volumes: [".:/project:ro"]}
@@ -151,7 +151,7 @@ w 2 start blog.app >/dev/null
 test_case "whose files do not replace the restored ones" reads blog.app /uploads/logo square
 
 # --- removal --------------------------------------------------------------------------------------
-test_case "a backup of a user's folder is not silently empty" says 'is your folder' w 1 volume backup shop_dir.data "$LAB_RUN/data.tar"
+test_case "a backup of a user's folder is not silently empty" says 'is the host directory' w 1 volume backup shop_dir.data "$LAB_RUN/data.tar"
 w 1 rm shop >/dev/null && w 1 rm blog >/dev/null
 test_case "its volume can be removed" w 1 volume rm shop_dir.data
 test_case "and the folder stays whole" is "$(cat "$server"/data/{settings,out/sum,out/live} | xargs)" "ours 1 2"

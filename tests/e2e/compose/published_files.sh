@@ -62,8 +62,8 @@ mkdir "$LAB_RUN/old"
 test_case "the volume that 0.8.0 read is named" prints "its data is in 'old'" w 1 plan -f "$(kept "$variable" old old)"
 w 1 deploy -d -f "$(kept old old old)" >/dev/null
 test_case "a service does not leave it" says "write 'old' without" w 1 deploy -f "$(kept "$variable" old old)"
-test_case "nor its folder" says "would leave its data" w 1 deploy -f "$(kept old "$variable" old)"
-test_case "a changed environment is named" prints 'DB changes' w 1 plan -f "$(kept old old "$variable")"
+test_case "nor its folder" says "would lose access to its data" w 1 deploy -f "$(kept old "$variable" old)"
+test_case "a changed environment is named" prints 'DB will change' w 1 plan -f "$(kept old old "$variable")"
 test_case "the new name may be written out" w 1 deploy -d -f "$(kept kept old old)"
 test_case "then the variable changes nothing" w 1 plan --exit-code -f "$(kept "$variable" old old)"
 w 1 rm kept >/dev/null
@@ -86,7 +86,7 @@ services:
 networks: {default: {enable_ipv6: true}}
 YAML
 )
-test_case "an address that nobody has is named" prints 'no member has the address 192.0.2.9' w 1 deploy -f "$file"
+test_case "an address that nobody has is named" prints 'no node has the address 192.0.2.9' w 1 deploy -f "$file"
 for n in 1 2; do
     test_case "127.0.0.1 answers on n$n" wait_for 20 "the port" gives first_one $n 127.0.0.1:8001
 done
@@ -193,8 +193,8 @@ services:
   demo: {<<: *serve, ports: ["9000:80"]}
 YAML
 )
-test_case "two services with one port: the way out is named" says 'already; --service' w 1 deploy -f "$file"
-test_case "an unknown service" says "no service 'ap' in" w 1 deploy -f "$file" --service ap
+test_case "two services with one port: the way out is named" says 'already published by .*; use --service' w 1 deploy -f "$file"
+test_case "an unknown service" says "service 'ap' is not defined in" w 1 deploy -f "$file" --service ap
 test_case "--service does not prune" says 'would remove all other' w 1 deploy -f "$file" --service app --prune
 test_case "one service is deployed" w 1 deploy -f "$file" --service app
 test_case "with what it needs" [ "$(w 1 ls -q | grep ^part | sort | xargs)" = "part.app part.cache part.db" ]
@@ -226,9 +226,9 @@ test_case "services with hooks deploy" w 1 deploy -f "$file"
 test_case "post_start has run by then, in order" [ "$(xargs <"$LAB_RUN/out/log")" = "first 7 second" ]
 wait_for 20 "its server" finds hook.good 127.0.0.1 good-1
 test_case "a pre_stop that hangs does not prevent the stop" w 1 stop hook
-test_case "and is named" prints 'pre_stop: did not end' w 1 events hook
+test_case "and is named" prints 'pre_stop: did not finish' w 1 events hook
 test_case "pre_stop runs while the program does" grep -q good-1 "$LAB_RUN/out/log"
-test_case "a failed post_start fails the deploy" says 'post_start: exited with 3: oops' w 1 deploy -f "$(compose bad <<YAML
+test_case "a failed post_start fails the deploy" says 'post_start: exited with code 3: oops' w 1 deploy -f "$(compose bad <<YAML
 $serve
 services: {x: {<<: *serve, restart: "no", post_start: [{command: sh -c "echo oops; exit 3"}]}}
 YAML

@@ -62,10 +62,10 @@ test_case "its pid is the first in its group" [ "$(listed --node n2 | jq '.[0].p
 test_case "a task's name leads to its machine" [ "$(info shop.web.1 .id)" = "$web" ]
 test_case "so does its service's, with one task" [ "$(info shop.web .id)" = "$web" ]
 test_case "so does an id" [ "$(info "$web" .name)" = shop.web.1 ]
-test_case "what is not there is not found" says "no container 'x9' on n1" c inspect x9
-test_case "nor a task" says "no task 'shop.nobody'" c inspect shop.nobody
-test_case "a beginning that two have is refused" says "containers begin with 't'" c inspect t
-test_case "a node that is not there" says "no node 'n9'" c ls --node n9
+test_case "what is not there is not found" says "container 'x9' not found on n1" c inspect x9
+test_case "nor a task" says "no such task: shop.nobody" c inspect shop.nobody
+test_case "a beginning that two have is refused" says "containers match 't'" c inspect t
+test_case "a node that is not there" says "no such node: n9" c ls --node n9
 
 test_case "inspect has its record" [ "$(info shop.web .spec.memory_bytes)" = $((64 << 20)) ]
 test_case "its group" [ "$(info shop.web .cgroup)" = "/$(group 2 "$web")" ]
@@ -105,7 +105,7 @@ test_case "resume" c resume shop.web
 heard() { c logs shop.web | grep -q '^hup$'; }
 test_case "then it comes" wait_for 10 "signal" heard
 test_case "it runs again" [ "$(state_of n2 "$web")" = running ]
-test_case "one that does not run cannot be paused" says "does not run" c pause shop.once
+test_case "one that does not run cannot be paused" says "is not running" c pause shop.once
 
 # --- update ------------------------------------------------------------------------------------------
 test_case "other limits" c update --cpus 0.25 --memory 48m --pids-limit 33 shop.web
@@ -114,10 +114,10 @@ test_case "of memory" [ "$(v memory.limit_in_bytes memory.max 2 "$web")" = $((48
 test_case "of processors" grep -qE '^25000( 100000)?$' <(v cpu.cfs_quota_us cpu.max 2 "$web")
 test_case "up again, beyond what memory and swap were" c update --memory 96m shop.web
 test_case "both follow" [ "$(used shop.web memory_limit_bytes)" = $((96 << 20)) ]
-test_case "below what it uses is refused" says "uses [0-9]+ bytes of memory now" c update --memory 20m --pids-limit 99 shop.eater
+test_case "below what it uses is refused" says "is using [0-9]+ bytes of memory" c update --memory 20m --pids-limit 99 shop.eater
 test_case "and nothing of it is done" [ "$(info shop.eater '.spec | "\(.memory_bytes) \(.pids_max // 0)"')" = "$((80 << 20)) 0" ]
-test_case "nonsense is refused" says "not a size" c update --memory 5potatoes shop.eater
-test_case "no limit is said" says "no limit was given" c update shop.eater
+test_case "nonsense is refused" says "invalid --memory '5potatoes': expected a size" c update --memory 5potatoes shop.eater
+test_case "no limit is said" says "no limits specified" c update shop.eater
 
 # --- kill, and what comes of it ----------------------------------------------------------------------
 c pause shop.web >/dev/null
@@ -126,7 +126,7 @@ again() { [ "$(info shop.web .state.run)" = 2 ] && [ "$(state_of n2 "$web")" = r
 test_case "its service's policy has it run again" wait_for 20 "second run" again
 [ -z "${LAB_VM:-}" ] || wait_for 30 "its boot" c pause shop.web
 test_case "with the new limits" [ "$(v pids.max pids.max 2 "$web")" = 33 ]
-test_case "an unknown signal" says "no signal 'NONSENSE'" c kill -s NONSENSE shop.web
+test_case "an unknown signal" says "invalid signal: NONSENSE" c kill -s NONSENSE shop.web
 test_case "wait gives the exit code" [ "$(c wait shop.once.1)" = 7 ]
 c pause shop.web >/dev/null
 test_case "a stack with a paused container goes" w 1 rm shop

@@ -64,9 +64,9 @@ test_case "a file under a new name" cp_ "$tmp/src/one" box.box:/root/uno
 test_case "is called that too" [ "$(inside cat /root/uno)" = one ]
 test_case "a file is replaced" cp_ "$tmp/src/$long" box.box:/root/uno
 test_case "by the new one" [ "$(inside cat /root/uno)" = long ]
-test_case "a folder does not replace a file" says "no folder in the container" cp_ "$tmp/src" box.box:/root/uno
-test_case "a file does not replace a folder" says "is a folder there" sh -c "mkdir -p '$tmp/x'; echo f >'$tmp/x/src'; $WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp '$tmp/x/.' box.box:/root"
-test_case "a folder that is not there is said" says "not in the container" cp_ "$tmp/src/one" box.box:/nowhere/
+test_case "a folder does not replace a file" says "in the container is not a directory" cp_ "$tmp/src" box.box:/root/uno
+test_case "a file does not replace a folder" says "cannot overwrite directory" sh -c "mkdir -p '$tmp/x'; echo f >'$tmp/x/src'; $WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp '$tmp/x/.' box.box:/root"
+test_case "a folder that is not there is said" says "does not exist in the container" cp_ "$tmp/src/one" box.box:/nowhere/
 test_case "an archive from standard input" sh -c "tar -C '$tmp' -czf - src | $WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp - box.box:/data"
 test_case "into a volume" [ "$(inside cat /data/src/one)" = one ]
 
@@ -79,16 +79,16 @@ test_case "its links are" [ "$tmp/out/one" -ef "$tmp/out/sub/same" ]
 test_case "a file into a folder" sh -c "mkdir '$tmp/in'; $WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp box.box:/root/uno '$tmp/in'"
 test_case "under its name" grep -q long "$tmp/in/uno"
 test_case "an archive to standard output" sh -c "$WHERRY -H 'unix://$LAB_RUN/1/wherry.sock' container cp box.box:/root/src - | tar -tf - | grep -q '^src/sub/same$'"
-test_case "what is not there" says "no /nothing in the container" cp_ box.box:/nothing "$tmp"
+test_case "what is not there" says "no such file or directory in the container: /nothing" cp_ box.box:/nothing "$tmp"
 test_case "a volume as the container sees it" cp_ box.box:/data/src/one "$tmp/of-volume"
 
 # --- nothing beside the container ---------------------------------------------------------------------
 echo secret >"$tmp/host-secret"
 inside ln -s "$tmp" /root/trap
 inside ln -s /../../../../../../.. /root/up
-test_case "a link out of the container leads nowhere" says "not in the container|No such file|no /root/trap" cp_ box.box:/root/trap/host-secret "$tmp/stolen"
-test_case "not upwards either" says "no /root/up" cp_ "box.box:/root/up$tmp/host-secret" "$tmp/stolen"
-test_case "nor when writing" says "not in the container|No such" cp_ "$tmp/src/one" box.box:/root/trap/written
+test_case "a link out of the container leads nowhere" says "does not exist in the container|No such file|no such file or directory in the container: /root/trap" cp_ box.box:/root/trap/host-secret "$tmp/stolen"
+test_case "not upwards either" says "no such file or directory in the container: /root/up" cp_ "box.box:/root/up$tmp/host-secret" "$tmp/stolen"
+test_case "nor when writing" says "does not exist in the container|No such" cp_ "$tmp/src/one" box.box:/root/trap/written
 test_case "nothing came, nothing went" [ ! -e "$tmp/stolen" -a ! -e "$tmp/written" ]
 python3 - "$tmp" <<'PY' 2>/dev/null || true
 import tarfile, io, sys
@@ -142,7 +142,7 @@ ran() { [ "$(c logs again.box | tr '\n' ' ')" = "f no vi hello " ]; }
 test_case "a service runs of it" wait_for 20 "its words" ran
 
 # --- checkpoint ----------------------------------------------------------------------------------------
-test_case "a checkpoint that cannot be made says why" says "cannot checkpoint here" c checkpoint box.box one
+test_case "a checkpoint that cannot be made says why" says "cannot checkpoint: " c checkpoint box.box one
 test_case "and the container runs on" [ "$(c ls --node n2 --json "$id" | jq -r '.[0].state')" = running ]
 test_case "nothing of it is left" [ ! -e "$LAB_DATA/2/containers/$id/checkpoints/one" ]
 

@@ -25,7 +25,7 @@ test_case "alone: in the background" is "$(alone container run -d --name a -v da
 wait_for 20 "its file" alone exec a test -s /d/x
 test_case "alone: exec" is "$(alone exec a cat /d/x)" hi
 test_case "alone: its volume" is "$(alone volume ls -q)" data
-test_case "alone: another node is none" says "no node 'n1'" alone container run --node n1 demo/busybox:1 true
+test_case "alone: another node is none" says "no such node: n1" alone container run --node n1 demo/busybox:1 true
 test_case "alone: wait" is "$(alone container kill a >/dev/null; alone container wait a)" 137
 test_case "alone: the daemon stops and starts" eval 'daemon_stop 3 && daemon_start 3'
 test_case "alone: rm" alone container rm a
@@ -46,8 +46,8 @@ test_case "no network by default" is "$(c run --rm $image sh -c 'ls /sys/class/n
 test_case "the machine's with host" grep -q eth0 <<<"$(c run --rm --network host $image ls /sys/class/net)"
 test_case "a limit" grep -qE '^50$' <<<"$(c run --rm --pids-limit 50 $image sh -c 'cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null')"
 test_case "read-only" says "ead-only file system" c run --rm --read-only $image touch /x
-test_case "an unknown network is refused" says "there is no network 'web'" c run --network web $image true
-test_case "so is a port without a network" says "no ports to publish" c run --network none -p 80:80 $image true
+test_case "an unknown network is refused" says "no such network: web" c run --network web $image true
+test_case "so is a port without a network" says "publish cannot be used with --network none" c run --network none -p 80:80 $image true
 test_case "a wrong option is named" says "cap-add: 'FLY'" c run --cap-add FLY $image true
 test_case "an image that is not here" says "" c run --pull never demo/none:1 true
 
@@ -56,8 +56,8 @@ test_case "run -d prints the id" is "$(c run -d --name web --restart always $ima
 test_case "it runs" state_is web running
 test_case "a second one of that name" says "already" c run -d --name web $image true
 test_case "exec by its name" is "$(w 1 exec web echo hi)" hi
-test_case "rm asks for nothing running" says "runs" c rm web
-test_case "a task's verbs are not for it" says "no name for a container" c run --name a.b $image true
+test_case "rm asks for nothing running" says "is running" c rm web
+test_case "a task's verbs are not for it" says "invalid container name" c run --name a.b $image true
 test_case "on another machine" is "$(w 1 container run --node n2 --rm $image hostname -i 2>/dev/null; w 1 container run -d --node n2 --name far $image sleep 1000)" c-far
 test_case "it is there" is "$(c ls --node n2 -q)" c-far
 test_case "rm -f there" c rm -f --node n2 c-far

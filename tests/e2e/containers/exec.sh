@@ -55,7 +55,7 @@ exits_with() { # exits_with CODE COMMAND...
     is "$rv" "$want"
 }
 
-over() { says 'exec.done.1 does not run: it is complete$' w 1 exec "$1" true; }
+over() { says 'exec.done.1 is not running: it is complete$' w 1 exec "$1" true; }
 test_case "a task that has ended is told so" wait_for 20 "its end" over exec.done
 test_case "by its own name, too" over exec.done.1
 
@@ -81,7 +81,7 @@ names_tasks() {
         is "$(w 1 exec "${there#exec.}" echo c)" c &&
         is "$(w 2 exec "t$(id_of "$there")" echo d)" d &&
         w 1 container top "${there#exec.}" | grep -q tick && w 1 logs --tail 1 "${there#exec.}" | grep -q tick &&
-        says 'is one task' w 1 stop "${there#exec.}" &&
+        says 'is a task, but' w 1 stop "${there#exec.}" &&
         exits_with 3 w 1 exec nothing echo e && exits_with 3 w 1 exec exec.nothing.1 echo f
 }
 test_case "a task by its name, its service's, in short, or its container's id" names_tasks
@@ -230,7 +230,7 @@ rights() {
     caught_up 2
     is "$(from_elsewhere "$deployer" exec "$here" echo in)" in &&
         says 'role' from_elsewhere "$viewer" exec "$here" echo no &&
-        says 'no task' from_elsewhere "$other" exec "$here" echo no &&
+        says 'no such task' from_elsewhere "$other" exec "$here" echo no &&
         says 'admin' from_elsewhere "$deployer" exec --privileged "$here" true
 }
 test_case "a deployer in its stacks, a viewer nowhere" rights
@@ -254,7 +254,7 @@ test_case "a killed shim is noticed within seconds, and leaves no mount" shim_ki
 
 frozen() {
     kill -STOP "$(daemon_pid 2)"
-    says 'member n2 does not answer: its daemon hangs' w 1 exec "$there" true
+    says 'node n2 is not responding: its daemon is hung' w 1 exec "$there" true
     local rv=$?
     kill -CONT "$(daemon_pid 2)"
     return $rv

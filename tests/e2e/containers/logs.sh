@@ -81,7 +81,7 @@ silent() {
     WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock "$WHERRY" attach silent >"$out" 2>&1 &
     wait_for 20 "its output" grep -q noise "$out"
     kill $!
-    [ -z "$(w 1 logs logs.silent 2>"$LAB_RUN/silent.err")" ] && grep -q 'are empty' "$LAB_RUN/silent.err" && grep -q noise "$out" || { cat "$out"; return 1; }
+    [ -z "$(w 1 logs logs.silent 2>"$LAB_RUN/silent.err")" ] && grep -q 'no logs for' "$LAB_RUN/silent.err" && grep -q noise "$out" || { cat "$out"; return 1; }
 }
 test_case "a log that is thrown away; who is attached sees it" silent
 

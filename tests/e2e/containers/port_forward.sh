@@ -112,7 +112,7 @@ test_case "40 at once, beside one that is not read from until later" many
 
 refused() {
     says 'reset|Reset' pass "$closed" "$LAB_RUN/nothing" &&
-        grep -q 'port 9009 of fwd.echo.1 on n2: nothing listens' "$LAB_RUN/echo.err"
+        grep -q 'port 9009 of fwd.echo.1 on n2: nothing is listening' "$LAB_RUN/echo.err"
 }
 test_case "a port on which nothing listens: reset, and said" refused
 
@@ -127,7 +127,7 @@ killed() {
 test_case "the task is killed: what comes then waits for its restart" killed
 
 replaced() {
-    w 1 restart fwd.echo >/dev/null && answers && grep -q 'is gone: new connections go to fwd.echo.1' "$LAB_RUN/echo.err"
+    w 1 restart fwd.echo >/dev/null && answers && grep -q 'is gone; forwarding new connections to fwd.echo.1' "$LAB_RUN/echo.err"
 }
 test_case "it is replaced: the next connection goes to its successor" replaced
 
@@ -144,8 +144,8 @@ rights() {
         in_host 1 curl -fsS -m 10 "http://127.0.0.1:$port/" >/dev/null || return 1
     kill -INT "$pid"
     wait "$pid" &&
-        says 'role deployer' in_host 1 env WHERRY_HOST="$PREFIX.1" WHERRY_TOKEN="$viewer" "$WHERRY" port-forward page :80 &&
-        says 'no task' in_host 1 env WHERRY_HOST="$PREFIX.1" WHERRY_TOKEN="$other" "$WHERRY" port-forward fwd.page :80
+        says 'requires the deployer role' in_host 1 env WHERRY_HOST="$PREFIX.1" WHERRY_TOKEN="$viewer" "$WHERRY" port-forward page :80 &&
+        says 'no such task' in_host 1 env WHERRY_HOST="$PREFIX.1" WHERRY_TOKEN="$other" "$WHERRY" port-forward fwd.page :80
 }
 test_case "with a token: a deployer in its stacks, a viewer nowhere" rights
 finish

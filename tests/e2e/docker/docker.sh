@@ -32,7 +32,7 @@ test_case "start by a part of the id" d start "${id:0:6}"
 test_case "its port is on the other member too" soon '^x$' page 8080
 test_case "and listed" prints "0.0.0.0:8080->80/tcp" d ps -f 'name=^/Web.*1$'
 test_case "a second one gets the port only at its start" d create --name second -p 8080:80 $image sh -c "$serve"
-test_case "where it is refused" says "8080/tcp is published" d start second
+test_case "where it is refused" says "8080/tcp is already published" d start second
 test_case "and --rm does not hang then" prints '^125$' eval "d run --rm -p 8080:80 $image true; echo \$?"
 test_case "rm spares what runs" says "is running" d rm Web.1
 test_case "stop" d stop Web.1
@@ -125,7 +125,7 @@ replaced() { # by this command
 test_case "a task is restarted in place" eval 'soon "^x$" inside tools.agent cat /www/starts && d restart tools.agent.1 && soon "^xx$" inside tools.agent cat /www/starts'
 test_case "a stopped one is replaced" replaced stop
 test_case "so is a removed one" replaced rm -f
-test_case "enable spares another socket" says "may be Docker's" w 1 docker enable --path "$LAB_RUN/2/docker.sock"
+test_case "enable spares another socket" says "may belong to Docker" w 1 docker enable --path "$LAB_RUN/2/docker.sock"
 test_case "enable" w 1 docker enable --path "$link"
 test_case "a certificate" w 1 docker cert --role viewer --out "$LAB_RUN/viewer" laptop
 daemon_stop 1
@@ -143,7 +143,7 @@ test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 
 wait_for 30 "both members" members_up 1 2
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
-test_case "a drain says what stays" says "container web does not move" w 1 node drain n2 </dev/null
+test_case "a drain says what stays" says "container web will not be moved" w 1 node drain n2 </dev/null
 test_case "and does not wait for it" w 1 node drain --yes --timeout 60s n2
 host_kill 2
 host_boot 2
@@ -170,6 +170,6 @@ test_case "a missing image" prints 'No such image.* 404' api /containers/create 
 test_case "another platform" prints 'No such image.* 404' api '/containers/create?platform=linux/s390x' -d "{\"Image\":\"$image\"}"
 test_case "a broken filter" prints 'invalid filter.* 400' api '/containers/json?filters=%7B'
 test_case "a bad name" says "Invalid container name" d create --name a/b $image true
-test_case "an unknown member" says "no member 'n9'" d create -l wherry.node=n9 $image true
-test_case "what is not there" says "no plugins" d plugin enable some
+test_case "an unknown member" says "no such node: n9" d create -l wherry.node=n9 $image true
+test_case "what is not there" says "plugins are not supported" d plugin enable some
 finish

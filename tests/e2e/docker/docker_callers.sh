@@ -64,7 +64,7 @@ others() {
     gets limited 404 GET "$c/logs?stdout=1" "$c/archive?path=/" $c/stats "services/theirs_box/logs?stdout=1" \
         configs/theirs_site networks/theirs_default && gets limited 404 POST $c/exec services/theirs_box/update &&
         gets limited 404 DELETE services/theirs_box && gets limited 403 POST build images/load volumes/prune &&
-        says 'other stacks' as limited service create -d --no-resolve-image demo/busybox:1
+        says 'has no access to stack' as limited service create -d --no-resolve-image demo/busybox:1
 }
 test_case "and neither sees nor reaches the other" others
 

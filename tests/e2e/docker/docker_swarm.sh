@@ -79,7 +79,7 @@ labels() {
         wait_for 20 "its task" running_is 1 swarm.picky 1 && is picky.1 d node ps n1 -f name=picky --format '{{.Name}}' &&
         d service rm picky && d node update --availability pause --label-rm disk n1 &&
         is '' d node ls -q -f node.label=disk && shows 'n1 .*pause' w 1 node ls && d node update --availability active n1 &&
-        says 'every member is a manager' d node demote n1
+        says 'every node is a manager' d node demote n1
 }
 test_case "a task says why it waits, until a node gets the label" labels
 
@@ -173,7 +173,7 @@ bad_input() {
         refused 'use bind, volume or tmpfs.* 400$' ', "Mounts": [{"Type": "npipe"}]' &&
         refused 'templates.* 400$' ', "Env": ["A={{ .Task.Slot }}"]' &&
         refused 'templates.* 400$' ', "Mounts": [{"Source": "/{{.Node.ID}}", "Target": "/a"}]' &&
-        shows 'Platforms has no effect.* 201$' api services/create -d '{"Name": "far", "Mode": {"Replicated": {"Replicas": 0}},
+        shows 'Platforms is ignored.* 201$' api services/create -d '{"Name": "far", "Mode": {"Replicated": {"Replicas": 0}},
             "TaskTemplate": {"ContainerSpec": {"Image": "demo/busybox:1"}, "Placement": {"Platforms": [{"OS": "windows"}]}}}' &&
         refused 'network far not found.* 404$' '' ', "Networks": [{"Target": "far"}]' &&
         shows 'out of sequence' api 'services/own_web/update?version=0' -d '{}' && shows ' 404$' api tasks/none &&

@@ -64,7 +64,7 @@ test_case "with its digest" [ "$(field 2 digest mine:2)" = "$digest" ]
 test_case "--node asks another member" shows 'mine:3' w 2 image ls --node n1
 test_case "and tags there" w 2 image tag --node n1 mine:2 there:1
 test_case "only there" [ "$(names 1 | grep -c there)$(names 2 | grep -c there)" = 10 ]
-test_case "a member that is not there" shows "there is no node 'n9'" w 1 image ls --node n9
+test_case "a member that is not there" shows "no such node: n9" w 1 image ls --node n9
 test_case "rm prints what went" [ "$(w 2 image rm --node n1 there:1)" = docker.io/library/there:1 ]
 test_case "check finds all well" shows 'all is well' w 1 image check
 test_case "also over there" shows 'all is well' w 2 image check --node n1
@@ -79,7 +79,7 @@ C
 test_case "a service is deployed" w 1 deploy -f "$dir/compose.yaml" app
 test_case "its image is in use" shows 'demo/redis:1 .* 1 container' w 1 image ls
 w 1 image rm mine:2 mine:3 >/dev/null
-test_case "and is not removed" shows 'is used by container' w 1 image rm demo/redis:1
+test_case "and is not removed" shows 'is in use by container' w 1 image rm demo/redis:1
 w 1 image prune --all >/dev/null 2>&1
 test_case "prune --all takes what nobody needs" [ "$(names 1 | grep -c busybox)" = 0 ]
 needed() { [ "$(json 2 ls | jq '[.[] | select(.kept)] | length')" -ge 1 ]; }
@@ -89,9 +89,9 @@ w 2 image prune --all >/dev/null 2>&1
 test_case "so prune leaves it there" shows 'demo/redis:1 .* by a service' w 2 image ls
 layer=$(find "$LAB_DATA/1/images/layers" -type f -size +50k | head -1)
 chmod g+w "$layer"
-test_case "damage under a container is said with its name" shows 'containers made from it run on' w 1 image check
+test_case "damage under a container is said with its name" shows 'containers created from it keep running' w 1 image check
 test_case "with status 10" [ "$(w 1 image check >/dev/null 2>&1; echo $?)" = 10 ]
-test_case "ls shows it" shows 'damaged' w 1 image ls
+test_case "ls shows it" shows 'corrupt' w 1 image ls
 test_case "the container runs on" running_is 1 app.db 1
 test_case "--repair heals it" shows 'repaired' w 1 image check --repair
 test_case "for good" shows 'all is well' w 1 image check
@@ -101,7 +101,7 @@ test_case "and then its image may" within 15 unneeded
 test_case "an archive whose client was killed is gone" wait_for 60 "its end" uploads 1
 test_case "that of the other is not" kill -0 "${clients[1]}"
 kill "${clients[1]}"
-test_case "dry run only tells" shows 'would go' w 2 image prune --all --dry-run
+test_case "dry run only tells" shows 'would be removed' w 2 image prune --all --dry-run
 test_case "it is there yet" [ "$(names 2 | grep -c redis)" = 1 ]
 test_case "prune shows what it freed" shows 'freed' w 2 image prune --all
 test_case "and it is gone" [ "$(names 2)" = "" ]
@@ -111,6 +111,6 @@ test_case "a tag alone goes behind the name of the file" \
     [ "$(w 2 image load "$dir/web.tar" 2>/dev/null)" = docker.io/library/web:v1 ]
 test_case "and from a pipe behind that which is given" \
     [ "$(w 2 image load --name team/web:2 - <"$dir/web.tar" 2>/dev/null)" = docker.io/team/web:2 ]
-test_case "which is asked for" shows "give a name (--name)" w 2 image load - <"$dir/web.tar"
+test_case "which is asked for" shows "set one with --name" w 2 image load - <"$dir/web.tar"
 rm -rf "$dir"
 finish

@@ -56,7 +56,7 @@ test_case "all three run it" wait_for 40 "three tasks" running_is 1 app.web 3
 test_case "n2 and n3 too" bits_are "- - -"
 test_case "the same through n2 changes nothing" grep -q 'Nothing to do' <<<"$(w 2 deploy -f "$(app 3)")"
 test_case "a plan through n2 neither" grep -q 'No changes' <(w 2 plan -f "$(app 3)")
-test_case "with --pull nobody answers, and what is here is used" says 'what the members have under that name is used' \
+test_case "with --pull nobody answers, and what is here is used" says 'using the image that the nodes have under that name' \
     eval 'w 2 deploy --pull -f "$(app 3)" && false'
 test_case "which on n2 is the other one" bits_are "2 2 2"
 test_case "with pull_policy never no registry is asked" not grep -q 'registry' <(w 1 deploy -f "$(app 3 'pull_policy: never')" 2>&1)

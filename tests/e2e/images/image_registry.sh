@@ -169,12 +169,12 @@ is "nothing is left of it" "$(ls "$data/images/ingest/pull")" ""
 refuses "a missing tag is named" "registry $here has no image team/app:nope" pull $here/team/app:nope
 refuses "a missing repository too" "registry $here has no image gone:latest" pull $here/gone
 refuses "a dead registry is said" "Connection refused" pull 127.0.0.1:5999/app
-refuses "a registry that says nonsense about credentials" "names no valid token service" pull 127.0.0.1:5001/team/app:1
-refuses "a name that leads nowhere is said" "cannot be resolved" pull registry.test:5000/app
+refuses "a registry that says nonsense about credentials" "invalid token service URL" pull 127.0.0.1:5001/team/app:1
+refuses "a name that leads nowhere is said" "cannot resolve host" pull registry.test:5000/app
 drive rm $here/redis:1
 cp "$stored" "$dir/stored"
 printf damage | dd of="$stored" bs=1 seek=5000 conv=notrunc 2>/dev/null
-refuses "a registry's damaged blob is refused" "does not have its digest" pull $here/redis:1
+refuses "a registry's damaged blob is refused" "does not match its digest" pull $here/redis:1
 is "and not listed" "$(drive ls | grep -c redis)" 0
 cp "$dir/stored" "$stored"
 succeeds "and pulled once it is whole" pull $here/redis:1
@@ -229,9 +229,9 @@ servers+=($!)
 until_up 5002
 rogue=127.0.0.1:5002
 refuses "where a redirect leads is said" "registry.example" pull $rogue/tls
-refuses "a redirect to a file is refused" "redirects to another protocol" pull $rogue/file
-refuses "endless redirects end" "redirects more than 5 times" pull $rogue/loop
-refuses "an endless manifest ends" "larger than 4194304 bytes" pull $rogue/huge
+refuses "a redirect to a file is refused" "redirected to a missing or non-HTTP location" pull $rogue/file
+refuses "endless redirects end" "redirected too many times (limit 5)" pull $rogue/loop
+refuses "an endless manifest ends" "too large (limit 4194304 bytes)" pull $rogue/huge
 refuses "junk is no HTTP" "registry $rogue" pull $rogue/junk
 refuses "a digest that is a path is refused" "no valid digest" pull $rogue/lie
 refuses "a busy registry is said" "status 503" pull $rogue/busy

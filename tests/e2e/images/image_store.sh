@@ -63,8 +63,8 @@ succeeds "a further name" tag demo/redis:1 other/redis:2
 is "stands for the same" "$(digest docker.io/other/redis:2)" "$id"
 succeeds "a name by the first digits of the digest" tag "${id:7:12}" third
 is "stands for the same too" "$(digest docker.io/library/third:latest)" "$id"
-refuses "digits that nothing begins with" "is not on this machine" tag ffffffffff x:1
-refuses "a name with a digest" "a new name has a tag" tag demo/redis:1 "x@$id"
+refuses "digits that nothing begins with" "is not on this node" tag ffffffffff x:1
+refuses "a name with a digest" "the new name must have a tag" tag demo/redis:1 "x@$id"
 succeeds "one of several names goes" rm third
 succeeds "and by digest all" rm "${id:7:10}"
 is "nothing is listed" "$(names)" ""
@@ -106,7 +106,7 @@ is "without --all nothing with a name goes" "$(drive prune | head -1)" "0 bytes"
 is "with it what nobody needs" "$(drive prune all dry | grep -v bytes)" $busybox
 [ "$(drive prune all | awk '/bytes/ {print $1}')" -gt 0 ] && ok "and says what that gave" || fail "and says what that gave"
 is "the others stay" "$(names)" "$redis $torture"
-refuses "an image under a container stays" "is used by container t1" rm demo/torture:1
+refuses "an image under a container stays" "is in use by container t1" rm demo/torture:1
 drive keep >/dev/null
 is "what is needed no more may go" "$(drive prune all | grep -v bytes)" $redis
 drive load "$images/redis.tar" >/dev/null
@@ -126,8 +126,8 @@ is "what is whole is found whole" "$(drive check | tail -1)" "1 images, $(blobs)
 file=$(drive layers demo/redis:1 | tail -1)/usr/bin/redis-server
 [ -f "$file" ] || file=$(find "$(drive layers demo/redis:1 | tail -1)" -type f -size +20k | head -1)
 flip "$file"
-refuses "a changed byte in a layer is found" "it is not what was unpacked" check
-refuses "and the image is not run" "is damaged" layers demo/redis:1
+refuses "a changed byte in a layer is found" "modified since it was unpacked" check
+refuses "and the image is not run" "is corrupt" layers demo/redis:1
 succeeds "it is healed from its blobs" check repair
 succeeds "and whole" check
 succeeds "and runs again" layers demo/redis:1
@@ -147,9 +147,9 @@ drive load "$images/redis.tar" >/dev/null
 succeeds "and healed" check
 blob=$(find "$data/images/blobs" -type f -size +1M | head -1)
 flip "$blob"
-refuses "a changed byte in a blob is found" "damaged, deleted" check
+refuses "a changed byte in a blob is found" "corrupt, deleted" check
 succeeds "the image still runs" layers demo/redis:1
-refuses "but cannot be saved" "is missing here" save "$dir/x.tar" demo/redis:1
+refuses "but cannot be saved" "is missing on this node" save "$dir/x.tar" demo/redis:1
 refuses "nor repaired where there is no registry" "not repaired" check repair
 drive load "$images/redis.tar" >/dev/null
 succeeds "until it is loaded again" check

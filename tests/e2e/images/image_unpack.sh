@@ -164,7 +164,7 @@ is "the layers they share are there once" "$(find "$data/images/layers" -mindept
     "$((128 + 2 + 1 + 1))"
 many 129
 drive load "$dir/many129.tar" >"$dir/out" && fail "129 are refused" || ok "129 are refused"
-grep -q "the limit is 128" "$dir/out" && ok "with the limit" || fail "with the limit" "$(cat "$dir/out")"
+grep -q "too many layers (129, limit 128)" "$dir/out" && ok "with the limit" || fail "with the limit" "$(cat "$dir/out")"
 is "all of it is whole" "$(drive check | tail -1 | cut -d, -f1)" "5 images"
 
 echo "$passed passed, $failed failed, 0 skipped"

@@ -83,7 +83,7 @@ test_case "and changes nothing" service web ".revision == $revision"
 
 tag bad 1.2.11
 test_case "an update that fails goes back" wait_for 30 "it" runs 1.2.10 "rolled back"
-test_case "and status says so" unwell "its last rollout went back" 1
+test_case "and status says so" unwell "its last rollout was rolled back" 1
 daemon_stop 1
 daemon_start 1
 looks() { grep -c 'HEAD /v2/app/manifests/1.2.11' "$LAB_RUN/registry.log"; }
@@ -92,11 +92,11 @@ test_case "it is seen again" wait_for 30 "two looks" eval '[ "$(looks)" -ge $((b
 test_case "but not tried again" service web ".revision == $revision + 2"
 tag old 1.2.12
 test_case "the next version is" wait_for 30 "it" runs 1.2.12 "done"
-test_case "without updates the file counts again" eval 'w 1 deploy -f "$(stack false false)" 2>&1 | grep "goes back to .*1.2.3"'
+test_case "without updates the file counts again" eval 'w 1 deploy -f "$(stack false false)" 2>&1 | grep "reverts to .*1.2.3"'
 w 1 deploy -d -f "$(stack '{schedule: "@every 1s", only: minor}' false)" >/dev/null 2>&1
 test_case "minor versions, if they are asked for" wait_for 30 "it" runs 1.3.0 "done"
 
 registry_stop
-test_case "a registry that is gone shows in status" wait_for 30 "it" unwell "cannot look for a newer" 1
+test_case "a registry that is gone shows in status" wait_for 30 "it" unwell "cannot check for a newer" 1
 test_case "and in the list" outdated same '.state == "unknown" and (.reason | test("5000"))'
 finish

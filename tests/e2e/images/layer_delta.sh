@@ -19,7 +19,7 @@ version() { head -c 1000 /dev/urandom >>root/ac && archive "$app:$(stat -c %s ro
 stored() { echo "$LAB_DATA/$1/images/blobs/sha256/$(sha256sum <layer | cut -d' ' -f1)"; }
 damage() { printf damaged | dd of="$(stored "$1")" bs=1 seek="$2" conv=notrunc status=none; }
 moves() { load_archive "$1" && take "$2" && cmp layer "$(stored "$2")"; } # moves FROM TO
-differences() { sed -n 's/.*as a difference: \([0-9]*\) of.*/\1/p' "$LAB_RUN/2.log"; }
+differences() { sed -n 's/.*as a delta: \([0-9]*\) of.*/\1/p' "$LAB_RUN/2.log"; }
 tenth() { [ "$1" -lt $(($(stat -c %s layer) / 10)) ] || ! echo "$1 bytes for $(stat -c %s layer)"; }
 cheap() { # cheap COMMAND...: it brings host 2 a layer for a tenth of its bytes
     local before
@@ -32,7 +32,7 @@ holds() { test_case "$1" wait_for 15 "it" eval "$2"; }
 if [ "$RELEASE" = 0.8.0 ]; then
     holds "layers go whole from and to a member of the last release" \
         'version && moves 1 2 && version && moves 1 2 && version && moves 2 1 && [ -z "$(differences)" ]'
-    test_case "a push waits for the upgrade" says "all members are upgraded" w 2 push -f image.tar shop:1
+    test_case "a push waits for the upgrade" says "requires all nodes to be upgraded" w 2 push -f image.tar shop:1
 else
     holds "a node of the previous release sends a delta" 'version && moves 1 2 && version && cheap moves 1 2'
     holds "a node of the previous release receives a delta" 'version && moves 2 1 && grep "as a difference" "$LAB_RUN/1.log"'

@@ -120,7 +120,7 @@ test_case "a referrer is listed, and stays as long as its subject" referrers
 deletes() {
     w 2 image rm --pushed data:a && ask 404 3 GET data/manifests/a && ask 200 3 GET data/manifests/b &&
         ask 202 3 DELETE "data/manifests/$(sum artifact)" && ask 404 1 GET data/manifests/b &&
-        wait_for 10 "the blobs to go" copies "$(sum noise)" 0 && says "was not pushed" w 1 image rm --pushed data:c
+        wait_for 10 "the blobs to go" copies "$(sum noise)" 0 && says "no such pushed image" w 1 image rm --pushed data:c
 }
 test_case "deleting a manifest takes its tags and blobs" deletes
 
@@ -150,7 +150,7 @@ admins_only() {
     w 1 deploy -d -f "$mighty" &&
         refuses DENIED 403 2 PUT agent/manifests/2 "${manifest[@]}" &&
         refuses DENIED 403 1 PUT team/proxy/manifests/1 "${manifest[@]}" &&
-        says "mighty.agent .* only an admin" "$WHERRY" -H "$PREFIX.1" --token "$deployer" push -f /dev/null agent:1 &&
+        says "mighty.agent .* requires the admin role" "$WHERRY" -H "$PREFIX.1" --token "$deployer" push -f /dev/null agent:1 &&
         token=$(w 1 token create -q --role admin boss) ask 201 1 PUT agent/manifests/1 "${manifest[@]}" &&
         refuses DENIED 403 1 DELETE agent/manifests/1
 }
@@ -185,15 +185,15 @@ docker load -q -i v3.tar >/dev/null
 test_case "wherry push sends only the new layer" has 'shop:3 is on n2 and n.: sent 1 of 2 layers' laptop push shop:3
 test_case "and none the second time" has '"sent_layers": 0' laptop push --json shop:3
 push_errors() {
-    says "cannot find that image" laptop push none:1 && says "lower-case" laptop push Shop &&
-        says "'tar .* failed" laptop push -f noise shop:9 && token=$viewer says "role deployer" laptop push shop:3 &&
+    says "cannot find that image" laptop push none:1 && says "lowercase" laptop push Shop &&
+        says "'tar .* failed" laptop push -f noise shop:9 && token=$viewer says "requires the deployer role" laptop push shop:3 &&
         ! ls -d "$TMPDIR"/wherry-*
 }
 test_case "it says what is wrong, and leaves no files" push_errors
 test_case "image outdated sees pushed versions" has '"major": "3"' w 1 image outdated --json shop.long
 test_case "a tag moves for all members" eval 'w 1 push -f v4.tar shop:2 && w 2 deploy --pull -f "$file" && wait_for 10 it runs 4'
 test_case "a later load does not replace it silently" eval \
-    'load busybox 2 && w 2 image tag demo/busybox:1 shop:2 && has "the pushed image is used" w 2 plan --pull -f "$file"'
+    'load busybox 2 && w 2 image tag demo/busybox:1 shop:2 && has "using the pushed image" w 2 plan --pull -f "$file"'
 
 docker_pushes() {
     docker tag shop:3 "$(at 1)/team/app:1" && docker login -u any --password-stdin "$(at 1)" <<<"$viewer" &&
@@ -204,7 +204,7 @@ docker_pushes() {
 }
 test_case "Docker logs in, pushes and pulls" docker_pushes
 test_case "an address counts only for the repositories that were pushed to it" eval \
-    'has "no member has .*team/app" w 1 plan -f "$(compose far <<<"services: {app: {image: \"$(at 2)/team/app:1\", pull_policy: never}}")"'
+    'has "no node has .*team/app" w 1 plan -f "$(compose far <<<"services: {app: {image: \"$(at 2)/team/app:1\", pull_policy: never}}")"'
 
 # --- upkeep and faults ----------------------------------------------------------------------------
 
@@ -226,5 +226,5 @@ test_case "pushes go on" wait_for 30 "a push" laptop push -f v3.tar shop:5
 
 mv "$LAB_DATA/3/images/ingest/pull"{,.away}
 test_case "without a second copy a push fails, and lists nothing" eval \
-    'says "no second member can store" copy "oci-archive:$images/busybox.tar" "docker://$(at 2)/shop:6" -f v2s2 && ! listed 2 shop:6'
+    'says "cannot store the image on a second node" copy "oci-archive:$images/busybox.tar" "docker://$(at 2)/shop:6" -f v2s2 && ! listed 2 shop:6'
 exit

@@ -29,12 +29,12 @@ ca=$(cat "$dir/ca.pem")
 tls=registry.test:5443 tokens=tokens.test:5444 stub=stub.test:5446 plain=127.0.0.1:5450
 
 # --- TLS and passwords ---
-refuses "an unknown CA is not trusted" "cannot be trusted" login $tls
+refuses "an unknown CA is not trusted" "has an untrusted certificate" login $tls
 access $tls ca "$ca"
 refuses "a registry that wants credentials says so" "wherry registry login" login $tls
 credentials $tls u wrong
-refuses "a wrong password is refused" "does not take the credentials" login $tls
-refuses "by a pull as well" "does not take the credentials" pull $tls/team/app:1
+refuses "a wrong password is refused" "rejected the credentials" login $tls
+refuses "by a pull as well" "rejected the credentials" pull $tls/team/app:1
 credentials $tls u pass
 succeeds "the right one opens" login $tls
 is "what a tag stands for" "$(drive resolve $tls/team/app:1)" "$digest"
@@ -43,12 +43,12 @@ succeeds "and the image comes" pull $tls/team/app:1
 is "with the same bits" "$(drive ls)" "$tls/team/app:1 $digest"
 refuses "on loopback it is plain HTTP" "HTTP request to an HTTPS server" login localhost:5443
 access localhost:5443 ca "$ca"
-refuses "unless there is a CA; another name's certificate is not taken" "cannot be trusted" \
+refuses "unless there is a CA; another name's certificate is not taken" "has an untrusted certificate" \
     login localhost:5443
 
 # --- tokens ---
 access $tokens ca "$ca"
-refuses "without credentials a token does not open" "does not let us in" pull $tokens/team/app:1
+refuses "without credentials a token does not open" "denied access" pull $tokens/team/app:1
 succeeds "but what is public comes" pull $tokens/public/app:1
 credentials $tokens u wrong
 refuses "a token service's words are heard" "incorrect username or password" login $tokens
@@ -67,7 +67,7 @@ forget
 succeeds "a token that ends is renewed in the middle of a pull" pull $plain/fewuses/app:1
 is "more than once" "$(($(grep -c "GET /token" "$dir/5450.log") > 1))" 1
 : >"$dir/5450.log"
-refuses "tokens that never do end it" "does not let us in" pull $plain/neverenough/app:1
+refuses "tokens that never do end it" "denied access" pull $plain/neverenough/app:1
 is "after one renewal" "$(grep -c "GET /token" "$dir/5450.log")" 1
 
 # --- where credentials do not go ---
@@ -96,7 +96,7 @@ credentials $stub u "$password"
 refuses "no redirect from TLS to plain HTTP" "from HTTPS to plain HTTP" pull $stub/away/app:1
 refuses "no credentials to a token service without TLS" "token service without TLS" \
     pull $stub/plaintoken/app:1
-refuses "a registry that repeats credentials" "does not let us in" pull $plain/echo/app:1
+refuses "a registry that repeats credentials" "denied access" pull $plain/echo/app:1
 is "does not have them in an error" "$(drive pull $plain/echo/app:1 | grep -c "$(printf u:%s "$password" | base64)")" 0
 (STALL_S=2 drive pull $plain/stall/app:1 >"$dir/stalled" 2>&1) &
 for _ in $(seq 50); do
@@ -138,7 +138,7 @@ for url in http://127.0.0.1:5000/hub/cache/ http://127.0.0.1:5000/v2/hub/cache; 
     forget
 done
 access docker.io mirrors "ftp://127.0.0.1/"
-refuses "a mirror is a URL" "is no base URL" pull team/app:1
+refuses "a mirror is a URL" "expected a base URL" pull team/app:1
 access docker.io mirrors
 
 # --- a proxy ---

@@ -97,7 +97,7 @@ test_case "another member knows of it" [ "$(w 3 registry inspect "$registry" | j
 test_case "the password is shown nowhere" not grep -qF "$password" <(w 1 registry ls --json; w 1 registry inspect "$registry")
 test_case "nor is it on a disk" nobody_has_it_in_plain
 test_case "nor does a caller have it sent over plain HTTP" \
-    says 'is for TLS and not sent' w 1 image pull --plain-http "$registry" "$registry/team/app:1"
+    says 'refusing to send the credentials .* over plain HTTP' w 1 image pull --plain-http "$registry" "$registry/team/app:1"
 
 # --- one digest for all ---
 test_case "a deploy through a third member" w 2 deploy -f "$file"
@@ -114,7 +114,7 @@ registry_down
 test_case "the same file again, with the registry down" w 1 deploy -f "$(app 1 3)"
 test_case "is still bound to the digest" [ "$(digest)" = "$registry/team/app@$one" ]
 registry_up
-test_case "a plan with --pull shows the other bits" grep -q "app:1 now is ${two:0:19}" <(w 2 plan --pull -f "$(app 1 3)")
+test_case "a plan with --pull shows the other bits" grep -q "app:1 is now ${two:0:19}" <(w 2 plan --pull -f "$(app 1 3)")
 test_case "a deploy with --pull takes them" w 2 deploy --pull -f "$(app 1 3)"
 test_case "on all replicas" bits_are "2 2 2"
 
@@ -146,7 +146,7 @@ test_case "once made it is good" eval 'login 4 "$password" && w 4 image pull "$r
 test_case "a login ends" w 2 registry logout "$registry"
 caught_up 3
 test_case "for all members" says 'registry login|denied|authentication|unauthorized' w 3 image pull "$registry/team/app:3"
-test_case "twice it does not" says 'nobody is logged in' w 1 registry logout "$registry"
+test_case "twice it does not" says 'not logged in' w 1 registry logout "$registry"
 push 4 4 >/dev/null
 test_case "a new image is refused with what to do" says 'wherry registry login' w 1 deploy -f "$(app 4 3)"
 test_case "what is deployed runs on" bits_are "3 3 3"

@@ -121,8 +121,8 @@ PLATFORM=linux/arm/v6 drive pull $plain/multi:1
 is "an older machine not the newer" "$(drive ls | grep multi:1)" "$plain/multi:1 $(entry armv6)"
 PLATFORM=linux/s390x refuses "what is not in it is said" "no image for linux/s390x" pull $plain/multi:1
 PLATFORM=linux refuses "a platform has two parts" "OS/ARCHITECTURE" pull $plain/multi:1
-refuses "without an index another machine's is refused" "wanted is linux/$host" pull $plain/multi:armv7
-refuses "indexes of indexes end" "nested too deep" pull $stub/deepindex/app:1
+refuses "without an index another machine's is refused" "expected linux/$host" pull $plain/multi:armv7
+refuses "indexes of indexes end" "nested too deeply" pull $stub/deepindex/app:1
 
 # --- registries that push back ---
 push_to() { drive tag $plain/team/redis:1 "$stub/$1/app:1" >/dev/null; }
@@ -135,11 +135,11 @@ push_to pushslow
 STALL_S=1 succeeds "one that takes long to store a blob" push $stub/pushslow/app:1
 is "gets it once" "$(grep 'PUT /put/pushslow' "$dir/5450.log" | sort | uniq -d)" ""
 push_to pushlie
-refuses "a registry that stored something else" "stored something else" push $stub/pushlie/app:1
+refuses "a registry that stored something else" "reported a digest other than" push $stub/pushlie/app:1
 push_to pushdenied
 refuses "one that may only be read" "read-only" push $stub/pushdenied/app:1
 push_to pushnowhere
-refuses "one that does not say where" "does not say where a blob goes" push $stub/pushnowhere/app:1
+refuses "one that does not say where" "did not return an upload location" push $stub/pushnowhere/app:1
 credentials $stub u geheim
 push_to pushaway
 succeeds "one that has blobs put elsewhere" push $stub/pushaway/app:1
@@ -147,5 +147,5 @@ is "they go without credentials" "$(grep -c 'PUT /put/pushaway.* auth' "$dir/545
 blob=$(find "$data/images/blobs/sha256" -size +100k | head -1)
 drive tag $plain/team/redis:1 $plain/hurt:1 >/dev/null
 truncate -s -1 "$blob"
-refuses "a damaged blob is not pushed" "is missing here" push $plain/hurt:1
+refuses "a damaged blob is not pushed" "is missing on this node" push $plain/hurt:1
 finish

@@ -52,9 +52,9 @@ test_case "each is of one moment" [ $torn = 0 ]
 test_case "files of two names are one" [ "$(stat -c %h "$data/1/volumes/.snapshots/shop_data/first/kept")" = 2 ]
 goes_on() { local a; a=$(cat "$data/1/volumes/shop_data/a"); sleep 0.3; [ "$(cat "$data/1/volumes/shop_data/a")" != "$a" ]; }
 test_case "and the program goes on" wait_for 5 "a new number" goes_on
-test_case "one with a name that is taken" says "has a snapshot 'first' already" w 1 volume snapshot create shop_data first
-test_case "one of a volume that is not there" says "there is no volume 'none'" w 1 volume snapshot create none
-test_case "one with a bad name" says "is no name for a snapshot" w 1 volume snapshot create shop_data ../x
+test_case "one with a name that is taken" says "already has a snapshot named 'first'" w 1 volume snapshot create shop_data first
+test_case "one of a volume that is not there" says "volume 'none' not found" w 1 volume snapshot create none
+test_case "one with a bad name" says "invalid snapshot name" w 1 volume snapshot create shop_data ../x
 named() { [[ "$(w 1 volume snapshot create -q shop_data)" =~ ^20[0-9]{6}-[0-9]{6}$ ]]; }
 test_case "one named by the time" named
 test_case "they are listed" [ "$(w 1 volume snapshot ls --json shop_data | jq length)" = 8 ]
@@ -63,7 +63,7 @@ w 1 volume backup --snapshot first shop_data "$LAB_RUN/first.tar" >/dev/null
 backed() { [ "$(tar -xOf "$LAB_RUN/first.tar" ./a 2>/dev/null || tar -xOf "$LAB_RUN/first.tar" a)" = "$(cat "$data/1/volumes/.snapshots/shop_data/first/a")" ]; }
 test_case "a backup of one" backed
 
-test_case "not while it is in use" says "is used by container" w 1 volume snapshot restore shop_data first
+test_case "not while it is in use" says "is in use by container" w 1 volume snapshot restore shop_data first
 w 1 exec shop.db.1 sh -c 'rm -f /data/blob /data/kept; echo broken >/data/kept2'
 w 1 stop shop >/dev/null
 test_case "restored" wait_for 10 "it is unused" w 1 volume snapshot restore shop_data first
@@ -90,7 +90,7 @@ leads() { has_leader 1; }
 wait_for 20 "a leader" leads
 
 w 1 rm shop >/dev/null
-keeps() { says "snapshots, which would go too" w 1 volume rm shop_data; }
+keeps() { says "snapshots, which would be deleted too" w 1 volume rm shop_data; }
 test_case "unless it is meant" wait_for 10 "the refusal" keeps
 test_case "one is deleted" w 1 volume snapshot rm shop_data first
 test_case "all, with their volume" w 1 volume rm --force shop_data

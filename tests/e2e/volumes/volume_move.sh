@@ -43,14 +43,14 @@ to=n3
 test_case "backup" w 1 volume backup --node "$from" app_data "$dir/data.tar"
 test_case "its files are in it" bash -c "tar tf $dir/data.tar | grep -q 'a/b/with space'"
 test_case "with owners" bash -c "tar tvf $dir/data.tar --numeric-owner | grep -q '1000/1001.*a/one'"
-test_case "not over a file" says "exists: give another name" w 1 volume backup --node "$from" app_data "$dir/data.tar"
+test_case "not over a file" says "already exists: choose another name" w 1 volume backup --node "$from" app_data "$dir/data.tar"
 test_case "to a pipe" bash -c "WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock $WHERRY volume backup --node $from app_data - | tar t | grep -q large"
-test_case "a volume that is none" says "no volume 'nothing'" w 1 volume backup --node "$from" nothing "$dir/x.tar"
+test_case "a volume that is none" says "volume 'nothing' not found" w 1 volume backup --node "$from" nothing "$dir/x.tar"
 test_case "leaves no file" [ -z "$(ls "$dir" | grep x.tar)" ]
-test_case "a member that is none" says "no node 'n9'" w 1 volume backup --node n9 app_data "$dir/x.tar"
+test_case "a member that is none" says "no such node: n9" w 1 volume backup --node n9 app_data "$dir/x.tar"
 
 # --- restore ---
-test_case "not while a container has it" says "is used by container" w 1 volume restore --force --node "$from" app_data "$dir/data.tar"
+test_case "not while a container has it" says "is in use by container" w 1 volume restore --force --node "$from" app_data "$dir/data.tar"
 test_case "into a new volume" w 1 volume restore --node n2 copy "$dir/data.tar"
 run_in() { w 2 container run --rm -v copy:/data demo/busybox:1 sh -c "$1"; }
 printf '%s\n' one '640 1000:1001' one 2 1777 >"$dir/wanted"
@@ -75,7 +75,7 @@ reader_moved() { [ "$(w 1 ps app.reader --json | jq -r '[.[] | select(.state == 
 test_case "both of them" wait_for 20 "the reader" reader_moved
 caught_up 1 2 3
 test_case "it is where it says" w 1 volume inspect --node "$to" app_data
-test_case "there already" says "is on $to already" w 1 volume move app_data "$to"
+test_case "there already" says "is already on $to" w 1 volume move app_data "$to"
 test_case "the old content is deleted by hand" w 1 volume rm --node "$from" app_data
 test_case "to a member that is none" not w 1 volume move app_data n9
 test_case "after which its services run as before" wait_for 60 "the service" eval '[ "$(home)" = "$to" ]'

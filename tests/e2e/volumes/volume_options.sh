@@ -60,10 +60,10 @@ in_folder() { [ "$(w 1 exec app.memory cat /f/file)" = shared ]; }
 not_by_all() { # a deployer may not mount what he likes
     local token
     token=$(w 1 token create --role deployer --json | jq -r '.[0].token')
-    says "only an admin" env WHERRY_TOKEN="$token" "$WHERRY" -H "$PREFIX.1" deploy -f "$file"
+    says "deploying it requires the admin role" env WHERRY_TOKEN="$token" "$WHERRY" -H "$PREFIX.1" deploy -f "$file"
 }
 external() {
-    says "an external one is made with 'wherry volume create'" w 1 deploy -f "$ext" || return 1
+    says "create external volumes with 'wherry volume create'" w 1 deploy -f "$ext" || return 1
     caught_up 2
     w 1 volume create --node n2 kept >/dev/null || return 1
     w 1 deploy -f "$ext" >/dev/null || return 1
