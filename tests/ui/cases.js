@@ -319,7 +319,7 @@ await test("roles: a viewer is offered no change, a deployer only its own stacks
     assert.equal(await page.locator("main :is(button, .button)").count(), 0);
   }
   await page.goto(`${url}shell#shop.db.1`);
-  await see("takes a token of role deployer");
+  await see("requires the deployer role");
 
   await go("stacks");
   await button("Log out").click();

@@ -31,12 +31,12 @@ holder=$!
 soon shows :443 in_host 2 ss -ltn
 w 1 rm edge >/dev/null
 test_case "once it is gone the site is served" soon answers "It works" 1 https://blog.test/
-test_case "status names a member that cannot serve" soon unwell "port 443 is held by socat" 1
+test_case "status names a member that cannot serve" soon unwell "port 443 is in use by socat" 1
 kill $holder
 test_case "which serves when the port is free" soon answers "It works" 2 https://blog.test/
 test_case "now nobody can take port 80" says "port.* 80" deploy "$edge"
-test_case "nor another stack the host" says "blog.test belongs to stack blog" deploy "$(plain other blog.test:80/x)"
-test_case "also among many" says "blog.test belongs to stack blog" deploy "$(plain other "[$(seq -s, -f h%g.test:80 20), blog.test:80]")"
+test_case "nor another stack the host" says "blog.test is in use by stack blog" deploy "$(plain other blog.test:80/x)"
+test_case "also among many" says "blog.test is in use by stack blog" deploy "$(plain other "[$(seq -s, -f h%g.test:80 20), blog.test:80]")"
 
 pid=$(proxy_pid 1)
 test_case "HAProxy has no privileges" grep -qE '^CapEff:\s+0+$' "/proc/$pid/status"
@@ -100,7 +100,7 @@ YAML
 folder=$(dirname "$shop") client=$PREFIX.254
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout - >"$folder/pem" 2>/dev/null
 echo "ann:secret" >"$folder/users"
-test_case "a password that is not hashed is refused" says "shop_users: line 1: user ann has no valid password hash" deploy "$shop"
+test_case "a password that is not hashed is refused" says "shop_users: line 1: user ann has an invalid password hash" deploy "$shop"
 printf '\xef\xbb\xbf# staff\r\nann:%s\r\nbob:%s\r\n' "$(openssl passwd -6 one)" "$(openssl passwd -apr1 'a password of some length')" >"$folder/users"
 test_case "a deploy says where the sites are" shows "shop.next is at https://shop.test/api/v1" deploy "$shop"
 tasks_seen() { [ "$(ask "$2" "$3?[1-10]" "${@:4}" | cut -d' ' -f1 | sort -u | grep -c task=)" = "$1" ]; } # tasks_seen COUNT N URL
@@ -157,7 +157,7 @@ test_case "they are changed by hand" shows "canary.test +shop.web:80 \(40%\) +2 
 test_case "and followed" soon canary_gets 58 62
 w 1 promote next >/dev/null
 test_case "a promoted one gets all" soon canary_gets 100 100
-test_case "a service alone cannot be promoted" says "shares no address" w 1 promote blog.web
+test_case "a service alone cannot be promoted" says "does not share an address" w 1 promote blog.web
 
 w 1 ingress pause shop.test https://Sticky.test -m "Back at 21:00 %[src] 'ü'" >/dev/null
 deploy "$shop" >/dev/null
@@ -178,14 +178,14 @@ test_case "each once" test "$(grep -c /first "$LAB_RUN/followed")" = 1
 token=$(w 1 token create -q --role deployer --stack blog)
 as_blog() { "$WHERRY" -H "$PREFIX.1" --token "$token" "$@"; }
 test_case "a token for one stack sees only its requests" test "$(as_blog ingress log --format '{site}' | sed 's/^www.//' | sort -u)" = news.test
-test_case "and pauses no other" says "no service has the host" as_blog ingress pause shop.test
+test_case "and pauses no other" says "no service uses the host name" as_blog ingress pause shop.test
 metrics() { in_host 2 curl -s http://127.0.0.1:7480/metrics | grep ingress; }
 test_case "metrics count by route and status" soon shows '^wherry_ingress_requests_total\{route="news.test",code="4xx"\} 2$' metrics
 
 ask 2 "https://news.test/$(printf %02000d 0)" >/dev/null
 test_case "a long path does not keep a request out of the log" soon shows "GET news.test/0000" w 1 ingress log news.test
 
-test_case "a wrong range is refused" says "not an address" w 1 ingress set --trust office
+test_case "a wrong range is refused" says "invalid address .office." w 1 ingress set --trust office
 w 1 ingress set --proxy-protocol "$PREFIX.2" >/dev/null
 balanced() {
     printf 'PROXY TCP4 192.0.2.9 192.0.2.10 1 80\r\nGET / HTTP/1.0\r\nHost: a.apps.test\r\n\r\n' |
@@ -220,7 +220,7 @@ test_case "in the same process" test "$(proxy_pid 1)" = "$pid"
 rm "$LAB_RUN/1/ingress/control"
 w 1 scale blog.web=1 >/dev/null
 test_case "one that is out of reach is replaced" soon status_is 200 1 https://news.test/
-test_case "HAProxy took every command" not grep "HAProxy refused" "$LAB_RUN"/[12].log
+test_case "HAProxy took every command" not grep "HAProxy rejected" "$LAB_RUN"/[12].log
 w 1 rm -d shop blog >/dev/null
 test_case "it ends with the last route" soon test ! -e "$LAB_RUN/1/ingress"
 test_case "and frees the ports" not shows ":(80|443) " in_host 1 ss -ltn

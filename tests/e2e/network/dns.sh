@@ -118,8 +118,8 @@ records() {
     answer db.lan | grep -qx "$(answer web)" || return 1
     [ "$(answer lan TXT)" = '"v=spf1; it works"' ] && [ "$(answer lan MX)" = "10 mail.lan." ] || return 1
     dig_in app.rr lan TXT | grep -q 'lan\..*300.*TXT' || return 1
-    says "no value of a record A" w 1 dns add x.lan A nonsense || return 1
-    says "CNAME stands alone" w 1 dns add printer.lan CNAME x || return 1
+    says "invalid value 'nonsense' for A record" w 1 dns add x.lan A nonsense || return 1
+    says "CNAME cannot coexist" w 1 dns add printer.lan CNAME x || return 1
     w 1 dns rm printer.lan A 192.168.1.20 && [ "$(answer printer.lan)" = 192.168.1.21 ] || return 1
     w 1 dns rm lan && w 1 dns rm db.lan && [ "$(w 1 dns ls --json | jq length)" = 2 ]
 }

@@ -56,7 +56,7 @@ well() { w "$1" status -q; }
 for n in 1 2; do test_case "ufw on n$n" ufw_on $n --force enable; done
 test_case "it has our rules beside its own" wait_for 30 "both" eval 'beside_ufw 1 && beside_ufw 2'
 test_case "names, ports and other machines are reached" wait_for 20 "both ways" works
-test_case "status names the command for the members' port" wait_for 30 "the command" unwell 'run there: ufw allow 7400/tcp' 1
+test_case "status names the command for the members' port" wait_for 30 "the command" unwell 'run on that node: ufw allow 7400/tcp' 1
 test_case "so does check-host" says 'warning +firewall .*ufw allow 7400/tcp' eval 'in_host 1 "$WHERRY" check-host --data "$LAB_DATA/1"; false'
 for n in 1 2; do ufw_on $n allow 7400/tcp >/dev/null; done
 test_case "which is all it takes" wait_for 30 "all is well" well 1
@@ -74,9 +74,9 @@ done
 
 # One way only: members have one connection, which either may have made.
 in_host 2 nft 'add table inet shut; add chain inet shut in { type filter hook input priority 0; }; add rule inet shut in tcp dport 7400 ct state new drop'
-test_case "a port that is shut one way is told" wait_for 30 "the warning" unwell '^  n2 +other members cannot connect to it' 1
+test_case "a port that is shut one way is told" wait_for 30 "the warning" unwell '^  n2 +other nodes cannot connect to it' 1
 in_host 2 nft 'flush chain inet shut in; add rule inet shut in udp dport 4789 drop'
-test_case "a tunnel that is shut, too" wait_for 30 "the warning" unwell '^  n1, n2 +published ports of one do not lead to' 1
+test_case "a tunnel that is shut, too" wait_for 30 "the warning" unwell '^  n1, n2 +published ports on one node do not reach' 1
 in_host 2 nft delete table inet shut
 test_case "then all is well again" wait_for 30 "all is well" well 1
 for n in 1 2; do docker_rules $n; done
@@ -116,10 +116,10 @@ test_case "rules that were flushed come back" wait_for 30 "both ways" works
 # A firewall that leaves no room.
 in_host 1 nft 'add table inet strict; add chain inet strict pass { type filter hook forward priority 10; policy drop; }'
 test_case "one that leaves no room stops it" wait_for 20 "nothing" broken
-told() { w 1 network status 2>&1 | grep -q 'n1: chain pass of table inet strict drops what goes to and from containers'; }
+told() { w 1 network status 2>&1 | grep -q 'n1: chain pass of table inet strict drops container traffic'; }
 test_case "which is told" wait_for 30 "the warning" told
 test_case "by the status, too" wait_for 20 "the warning" unwell '^  n1 +chain pass of table inet strict drops' 2
-w 1 network status 2>&1 | sed -n "s/.*add to its file: \\(nft '.*'\\)$/\\1/p" >"$LAB_RUN/command"
+w 1 network status 2>&1 | sed -n "s/.*add it to your nftables config: \\(nft '.*'\\)$/\\1/p" >"$LAB_RUN/command"
 test_case "the command that is told" in_host 1 bash -e "$LAB_RUN/command"
 test_case "opens it" wait_for 20 "both ways" works
 quiet() { ! told; }

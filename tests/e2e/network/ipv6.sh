@@ -117,7 +117,7 @@ turned_off() {
     gone() { [ -z "$(member app.web)" ] && [ -z "$(client ip -6 -o addr show dev eth0 | grep -v 3984)" ]; }
     wait_for 20 "it is gone" gone && wait_for 20 "an answer" client wget -q -O- http://web/health
 }
-meets() { says "meets that of network app_own" w 1 network create --ipv6 --subnet6 2001:db8:3984::/48 more; }
+meets() { says "overlaps network app_own" w 1 network create --ipv6 --subnet6 2001:db8:3984::/48 more; }
 by_hand() {
     w 1 network create --ipv6 hand >/dev/null || return 1
     w 2 network ls | grep -qE '^hand .* fd[0-9a-f:]+/116' && w 1 network rm hand >/dev/null

@@ -32,9 +32,9 @@ networks:
 YAML
 }
 range=", ip_range: $PREFIX.192/27"
-test_case "addresses that may be anybody's" says "give it an ip_range" w 1 deploy -f "$(stack "" "$PREFIX.150")"
-test_case "a member's address" says "is the address of member n2" w 1 deploy -f "$(stack "$range" "$PREFIX.2")"
-test_case "the gateway's" says "in use already" w 1 deploy -f "$(stack "$range" "$PREFIX.254")"
+test_case "addresses that may be anybody's" says "set an ip_range" w 1 deploy -f "$(stack "" "$PREFIX.150")"
+test_case "a member's address" says "is the address of node n2" w 1 deploy -f "$(stack "$range" "$PREFIX.2")"
+test_case "the gateway's" says "is already in use" w 1 deploy -f "$(stack "$range" "$PREFIX.254")"
 test_case "deploy" w 1 deploy -f "$(stack "$range" "$PREFIX.150")"
 
 lan_of() { w 1 ps home --json | jq -r --arg n "home.$1" '.[] | select(.name == $n and .desired == "run") | .addresses[0]'; }
@@ -103,7 +103,7 @@ services:
 networks: {lan: {external: true}}
 YAML
 )
-test_case "not it alone" says "is in macvlan networks alone: name one of the cluster's too" w 1 deploy -f "$other"
+test_case "not it alone" says "is only in macvlan networks; add a cluster network" w 1 deploy -f "$other"
 sed -i 's/\[lan\]/[lan, default]/' "$other"
 test_case "with another" w 1 deploy -f "$other"
 lan=$(w 1 ps other --json | jq -r '.[0].addresses[0]')

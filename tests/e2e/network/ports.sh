@@ -31,15 +31,15 @@ own() { [ "$(in_host "$1" curl -fs -m 5 "http://${address[$2]}:$3/")" = own ]; }
 not_own() { get "$1" "$2" "$3" && ! own "$1" "$2" "$3"; }
 
 serve 2 8081 0.0.0.0
-test_case "a port that a member's process holds" says "port 8081/tcp is held by python3 .* on n2" w 1 deploy -f "$(app 8081:80)"
+test_case "a port that a member's process holds" says "port 8081/tcp is in use by python3 .* on n2" w 1 deploy -f "$(app 8081:80)"
 nothing() { [ "$(w 1 ls --json | jq length)" = 0 ]; }
 test_case "nothing was deployed" nothing
-test_case "asked from the other" says "is held by python3 .* on n2" w 2 deploy -f "$(app 8081:80)"
+test_case "asked from the other" says "is in use by python3 .* on n2" w 2 deploy -f "$(app 8081:80)"
 unserve
 serve 1 8081 127.0.0.1
-test_case "a port of localhost" says "is held by python3 .* on n1" w 1 deploy -f "$(app 8081:80)"
+test_case "a port of localhost" says "is in use by python3 .* on n1" w 1 deploy -f "$(app 8081:80)"
 unserve
-test_case "a port of the daemon" says "is held by wherry" w 1 deploy -f "$(app 7400:80)"
+test_case "a port of the daemon" says "is in use by wherry" w 1 deploy -f "$(app 7400:80)"
 test_case "free ports" w 1 deploy -f "$(app 8081:80)"
 test_case "answer" wait_for 10 "both" get 1 2 8081
 
@@ -51,9 +51,9 @@ test_case "the same again is no reason to ask" w 1 deploy -f "$(app 8081:80)"
 serve 1 8081 0.0.0.0
 test_case "a machine's own server gets its port" wait_for 20 "own" own 2 1 8081
 test_case "on its machine alone" not_own 1 2 8081
-held() { w 2 network status 2>&1 | grep -q 'n1: port 8081/tcp is held by python3'; }
+held() { w 2 network status 2>&1 | grep -q 'n1: port 8081/tcp is in use by python3'; }
 test_case "and that is told" wait_for 20 "the status" held
-test_case "also in the log" grep -q 'port 8081/tcp is held by python3' "$LAB_RUN/1.log"
+test_case "also in the log" grep -q 'port 8081/tcp is in use by python3' "$LAB_RUN/1.log"
 unserve
 test_case "published again when it is gone" wait_for 20 "published" not_own 2 1 8081
 finish

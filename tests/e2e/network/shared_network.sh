@@ -71,7 +71,7 @@ test_case "the other is killed and starts again" wait_for 20 "a restart" restart
 test_case "all works on" wait_for 10 "an answer" works 1
 test_case "and nobody else was restarted" [ "$(restarts site)" = 0 ]
 
-refuses_move() { w 1 move shared.site.1 2>&1 | grep -q "whose network it shares: move that"; }
+refuses_move() { w 1 move shared.site.1 2>&1 | grep -q "shares the network of .*; move that task instead"; }
 test_case "it cannot be moved alone" refuses_move
 
 # New revisions, of each.

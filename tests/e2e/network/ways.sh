@@ -52,7 +52,7 @@ test_case "what is sent takes them" wait_for 20 "the routes" moved none
 test_case "a client of a published port is not" in_host 3 curl -fs -m 5 -o /dev/null "http://$(w 1 node inspect n1 | jq -r '.[0].address // .address' | cut -d: -f1):8080/"
 plain_is_shown() { w 1 network status --node n1 | grep -q '^n1 *n2 *plain'; }
 test_case "the table names them" plain_is_shown
-test_case "and so does the log" grep -q 'containers to n2 take plain routes' "$LAB_RUN/1.log"
+test_case "and so does the log" grep -q 'container traffic to n2 uses direct routes' "$LAB_RUN/1.log"
 
 # A cloud that drops what does not come from a machine's own address.
 switch 'ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
@@ -73,7 +73,7 @@ test_case "and when it is back" wait_for 20 "up" way_is .up true
 # Neither gets through.
 switch 'udp dport 4789 drop'
 switch 'ip saddr { 169.254.0.0/16, 10.192.0.0/10 } drop'
-apart() { w 3 status -q | grep -qE '^  n1, n2 +containers of one do not reach those of the other'; }
+apart() { w 3 status -q | grep -qE '^  n1, n2 +containers on one node cannot reach containers on the other'; }
 test_case "members whose containers are apart are named in the status" wait_for 40 "n1, n2" apart
 switch_heal
 test_case "and no more when they are not" wait_for 20 "all well" w 3 status -q
@@ -94,5 +94,5 @@ test_case "a machine that is gone is shown" wait_for 20 "broken" broken_is_shown
 host_heal 2
 test_case "and when it is back" wait_for 60 "all plain again" all_plain
 
-test_case "a member that does not exist" says "no member 'n9'" w 1 network status --node n9
+test_case "a member that does not exist" says "node 'n9' not found" w 1 network status --node n9
 finish

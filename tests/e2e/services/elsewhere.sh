@@ -61,7 +61,7 @@ YAML
 w 1 deploy -d -f "$file" >/dev/null
 two() { [ "$(w 1 ps --json gpu | jq '[.[] | select(.state == "running" and .node == "n3")] | length')" = 2 ]; }
 test_case "two of three find a resource" wait_for 30 "two" two
-test_case "the third waits for one" wait_for 20 "the reason" eval 'w 1 ps gpu | grep "short of a resource"'
-test_case "why says how many are left" grep -q 'n3.*0 of gpu left, 1 are asked for' <(w 1 why gpu)
+test_case "the third waits for one" wait_for 20 "the reason" eval 'w 1 ps gpu | grep "too few of a resource"'
+test_case "why says how many are left" grep -q 'n3.*0 of resource gpu available, 1 requested' <(w 1 why gpu)
 test_case "inspect shows them" [ "$(w 1 node inspect n3 | jq -c '.[0].resources[0] | [.name, .count, .reserved]')" = '["gpu",2,2]' ]
 finish

@@ -45,7 +45,7 @@ test_case "deployed again it does not run again" is count.add number 1
 test_case "by hand it does" w 2 job run count.add
 test_case "as its second run" is count.add number 2
 test_case "whose cause is known" is count.add cause "by hand"
-test_case "a service that is no job cannot" says "is no job" w 1 job run count.after
+test_case "a service that is no job cannot" says "is not a job" w 1 job run count.after
 w 1 rm count >/dev/null
 
 # --- failure, retries, deadline -------------------------------------------------------------------
@@ -70,10 +70,10 @@ services:
 volumes: {d: {}}
 YAML
 )
-test_case "a failing job fails the deploy" says "cannot run as asked" deploy "$file"
+test_case "a failing job fails the deploy" says "of 3 services failed" deploy "$file"
 test_case "tried again it succeeds" wait_for 20 "success" is bad.twice state succeeded
 test_case "one that keeps failing fails" wait_for 20 "failure" is bad.never state failed
-test_case "with the reason" grep -q 'bad.never.1 gave up.*7' <(job bad.never message)
+test_case "with the reason" grep -q 'bad.never.1 failed: .*7' <(job bad.never message)
 test_case "one that takes too long fails" wait_for 20 "its deadline" is bad.slow state failed
 test_case "with the reason, too" grep -q 'deadline of 2 s' <(job bad.slow message)
 none_left() { [ "$(w 1 ps --json bad.slow | jq '[.[] | select(.state == "running")] | length')" = 0 ]; }
@@ -173,6 +173,6 @@ services:
   b: {image: x, x-wherry: {schedule: "0 3 * * *"}}
 YAML
 )
-test_case "a minute that is none" says "minute '61': is out of range" w 1 deploy -f "$bad"
-test_case "a schedule for what is no job" says "deploy.mode must be replicated-job" w 1 deploy -f "$bad"
+test_case "a minute that is none" says "minute '61': out of range" w 1 deploy -f "$bad"
+test_case "a schedule for what is no job" says "only applies to jobs: deploy.mode must be replicated-job" w 1 deploy -f "$bad"
 finish

@@ -71,7 +71,7 @@ test_case "and takes away what it resets" grep -q '^update *app.db .*mounts' <<<
 test_case "nothing else" [ "$(grep -c ^update <<<"$merged")" = 2 ]
 here() { (cd "${file%/*}" && w 1 plan "$@" 2>&1); }
 mv "$over" "${file%/*}/compose.override.yaml"
-test_case "an override beside the file is found" [ "$(here)" = "With compose.override.yaml, which is beside the Compose file; -f FILE leaves it out.
+test_case "an override beside the file is found" [ "$(here)" = "Also using compose.override.yaml, found next to the Compose file; pass -f FILE to skip it.
 $merged" ]
 test_case "not when the file is named" grep -q '^No changes' <(here -f compose.yaml)
 rm "${file%/*}/compose.override.yaml"
@@ -108,7 +108,7 @@ test_case "draining is as foreseen" as_planned drain
 w 1 node activate "$other" >/dev/null
 plan=$(w 1 node drain --dry-run --json "$home")
 test_case "what cannot leave is foreseen to wait" grep -q app.db.1 <(planned wait)
-test_case "a plan of what is not there" says "no node" w 1 node drain --dry-run mars
+test_case "a plan of what is not there" says "no such node: mars" w 1 node drain --dry-run mars
 test_case "deploy --dry-run is a plan" grep -q '^update' <(sed -i 's/V: "2"/V: "3"/' "$file"; w 1 deploy --dry-run -f "$file")
 
 # --- by hand --------------------------------------------------------------------------------------
@@ -116,12 +116,12 @@ for task in $(tasks | jq -r '.[].name' | grep web); do wait_for 20 "its trap" w 
 test_case "a signal to all tasks of a service" w 2 kill -s HUP app.web
 hups() { [ "$(w 1 logs app.web | grep -c hup)" = 5 ]; }
 test_case "which they get" wait_for 20 "five" hups
-test_case "not to what does not run" says "no task of app.far runs" w 1 kill app.far
+test_case "not to what does not run" says "app.far has no running tasks" w 1 kill app.far
 from=$(w 1 ps --json app.web.1 | jq -r '.[0].node')
 to=$(for n in n1 n2 n3; do [ $n != "$from" ] && echo $n; done | head -1)
 test_case "a move waits until it is done" w 1 move app.web.1 "$to"
 test_case "and is" [ "$(w 1 ps --json app.web.1 | jq -r '[.[] | select(.desired == "run")][0].node')" = "$to" ]
 test_case "where it does not fit it says why" says "stays on $home.*wherry volume move [a-z_]+ $other" w 1 move app.db.1 "$other"
-test_case "one service is removed" grep -q 'Service app.far is gone' <(w 1 rm app.far)
+test_case "one service is removed" grep -q 'Service app.far removed' <(w 1 rm app.far)
 test_case "the others stay" [ "$(w 1 ls --json app | jq length)" = 2 ]
 finish

@@ -52,6 +52,6 @@ test_case "asking the registry again changes nothing" grep -q 'Nothing to do' <<
 registry_stop
 test_case "nor does a deploy without it" grep -q 'Nothing to do' <<<"$(w 2 deploy -f "$file")"
 w 1 scale -d app.foreign=1 >/dev/null
-test_case "an image for no member waits" grep -q '2 are not s390x, as its image is' <<<"$(tasks 1 app.foreign)"
+test_case "an image for no member waits" grep -q '2 are not s390x (image platform)' <<<"$(tasks 1 app.foreign)"
 test_case "and why says so" grep -q "is $own, but the image is only for s390x" <<<"$(w 1 why app.foreign)"
 finish

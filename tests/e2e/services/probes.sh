@@ -55,9 +55,9 @@ test_case "HTTP: healthy" wait_for 30 "health" is web healthy
 test_case "TCP: healthy without a network" wait_for 30 "health" is port healthy
 test_case "gRPC: healthy" wait_for 30 "health" is rpc healthy
 test_case "in the host's network it is asked too" wait_for 30 "its health" is host unhealthy
-test_case "what it answered is said" wait_for 20 "the reason" said host 'GET /none: answered 404'
+test_case "what it answered is said" wait_for 20 "the reason" said host 'GET /none: HTTP status 404'
 test_case "what does not speak gRPC is not healthy" wait_for 30 "its health" is wrong unhealthy
-test_case "and the reason is said" wait_for 20 "the reason" said wrong 'does not speak HTTP/2'
+test_case "and the reason is said" wait_for 20 "the reason" said wrong 'does not support cleartext HTTP/2'
 test_case "nothing was restarted" [ "$(restarts web) $(restarts host)" = "0 0" ]
 
 wait_for 30 "health" is kept healthy
@@ -78,7 +78,7 @@ services:
   d: {image: x, x-wherry: {probe: {interval: 1s}}}
 YAML
 )
-for why in "needs a port" "without blanks" "keep one of them" "needs one of http, tcp and grpc"; do
+for why in "requires a port" "no spaces" "cannot be used together" "requires one of http, tcp or grpc"; do
     test_case "refused: $why" says "$why" w 1 deploy -f "$bad"
 done
 finish

@@ -38,7 +38,7 @@ test_case "no task is another" same_tasks
 
 # What needs no other task leaves all alone.
 sed -i 's/stop_grace_period: 1s/stop_grace_period: 2s\n    pids_limit: 77/' "$one"
-test_case "other limits are planned to replace nothing" eval 'w 1 plan -f "$one" | grep -q "no task is replaced"'
+test_case "other limits are planned to replace nothing" eval 'w 1 plan -f "$one" | grep -q "no tasks are replaced"'
 test_case "other limits are deployed" w 1 deploy -f "$one"
 test_case "no task is another for them" same_tasks
 limit_is() { w 1 exec app.web.1 cat /sys/fs/cgroup/pids.max /sys/fs/cgroup/pids/pids.max 2>/dev/null | grep -qx 77; }
@@ -61,7 +61,7 @@ test_case "no task was replaced for that" same_tasks
 
 # One that fails goes back by itself.
 crash=$(app 3 '["sh", "-c", "exit 3"]' 'failure_action: rollback')
-test_case "a deploy that crashes says that it went back" says 'went back|ends again' w 1 deploy -f "$crash"
+test_case "a deploy that crashes says that it went back" says 'rolled back|keeps exiting' w 1 deploy -f "$crash"
 test_case "it is rolled back" wait_for 60 "the rollback" service_is rollout "rolled back"
 test_case "three run" wait_for 30 "three" running_is 1 app.web 3
 test_case "with the former environment" wait_for 20 "version 1" eval '[ "$(version_of)" = 1 ]'
@@ -85,7 +85,7 @@ first=$(w 1 history app.web --json | jq '.[0].revision')
 test_case "a rollback to the first" w 1 rollback app.web "$first"
 test_case "has its environment" eval '[ "$(version_of)" = 1 ]'
 test_case "and says so" service_is cause "rolled back to $first"
-test_case "one that is not kept is refused" says 'is not kept' w 1 rollback app.web 999
+test_case "one that is not kept is refused" says 'is not in the history' w 1 rollback app.web 999
 
 # By hand.
 before=$(ids)
@@ -108,7 +108,7 @@ at=$(node_of)
 to=$([ "$at" = n1 ] && echo n2 || echo n1)
 test_case "a task is told to move" w 1 move app.web.1 "$to"
 test_case "it moves" wait_for 30 "the move" eval '[ "$(node_of)" = "$to" ]'
-test_case "a task that is there is not moved" says 'on that member already' w 1 move app.web.1 "$to"
+test_case "a task that is there is not moved" says 'already on that node' w 1 move app.web.1 "$to"
 
 # Removal and deploy at once.
 w 1 rm --detach app >/dev/null

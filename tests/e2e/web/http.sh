@@ -89,9 +89,9 @@ test_case "a token that was taken back" is "$(ask 1 "$(tail -1 "$LAB_RUN/gone")"
 message() { jq -r .error.message; }
 test_case "no such path" is "$(ask 1 "$viewer" /v2/x)" 404
 test_case "no such verb" is "$(ask 1 "$viewer" /v1/task.fly)" 404
-test_case "no such field" is "$(get 1 "$viewer" /v1/task.list -d '{"nme": 1}' | message)" "nme: there is no such field in filter_request"
-test_case "a value of another kind" is "$(get 1 "$admin" /v1/service.scale -d '{"name": "a.b", "replicas": "2"}' | message)" "replicas: a whole number is wanted"
-test_case "no JSON" is "$(get 1 "$viewer" /v1/task.list -d '{"name": ' | message | cut -c1-26)" "no JSON: line 1, column 9:"
+test_case "no such field" is "$(get 1 "$viewer" /v1/task.list -d '{"nme": 1}' | message)" "nme: unknown field in filter_request"
+test_case "a value of another kind" is "$(get 1 "$admin" /v1/service.scale -d '{"name": "a.b", "replicas": "2"}' | message)" "replicas: expected an integer"
+test_case "no JSON" is "$(get 1 "$viewer" /v1/task.list -d '{"name": ' | message | cut -c1-31)" "invalid JSON: line 1, column 9:"
 test_case "what is not there" is "$(ask 1 "$viewer" /v1/service.inspect -d '{"name": "shop.none"}')" 404
 test_case "another method" is "$(ask 1 "$viewer" /v1/task.list -X DELETE)" 405
 head -c 3000000 /dev/zero | tr '\0' x >"$LAB_RUN/large"
@@ -193,7 +193,7 @@ for host in "$PREFIX.2" box.example wherry; do
     test_case "the certificate names $host" wait_for 10 "it" trusted "$ca" "$host"
 done
 test_case "and no stranger" not trusted "$ca" page.example
-test_case "plain HTTP is told what to do" is "$(in_host 3 curl -s -m 10 "http://$PREFIX.2:7480/" | message)" "this port speaks TLS: use https://"
+test_case "plain HTTP is told what to do" is "$(in_host 3 curl -s -m 10 "http://$PREFIX.2:7480/" | message)" "this port requires TLS: use https://"
 serial() { in_host 3 openssl s_client -connect "$PREFIX.2:7480" </dev/null 2>/dev/null | openssl x509 -noout -serial; }
 before=$(serial)
 daemon_stop 2
@@ -207,7 +207,7 @@ daemon_start 2 --http "$PREFIX.2:7480" "${own[@]}"
 test_case "a certificate of one's own" wait_for 10 "it" trusted "${own[1]}" own.example
 certify renewed.example
 test_case "is read again when it is renewed" wait_for 10 "it" trusted "${own[1]}" renewed.example
-test_case "a key that does not fit" says "belongs to another certificate" in_host 3 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http-cert "$ca" --http-key "${own[3]}"
+test_case "a key that does not fit" says "does not match the certificate" in_host 3 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http-cert "$ca" --http-key "${own[3]}"
 
 # A unix socket, whose owner is the check; and none at all.
 daemon_stop 2
@@ -225,8 +225,8 @@ s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
 s.bind(('127.0.0.1', 7480)); s.listen(1); time.sleep(60)" >/dev/null 2>&1 &
 wait_for 20 "another server" in_host 3 python3 -c "import socket; socket.create_connection(('127.0.0.1', 7480))"
 daemon_start 3
-test_case "a port that is taken is no reason not to start" wait_for 20 "it" grep -q '127.0.0.1:7480 is taken' "$LAB_RUN/3.log"
+test_case "a port that is taken is no reason not to start" wait_for 20 "it" grep -q '127.0.0.1:7480 is in use' "$LAB_RUN/3.log"
 kill "$(cat "$LAB_RUN/server")"
-test_case "an address that is none" says "not ADDRESS:PORT, such as" in_host 3 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http nonsense
+test_case "an address that is none" says "invalid --http 'nonsense': expected ADDRESS:PORT" in_host 3 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http nonsense
 test_case "a port that is taken, and was asked for" says "in use" in_host 1 timeout 20 "$WHERRY" node --data "$LAB_RUN/x" --run "$LAB_RUN/x" --http 127.0.0.1:7480
 finish

@@ -19,9 +19,9 @@ told() { # told PATH problems|resolved TEXT [MOST]: at least once, about or with
 notifier() { w 1 notify ls --json | jq -e ".[] | select(.name == \"$1\") | $2"; } # notifier NAME CONDITION
 add() { w 1 notify add --after 1s "$@" >/dev/null; }
 
-test_case "no URL" says "must begin with https://HOST" add file:///x
-test_case "mail without a recipient" says "give --to" add "smtp://$here:2525"
-test_case "a recipient with a header in it" says "not one mail address" add --to $'a@b.test\nBcc: c@d.test' "smtp://$here:2525"
+test_case "no URL" says "must start with https://HOST" add file:///x
+test_case "mail without a recipient" says "requires a recipient: use --to" add "smtp://$here:2525"
+test_case "a recipient with a header in it" says "expected a single address" add --to $'a@b.test\nBcc: c@d.test' "smtp://$here:2525"
 test_case "hours that are none" says "22:00-07:00" add --quiet-hours 25-7 "$web/"
 
 add --kind ntfy --stack blog --secret-stdin "$web/topic" <<<tk_1
@@ -33,7 +33,7 @@ add --kind telegram --stack blog --to=-42 "$web/bot1:key"
 mail=(--stack blog --to a@x.test --to b@x.test -u me@x.test --ca "$LAB_RUN/mail.pem" "smtp://$here:2525")
 add "${mail[@]}" <<<wrong
 test_case "a test says what is wrong" says "mail: .*Login denied" w 2 notify test mail
-test_case "a name is not taken over by accident" says "replace it" add "${mail[@]}" <<<x
+test_case "a name is not taken over by accident" says "already exists; use another --name, or --replace" add "${mail[@]}" <<<x
 add --replace "${mail[@]}" <<<"pass word"
 test_case "the cluster key is changed" w 1 key rotate
 test_case "a test goes out after that" wait_for 10 "the key" w 2 notify test mail
@@ -62,7 +62,7 @@ YAML
 form() { test_case "$1" wait_for 20 "it" got "$2"; }
 form "a webhook gets the problem and its remedy" '.path == "/all" and .body.level == "broken" and (.body.text | test("What to do: .wherry why shop.web"))'
 form ntfy '.path == "/topic" and .headers.Title == "Wherry: blog.web is broken" and .headers.Authorization == "Bearer tk_1" and (.body | test("é"))'
-form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.message | test("no task runs"))'
+form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.message | test("no tasks running"))'
 form Slack '.path == "/slack" and (.body.text | test("&lt;!here&gt;"))'
 form Discord '.path == "/discord?wait=true" and .body.allowed_mentions.parse == [] and (.body.content | test("```[^`]*here[^`]*```"))'
 form Matrix '.method == "PUT" and (.path | test("^/_matrix/client/v3/rooms/%21room%3Ax.test/send/m.room.message/.")) and .body.msgtype == "m.text"'
@@ -84,13 +84,13 @@ test_case "the next leader has repeated nothing" eval 'told /all problems shop.w
 
 touch "$LAB_RUN/refuse.$PREFIX".{1,2,3}
 w 1 rm shop >/dev/null
-test_case "status shows a notifier that refuses" wait_for 20 "it" unwell "notifications do not reach" 1
+test_case "status shows a notifier that refuses" wait_for 20 "it" unwell "notifications to .* are failing" 1
 test_case "and the list says why" wait_for 20 "it" notifier all '.problem | test("HTTP status 503")'
 rm "$LAB_RUN/refuse.$PREFIX.$(follower 1 2 3)"
 test_case "another member delivers what the leader cannot" wait_for 30 "it" told /all resolved shop.web
 rm "$LAB_RUN"/refuse.*
 
-alone="what runs goes on. It cannot reach n1, n2"
+alone="running containers are not affected. It cannot reach n1, n2"
 daemon_kill 1
 daemon_kill 2
 test_case "the last member says that there is no leader" wait_for 30 "it" told /all problems "$alone"
@@ -98,7 +98,7 @@ daemon_stop 3
 LD_PRELOAD=/nonexistent/libx.so daemon_start 3 # the loader warns on the stderr of every child
 daemon_start 1
 daemon_start 2
-test_case "and, though restarted, that it is over" wait_for 30 "it" got 'any(.body.resolved[]; .text | test("n3 finds no leader"))'
+test_case "and, though restarted, that it is over" wait_for 30 "it" got 'any(.body.resolved[]; .text | test("n3 cannot find a leader"))'
 test_case "all of it once" eval 'told /all problems "$alone" 1 && told /all resolved shop.web 1'
 test_case "nothing for other stacks, or in quiet hours" not got '.path == "/other" or .path == "/asleep"'
 test_case "a warning on the stderr of wherry-image does not fail a notification" w 3 notify test all

@@ -33,10 +33,10 @@ test_link() {
         has 'no such path' get /page/login -H "Authorization: Bearer $ticket" &&
         has ERR_DENIED get /page/login -d '' -H "Authorization: Bearer $ticket" -H 'Sec-Fetch-Site: same-site' &&
         has ERR_DENIED get / -H 'Host: other.test' -H 'Sec-Fetch-Site: same-origin' &&
-        has 'by POST' get /v1/page.link -H "Authorization: Bearer $viewer" -H 'Sec-Fetch-Site: same-origin' &&
+        has 'must call it with POST' get /v1/page.link -H "Authorization: Bearer $viewer" -H 'Sec-Fetch-Site: same-origin' &&
         [ "$(post "$ticket" /page/login | jq -r .token)" = "$viewer" ] &&
-        has 'has been used' post "$ticket" /page/login &&
-        says 'role admin' "$WHERRY" -H "$PREFIX.1" --token "$viewer" ui --role admin
+        has 'was already used' post "$ticket" /page/login &&
+        says 'requires the admin role' "$WHERRY" -H "$PREFIX.1" --token "$viewer" ui --role admin
 }
 test_case "a link gives the caller's own rights, once, and not by GET or to another site" test_link
 
@@ -65,15 +65,15 @@ test_locked_in() {
         has "$missing" pasted "extends: {file: $file.yaml, service: b}" &&
         has "$missing" pasted '' "include: [$file.yaml]" &&
         has "$missing" pasted 'configs: [c]' "configs: {c: {file: $file.env}}" &&
-        has 'beside or below' pasted '' '' 'files: [{name: "../x"}]'
+        has 'directory or a subdirectory' pasted '' '' 'files: [{name: "../x"}]'
 }
 test_case "a pasted file sees the files sent with it, but none of the member's, nor its environment" test_locked_in
 
 test_rights() {
     has 'status 6.*admin' pasted "volumes: ['$LAB_RUN/open.env:/x']" '' 'deploy: true' &&
         has 'status [36]' pasted '' '' 'deploy: true, stack: "other"' &&
-        has 'does not exist' post "$deployer" /v1/compose.inspect '{"name": "shop"}' &&
-        has 'role deployer' post "$viewer" /v1/compose.start &&
+        has 'no such stack: shop' post "$deployer" /v1/compose.inspect '{"name": "shop"}' &&
+        has 'requires the deployer role' post "$viewer" /v1/compose.start &&
         wait_for 30 "a sample" has shop.db post "$viewer" /v1/usage.list '{"node": "n2"}' &&
         post "$deployer" /v1/usage.list '{"node": "n2", "name": "shop"}' | jq -e '.points + .services == []'
 }
