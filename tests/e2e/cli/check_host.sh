@@ -34,7 +34,7 @@ u = socket.socket(type=socket.SOCK_DGRAM); u.bind(('0.0.0.0', 4789))
 open('$LAB_RUN/server', 'w').write(str(os.getpid()))
 time.sleep(120)" >/dev/null 2>&1 &
 wait_for 10 "the server" test -s "$LAB_RUN/server"
-test_case "a port that is taken" says "failed  *ports  *7400/tcp (traffic between nodes) is in use by python3" look
+test_case "a port that is taken" says "failed  *ports  *7400/tcp .traffic between nodes. is in use by python3" look
 test_case "that of the tunnel, too" says "ports  *4789/udp.* is in use by python3" look
 test_case "is a reason" says "this machine cannot be a node: 2 required checks failed" look
 kill "$(cat "$LAB_RUN/server")"

@@ -28,7 +28,7 @@ test_case "a key that is not there" says 'read key missing' laptop machine add -
 test_case "a user without a shell" says 'cannot run commands' laptop machine add "nobody@$PREFIX.1"
 test_case "a host twice" says 'specified twice' laptop machine add "$a" "$a"
 test_case "a bundle as a host" says 'use .--bundle shop.bundle' laptop machine add shop.bundle
-test_case "a pool that is too small" says 'invalid address pool' laptop machine add --pool 10.9.0.0/24 "$a"
+test_case "a pool that is too small" says 'invalid address range .*from /8 to /18' laptop machine add --pool 10.9.0.0/24 "$a"
 test_case "none of it changed the machine" untouched 1
 
 # --- add ------------------------------------------------------------------------------------------

@@ -29,7 +29,7 @@ test_case "why: the member's own reason" wait_for 20 "the reason" because big "c
 test_case "setup refuses what is no kernel" says "not a Linux kernel" setup --kernel "$0"
 test_case "and changes nothing" is "$(ls "$LAB_DATA/1/vm")" ""
 grep -qwE 'vmx|svm' /proc/cpuinfo ||
-    test_case "emulation must be allowed" says "hardware virtualization (KVM) is not available" setup --kernel /bin/true
+    test_case "emulation must be allowed" says "hardware virtualization .KVM. is not available" setup --kernel /bin/true
 test_case "setup takes an ELF file" setup --kernel /bin/true --emulate
 restart
 test_case "the machine's memory is reserved on top" wait_for 20 "the reason" because big "33792208 MiB requested, including its virtual machine"
