@@ -23,11 +23,11 @@ test_case "the site CA signs private names, and is not the members' CA" site_ca
 
 dns_first() {
     use_pebble --email ops@shop.test && site 2 shop shop.test:80 1 &&
-        complains "broken shop.test .*no address for shop.test: add an A record" &&
+        complains "broken shop.test .*no DNS record for shop.test: add an A record" &&
         roots=$world/site.crt served shop.test 1 && says "FAIL +dns" check shop.test &&
-        dns shop.test A "$PREFIX.9" && says "port 80 .*nothing listens" check shop.test &&
+        dns shop.test A "$PREFIX.9" && says "port 80 .*connection refused" check shop.test &&
         says "port 443 .*another server" check shop.test &&
-        w 1 ingress renew shop.test && complains "$PREFIX.9, where port 80 does not answer" && [ "$(orders)" = 0 ]
+        w 1 ingress renew shop.test && complains "$PREFIX.9, where port 80 is not responding" && [ "$(orders)" = 0 ]
 }
 test_case "nothing is ordered while DNS is wrong, and the status says what is missing" dns_first
 
@@ -63,8 +63,8 @@ misbehaves() { # misbehaves FAULT WORDS
     fault "$1" && w 1 ingress renew shop.test && complains "warning shop.test .*$2" &&
         served shop.test 1 2 3 && [ "$(serial shop.test 1)" = "$before" ]
 }
-test_case "a CA that lies leaves the old certificate" misbehaves lie "key does not belong.*next try is at"
-long_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next try is at"
+test_case "a CA that lies leaves the old certificate" misbehaves lie "key does not match.*next retry at"
+long_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next retry at"
 test_case "... and a CA that is down" misbehaves down "HTTP status 503"
 test_case "... until it is back" renewed shop.test fault
 
@@ -77,7 +77,7 @@ long_case "a CA whose replicas lag issues only one certificate" lags
 
 stuck() {
     fault stuck && dns stuck.test A "$PREFIX.1" && site 1 stuck stuck.test:80 &&
-        complains "stuck.test .*still pending.*next try is at" && fault && w 1 ingress renew stuck.test &&
+        complains "stuck.test .*still pending.*next retry at" && fault && w 1 ingress renew stuck.test &&
         served stuck.test 1 && [ "$(orders stuck.test)" -ge 2 ] && w 1 rm stuck
 }
 long_case "an order that stays pending is shown, and a renewal replaces it" stuck
@@ -85,13 +85,13 @@ fault
 
 refused() {
     dns blocked.test A "$PREFIX.2" && site 1 blocked blocked.test:80 &&
-        complains "broken blocked.test .*rejectedIdentifier.*next try is at" &&
+        complains "broken blocked.test .*rejectedIdentifier.*next retry at" &&
         w 1 ingress ls | grep rejectedIdentifier && w 1 rm blocked && wait_for 10 "no findings" no_findings
 }
 test_case "a refusal is shown in the CA's words" refused
 
 by_zone() {
-    says "wildcard needs DNS-01" site 1 zone '"*.zone.test:80"' &&
+    says "wildcard certificate requires DNS-01" site 1 zone '"*.zone.test:80"' &&
         w 1 ingress set --dns-zone ACME.test. && site 1 zone '"*.zone.test:80"' &&
         complains "_acme-challenge.zone.test. CNAME zone.test.acme.test." &&
         dns acme.test NS shop.test. && dns _acme-challenge.zone.test CNAME zone.test.acme.test. &&
@@ -102,7 +102,7 @@ test_case "a wildcard, by a CNAME into the members' zone" by_zone
 by_hook() {
     printf '#!/bin/sh\r\nexit 7\r\n' >"$world/hook"
     w 2 ingress set --dns-hook "$world/hook" && site 1 hook '"*.hook.test:80"' &&
-        complains "hook ended with status 7" || return 1
+        complains "hook exited with status 7" || return 1
     cat >"$world/hook" <<END
 #!/bin/sh
 echo "\$1 \$2" >>$world/hooked
@@ -119,7 +119,7 @@ own() { site 1 own '{host: own.test, port: 80, certificate: tls}' 0 "secrets: {t
 own_certificate() {
     self_signed one DNS:own.test 5 && self_signed two DNS:own.test && cat "$world"/one.{crt,key} >"$world/own.pem" &&
         own && roots=$world/one.crt served own.test 1 2 3 && complains "warning own.test .*valid until" &&
-        cat "$world"/{two.crt,one.key} >"$world/own.pem" && says "own.test: secret .*key does not belong" own &&
+        cat "$world"/{two.crt,one.key} >"$world/own.pem" && says "own.test: secret .*key does not match" own &&
         cat "$world"/two.{key,crt} >"$world/own.pem" && own && roots=$world/two.crt served own.test 1 2 3
 }
 test_case "an own certificate is checked at the deploy, and its end is announced" own_certificate
@@ -139,8 +139,8 @@ restored() {
     w 1 rm shop && site 1 shop shop.test:80 && # no task: these machines have no image
         w 1 ingress key >"$world/key" && w 1 key rotate && w 1 backup "$world/backup" &&
         ! grep -aq "PRIVATE KEY" "$world/backup" && tr 0-9 1-90 <"$world/key" >"$world/wrong" &&
-        says "does not open the backup" w 4 restore --site-key "$world/wrong" "$world/backup" &&
-        w 4 restore --site-key "$world/key" "$world/backup" | grep "of sites kept" &&
+        says "does not match the backup" w 4 restore --site-key "$world/wrong" "$world/backup" &&
+        w 4 restore --site-key "$world/key" "$world/backup" | grep "site certificates kept" &&
         served shop.test 4 && served any.zone.test 4 && roots=$world/two.crt served own.test 4 &&
         [ "$(serial shop.test 4)" = "$(serial shop.test 1)" ] && [ "$(orders)" = "$before" ]
 }
@@ -149,7 +149,7 @@ host_down 4
 
 [ -z "${LONG:-}" ] || host_up 5
 restored_without() {
-    dns shop.test A "$PREFIX.5" && w 5 restore "$world/backup" | grep "issued again" && served shop.test 5
+    dns shop.test A "$PREFIX.5" && w 5 restore "$world/backup" | grep "to be reissued" && served shop.test 5
 }
 long_case "... and without it, certificates are ordered again" restored_without
 host_down 5
@@ -158,7 +158,7 @@ for stack in zone hook own; do w 1 rm $stack >/dev/null; done
 
 pebble_start 1200 true
 forgotten() {
-    w 1 ingress renew shop.test && complains "wants an external account" &&
+    w 1 ingress renew shop.test && complains "requires an external account" &&
         renewed shop.test w 1 ingress set --eab shop <<<"$eab_key" && roots=$world/root served shop.test 1 &&
         ! w 1 ingress ca --json | grep "$eab_key"
 }

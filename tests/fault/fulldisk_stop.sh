@@ -25,7 +25,7 @@ containers_are() { [ "$(ls "$LAB_DATA/1/containers" | wc -l)" = "$1" ]; }
 has_spare() { [ -s "$LAB_DATA/1/spare" ] && [ -s "$LAB_DATA/1/reserve" ]; }
 
 test_case "a volume fills the only member's disk" hog one /data
-test_case "a stop with a wrong name fails" says "no stack or service 'typo'" w 1 stop one typo
+test_case "a stop with a wrong name fails" says "no such stack or service: typo" w 1 stop one typo
 test_case "and ends nothing" containers_are 2
 test_case "the stack is stopped" w 1 stop --timeout 2m one
 test_case "its containers are gone" wait_for 30 "no containers" containers_are 0

@@ -44,7 +44,7 @@ all_there() {
     done
 }
 # That the last write was torn is no more than a word in the log.
-damaged() { grep -h "ERROR repair\|is damaged\|lost entries" "$LAB_RUN"/[123].log | grep -v 'INFO raft: .*torn and was not acknowledged'; }
+damaged() { grep -h "ERROR repair\|is corrupt\|lost entries" "$LAB_RUN"/[123].log | grep -v 'INFO raft: .*incomplete and not acknowledged'; }
 
 bad=''
 for cycle in $(seq "$cycles"); do

@@ -45,26 +45,26 @@ nothing
 STALL_S=2 refuses "no answer at all is a stall" "stalls" pull $stub/hang/app:1
 refuses "a line that is always cut" "" pull $stub/cutting/app:1
 nothing
-refuses "too little" "sends only" pull $stub/short/app:1
-refuses "too much" "more than the blob's size" pull $stub/long/app:1
+refuses "too little" "sent only" pull $stub/short/app:1
+refuses "too much" "more data than the blob's size" pull $stub/long/app:1
 nothing
-refuses "a wrong blob" "does not have its digest" pull $stub/tamper/app:1
+refuses "a wrong blob" "does not match its digest" pull $stub/tamper/app:1
 succeeds "of which nothing is kept" pull $stub/good/app:1
 forget
-refuses "a wrong manifest" "does not have the digest" pull "$stub/othermanifest/app@$digest"
-refuses "a flood of headers" "bytes of headers" pull $stub/headers/app:1
-refuses "a flood for a manifest" "larger than 4194304 bytes" pull $stub/huge/app:1
+refuses "a wrong manifest" "does not match the requested digest" pull "$stub/othermanifest/app@$digest"
+refuses "a flood of headers" "too much header data" pull $stub/headers/app:1
+refuses "a flood for a manifest" "too large (limit 4194304 bytes)" pull $stub/huge/app:1
 refuses "a flood for an error" "HTTP status 500" pull $stub/errorflood/app:1
 refuses "garbage" "registry $stub" pull $stub/garbage/app:1
-refuses "a redirect in circles" "redirects more than 5 times" pull $stub/redirloop/app:1
-refuses "a redirect to a file" "another protocol" pull $stub/tofile/app:1
-refuses "a redirect to nowhere" "or nowhere" pull $stub/tonowhere/app:1
+refuses "a redirect in circles" "redirected too many times (limit 5)" pull $stub/redirloop/app:1
+refuses "a redirect to a file" "non-HTTP location" pull $stub/tofile/app:1
+refuses "a redirect to nowhere" "redirected to a missing" pull $stub/tonowhere/app:1
 refuses "a challenge that is cut off" "does not follow RFC 9110" pull $stub/bad401/app:1
-refuses "no challenge" "neither Basic nor Bearer" pull $stub/no401/app:1
+refuses "no challenge" "expected Basic or Bearer" pull $stub/no401/app:1
 refuses "an endless challenge" "registry $stub" pull $stub/long401/app:1
 credentials $stub u pass
 : >"$dir/5450.log"
-refuses "a registry that never takes them" "does not take the credentials" pull $stub/loop401/app:1
+refuses "a registry that never takes them" "rejected the credentials" pull $stub/loop401/app:1
 is "is asked twice" "$(grep -c loop401 "$dir/5450.log")" 2
 credentials $stub
 refuses "a refusal in its own words, made printable" "not ?[31mfor you" pull $stub/denied/app:1

@@ -113,7 +113,7 @@ at_once() { # at_once N M
     first=$!
     repair "$2" "$had_2" &
     wait $first $!
-    both=$(grep -lE "comes or goes|no majority|no other member leads|have no leader|leader did not answer" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
+    both=$(grep -lE "is joining or leaving|no quorum without this node|no other node is the leader|no contact with a leader: its Raft log|leader did not respond" "$LAB_RUN/at-once.$1" "$LAB_RUN/at-once.$2" | wc -l)
     [ "$both" -ge 1 ] || cat "$LAB_RUN"/at-once.*
     [ "$both" -ge 1 ] && wait_for 30 "a write" write 1 && wait_for 60 "all" whole
 }
@@ -129,9 +129,9 @@ cp -a "$raft" "$LAB_RUN/good"
 daemon_kill 3
 flip_vote
 daemon_start 2
-waits() { [ "$(status 2 | jq '.[0].warnings | any(contains("cannot use its log"))')" = true ]; }
+waits() { [ "$(status 2 | jq '.[0].warnings | any(contains("cannot use its Raft log"))')" = true ]; }
 test_case "without a majority of the others it waits and says so" wait_for 30 "the warning" waits
-test_case "other commands say why" says "asks the others for a new one" w 2 ls
+test_case "other commands say why" says "is requesting a new one from the other nodes" w 2 ls
 test_case "its log is untouched" [ -d "$raft" ]
 test_case "the same processes run" [ "$(pids_in 2 "${before% *}" | head -1)" = "${before#* }" ]
 daemon_start 3

@@ -46,10 +46,10 @@ remote() {
     "$WHERRY" backup --verify "$B.remote"
 }
 test_case "a member of another machine gives one through TLS" remote
-test_case "what is no backup is said" says "not a backup" "$WHERRY" backup --verify /etc/passwd
+test_case "what is no backup is said" says "not a Wherry backup" "$WHERRY" backup --verify /etc/passwd
 damaged() {
     cp "$B" "$B.bad" && printf damage | dd of="$B.bad" bs=1 seek=5000 conv=notrunc 2>/dev/null
-    says "does not match its checksum" "$WHERRY" backup inspect "$B.bad"
+    says "backup is corrupt: checksum mismatch" "$WHERRY" backup inspect "$B.bad"
 }
 test_case "nor what is damaged" damaged
 
@@ -121,21 +121,21 @@ test_case "a member that is killed leaves no half of one" killed
 
 mkdir "$LAB_RUN/small"
 mount -t tmpfs -o size=64k wherry-small "$LAB_RUN/small"
-warns() { w 3 status --json | jq -r '.[0].findings[] | "\(.about) \(.text)"' | grep -q "^n$1 .*no new backup.*$2"; }
+warns() { w 3 status --json | jq -r '.[0].findings[] | "\(.about) \(.text)"' | grep -q "^n$1 .*failed to back up.*$2"; }
 metric() { in_host "$1" curl -s http://127.0.0.1:7480/metrics | awk -v k="wherry_backup_$2" '$1 == k {print $2}'; }
 failing() { [ "$(metric 2 failing)" = "$1" ]; }
 w 1 backup schedule --folder "$LAB_RUN/small/none" >/dev/null
 change
-test_case "a folder that is not there is said" wait_for 30 "the warning" warns 2 "none.*make it"
+test_case "a folder that is not there is said" wait_for 30 "the warning" warns 2 "none.*create or mount it"
 w 1 backup schedule --folder "$LAB_RUN/small/other" >/dev/null
-test_case "and another one" wait_for 30 "the warning" warns 2 "other.*make it"
+test_case "and another one" wait_for 30 "the warning" warns 2 "other.*create or mount it"
 w 1 backup schedule --folder "$LAB_RUN/small" >/dev/null
 change
-test_case "and a disk that is full" wait_for 30 "the warning" warns 2 "too full"
-test_case "there is an event" wait_for 20 "the event" eval 'w 1 events --json | grep -q "has no new backup"'
+test_case "and a disk that is full" wait_for 30 "the warning" warns 2 "not enough space"
+test_case "there is an event" wait_for 20 "the event" eval 'w 1 events --json | grep -q "backup failed: "'
 test_case "and a metric" failing 1
 mount -o remount,size=64m "$LAB_RUN/small"
-test_case "it is tried again until it works" wait_for 60 "the end of the warnings" not eval 'w 1 status --json | grep "no new backup"'
+test_case "it is tried again until it works" wait_for 60 "the end of the warnings" not eval 'w 1 status --json | grep "failed to back up"'
 test_case "which the metric says too" eval 'failing 0 && [ "$(metric 2 last_success_timestamp_seconds)" -gt 1700000000 ]'
 shared() { for n in 1 2 3; do ls "$LAB_RUN/small/"*"-n$n.backup" >/dev/null || return 1; done; }
 test_case "members share a folder" wait_for 30 "all three" shared
@@ -150,14 +150,14 @@ first() { find "$LAB_DATA/$1/volumes" -name first -exec cat {} + 2>/dev/null; }
 wait_for 30 "the volume's file" eval '[ -n "$(first 2)" ]'
 marker=$(first 2)
 keep_pids=$(pids_in 2 "t$(tasks 1 shop | jq -r '.[] | select(.name == "shop.keep.1") | .id')")
-test_case "a member restores nothing" says "is a member of cluster" w 1 restore "$B"
+test_case "a member restores nothing" says "is already part of cluster" w 1 restore "$B"
 # All members are lost but for their volumes.
 for n in 1 2 3; do
     daemon_stop $n
     rm -rf "$LAB_DATA/$n/identity" "$LAB_DATA/$n/raft"
 done
 daemon_start 2
-test_case "a damaged backup is refused" says "does not match" w 2 restore "$B.bad"
+test_case "a damaged backup is refused" says "checksum mismatch" w 2 restore "$B.bad"
 test_case "a dry run says what would be" eval 'w 2 restore --dry-run "$B" | grep -q "1 stack with 2 services"'
 dry() { [ "$(w 2 status --json | jq -r '.[0].cluster')" = "" ] && [ ! -e "$LAB_DATA/2/raft" ]; }
 test_case "and does nothing" dry

@@ -30,7 +30,7 @@ router() {
 test_case "a router" router
 : >"$LAB_RUN/3.readdressed" # no --address but what is said here
 bad() { in_host 3 "$WHERRY" node --data "$LAB_DATA/bad" --run "$LAB_RUN/bad" --advertise nowhere; }
-test_case "an address that is none" says "advertise nowhere: not" bad
+test_case "an address that is none" says "invalid --advertise 'nowhere'" bad
 daemon_start 3 --address $inner.3 --advertise "$PREFIX.203"
 join() { w 3 join "$PREFIX.1" --token "$(w 1 token -q)"; }
 test_case "it joins" join

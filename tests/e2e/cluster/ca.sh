@@ -49,7 +49,7 @@ daemon_stop 3
 test_case "the CA is replaced" w 2 ca rotate
 test_case "another one is in use" [ "$(info 1 .ca)" != "$first" ]
 test_case "the one before is still there" [ "$(info 2 .before)" = "$first" ]
-test_case "it cannot be replaced twice at once" says 'being changed already' w 1 ca rotate
+test_case "it cannot be replaced twice at once" says 'rotation is already in progress' w 1 ca rotate
 fresh=$(w 1 token create -q)
 caught_up 2
 test_case "tokens are of the new one" grep -q "$(info 1 .ca)" <<<"$fresh"
@@ -66,13 +66,13 @@ test_case "and no cluster key" not test -e "$LAB_DATA/4/identity/cluster.key"
 rm "$LAB_RUN/calling"
 wait $caller_pid
 test_case "no call failed through all of it" none_failed
-test_case "to forget the CA before is asked about" says 'tokens name the CA before' w 1 ca rotate --finish
+test_case "to forget the CA before is asked about" says 'tokens use the old CA' w 1 ca rotate --finish
 test_case "it is forgotten" w 1 ca rotate --finish --yes
-test_case "twice is once too often" says 'no change of the CA' w 1 ca rotate --finish --yes
+test_case "twice is once too often" says 'no CA rotation is in progress' w 1 ca rotate --finish --yes
 renewed() { [ "$(info 1 .members_before)" = 1 ] && has_certificates 1 2; }
 test_case "the others show the new one alone" wait_for 30 "renewal" renewed
 test_case "so does the witness, which asks another for it" wait_for 30 "its certificate" has_certificates 4 2
-test_case "a token of the CA before is good for nothing" says 'not of the cluster the token is for' call "$token" 1
+test_case "a token of the CA before is good for nothing" says 'certificate does not match the token' call "$token" 1
 test_case "it is gone from the list" eval '! w 1 token ls | grep -q init'
 test_case "a token of the new one is" call "$fresh" 1
 until=$(openssl x509 -enddate -noout -in "$LAB_DATA/3/identity/node.crt" | cut -d= -f2)

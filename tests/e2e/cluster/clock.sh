@@ -108,7 +108,7 @@ runs() { w 1 job ls later.job --json | jq '[.. | .number? // empty] | max // 0';
 ran() { [ "$(runs)" -gt "$1" ]; }
 test_case "a job runs by its schedule" wait_for 30 "a run" ran 0
 off +0
-test_case "its clock set, the status says so" wait_for 30 "the warning" eval 'w 1 status | tr -s " \n" " " | grep "from the future, 120 days ahead"'
+test_case "its clock set, the status says so" wait_for 30 "the warning" eval 'w 1 status | tr -s " \n" " " | grep "in the future.*120 days ahead"'
 before=$(runs)
 test_case "the job goes on" wait_for 30 "the next run" ran $((before + 1))
 hour() { w 1 token ls --json | jq -e '.[] | select(.name == "hour") | (.expired | not) and (.expires_ms / 1000 - now | . > 3000 and . < 3700)'; }

@@ -37,9 +37,9 @@ start_copy() { # start_copy [OPTION...]: as n3
     wait_for 20 "the copy's daemon" test -S "$LAB_RUN/4/wherry.sock" || { tail -5 "$LAB_RUN/4.log"; return 1; }
 }
 
-told() { w 4 status | grep -q "identity of n3 is running.*this disk is a copy.*delete $LAB_DATA/4"; }
-logged() { grep -q 'this disk is a copy' "$LAB_RUN/4.log"; }
-others_know() { grep -q "n3 is alive twice" "$LAB_RUN/1.log" "$LAB_RUN/2.log"; }
+told() { w 4 status | grep -q "identity of n3 is running.*this disk is a clone.*delete $LAB_DATA/4"; }
+logged() { grep -q 'this disk is a clone' "$LAB_RUN/4.log"; }
+others_know() { grep -q "duplicate node n3" "$LAB_RUN/1.log" "$LAB_RUN/2.log"; }
 alone() { [ "$(w 4 status --json | jq -r '.[0] | .node + ":" + .leader')" = n3: ]; }
 no_containers() { [ -z "$(pids_of 4)" ]; }
 pids_of() { cat /sys/fs/cgroup/*/"$(host_cgroup "$1")"/container/*/cgroup.procs 2>/dev/null; }
@@ -77,7 +77,7 @@ ip -n "$LAB-4" addr flush dev eth0
 ip -n "$LAB-4" addr add "$PREFIX.3/24" dev eth0
 lines=$(wc -l <"$LAB_RUN/4.log")
 start_copy --address "$PREFIX.3"
-heard() { grep -qE 'n[12] (is connected|refuses us)' <(tail -n +"$lines" "$LAB_RUN/4.log"); }
+heard() { grep -qE 'n[12] (is connected|rejected this node)' <(tail -n +"$lines" "$LAB_RUN/4.log"); }
 test_case "a copy with the same address" wait_for 60 "an answer" heard
 host_cut 4
 # The others would look for it where the copy was for a while: that is ARP's, not ours.
@@ -101,10 +101,10 @@ refused_join() { # refused_join PATTERN OPTION...: host 4, new, cannot join
     start_copy "$@" && says "$pattern" w 4 join "$PREFIX.1" --token "$(w 1 token -q)"
 }
 test_case "a machine with the name of another cannot join" \
-    refused_join 'named n3 exists.*--name' --address "$PREFIX.4"
+    refused_join 'n3 already exists.*--name' --address "$PREFIX.4"
 ip -n "$LAB-4" addr add "$PREFIX.2/32" dev lo
 test_case "nor one with the address of another" \
-    refused_join 'n2 is at .*already.*--address' --name other --address "$PREFIX.2"
+    refused_join 'n2 already has the address .*--address' --name other --address "$PREFIX.2"
 
 # The copy becomes a member of its own by what it was told.
 daemon_stop 4
@@ -122,7 +122,7 @@ moved() { w 1 node ls --json | jq -e ".[] | select(.name == \"n3\" and .status =
 start_copy --address "$PREFIX.4"
 test_case "with the original gone its disk elsewhere is that member" wait_for 30 "n3" moved
 daemon_start 3
-refused() { w 3 status | grep -q 'this disk is a copy'; }
+refused() { w 3 status | grep -q 'this disk is a clone'; }
 test_case "and the original is the copy now" wait_for 30 "status" refused
 goes_on() { members_up 1 3 && moved; }
 test_case "the cluster does not feel it" goes_on

@@ -60,7 +60,7 @@ wait_for 5 "the service manager" [ -S "$LAB_RUN/notify" ]
 NOTIFY_SOCKET=$LAB_RUN/notify WATCHDOG_USEC=2000000 daemon_start 1
 told() { grep -aq "$1" "$LAB_RUN/told"; }
 test_case "the service manager hears that it is ready" wait_for 10 "READY" told '^READY=1'
-test_case "and how the member is" wait_for 10 "the status" told '^STATUS=n1 at .* leader: n1; 2 tasks run here'
+test_case "and how the member is" wait_for 10 "the status" told '^STATUS=n1 at .* leader: n1; 2 tasks running here'
 beats() { [ "$(grep -ao WATCHDOG=1 "$LAB_RUN/told" | wc -l)" -ge "$1" ]; }
 test_case "and that its loop turns" wait_for 10 "the watchdog" beats 5
 w 1 scale app.count=3 >/dev/null
@@ -74,8 +74,8 @@ late() { # late HOW
     daemon_stop 1
     in_host 1 ip addr flush dev eth0
     daemon_start 1
-    test_case "$1: it waits for its address" wait_for 10 "the status" unwell "waits for its address" 1
-    test_case "$1: and says so to who calls" says "waits for its address" w 1 ps
+    test_case "$1: it waits for its address" wait_for 10 "the status" unwell "is waiting for its address" 1
+    test_case "$1: and says so to who calls" says "is waiting for its address" w 1 ps
     in_host 1 ip addr add "$PREFIX.1/24" dev eth0
     test_case "$1: and goes on when it comes" wait_for 20 "the member" w 1 ps
     test_case "$1: with that one" [ "$(w 1 node ls --json | jq -r '.[0].address')" = "$PREFIX.1:7400" ]

@@ -31,7 +31,7 @@ text() { w "$1" events --json "${@:2}" | jq -r '"\(.kind) \(.object) \(.text)"';
 says_all() { grep -q "$1" <<<"$(text 3)"; }
 test_case "a deploy" says_all '^stack shop deployed, revision 1'
 test_case "a service" says_all '^service shop.web created'
-test_case "a task is placed" says_all '^task shop.web.1 placed on n[123]'
+test_case "a task is placed" says_all '^task shop.web.1 assigned to n[123]'
 test_case "and runs" says_all '^task shop.web.1 running on n[123]'
 test_case "a member" says_all '^node n3 joined'
 same() { [ "$(text 1)" = "$(text 2)" ] && [ "$(text 2)" = "$(text 3)" ]; }
@@ -42,10 +42,10 @@ test_case "of one stack" [ "$(text 2 shop | grep -vc ' shop')" = 0 ]
 test_case "of one service" [ "$(text 2 shop.web | grep -c '^stack')" = 0 ]
 test_case "of one kind" [ "$(text 2 --filter kind=node | grep -vc '^node')" = 0 ]
 test_case "of two kinds" [ "$(text 2 --filter kind=node --filter kind=stack | cut -d' ' -f1 | sort -u | tr '\n' ' ')" = "node stack " ]
-test_case "a kind that there is not" says "is not name=NAME, or kind= one of" w 1 events --filter kind=cat
+test_case "a kind that there is not" says "invalid --filter 'kind=cat': expected name=NAME, or kind=" w 1 events --filter kind=cat
 test_case "since then" [ "$(text 1 --since "$start" | grep -c '^cluster')" = 0 ]
 test_case "until then" [ "$(text 1 --until "$start" | grep -c '^stack')" = 0 ]
-test_case "a time that is none" says "option --since needs a time such as 10m" w 1 events --since never
+test_case "a time that is none" says "option --since requires a time such as 10m" w 1 events --since never
 test_case "the last ones" [ "$(text 1 -n 3 | wc -l)" = 3 ]
 test_case "as lines" [ -n "$(w 1 events -n 1 --filter kind=stack | grep -E '^20[0-9-]+ [0-9:.]+  stack    (shop|blog) +  deployed')" ]
 

@@ -46,7 +46,7 @@ test_case "it is drained" [ "$(availability)" = drain ]
 daemon_start 3 --drain-on-stop 20s
 active() { [ "$(availability)" = active ]; }
 test_case "back, it takes tasks again" wait_for 30 "activation" active
-test_case "it logs so" wait_for 10 "the line" grep -q 'takes tasks again' "$LAB_RUN/3.log"
+test_case "it logs so" wait_for 10 "the line" grep -q 'accepts tasks again' "$LAB_RUN/3.log"
 
 w 1 node drain n3 >/dev/null
 caught_up 3

@@ -46,7 +46,7 @@ test_case "a damaged file is said" daemon_stop 4
 echo "wherry key 1" >"$(identity 4)/cluster.key"
 echo "nonsense" >>"$(identity 4)/cluster.key"
 by_hand() { timeout 20 nsenter --net="/run/netns/$LAB-4" "$WHERRY" node --name n4 --data "$LAB_DATA/4" --run "$LAB_RUN/4" --address "$PREFIX.4"; }
-test_case "and the daemon does not start" says 'cluster.key is damaged' by_hand
+test_case "and the daemon does not start" says 'cluster.key is corrupt' by_hand
 test_case "without the file it starts" rm "$(identity 4)/cluster.key"
 daemon_start 4
 test_case "and gets the key from the others" wait_for 30 "the key" cmp "$(identity 1)/cluster.key" "$(identity 4)/cluster.key"

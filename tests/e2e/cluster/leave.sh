@@ -29,7 +29,7 @@ roles 1 2 3
 term() { w "$1" status --json | jq '.[0].term'; }
 before=$(term "$f")
 daemon_stop "$l"
-test_case "a leader that is stopped hands on first" grep -q 'leadership handed on after' "$LAB_RUN/$l.log"
+test_case "a leader that is stopped hands on first" grep -q 'leadership transferred after' "$LAB_RUN/$l.log"
 other() { [ -n "$(leader "$f")" ] && [ "$(leader "$f")" != "$l" ]; }
 test_case "another one leads" wait_for 20 "a leader" other
 test_case "one term later" [ "$(term "$f")" = $((before + 1)) ]
@@ -44,7 +44,7 @@ wait_for 20 "three voters" voters_are "$f" 3
 
 # --- leave ----------------------------------------------------------------------------------------
 roles 1 2 3
-test_case "who leaves is told what it costs" says 'Without n. the cluster has 1 voter, of which 1 must be up.*now 1 more may be lost' w "$l" leave
+test_case "who leaves is told what it costs" says 'Without n. the cluster has 1 voter, of which 1 must be up.*it can currently lose 1' w "$l" leave
 test_case "and stays" names_are "$f" "n1 n2 n3"
 test_case "the leader leaves" w "$l" leave --yes
 test_case "the others are two" names_are "$f" "$(seq 3 | grep -v "$l" | sed 's/^/n/' | paste -sd' ')"
@@ -52,9 +52,9 @@ test_case "one of them votes" wait_for 20 "one voter" voters_are "$f" 1
 test_case "its containers ended" none "$l"
 three() { running_is "$f" app.web 3; }
 test_case "its task runs elsewhere" wait_for 20 "three" three
-test_case "its daemon is in no cluster" grep -q 'in no cluster' <(w "$l" status)
+test_case "its daemon is in no cluster" grep -q 'not in a cluster' <(w "$l" status)
 test_case "its keys and its log are gone" [ ! -e "$LAB_DATA/$l/raft" ]
-test_case "there is nothing to leave any more" says 'in no cluster' w "$l" leave --yes
+test_case "there is nothing to leave any more" says 'not in a cluster' w "$l" leave --yes
 rejoin() { w "$l" join "$PREFIX.$f" --token "$(w "$f" token -q)" && wait_for 20 "three" members_up "$f" 3; }
 test_case "it joins again, as a new member" rejoin
 test_case "with a new id" [ "$(w "$f" node inspect "n$l" | jq '.[0].id')" = 4 ]
@@ -78,7 +78,7 @@ rm -rf "${LAB_DATA:?}/$d"
 host_boot "$d"
 token=$(w "$l" token -q)
 down() { w "$l" node ls --json | jq -e '.[] | select(.name == "n'"$d"'") | .status == "down"'; }
-test_case "its disk was wiped: its name is taken" says "a member named n$d exists.*--name" w "$d" join "$PREFIX.$l" --token "$token"
+test_case "its disk was wiped: its name is taken" says "n$d already exists.*--name" w "$d" join "$PREFIX.$l" --token "$token"
 wait_for 20 "down" down
 test_case "it says which command helps" says "wherry join --replace" w "$d" join "$PREFIX.$l" --token "$token"
 test_case "it takes the place of the dead one" w "$d" join --replace "$PREFIX.$l" --token "$token"
@@ -106,8 +106,8 @@ test_case "the only voter leaves" w "$voter" leave --yes
 alone() { [ "$(w "$last" node ls --json | jq -r 'map(.name + " " + .role) | join(",")')" = "n$last voter" ]; }
 test_case "the other one is alone" wait_for 20 "alone" alone
 test_case "and takes changes" w "$last" scale --detach app.web=1
-test_case "the last one cannot leave" says 'last member' w "$last" leave --yes
+test_case "the last one cannot leave" says 'last node' w "$last" leave --yes
 active() { [ "$(w "$last" node inspect "n$last" | jq -r '.[0].availability')" = active ]; }
 test_case "and was not drained for it" active
-test_case "daemons ended with nothing left behind" not grep -h 'left on the loop' "$LAB_RUN"/*.log
+test_case "daemons ended with nothing left behind" not grep -h 'still has open handles' "$LAB_RUN"/*.log
 finish

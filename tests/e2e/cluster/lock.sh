@@ -34,7 +34,7 @@ test_case "locking prints an unlock key" grep -qE '^WHRU-[0-9a-f]{32}-[0-9a-f]{4
 test_case "no member has the cluster key on its disk" wait_for 30 "no key" none_on_disk
 test_case "the key of before is in no file either" not_on_any_disk "$old"
 test_case "nor is the unlock key" not_on_any_disk "$(cut -c6-37 <<<"$key")"
-test_case "it cannot be locked twice" says 'the lock is on already' w 2 lock on
+test_case "it cannot be locked twice" says 'the lock is already on' w 2 lock on
 test_case "an open member shows the unlock key" [ "$(w 3 lock key)" = "$key" ]
 test_case "tokens and machines as ever" eval 'token=$(w 1 token -q) && host_up 4 && w 4 join "$PREFIX.1" --token "$token"'
 test_case "the new member is open" wait_for 30 "it is open" state_is 4 on
@@ -47,15 +47,15 @@ test_case "a member that starts again is locked" wait_for 30 "it is locked" stat
 test_case "the status says what to do" grep -q "wherry unlock" <(w 2 status)
 test_case "it votes and is up" wait_for 30 "members" members_up 1 4
 test_case "its task runs on; the new member got the image from the others" wait_for 30 "tasks" running_is 2 app.web 4
-test_case "it shows no unlock key" says 'is locked since it started' w 2 lock key
-test_case "it changes no key" says 'is locked since it started' w 2 key rotate
-test_case "it makes nobody a member" says 'is locked since it started' eval 'token=$(w 1 token -q) && host_up 5 && w 5 join "$PREFIX.2" --token "$token"'
+test_case "it shows no unlock key" says 'has been locked since it started' w 2 lock key
+test_case "it changes no key" says 'has been locked since it started' w 2 key rotate
+test_case "it makes nobody a member" says 'has been locked since it started' eval 'token=$(w 1 token -q) && host_up 5 && w 5 join "$PREFIX.2" --token "$token"'
 test_case "another makes it a certificate of a new CA" w 1 ca rotate
 test_case "which takes over" w 1 ca rotate --finish --yes
-test_case "a slip is told from a wrong key" says 'has a slip in it' w 2 unlock <<<"${key%?}x"
+test_case "a slip is told from a wrong key" says 'check it for typos' w 2 unlock <<<"${key%?}x"
 uptime_cs() { cut -d' ' -f1 /proc/uptime | tr -d .; }
 guessed=$(uptime_cs)
-test_case "another unlock key does not open it" says 'not the unlock key of the cluster' w 2 unlock <<<"WHRU-0ba03bb1ae741115febd94fc46a33684-82c3"
+test_case "another unlock key does not open it" says 'wrong unlock key: it may have been rotated' w 2 unlock <<<"WHRU-0ba03bb1ae741115febd94fc46a33684-82c3"
 slowed() { says 'wait a second' w 2 unlock <<<"$key" || [ $(($(uptime_cs) - guessed)) -ge 99 ]; } # or the second is over
 test_case "it cannot be tried as fast as one likes" slowed
 echo "$key" >"$LAB_RUN/key"
@@ -75,9 +75,9 @@ test_case "all have started again and have a leader" wait_for 30 "a leader" has_
 all_locked() { for n in 1 2 3 4; do state_is $n locked || return 1; done; }
 test_case "all are locked" wait_for 30 "all locked" all_locked
 test_case "writes go on" wait_for 30 "a write" w 3 token create -q
-test_case "the unlock key of before opens nothing" says 'not the unlock key of the cluster' w 1 unlock <<<"$key"
+test_case "the unlock key of before opens nothing" says 'wrong unlock key: it may have been rotated' w 1 unlock <<<"$key"
 test_case "the new one does" wait_for 10 "it opens" eval 'w 1 unlock <<<"$new"'
-test_case "most must be open for a change of the key" says 'only 1 of the 4 members' w 1 lock off
+test_case "most must be open for a change of the key" says 'only 1 of the 4 nodes' w 1 lock off
 for n in 2 3 4; do w $n unlock <<<"$new" >/dev/null; done
 wait_for 30 "members" members_up 2 4
 for n in 1 3 4; do wait_for 30 "n2 to reach n$n" w 2 image ls --node n$n; done

@@ -62,7 +62,7 @@ test_case "a host is killed, its tasks run elsewhere" wait_for 30 "six" web_whol
 test_case "who asks the global service never meets the dead one" wait_for 10 "answers" every_answers "$l"
 test_case "it is shown as down" wait_for 10 "down" eval 'w "$l" node ls | grep down'
 test_case "the status has it on top, with what to do" unwell "^  n$f +down for" "$l"
-test_case "and what more may be lost" unwell '2 of 3 voters are up: the loss of one more stops changes' "$l"
+test_case "and what more may be lost" unwell '2 of 3 voters are up: losing one more would block all changes' "$l"
 host_boot "$f"
 test_case "it comes back" wait_for 30 "up" members_up "$l" 3
 test_case "without duplicates" wait_for 30 "nine processes" really_in_all 9
@@ -98,13 +98,13 @@ unread() {
     out=$(w 2 ls 2>&1)
     status=$?
     echo "$status: $out"
-    [ $status = 7 ] && grep -q -e '--stale shows what this member has' <<<"$out"
+    [ $status = 7 ] && grep -q -e 'use --stale to read' <<<"$out"
 }
 test_case "a read says that it is not known, and what to do" unread
 own_copy() { w 2 ls --stale --json | jq -r '.[].name' | grep -qx app.web; }
 test_case "the member's own copy can be read" own_copy
-test_case "and how old it is" unwell 'no word from a leader' 2
-test_case "and why nothing can be changed" unwell 'n2 reaches 1 of 3 voters, and 2 are needed' 2
+test_case "and how old it is" unwell 'no contact with a leader for' 2
+test_case "and why nothing can be changed" unwell 'n2 can reach 1 of 3 voters, and a quorum is 2' 2
 host_boot 1
 host_boot 3
 test_case "with the others it is whole" wait_for 60 "members" members_up 1 3

@@ -39,7 +39,7 @@ moved() { # moved MEMBER NODE IP
     wait_for 30 "n$2 at $3" address_is "$1" "$2" "$3:7400" && wait_for 30 "all up" members_up "$1" 3
 }
 
-told() { w 1 connect "$new.2" "$new.3" | grep -c 'is connected' | grep -qx 2; }
+told() { w 1 connect "$new.2" "$new.3" | grep -c '^Connected to' | grep -qx 2; }
 
 started_once() { w 2 ps --json | jq -e '[.[] | .run] | max == 1'; }
 
@@ -62,8 +62,8 @@ for n in 1 2 3; do daemon_stop $n; done
 for n in 1 2 3; do host_readdress $n "$new.$n"; done
 for n in 1 2 3; do daemon_start $n; done
 test_case "all move at once: nobody leads" not has_leader 1
-test_case "an address where nobody is" says 'no member answers' w 1 connect "$new.77"
-test_case "connect needs an address of a member" says 'not an address' w 1 connect 'a b'
+test_case "an address where nobody is" says 'cannot connect to a node at' w 1 connect "$new.77"
+test_case "connect needs an address of a member" says 'invalid address' w 1 connect 'a b'
 test_case "one is told where two are" told
 test_case "all find each other" wait_for 30 "all up" members_up 3 3
 for n in 1 2 3; do test_case "n$n is at its new address" moved 3 $n "$new.$n"; done

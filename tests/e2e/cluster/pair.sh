@@ -16,8 +16,8 @@ services:
 YAML
 )
 test_case "deploy" w 2 deploy -f "$file"
-test_case "it is said what two members cannot survive" grep -q 'has a copy of the state' <(w 1 status)
-test_case "who removes the leader is asked first" says 'when one more is lost.*' w 2 node rm --force n1
+test_case "it is said what two members cannot survive" grep -q 'keeps a copy of the state' <(w 1 status)
+test_case "who removes the leader is asked first" says 'losing one more would block all changes' w 2 node rm --force n1
 test_case "the leader is removed" w 2 node rm --force --yes n1
 writes() { timeout 20 "$WHERRY" -H "unix://$LAB_RUN/2/wherry.sock" scale --detach app.web=3; }
 test_case "the other one leads and takes changes" wait_for 30 "a leader" writes
@@ -31,7 +31,7 @@ host_up 3
 pid=$(daemon_pid 3)
 mkdir "$LAB_DATA/3/identity/raft.tmp.$pid.$pid" # so the note that its log began cannot be written
 : >"$LAB_DATA/3/identity/founding"              # of an init that failed
-test_case "a member that cannot note its log says so" says 'must be started again' w 3 join "$PREFIX.2" --token "$(w 2 token -q)"
+test_case "a member that cannot note its log says so" says 'must be restarted' w 3 join "$PREFIX.2" --token "$(w 2 token -q)"
 test_case "its daemon ends" wait_for 20 "the end" not daemon_alive 3
 test_case "with the reason" grep -q 'raft\.tmp.*Is a directory' "$LAB_RUN/3.log"
 rmdir "$LAB_DATA/3/identity/raft.tmp.$pid.$pid"

@@ -30,8 +30,8 @@ host_kill 3
 daemon_stop 2
 test_case "it shows what the member has" eval 'recover --show | grep -qE "n2 \(this\) +voter"'
 test_case "all that was acknowledged is there" eval '[ "$(field services)" = 1 ] && [ "$(field tasks)" = 3 ]'
-test_case "nothing is done unasked" says "nothing was done" recover </dev/null
-test_case "it says what may be lost, and acts when asked" grep -q "may be lost" <<<"$(recover --yes)"
+test_case "nothing is done unasked" says "nothing was changed" recover </dev/null
+test_case "it says what may be lost, and acts when asked" grep -q "will be lost" <<<"$(recover --yes)"
 daemon_start 2
 test_case "it is the only voter" wait_for 30 "it" alone
 test_case "the others are cut off" wait_for 30 "the role" role_is n3 "cut off"
@@ -42,7 +42,7 @@ same() { # the container's process is the one of before; the shim's helpers may 
 test_case "its containers ran on" wait_for 30 "its process" same
 change() { w 2 token create -q >/dev/null; }
 test_case "it takes changes" change
-again() { daemon_stop 2 && says "not lost its quorum" recover --yes; local rv=$?; daemon_start 2; return $rv; }
+again() { daemon_stop 2 && says "not lost quorum" recover --yes; local rv=$?; daemon_start 2; return $rv; }
 test_case "once is enough" again
 wait_for 30 "a leader" alone >/dev/null
 

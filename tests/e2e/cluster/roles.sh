@@ -53,13 +53,13 @@ YAML
 )
 test_case "deploy" w 1 deploy -f "$file"
 on() { w 1 ps --json | jq "[.[] | select(.node == \"$1\" and .state == \"running\" and .desired == \"run\")] | length"; }
-test_case "a task that has nowhere to go is named" says 'app.here.1 would stop, with nowhere to go: 0 of 5 nodes fit: 1 draining, 4 do not meet' w 1 node drain n2
-test_case "and nothing is done" says '^wherry: nothing was done|add --yes' w 1 node drain n2
+test_case "a task that has nowhere to go is named" says 'app.here.1 would stop and cannot be rescheduled: 0 of 5 nodes are suitable: 1 draining, 4 do not meet' w 1 node drain n2
+test_case "and nothing is done" says '^wherry: nothing was changed|add --yes' w 1 node drain n2
 active() { [ "$(w 1 node inspect "$1" | jq -r '.[0].availability')" = "$2" ]; }
 test_case "it is as it was" active n2 active
 drain() { w 1 node drain --yes n2 >"$LAB_RUN/drain.out" 2>&1; }
 test_case "drained all the same" drain
-test_case "it says what waits" grep -q 'app.here.1 waits: 0 of 5 nodes fit' "$LAB_RUN/drain.out"
+test_case "it says what waits" grep -q 'app.here.1 is waiting: 0 of 5 nodes are suitable' "$LAB_RUN/drain.out"
 test_case "nothing runs there" [ "$(on n2)" = 0 ]
 test_case "it is shown" grep -qE 'n2 +up, draining' <(w 1 node ls)
 web() { running_is 1 app.web 5 && running_is 1 app.one 1; }
@@ -92,5 +92,5 @@ test_case "it is shown" grep -qE "$from +up, paused" <(w 1 node ls)
 test_case "six replicas" w 1 scale app.web=6
 test_case "a paused member gets none" [ "$(on "$from")" = 0 ]
 test_case "active" w 1 node activate "$from"
-test_case "there is no such member" says "there is no node 'n9'" w 1 node drain n9
+test_case "there is no such member" says "no such node: n9" w 1 node drain n9
 finish

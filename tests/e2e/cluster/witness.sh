@@ -6,9 +6,9 @@
 begin witness 2
 load busybox 1 2
 host_up 3 --witness
-test_case "a witness cannot found a cluster" says 'a witness cannot be the first member' w 3 init
+test_case "a witness cannot found a cluster" says 'a witness cannot be the first node' w 3 init
 token=$(w 1 token create --join --witness -q)
-test_case "two members have one voter" grep -q 'voters .*1: its loss stops changes' <(w 1 status)
+test_case "two members have one voter" grep -q 'voters .*1: no fault tolerance' <(w 1 status)
 host_up 4
 test_case "a witness's token lets no full member in" says 'is for a witness' w 4 join "$PREFIX.1" --token "$token"
 test_case "the witness joins" w 3 join "$PREFIX.1" --token "$token"
@@ -50,7 +50,7 @@ echo "     a witness takes $(memory 3) KB, a full member $(memory 2) KB"
 test_case "it takes little memory" [ "$(memory 3)" -lt 6000 ] # KB
 
 join_through() { w 4 join "$PREFIX.3" --token "$(w 1 token -q)"; }
-test_case "it lets nobody in: another member does" says 'is a witness.*call another member' join_through
+test_case "it lets nobody in: another member does" says 'is a witness.*use another node' join_through
 
 # --- losses ---------------------------------------------------------------------------------------
 # The witness leads for a moment: the other full member is away when the leader goes.
@@ -85,15 +85,15 @@ daemon_start 3
 test_case "started without --witness it is still one" wait_for 30 "three" members_up 3 3
 test_case "and is shown so" grep -qE 'n3 +up +witness ' <(w 1 node ls)
 daemon_stop 2
-test_case "a full member is no witness" says 'joined its cluster as a full member' \
+test_case "a full member is no witness" says 'joined its cluster as a full node' \
     in_host 2 "$WHERRY" node --name n2 --data "$LAB_DATA/2" --run "$LAB_RUN/2" --address "$PREFIX.2" --witness
 daemon_start 2
 wait_for 30 "three" members_up 2 3
 daemon_stop 3
-test_case "no cluster is recovered from a witness" says 'is a witness' "$WHERRY" recover --yes --data "$LAB_DATA/3"
+test_case "no cluster is recovered from a witness" says 'cannot recover from a witness' "$WHERRY" recover --yes --data "$LAB_DATA/3"
 daemon_start 3
 wait_for 30 "three" members_up 3 3
 test_case "the witness leaves" w 3 leave --yes
 test_case "one voter remains" wait_for 20 "one voter" eval '[ "$(w 1 node ls --json | jq "[.[] | select(.votes)] | length")" = 1 ]'
-test_case "daemons ended with nothing left behind" not grep -h 'left on the loop' "$LAB_RUN"/*.log
+test_case "daemons ended with nothing left behind" not grep -h 'still has open handles' "$LAB_RUN"/*.log
 finish

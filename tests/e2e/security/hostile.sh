@@ -57,13 +57,13 @@ echo planted >"$tmp/file"
 # --- the files of a container are as good as a command in it ------------------------------------------
 test_case "a deployer puts a file into a container such as he may have" d container cp "$tmp/file" box.box:/root/file
 test_case "and takes it out" d container cp box.box:/root/file "$tmp/out"
-test_case "he runs nothing in one that has more" says 'only an admin may go into' d exec box.strong.1 true
-test_case "so he puts no file into it" says 'only an admin may go into' d container cp "$tmp/file" box.strong:/root/file
+test_case "he runs nothing in one that has more" says 'accessing this container requires the admin role' d exec box.strong.1 true
+test_case "so he puts no file into it" says 'accessing this container requires the admin role' d container cp "$tmp/file" box.strong:/root/file
 test_case "it has none" not w 2 exec box.strong.1 test -e /root/file
-test_case "nor takes one out" says 'only an admin may go into' d container cp box.strong:/etc/passwd "$tmp/stolen"
-test_case "nor makes an image of it" says 'only an admin may go into' d container commit box.strong stolen:1
-test_case "nor a checkpoint" says 'only an admin may go into' d container checkpoint box.strong one
-test_case "nor looks what is in it" says 'only an admin may go into' d container diff box.strong
+test_case "nor takes one out" says 'accessing this container requires the admin role' d container cp box.strong:/etc/passwd "$tmp/stolen"
+test_case "nor makes an image of it" says 'accessing this container requires the admin role' d container commit box.strong stolen:1
+test_case "nor a checkpoint" says 'accessing this container requires the admin role' d container checkpoint box.strong one
+test_case "nor looks what is in it" says 'accessing this container requires the admin role' d container diff box.strong
 test_case "an admin does" w 1 container cp "$tmp/file" box.strong:/root/file
 
 # --- mounts where the OCI runtime has its own ---------------------------------------------------------
@@ -81,12 +81,12 @@ volumes: {data: }
 YAML
 }
 for target in /proc /proc/sys /dev //dev/ /sys/fs/cgroup; do
-    test_case "a deployer mounts nothing at $target" says 'only an admin may deploy this' d deploy -d -f "$(over $target)"
+    test_case "a deployer mounts nothing at $target" says 'deploying it requires the admin role' d deploy -d -f "$(over $target)"
 done
 inside ln -s /dev /looks-harmless
 d container commit box.box evil:1 >/dev/null
 test_case "a link of the image is taken" d deploy -d -f "$(over /looks-harmless evil:1)"
-refused() { w 1 ps over --json | jq -e 'any(.[]; .message | test("links of the image lead"))' >/dev/null; }
+refused() { w 1 ps over --json | jq -e 'any(.[]; .message | test("symlinks in the image lead"))' >/dev/null; }
 test_case "but not followed to /dev" wait_for 20 "refused" refused
 w 1 rm over >/dev/null
 

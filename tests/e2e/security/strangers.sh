@@ -53,13 +53,13 @@ test_case "the real second member was not disturbed" [ "$(w 1 node ls --json | j
 other_secret() { local last=${1: -1}; echo "${1%?}$([ "$last" = 0 ] && echo 1 || echo 0)"; }
 guess() {
     local i begin=${EPOCHREALTIME/./}
-    for i in 1 2 3 4 5; do says 'not .*good for calls' call "$(other_secret "$token")" || return 1; done
+    for i in 1 2 3 4 5; do says 'token is invalid or was revoked' call "$(other_secret "$token")" || return 1; done
     # 0.4 s three times, then 0.8 s and 1.6 s: no machine is faster than that.
     [ $((${EPOCHREALTIME/./} - begin)) -ge 3500000 ]
 }
 test_case "guesses are refused, and slower each time" guess
 test_case "a good token from there is not held up" call
-lines() { grep -c 'refused a call from' "$LAB_RUN/1.log"; }
+lines() { grep -c 'rejected a request from' "$LAB_RUN/1.log"; }
 guess_many() {
     local i before after pids=() begin=$SECONDS
     before=$(lines)
@@ -103,7 +103,7 @@ test_case "calls went on" went_on
 test_case "descriptors stayed bounded" [ $fds_top -lt $((fds + 450)) ]
 test_case "memory stayed bounded" [ $rss_top -lt $((rss + 40000)) ]
 test_case "the members stayed in touch" [ "$(w 2 node ls --json | jq '[.[] | select(.status == "up")] | length')" = 2 ]
-test_case "its leader led on" [ "$(grep -c 'we lead' "$LAB_RUN/1.log")" = 1 ]
+test_case "its leader led on" [ "$(grep -c 'this node is the leader (term' "$LAB_RUN/1.log")" = 1 ]
 given_back() { [ "$(descriptors)" -le $((fds + 4)) ]; }
 test_case "and all descriptors are given back" wait_for 60 "descriptors" given_back
 test_case "names are answered still" nsenter --net="$container" busybox nslookup web.app 169.254.1.1

@@ -52,8 +52,8 @@ caught_up 2 3
 
 # --- login ------------------------------------------------------------------------------------------
 test_case "without a token nobody gets in" says 'token' c -H "$PREFIX.1" ls
-test_case "nor with a wrong one" says 'not .*good for calls' login bad 1 "$(other_secret "$admin")"
-test_case "nor with a join token" says 'joining' login bad 1 "$(w 1 token -q)"
+test_case "nor with a wrong one" says 'token is invalid or was revoked' login bad 1 "$(other_secret "$admin")"
+test_case "nor with a join token" says 'is a join token' login bad 1 "$(w 1 token -q)"
 no_context() { local kept; kept=$(c context ls -q) && [ -z "$kept" ]; }
 test_case "a failed login leaves no context" no_context
 test_case "login with the member's address" login root 2 "$admin"
@@ -65,7 +65,7 @@ test_case "a token from standard input" c login "$PREFIX.1" --name eyes <<<"$vie
 test_case "and one for a stack" login ci 3 "$deployer"
 test_case "the last one is the current one" [ "$(c context ls --json | jq -r '.[] | select(.current) | .name')" = ci ]
 test_case "another is chosen" c context use root
-test_case "an unknown one is not" says 'no context' c --context nope ls
+test_case "an unknown one is not" says "context 'nope' not found" c --context nope ls
 test_case "an option goes before the context" says 'token' c -H "$PREFIX.1" ls
 test_case "the token of one cluster is no good at who has another CA" says 'CA|certificate|cluster' \
     c -H "$PREFIX.1" --token "wherry1-c-$(printf '%064d' 0)-${admin##*-}" ls
@@ -85,8 +85,8 @@ test_case "a member is out of contact" wait_for 30 "down" down n4
 # --- roles and stacks -------------------------------------------------------------------------------
 as() { local context=$1; shift; c --context "$context" "$@"; }
 test_case "a viewer sees all" [ "$(as eyes ls -q | sort | xargs)" = "app.web other.web" ]
-test_case "and changes nothing" says 'role deployer' as eyes scale app.web=2
-test_case "nor makes tokens" says 'role admin' as eyes token create
+test_case "and changes nothing" says 'requires the deployer role' as eyes scale app.web=2
+test_case "nor makes tokens" says 'requires the admin role' as eyes token create
 test_case "a scope shows its stack only" [ "$(as ci ls -q | xargs)" = app.web ]
 test_case "its tasks only" [ "$(as ci ps -a --json | jq -r '.[].service' | sort -u)" = app.web ]
 test_case "its share of the count" [ "$(as ci status --json | jq '.[0].services')" = 1 ]
@@ -95,21 +95,21 @@ amiss() { as "$1" status --json | jq -r '.[0].findings[].about'; }
 test_case "what is stopped is told to who may see it" grep -qx other.web <(amiss eyes)
 test_case "and to nobody else" not grep -q other <(amiss ci)
 w 1 start other >/dev/null
-test_case "the other stack is not there" says "no stack|no service|not exist" as ci ls other
-test_case "nor its logs" says "no stack|no service|not exist" as ci logs other.web
-test_case "nor can it be removed" says "there is no stack 'other'" as ci rm other
-test_case "nor deployed to" says 'other stacks' as ci deploy -f "$other"
+test_case "the other stack is not there" says "no such (stack|service)" as ci ls other
+test_case "nor its logs" says "no such (stack|service)" as ci logs other.web
+test_case "nor can it be removed" says "no such stack: other" as ci rm other
+test_case "nor deployed to" says "no access to stack 'other'" as ci deploy -f "$other"
 test_case "a deployer deploys" as ci deploy -f "$(stack app 2)"
 test_case "and scales" as ci scale app.web=3
-test_case "but mounts no folder of a machine" says 'only an admin' as ci deploy -f "$bind"
-test_case "and removes no member" says 'role admin' as ci node rm n3
+test_case "but mounts no folder of a machine" says 'deploying it requires the admin role' as ci deploy -f "$bind"
+test_case "and removes no member" says 'requires the admin role' as ci node rm n3
 three_lines() { [ "$(as ci logs app.web -n 1 | grep -c 'i am app')" = 3 ]; }
 test_case "logs come from every member" wait_for 20 "a line of each" three_lines
 test_case "an admin lists the tokens" [ "$(as root token ls --json | jq -r '.[] | select(.name == "ci") | .role, .stacks[0]' | xargs)" = "deployer app" ]
 test_case "and who made them" [ "$(as root token ls --json | jq -r '.[] | select(.name == "eyes") | .created_by')" = n2 ]
 test_case "secrets are nowhere in the list" not grep -q "${deployer##*-}" <(as root token ls --json)
-test_case "names are taken once" says 'token named ci' as root token create ci
-test_case "a token ends by itself" wait_for 30 "end" says 'expired|not .*good' c -H "$PREFIX.2" --token "$brief" ls
+test_case "names are taken once" says 'token ci already exists' as root token create ci
+test_case "a token ends by itself" wait_for 30 "end" says 'expired|token is invalid' c -H "$PREFIX.2" --token "$brief" ls
 
 # --- taken back -------------------------------------------------------------------------------------
 follow() { as "$1" logs -f app.web >"$LAB_RUN/follow.out" 2>&1; echo "$?" >"$LAB_RUN/follow.end"; }
@@ -119,15 +119,15 @@ reads() { grep -q 'i am app' "$LAB_RUN/follow.out"; }
 test_case "logs are followed" wait_for 30 "lines" reads
 test_case "the token is taken back on another member" w 2 token rm ci
 test_case "who followed is cut off" wait_for 30 "end" test -s "$LAB_RUN/follow.end"
-test_case "and told why" grep -qE 'taken back|good for calls' "$LAB_RUN/follow.out"
+test_case "and told why" grep -qE 'token (is invalid or )?was revoked' "$LAB_RUN/follow.out"
 for n in 1 2 3; do
     caught_up $n
-    test_case "member $n knows the token no more" says 'not .*good for calls' c -H "$PREFIX.$n" --token "$deployer" ls
+    test_case "member $n knows the token no more" says 'token is invalid or was revoked' c -H "$PREFIX.$n" --token "$deployer" ls
 done
 fresh=$(w 1 token rotate -q eyes)
 caught_up 2 3
-test_case "another secret: the old one is gone" says 'not .*good for calls' as eyes ls
-test_case "the new one has the old rights" says 'role deployer' c -H "$PREFIX.3" --token "$fresh" scale app.web=1
+test_case "another secret: the old one is gone" says 'token is invalid or was revoked' as eyes ls
+test_case "the new one has the old rights" says 'requires the deployer role' c -H "$PREFIX.3" --token "$fresh" scale app.web=1
 
 # --- several members --------------------------------------------------------------------------------
 c context use root
@@ -139,7 +139,7 @@ daemon_start "$f"
 wait_for 30 "members" members_up 1 3
 # --- out of contact ---------------------------------------------------------------------------------
 test_case "out of contact for 30 s a member serves nobody from elsewhere" wait_for 90 "refusal" \
-    says 'own socket' c -H "$PREFIX.4" --token "$admin" ls --stale
+    says 'serves only its local socket' c -H "$PREFIX.4" --token "$admin" ls --stale
 test_case "but its own socket" w 4 ls --stale
 sed -i "/^address $PREFIX.4:/d; 0,/^address /s//address $PREFIX.4:7401\naddress /" "$home/.config/wherry/contexts"
 test_case "a context goes on through another" [ "$(c ls -q | sort | xargs)" = "app.web other.web" ]
@@ -152,7 +152,8 @@ if getent group wherry >/dev/null; then mode=660; else mode=600; fi
 test_case "the socket's mode" [ "$(stat -c %a "$socket")" = $mode ]
 chmod 666 "$socket"
 nobody() { setpriv --reuid=65534 --regid=65534 --clear-groups "$WHERRY" -H "unix://$socket" ls; }
-test_case "somebody else is refused whatever its mode" says 'root and the group' nobody
+test_case "somebody else is refused whatever its mode" says 'only root and the .* group' nobody
 test_case "logout" c logout
-test_case "it is forgotten" says 'token|no daemon' c ls
+forgotten() { says "context 'root' not found" c --context root ls && c context ls --json | jq -e 'all(.[]; .current | not)'; }
+test_case "it is forgotten" forgotten
 finish
