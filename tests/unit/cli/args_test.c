@@ -92,7 +92,7 @@ static void takes_unique_beginnings(void **state)
     assert_int_equal(parse(ARGS("--ti", "5s"), &o, &err), 0);
     assert_int_equal(o.timeout_ms, 5000);
     assert_int_equal(parse(ARGS("--t", "5s"), &o, &err), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "several options"));
+    assert_non_null(strstr(err.msg, "is ambiguous"));
 }
 
 static void prefers_the_first_table_and_whole_names(void **state)
@@ -130,11 +130,11 @@ static void names_what_is_wrong(void **state)
     refuses(ARGS("--"
                  "nothing-like-it"),
             "unknown option --nothing-like-it");
-    refuses(ARGS("--file"), "--file needs a value: FILE");
-    refuses(ARGS("-f"), "-f needs a value");
-    refuses(ARGS("--all=1"), "takes no value but true or false, not '1'");
-    refuses(ARGS("--tail", "-1"), "needs a number");
-    refuses(ARGS("--tail", "99999999999"), "needs a number");
+    refuses(ARGS("--file"), "--file requires a value: FILE");
+    refuses(ARGS("-f"), "-f requires a value");
+    refuses(ARGS("--all=1"), "accepts only true or false, not '1'");
+    refuses(ARGS("--tail", "-1"), "requires a number");
+    refuses(ARGS("--tail", "99999999999"), "requires a number");
     refuses(ARGS("--timeout", "30"), "duration");
     refuses(ARGS("--timeout", "d"), "duration");
     refuses(ARGS("--timeout", "999999d"), "duration");

@@ -37,17 +37,17 @@ static void a_written_file_reads_the_same(void **state)
 static void mistakes_have_a_place_and_a_cause(void **state)
 {
     static const char *const cases[][2] = {
-        {"", "f:1:1: one YAML document"},
+        {"", "f:1:1: expected a single YAML document"},
         {"machine: {}", "f:1:1: unknown key 'machine' (did you mean 'machines'?)"},
-        {"machines: [a]", "f:1:11: machines is a mapping by name"},
-        {"machines:\n  a: -v", "f:2:6: '-v' is not [USER@]HOST"},
+        {"machines: [a]", "f:1:11: machines must be a mapping by name"},
+        {"machines:\n  a: -v", "f:2:6: invalid host '-v': expected [USER@]HOST"},
         {"machines: {a: h, b: h}", "f:1:18: b has the same host as a"},
-        {"machines: {a: {pool: p}}", "f:1:12: the pool 'p' of a"},
-        {"machines: {a: {role: boss}}", "f:1:22: role is member or witness"},
+        {"machines: {a: {pool: p}}", "f:1:12: pool 'p' of a is not defined"},
+        {"machines: {a: {role: boss}}", "f:1:22: role must be member or witness"},
         {"machines: {a: {labels: {k: $HOME}}}", "f:1:25: 'k=$HOME' must be"},
-        {"machines: {a: {address: 10.0.0.1:1 x}}", "f:1:25: address is an IPv4"},
-        {"registries: {r.example: {password: x}}", "f:1:26: secrets stay out"},
-        {"settings: {backup: {keep: few}}", "f:1:27: keep is a number"},
+        {"machines: {a: {address: 10.0.0.1:1 x}}", "f:1:25: address must be an IPv4"},
+        {"registries: {r.example: {password: x}}", "f:1:26: secrets are not allowed"},
+        {"settings: {backup: {keep: few}}", "f:1:27: keep must be a positive integer"},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

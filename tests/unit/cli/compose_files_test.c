@@ -202,14 +202,14 @@ static void wrong_extends_are_refused(void **state)
          {"c.yaml:2:16: services.a.extends: a service cannot extend itself: b (x/d.yaml) → "
           "a (c.yaml) → b (x/d.yaml)"}},
         {{{"c.yaml", "services:\n  a: {extends: b}\n"}},
-         {"c.yaml:2:16: services.a.extends: there is no service 'b' in this file"}},
+         {"c.yaml:2:16: services.a.extends: service 'b' not found in this file"}},
         {{{"c.yaml", "services:\n  a: {extends: {file: d.yaml, service: b}}\n"},
           {"d.yaml", "services: {c: {image: i}}"}},
-         {"c.yaml:2:40: services.a.extends: there is no service 'b' in d.yaml"}},
+         {"c.yaml:2:40: services.a.extends: service 'b' not found in d.yaml"}},
         {{{"c.yaml", "services:\n  a: {extends: {file: nowhere.yaml, service: b}}\n"}},
          {"c.yaml:2:23: services.a.extends: 'nowhere.yaml': no such file"}},
         {{{"c.yaml", "services:\n  a: {extends: {file: d.yaml}}\n"}},
-         {"c.yaml:2:16: services.a.extends: needs service:"}},
+         {"c.yaml:2:16: services.a.extends: requires service:"}},
         {{{"c.yaml", "services:\n  a: {extends: {service: b, fil: d}}\n  b: {image: i}\n"}},
          {"c.yaml:2:29: services.a.extends: unknown key 'fil' (did you mean 'file'?)"}},
         {{{"c.yaml", "services:\n  a: {extends: {file: d.yaml, service: b}}\n"},
@@ -219,7 +219,7 @@ static void wrong_extends_are_refused(void **state)
           {"d.yaml", "a: [\n"}},
          {"d.yaml:"}},
         {{{"c.yaml", "services:\n  a: {extends: {file: /dev/zero, service: b}}\n"}},
-         {"c.yaml:2:23: services.a.extends: '/dev/zero' is no regular file"}},
+         {"c.yaml:2:23: services.a.extends: '/dev/zero' is not a regular file"}},
     };
     check_refused(scenes, ARRAY_SIZE(scenes));
 }
@@ -305,7 +305,7 @@ static void the_wrong_file_is_named(void **state)
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
     assert_int_equal(errors.n, 2);
     assert_string_equal(errors.items[0].text, "nowhere.yaml: no such file");
-    assert_string_equal(errors.items[1].text, "env: it is a folder; name the file in it");
+    assert_string_equal(errors.items[1].text, "env: is a directory; specify a file in it");
     compose_errors_release(&errors);
 }
 
@@ -386,19 +386,19 @@ static void wrong_includes_are_refused(void **state)
     static const struct scene scenes[] = {
         {{{"c.yaml", "include: [x/d.yaml]\nservices:\n  web: {image: a}\n"},
           {"x/d.yaml", "services:\n\n  web: {image: b}\n"}},
-         {"c.yaml:3:3: services: 'web' is defined in x/d.yaml:3:3, too, which is included"}},
+         {"c.yaml:3:3: services: 'web' is also defined in the included file x/d.yaml:3:3"}},
         {{{"c.yaml", "include: [d.yaml, e.yaml]\n"},
           {"d.yaml", "services: {a: {image: a}}\nvolumes: {v: {name: v1}}\n"},
           {"e.yaml", "services: {b: {image: a}}\nvolumes: {v: {name: v2}}\n"}},
-         {"d.yaml:2:11: volumes: 'v' is defined in e.yaml:2:11, too"}},
+         {"d.yaml:2:11: volumes: 'v' is also defined in the included file e.yaml:2:11"}},
         {{{"c.yaml", "include: [x/d.yaml]\n"}, {"x/d.yaml", "include:\n  - ../c.yaml\n"}},
          {"x/d.yaml:2:5: include: a file cannot include itself: c.yaml → x/d.yaml → c.yaml"}},
         {{{"c.yaml", "include: [nowhere.yaml]\n"}},
          {"c.yaml:1:11: include: 'nowhere.yaml': no such file"}},
         {{{"c.yaml", "include: [https://example.com/c.yaml]\n"}},
-         {"c.yaml:1:11: include: 'https://example.com/c.yaml' is not on this machine"}},
+         {"c.yaml:1:11: include: 'https://example.com/c.yaml' is not a local file"}},
         {{{"c.yaml", "include: d.yaml\n"}}, {"c.yaml:1:10: include: must be a list of files"}},
-        {{{"c.yaml", "include: [{env_file: a}]\n"}}, {"c.yaml:1:11: include: needs path:"}},
+        {{{"c.yaml", "include: [{env_file: a}]\n"}}, {"c.yaml:1:11: include: requires path:"}},
         {{{"c.yaml", "include: [{path: d.yaml, env_file: nowhere}]\n"}, {"d.yaml", "services: {}"}},
          {"c.yaml:1:11: include: open "}},
         {{{"c.yaml", "include: [x/d.yaml]\n"},
@@ -423,7 +423,8 @@ static void files_and_chains_are_bounded(void **state)
         buf_printf(&text, "  s%d: {extends: s%d}\n", i, i + 1 < 40 ? i + 1 : 0);
     write_text("c.yaml", text.data);
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "more than 32 services extend each other"));
+    assert_non_null(
+        strstr(errors.items[0].text, "the extends chain is too long (limit 32 services)"));
     compose_errors_release(&errors);
 
     buf_reset(&text);
@@ -435,7 +436,8 @@ static void files_and_chains_are_bounded(void **state)
     }
     write_text("c.yaml", text.data);
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "c.yaml:258:5: include: more than 256 files"));
+    assert_non_null(
+        strstr(errors.items[0].text, "c.yaml:258:5: include: too many files (limit 256)"));
     compose_errors_release(&errors);
 }
 
@@ -454,7 +456,7 @@ static void growth_is_bounded(void **state)
         buf_printf(&text, "  s%d: {extends: s%d, x-a: {b: }}\n", i, i - 1);
     write_text("c.yaml", text.data);
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "becomes too large"));
+    assert_non_null(strstr(errors.items[0].text, "too large after resolving include and extends"));
     compose_errors_release(&errors);
 }
 
@@ -473,7 +475,7 @@ static void repetition_is_bounded(void **state)
         buf_printf(&text, "  s%d: {extends: base}\n", i);
     write_text("c.yaml", text.data);
     assert_int_equal(compose_load(&options, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "becomes too large"));
+    assert_non_null(strstr(errors.items[0].text, "too large after resolving include and extends"));
     compose_errors_release(&errors);
 }
 

@@ -87,25 +87,26 @@ static void what_has_no_meaning_here_is_a_warning(void **state)
 {
     (void)state;
     static const struct form rows[] = {
-        {"services: {a: &a {image: i, ports: [1:1]}, b: *a}", "'a' inherits port 1/tcp too"},
+        {"services: {a: &a {image: i, ports: [1:1]}, b: *a}", "'a' also inherits port 1/tcp"},
         {"devices: [vendor.example/gpu=all]", "instead of CDI names"},
-        {"gpus: all", "c.yaml:4:5: services.web: 'gpus' has no effect"},
-        {"cgroup_parent: x", "'cgroup_parent' has no effect"},
+        {"gpus: all", "c.yaml:4:5: services.web: 'gpus' is ignored"},
+        {"cgroup_parent: x", "'cgroup_parent' is ignored"},
         {"cpu_period: 20000", "without cpu_quota"},
-        {"develop: {watch: []}", "'develop' has no effect"},
-        {"logging: {driver: syslog}", "'syslog' has no effect"},
-        {"logging: {options: {tag: x}}", "options.tag: has no effect"},
-        {"dns: [127.0.0.1, 1.1.1.1]", "'127.0.0.1' is left out"},
+        {"develop: {watch: []}", "'develop' is ignored"},
+        {"logging: {driver: syslog}", "'syslog' is ignored"},
+        {"logging: {options: {tag: x}}", "options.tag: is ignored"},
+        {"dns: [127.0.0.1, 1.1.1.1]", "'127.0.0.1' is ignored"},
         {"dns: [1.1.1.1, 1.1.1.2, 1.1.1.3, 1.1.1.4]", "only the first 3"},
-        {"network_mode: host\n    ports: [80:80]", "'ports' has no effect"},
-        {"ports: ['[::1]:80:80']", "is on 127.0.0.1"},
-        {"pid: service:db", "'service:db' has no effect"},
-        {"security_opt: [label=type:x]", "'label' has no effect"},
-        {"pull_policy: daily", "'daily' has no effect"},
-        {"labels: [a=b, a=c]", "the later value counts"},
-        {"environment: ['A = b']", "has a blank"},
-        {"deploy: {placement: {constraints: [node.role==worker]}}", "members have no roles"},
-        {"networks: [x]\nnetworks: {x: {driver_opts: {a: b}}}", "'driver_opts' has no effect"},
+        {"network_mode: host\n    ports: [80:80]", "'ports' is ignored"},
+        {"ports: ['[::1]:80:80']", "publishing the port on 127.0.0.1"},
+        {"pid: service:db", "'service:db' is ignored"},
+        {"security_opt: [label=type:x]", "'label' is ignored"},
+        {"pull_policy: daily", "'daily' is ignored"},
+        {"labels: [a=b, a=c]", "using the last value"},
+        {"environment: ['A = b']", "contains a space"},
+        {"deploy: {placement: {constraints: [node.role==worker]}}",
+         "nodes have no manager or worker role"},
+        {"networks: [x]\nnetworks: {x: {driver_opts: {a: b}}}", "'driver_opts' is ignored"},
     };
     check_warnings(rows, ARRAY_SIZE(rows));
 }
@@ -117,13 +118,13 @@ static void mistakes_are_still_refused(void **state)
         {"ports: ['localhost:1:2']",
          "c.yaml:4:13: services.web.ports: 'localhost' must be an IP address"},
         {"ports: ['127.0.0.1:1:2', '1:2']",
-         "c.yaml:4:30: services.web.ports: port 1/tcp is published"},
-        {"links: [a]", "c.yaml:4:13: services.web.depends_on: no service 'a'"},
-        {"user: ${1}", "c.yaml:4:11: services.web.user: '${' starts no variable"},
-        {"scale: 1.5", "c.yaml:4:12: services.web.scale: '1.5' must be a whole number"},
-        {"services: {a b: {image: i}}", "c.yaml:1:12: services: 'a b' is no valid name"},
-        {"services:\n  a:\n    image:\u00a0i",
-         "c.yaml:3:5: services.a: must be a mapping, but is text; it has a no-break space"},
+         "c.yaml:4:30: services.web.ports: port 1/tcp is already published"},
+        {"links: [a]", "c.yaml:4:13: services.web.depends_on: service 'a' is not defined"},
+        {"user: ${1}", "c.yaml:4:11: services.web.user: expected a variable name after '${'"},
+        {"scale: 1.5", "c.yaml:4:12: services.web.scale: '1.5' must be an integer"},
+        {"services: {a b: {image: i}}", "c.yaml:1:12: services: invalid name 'a b'"},
+        {"services:\n  a:\n    image:\u00a0i", "c.yaml:3:5: services.a: must be a mapping, but is "
+                                               "text; the value contains a no-break space"},
     };
     check_faults(rows, ARRAY_SIZE(rows));
 }

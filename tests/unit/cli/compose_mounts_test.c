@@ -52,7 +52,7 @@ static void options_are_read(void **state)
     };
     static const struct form faults[] = {
         {"volumes: ['C:\\a:/b']", "c.yaml:4:15: services.web.volumes: 'C:\\a' is a Windows path"},
-        {"volumes: ['${EMPTY}:/b']", "c.yaml:4:15: services.web.volumes: the part before ':' is"},
+        {"volumes: ['${EMPTY}:/b']", "c.yaml:4:15: services.web.volumes: the source before ':' is"},
     };
     check_forms(forms, ARRAY_SIZE(forms));
     check_faults(faults, ARRAY_SIZE(faults));

@@ -323,36 +323,37 @@ static void keys_are_checked(void **state)
          "c.yaml:4:39: services.web.ports: unknown key 'publish'"},
         {"services: {w: {image: i}}\nsercices: 1", "c.yaml:2:1: unknown key 'sercices' (did you"},
         {"services: {w: {image: i}}\nsecrets: {a: }",
-         "c.yaml:2:11: secrets.a: needs one of file:, environment: and external: true"},
+         "c.yaml:2:11: secrets.a: requires exactly one of file:, environment: or external: true"},
         {"services: {w: {image: i}}\nsecrets: {a: {content: x}}",
-         "c.yaml:2:24: secrets.a.content: a secret does not stand in a file that is shared"},
+         "c.yaml:2:24: secrets.a.content: secrets cannot be written inline in a Compose file"},
         {"services: {w: {image: i}}\nconfigs: {a: {external: true, content: x}}",
-         "c.yaml:2:11: configs.a: is external: its content does not come from here"},
+         "c.yaml:2:11: configs.a: is external, so its content cannot be set here"},
         {"services: {w: {image: i, configs: [a]}}",
-         "c.yaml:1:36: services.w.configs: no config 'a'"},
+         "c.yaml:1:36: services.w.configs: undefined config 'a'"},
         {"services: {w: {image: i, configs: [a]}}\nconfigs: {a: {file: ./none}}",
-         "c.yaml:2:21: configs.a: there is no file './none'"},
+         "c.yaml:2:21: configs.a: no such file: ./none"},
         {"services: {w: {image: i, secrets: [a]}}\nsecrets: {a: {environment: NO_SUCH}}",
-         "c.yaml:2:28: secrets.a: the environment has no variable 'NO_SUCH'"},
+         "c.yaml:2:28: secrets.a: environment variable 'NO_SUCH' is not set"},
         {"services: {w: {image: i}}\nvolumes: {a: {driver_opts: {type: nfs}}}",
-         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: type nfs needs a device"},
+         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: type nfs requires a device"},
         {"services: {w: {image: i}}\nvolumes: {a: {driver_opts: {color: red}}}",
-         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: 'color' is none of"},
+         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: unknown option 'color'"},
         {"services: {w: {image: i}}\nnetworks: {a: {ipam: {config: [{ip_range: 10.0.0.0/24}]}}}",
-         "c.yaml:2:12: networks.a: ip_range needs a subnet"},
+         "c.yaml:2:12: networks.a: ip_range requires a subnet"},
         {"services: {w: {image: i}}\nnetworks: {a: {driver: ipvlan}}",
          "c.yaml:2:24: networks.a.driver: driver 'ipvlan' is not supported"},
         {"services: {w: {image: i, networks: [a]}}\nnetworks: {a: {driver: macvlan}}",
-         "c.yaml:2:12: networks.a: a macvlan needs the subnet of the machines' link, under ipam"},
+         "c.yaml:2:12: networks.a: a macvlan network requires the subnet of the nodes' physical "
+         "network under ipam"},
         {"services: {w: {image: i, networks: [a]}}\nnetworks: {a: {driver: macvlan, driver_opts: "
          "{macvlan_mode: vepa}, ipam: {config: [{subnet: 192.168.1.0/24}]}}}",
-         "c.yaml:2:61: networks.a.driver_opts: macvlan_mode 'vepa' is not supported; bridge is"},
+         "c.yaml:2:61: networks.a.driver_opts: macvlan_mode 'vepa' is not supported; use bridge"},
         {"services: {w: {user: a}}", "c.yaml:1:12: services.w: has no image"},
-        {"services: {}", "c.yaml:1:11: services: must name 1 to"},
+        {"services: {}", "c.yaml:1:11: services: must define 1 to"},
         {"services: [a]", "c.yaml:1:11: services: must be a mapping of services, but is a list"},
         {"networks: {a: }\nservices:", "c.yaml:2:1: services: must be a mapping of services, but "
                                        "is nothing"},
-        {"image: i", "c.yaml:4:5: key 'image' is there twice, first in line 3"},
+        {"image: i", "c.yaml:4:5: duplicate key 'image' (first defined on line 3)"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
@@ -361,44 +362,47 @@ static void values_are_checked(void **state)
 {
     (void)state;
     static const struct form faults[] = {
-        {"services: {w: {image: }}", "c.yaml:1:16: services.w.image: must be text, but is nothing"},
+        {"services: {w: {image: }}",
+         "c.yaml:1:16: services.w.image: must be a string, but is nothing"},
         {"services: {w: {image: 'r.example/A:1'}}",
-         "c.yaml:1:23: services.w.image: 'r.example/A:1': names of images are in lower case"},
-        {"services: {}\napiVersion: v1\nkind: Pod", "c.yaml:1:1: this is a manifest of Kubernetes"},
-        {"services: {w: {image: 'a b'}}", "c.yaml:1:23: services.w.image: 'a b' is no image name"},
-        {"command: 'a \"b'", "c.yaml:4:14: services.web.command: no closing \""},
+         "c.yaml:1:23: services.w.image: invalid image name 'r.example/A:1': must be lowercase"},
+        {"services: {}\napiVersion: v1\nkind: Pod", "c.yaml:1:1: this is a Kubernetes manifest"},
+        {"services: {w: {image: 'a b'}}",
+         "c.yaml:1:23: services.w.image: invalid image name 'a b'"},
+        {"command: 'a \"b'", "c.yaml:4:14: services.web.command: missing closing \""},
         {"command: {a: b}",
-         "c.yaml:4:14: services.web.command: must be text or a list, but is a m"},
+         "c.yaml:4:14: services.web.command: must be a string or a list, but is a m"},
         {"working_dir: srv", "c.yaml:4:18: services.web.working_dir: 'srv' must be an absolute"},
         {"read_only: maybe", "c.yaml:4:16: services.web.read_only: 'maybe' must be true or false"},
-        {"stop_signal: SIGNOPE", "c.yaml:4:18: services.web.stop_signal: 'SIGNOPE' is no signal"},
+        {"stop_signal: SIGNOPE", "c.yaml:4:18: services.web.stop_signal: invalid signal 'SIGNOPE'"},
         {"stop_grace_period: 10",
          "c.yaml:4:24: services.web.stop_grace_period: '10' must be a dur"},
-        {"environment: ['=x']", "c.yaml:4:19: services.web.environment: '' is no name"},
-        {"environment: {A: [b]}", "c.yaml:4:22: services.web.environment.A: must be text, but is"},
+        {"environment: ['=x']", "c.yaml:4:19: services.web.environment: invalid variable name ''"},
+        {"environment: {A: [b]}",
+         "c.yaml:4:22: services.web.environment.A: must be a string, but is"},
         {"env_file: nowhere.env", "c.yaml:4:15: services.web.env_file: open "},
-        {"env_file: /dev/zero", "c.yaml:4:15: services.web.env_file: '/dev/zero' is no regular"},
+        {"env_file: /dev/zero", "c.yaml:4:15: services.web.env_file: '/dev/zero' is not a regular"},
         {"user: ${A", "c.yaml:4:11: services.web.user: '${A' has no closing '}'"},
-        {"user: ${A!b}", "c.yaml:4:11: services.web.user: '${A' goes on with '!'"},
+        {"user: ${A!b}", "c.yaml:4:11: services.web.user: '${A' is followed by '!'"},
         {"user: ${NONE:?say $SET}", "c.yaml:4:11: services.web.user: variable 'NONE' must be set: "
                                     "say value"},
         {"restart: sometimes", "c.yaml:4:14: services.web.restart: 'sometimes' must be \"no\""},
         {"healthcheck: {test: [a]}", "c.yaml:4:25: services.web.healthcheck.test: a list must st"},
-        {"network_mode: macvlan",
-         "c.yaml:4:19: services.web.network_mode: network_mode 'macvlan': not host, none, serv"},
-        {"network_mode: 'service:'",
-         "c.yaml:4:19: services.web.network_mode: network_mode 'service:': not host, none, s"},
-        {"network_mode: service:web",
-         "c.yaml:4:19: services.web: network_mode: service 'web' is this one"},
+        {"network_mode: macvlan", "c.yaml:4:19: services.web.network_mode: invalid network_mode "
+                                  "'macvlan': expected host, none, serv"},
+        {"network_mode: 'service:'", "c.yaml:4:19: services.web.network_mode: invalid network_mode "
+                                     "'service:': expected host, none, s"},
+        {"network_mode: service:web", "c.yaml:4:19: services.web: network_mode: service 'web' "
+                                      "cannot share its network with itself"},
         {"network_mode: service:x",
-         "c.yaml:4:19: services.web: network_mode: service 'x' is not in this file"},
+         "c.yaml:4:19: services.web: network_mode: service 'x' is not defined in this file"},
         {"network_mode: container:x",
-         "c.yaml:4:19: services.web: network_mode: no service of this file has 'container_name: x"},
+         "c.yaml:4:19: services.web: network_mode: no service in this file has 'container_name: x"},
         {"network_mode: service:vpn\n    ports: [80:80]",
-         "c.yaml:2:3: services.web: network_mode: service:vpn and ports exclude each other: give "
-         "it to vpn"},
+         "c.yaml:2:3: services.web: network_mode: service:vpn cannot be combined with ports; set "
+         "that on vpn instead"},
         {"network_mode: service:vpn\n    networks: [default]",
-         "c.yaml:4:19: services.web: networks and network_mode exclude each other"},
+         "c.yaml:4:19: services.web: networks and network_mode cannot be used together"},
         {"expose: [x]", "c.yaml:4:14: services.web.expose: 'x' must be a port"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
@@ -410,23 +414,27 @@ static void ports_and_mounts_are_checked(void **state)
     static const struct form faults[] = {
         {"ports: ['1:65536']", "c.yaml:4:13: services.web.ports: '65536' must be a port from 1"},
         {"ports: ['2-1:80']", "c.yaml:4:13: services.web.ports: '2-1' must be a port"},
-        {"ports: ['1-3:80-81']", "c.yaml:4:13: services.web.ports: the two ranges differ"},
+        {"ports: ['1-3:80-81']", "c.yaml:4:13: services.web.ports: the published and target port "
+                                 "ranges must be the same length"},
         {"ports: ['1:1/sctp']", "c.yaml:4:13: services.web.ports: protocol 'sctp' must be tcp"},
-        {"ports: [{published: 1}]", "c.yaml:4:13: services.web.ports: a port needs a target:"},
+        {"ports: [{published: 1}]", "c.yaml:4:13: services.web.ports: a port requires target:"},
         {"ports: [{target: 1, published: 1, mode: lan}]",
          "c.yaml:4:45: services.web.ports.mode: 'lan' must be"},
-        {"ports: ['1-2000:1-2000']", "c.yaml:4:13: services.web.ports: more than 1024 ports"},
-        {"ports: [1:1, 1:2]", "c.yaml:4:18: services.web.ports: port 1/tcp is published by "
-                              "service 'web' already; --service deploys only some"},
+        {"ports: ['1-2000:1-2000']",
+         "c.yaml:4:13: services.web.ports: too many ports (limit 1024)"},
+        {"ports: [1:1, 1:2]", "c.yaml:4:18: services.web.ports: port 1/tcp is already published by "
+                              "service 'web'; use --service to deploy only some"},
         {"services: {a: {image: i, ports: [1:1]}, b: {image: i, ports: [1:1]}}",
-         "c.yaml:1:63: services.b.ports: port 1/tcp is published by service 'a' already; --service "
-         "deploys only some"},
-        {"volumes: ['d:/b']", "c.yaml:4:15: services.web.volumes: no volume 'd'; declare it"},
-        {"volumes: ['/d:/']", "c.yaml:4:15: services.web.volumes: nothing can be mounted over"},
-        {"volumes: ['/d:b']", "c.yaml:4:15: services.web.volumes: the place in the container"},
+         "c.yaml:1:63: services.b.ports: port 1/tcp is already published by service 'a'; use "
+         "--service to deploy only some"},
+        {"volumes: ['d:/b']",
+         "c.yaml:4:15: services.web.volumes: undefined volume 'd'; declare it"},
+        {"volumes: ['/d:/']", "c.yaml:4:15: services.web.volumes: cannot mount over"},
+        {"volumes: ['/d:b']",
+         "c.yaml:4:15: services.web.volumes: target 'b' must be an absolute path"},
         {"volumes: [{type: npipe, target: /b}]",
          "c.yaml:4:22: services.web.volumes.type: 'npipe' is not supported yet"},
-        {"volumes: [d]", "c.yaml:4:15: services.web.volumes: 'd' names no place"},
+        {"volumes: [d]", "c.yaml:4:15: services.web.volumes: 'd' has no container path"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
@@ -435,35 +443,40 @@ static void deploy_and_references_are_checked(void **state)
 {
     (void)state;
     static const struct form faults[] = {
-        {"networks: [a]", "c.yaml:4:16: services.web.networks: no network 'a'; declare it"},
+        {"networks: [a]", "c.yaml:4:16: services.web.networks: undefined network 'a'; declare it"},
         {"networks: [default, default]", "c.yaml:4:25: services.web.networks: network 'default' i"},
-        {"depends_on: [a]", "c.yaml:4:18: services.web.depends_on: no service 'a' in this file"},
-        {"depends_on: [web]", "c.yaml:4:18: services.web.depends_on: services wait for each other "
-                              "in a circle: web -> web"},
+        {"depends_on: [a]",
+         "c.yaml:4:18: services.web.depends_on: service 'a' is not defined in this file"},
+        {"depends_on: [web]",
+         "c.yaml:4:18: services.web.depends_on: dependency cycle between services: web -> web"},
         {"services: {a: {image: i, depends_on: [b]}, b: {image: i, depends_on: [a]}}",
-         "c.yaml:1:71: services.b.depends_on: services wait for each other in a circle: "
+         "c.yaml:1:71: services.b.depends_on: dependency cycle between services: "
          "a -> b -> a"},
         {"services:\n  a:\n    image: i\n    depends_on: {b: {condition: "
          "service_completed_successfully}}\n  b: {image: i, restart: always}",
-         "c.yaml:4:18: services.a.depends_on: service 'b' never completes, for it is always"},
+         "c.yaml:4:18: services.a.depends_on: service 'b' never completes because it is always"},
         {"scale: 2\n    deploy: {replicas: 3}", "c.yaml:4:12: services.web: scale and deploy.rep"},
-        {"scale: 2\n    deploy: {mode: global}", "c.yaml:4:12: services.web: a global service ru"},
-        {"deploy: {replicas: -1}", "c.yaml:4:24: services.web.deploy.replicas: '-1' must be a who"},
+        {"scale: 2\n    deploy: {mode: global}",
+         "c.yaml:4:12: services.web: replicas cannot be set on a global service"},
+        {"deploy: {replicas: -1}",
+         "c.yaml:4:24: services.web.deploy.replicas: '-1' must be an integer"},
         {"deploy: {mode: global-job, replicas: 2}",
-         "c.yaml:4:42: services.web: a global service ru"},
+         "c.yaml:4:42: services.web: replicas cannot be set on a global service"},
         {"deploy: {resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: "
          "gpu}}]}}}",
-         "c.yaml:4:61: services.web.deploy.resources.reservations.generic_resources: needs a disc"},
+         "c.yaml:4:61: services.web.deploy.resources.reservations.generic_resources: requires a "
+         "disc"},
         {"deploy: {placement: {preferences: [{spread: node.hostname}]}}",
-         "c.yaml:4:49: services.web.deploy.placement.preferences.spread: 'node.hostname' is no"},
+         "c.yaml:4:49: services.web.deploy.placement.preferences.spread: invalid node label "
+         "'node.hostname'"},
         {"deploy: {mode: cron}", "c.yaml:4:20: services.web.deploy.mode: 'cron' must be"},
-        {"x-wherry: {schedule: 0 3 * * *}", "c.yaml:4:26: services.web: is for jobs"},
+        {"x-wherry: {schedule: 0 3 * * *}", "c.yaml:4:26: services.web: only applies to jobs"},
         {"x-wherry: {schedule: 0 25 * * *}\n    deploy: {mode: replicated-job}",
-         "c.yaml:4:26: services.web.x-wherry.schedule: hour '25': is out of range"},
+         "c.yaml:4:26: services.web.x-wherry.schedule: hour '25': out of range"},
         {"x-wherry: {time-zone: ../x}\n    deploy: {mode: replicated-job}",
-         "c.yaml:4:27: services.web.x-wherry.time-zone: '../x' is not the name"},
+         "c.yaml:4:27: services.web.x-wherry.time-zone: invalid time zone '../x'"},
         {"x-wherry: {concurrency: allow}\n    deploy: {mode: global-job}",
-         "c.yaml:4:29: services.web: means something with a schedule only"},
+         "c.yaml:4:29: services.web: these settings require a schedule"},
         {"deploy: {update_config: {order: first}}",
          "c.yaml:4:37: services.web.deploy.update_config.order: 'first' must be"},
         {"deploy: {update_config: {max_failure_ratio: 1.5}}",
@@ -473,20 +486,22 @@ static void deploy_and_references_are_checked(void **state)
         {"deploy: {endpoint_mode: both}",
          "c.yaml:4:29: services.web.deploy.endpoint_mode: 'both' must be"},
         {"profiles: [debug]", "c.yaml:2:3: services: no service is in an active profile"},
-        {"profiles: ['-']", "c.yaml:4:16: services.web.profiles: '-' is no name of a profile"},
+        {"profiles: ['-']", "c.yaml:4:16: services.web.profiles: invalid profile name '-'"},
         {"depends_on: [x]\n  x: {image: i, profiles: [p]}",
-         "c.yaml:4:18: services.web.depends_on: service 'x' is in no active profile"},
+         "c.yaml:4:18: services.web.depends_on: service 'x' is not in an active profile"},
         {"x-wherry: {rollout-deadline: 1ms}",
          "c.yaml:4:34: services.web.x-wherry.rollout-deadline: must be at least 1s"},
         {"deploy: {placement: {constraints: [a]}}",
-         "c.yaml:4:40: services.web.deploy.placement.constraints: 'a' must be such as"},
-        {"mem_limit: 512", "c.yaml:4:16: services.web.mem_limit: '512' is less than the 6 MiB that "
-                           "a container takes"},
+         "c.yaml:4:40: services.web.deploy.placement.constraints: invalid constraint 'a': expected "
+         "== or !="},
+        {"mem_limit: 512",
+         "c.yaml:4:16: services.web.mem_limit: '512' is below the 6 MiB minimum for a container"},
         {"deploy: {resources: {limits: {memory: 5x}}}",
          "c.yaml:4:43: services.web.deploy.resources.limits.memory: '5x' must be a size"},
         {"mem_limit: 1g\n    deploy: {resources: {limits: {memory: 2g}}}",
-         "c.yaml:4:16: services.web: mem_limit and deploy.resources differ"},
-        {"mem_limit: 1g\n    mem_reservation: 2g", "c.yaml:2:3: services.web: reserves more mem"},
+         "c.yaml:4:16: services.web: mem_limit and deploy.resources conflict"},
+        {"mem_limit: 1g\n    mem_reservation: 2g",
+         "c.yaml:2:3: services.web: the memory reservation exceeds"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
 }
@@ -497,17 +512,17 @@ static void yaml_is_checked(void **state)
     static const struct form faults[] = {
         {"user: \"x", "c.yaml:4:12: YAML: double-quoted scalar without closing quote"},
         {"services:\n\ta: b", "c.yaml:2:1: YAML: tab character may not be used"},
-        {"services: {a: *b}", "c.yaml:1:16: no anchor '&b' before this alias"},
-        {"services: &a {b: *a}", "c.yaml:1:19: alias '*a' lies inside its own anchor"},
+        {"services: {a: *b}", "c.yaml:1:16: anchor '&b' is not defined before this alias"},
+        {"services: &a {b: *a}", "c.yaml:1:19: alias '*a' is inside its own anchor"},
         {"services: {a: {image: i}}\n---\n- b", "c.yaml:3:1: must be a mapping"},
-        {"services: {[a]: 1}", "c.yaml:1:12: a key must be plain text"},
-        {"services: {a: {<<: 1}}", "c.yaml:1:20: '<<' takes a mapping"},
+        {"services: {[a]: 1}", "c.yaml:1:12: a key must be a plain string"},
+        {"services: {a: {<<: 1}}", "c.yaml:1:20: '<<' requires a mapping"},
         {"services: !own {}", "c.yaml:1:16: tag '!own' is not supported yet"},
         {"services: {a: {ports: [!reset 80]}}",
-         "c.yaml:1:31: tag '!reset' is for the value of a key"},
-        {"services: \"\\0\"", "c.yaml:1:11: a text with a 0 byte"},
+         "c.yaml:1:31: tag '!reset' can only be used on the value of a key"},
+        {"services: \"\\0\"", "c.yaml:1:11: string contains a NUL byte"},
         {"# services:", "c.yaml: the file is empty"},
-        {"services: \xff", "c.yaml:1:11: byte 0xff is no UTF-8"},
+        {"services: \xff", "c.yaml:1:11: byte 0xff is not valid UTF-8"},
         {"services: \x01", "c.yaml:1:11: control character 0x01"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
@@ -544,8 +559,8 @@ static void warnings_do_not_refuse(void **state)
     assert_true(str_starts(errors.warnings[0].text, "c.yaml:1:10: version: is obsolete"));
     assert_true(
         str_starts(errors.warnings[1].text, "c.yaml:2:32: services.w.user: variable 'NONE' is no"));
-    assert_true(
-        str_starts(errors.warnings[2].text, "c.yaml:2:54: services.w.command: no shell reads"));
+    assert_true(str_starts(errors.warnings[2].text,
+                           "c.yaml:2:54: services.w.command: this is not run in a shell"));
     compose_project_release(&project);
     compose_errors_release(&errors);
 }
@@ -586,7 +601,7 @@ static void a_schedule_that_never_comes_is_said(void **state)
             cases[i].schedule);
         assert_int_equal(parse(text, strlen(text), &project, &errors), 0);
         assert_int_equal(errors.warnings_n, cases[i].warnings);
-        assert_true(!errors.warnings_n || strstr(errors.warnings[0].text, "never comes"));
+        assert_true(!errors.warnings_n || strstr(errors.warnings[0].text, "never runs"));
         compose_project_release(&project);
         compose_errors_release(&errors);
     }
@@ -618,7 +633,7 @@ static void a_long_label_is_taken_with_a_warning(void **state)
         assert_int_equal(project.services[0].spec.labels_n, 2);
         assert_int_equal(errors.warnings_n, bytes > 4096 ? 2 : 0);
         for (size_t i = 0; i < errors.warnings_n; i++)
-            assert_non_null(strstr(errors.warnings[i].text, "has 4097 bytes"));
+            assert_non_null(strstr(errors.warnings[i].text, "is 4097 bytes long"));
         compose_project_release(&project);
         compose_errors_release(&errors);
     }
@@ -638,7 +653,7 @@ static void surroundings_of_the_file_count(void **state)
     assert_int_equal(chdir(inner), 0);
 
     assert_int_equal(compose_load(&(struct compose_options){0}, &project, &errors), ERR_NOTFOUND);
-    assert_true(str_starts(errors.items[0].text, "compose.yaml: there is none here"));
+    assert_true(str_starts(errors.items[0].text, "compose.yaml: not found, nor is"));
     compose_errors_release(&errors);
 
     write_text(".env",
@@ -680,8 +695,8 @@ static void a_variable_that_starts_no_program_is_refused(void **state)
     cleanup_free char *fits = str_printf("environment: {BIG: %s}", value);
     cleanup_free char *given = str_printf("environment: {A: 1, BIG: %sx}", value);
     check_forms(&(struct form){fits, "\"environment\": [\"BIG=xxx"}, 1);
-    check_faults(&(struct form){given, "c.yaml:4:25: services.web.environment: variable 'BIG' has "
-                                       "128 KiB or more, and Linux starts no program with that; "
+    check_faults(&(struct form){given, "c.yaml:4:25: services.web.environment: variable 'BIG' is "
+                                       "too long: Linux requires less than 128 KiB; "
                                        "use a config"},
                  1);
 
@@ -693,7 +708,9 @@ static void a_variable_that_starts_no_program_is_refused(void **state)
     cleanup_free char *file = str_printf("env_file: %s", path);
     cleanup_free char *replaced = str_printf("env_file: %s\n    environment: {BIG: a}", path);
     write_text(path, line);
-    check_faults(&(struct form){file, "c.yaml:2:3: services.web: variable 'BIG' has 128 KiB"}, 1);
+    check_faults(&(struct form){file, "c.yaml:2:3: services.web: variable 'BIG' is too long: Linux "
+                                      "requires less than 128 KiB"},
+                 1);
     check_forms(&(struct form){replaced, "\"environment\": [\"BIG=a\"]"}, 1);
     unlink(path);
 }
@@ -711,7 +728,7 @@ static void growth_is_bounded(void **state)
     for (int i = 1; i < 64; i++)
         buf_printf(&bomb, "a%d: &a%d [*a%d, *a%d]\n", i, i, i - 1, i - 1);
     assert_int_equal(parse(bomb.data, bomb.len, &project, &errors), ERR_INVALID);
-    assert_non_null(strstr(errors.items[0].text, "aliases make this more than"));
+    assert_non_null(strstr(errors.items[0].text, "too many values after expanding aliases"));
     compose_errors_release(&errors);
 
     for (int i = 0; i < 100000; i++)
@@ -786,7 +803,7 @@ static void files_of_variables_may_be_long(void **state)
             buf_printf(&text, "A%d=$A%d$A%d\n", i, i - 1, i - 1);
     }
     assert_int_equal(compose_env_parse(text.data, &scope, &env, &line, &err), ERR_TOOBIG);
-    assert_non_null(strstr(err.msg, "more than 16 MiB"));
+    assert_non_null(strstr(err.msg, "too large after variable substitution (limit 16 MiB)"));
     compose_env_release(&env);
 }
 
@@ -799,11 +816,12 @@ static void a_text_that_is_too_long_is_told_from_its_variables(void **state)
     cleanup_free char *text = mem_alloc(1, COMPOSE_TEXT_MAX + 2);
     memset(text, 'x', COMPOSE_TEXT_MAX + 1);
     assert_int_equal(compose_interpolate(text, &scope, &out, &err), ERR_TOOBIG);
-    assert_string_equal(err.msg, "this text has 257 KiB, of at most 256; use a config");
+    assert_string_equal(err.msg, "the value is too long (257 KiB, limit 256 KiB); use a config");
     memcpy(text, "$SET-", 5);
     text[COMPOSE_TEXT_MAX] = '\0';
     assert_int_equal(compose_interpolate(text, &scope, &out, &err), ERR_TOOBIG);
-    assert_true(str_starts(err.msg, "with its variables this text is longer than 256 KiB"));
+    assert_true(
+        str_starts(err.msg, "the value is too long after variable substitution (limit 256 KiB)"));
 }
 
 int main(void)

@@ -69,7 +69,7 @@ static void yes_and_no(void **state)
         assert_int_equal(ask(cases[i].answer, &said), cases[i].status);
         assert_non_null(strstr(said.data, "One thing."));
         assert_non_null(strstr(said.data, "Another ?[31mthing."));
-        assert_non_null(strstr(said.data, "Remove n3 all the same? [y/N]"));
+        assert_non_null(strstr(said.data, "Remove n3 anyway? [y/N]"));
     }
 }
 
@@ -79,7 +79,7 @@ static void nobody_to_ask(void **state)
     (void)state;
     assert_int_equal(ask(NULL, &said), 1);
     assert_non_null(strstr(said.data, "One thing."));
-    assert_non_null(strstr(said.data, "<nothing was done: to remove n3 all the same, add --yes>"));
+    assert_non_null(strstr(said.data, "<nothing was changed: to remove n3 anyway, add --yes>"));
 }
 
 int main(void)

@@ -112,13 +112,15 @@ static void damage_is_named(void **state)
         int code;
         const char *says;
     } cases[] = {
-        {"nonsense\n", ERR_CORRUPT, "does not begin"},
-        {"wherry contexts 2\n", ERR_UNSUPPORTED, "newer"},
-        {"wherry contexts 1\ncurrent x\n", ERR_CORRUPT, "'x' is not in it"},
+        {"nonsense\n", ERR_CORRUPT, "not a contexts file"},
+        {"wherry contexts 2\n", ERR_UNSUPPORTED, "upgrade wherry"},
+        {"wherry contexts 1\ncurrent x\n", ERR_CORRUPT, "'x' not found in the file"},
         {"wherry contexts 1\ncluster 22\n", ERR_CORRUPT, "line 2"},
         {"wherry contexts 1\ncontext a\ncluster 22\ntoken t\n", ERR_CORRUPT, "no address"},
-        {"wherry contexts 1\ncontext a\ncluster 22\naddress a\n", ERR_CORRUPT, "token is missing"},
-        {"wherry contexts 1\ncontext a\naddress a\ntoken t\n", ERR_CORRUPT, "cluster is missing"},
+        {"wherry contexts 1\ncontext a\ncluster 22\naddress a\n", ERR_CORRUPT,
+         "missing or invalid token"},
+        {"wherry contexts 1\ncontext a\naddress a\ntoken t\n", ERR_CORRUPT,
+         "missing or invalid cluster ID"},
         {"wherry contexts 1\ncontext a\ncluster XX\naddress a\ntoken t\n", ERR_CORRUPT, "cluster"},
         {"wherry contexts 1\ncontext a\ncluster 2\naddress a;rm\ntoken t\n", ERR_CORRUPT,
          "address"},
@@ -127,17 +129,17 @@ static void damage_is_named(void **state)
         {"wherry contexts 1\ncontext a\ncluster 2\naddress a\ntoken t\x1b[2J\n", ERR_CORRUPT,
          "token"},
         {"wherry contexts 1\ncontext a\ncluster 2\naddress a\ntoken t\ntoken t\n", ERR_CORRUPT,
-         "line 6: it is there twice"},
+         "line 6: duplicate key"},
         {"wherry contexts 1\ncontext local\ncluster 2\naddress a\ntoken t\n", ERR_CORRUPT,
-         "no name"},
+         "invalid name"},
         {"wherry contexts 1\ncontext ../a\ncluster 2\naddress a\ntoken t\n", ERR_CORRUPT,
-         "no name"},
+         "invalid name"},
         {"wherry contexts 1\ncontext a\ncluster 2\naddress a\ntoken t\npassword x\n", ERR_CORRUPT,
-         "line 6: not known"},
+         "line 6: unknown key"},
         {"wherry contexts 1\ncontext a\ncluster 2\naddress a\ntoken t\ncontext a\ncluster 2\n"
          "address a\ntoken t\n",
-         ERR_CORRUPT, "one name"},
-        {"wherry contexts 1\ncontext\n", ERR_CORRUPT, "not KEY VALUE"},
+         ERR_CORRUPT, "duplicate context name"},
+        {"wherry contexts 1\ncontext\n", ERR_CORRUPT, "expected KEY VALUE"},
         {"wherry contexts 1\ncontext \n", ERR_CORRUPT, "empty"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -209,7 +211,7 @@ static void the_file_is_for_its_owner(void **state)
     if (geteuid() == 0) {
         assert_int_equal(chown(path, 12345, (gid_t)-1), 0);
         assert_int_equal(contexts_load(&contexts, &err), ERR_DENIED);
-        assert_non_null(strstr(err.msg, "not your own"));
+        assert_non_null(strstr(err.msg, "owned by another user"));
     }
 }
 

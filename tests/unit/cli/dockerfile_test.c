@@ -30,11 +30,11 @@ static void images_and_mistakes_are_found_with_their_lines(void **state)
          "a:9-2-arm64x@2 "},
         {"FROM a\nRUN cat <<-'A' << B\nFROM b\n\tA\nFROM c\nB\nCOPY --from=d x y", "a@1 d@7 "},
         {"FROM a\nRUN echo '<<A' $((1 << 4)) <<<b", "a@1 "},
-        {"FROM a\nRUN <<A\nx", "D:2: no line 'A' ends this here-document"},
+        {"FROM a\nRUN <<A\nx", "D:2: unterminated here-document: missing 'A'"},
         {"FROM a\n\nRUM x", "D:3: unknown instruction 'RUM'"},
-        {"FROM $GIVEN", "D:1: the image's name is empty; set its variable under build.args"},
+        {"FROM $GIVEN", "D:1: the image name is empty; set its variable in build.args"},
         {"RUN x", "D:1: only ARG may come before FROM"},
-        {"", "D:1: there is no FROM"},
+        {"", "D:1: no FROM instruction"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         cleanup_of(dockerfile) struct dockerfile file = {0};

@@ -86,11 +86,11 @@ static void what_is_no_filter_is_said(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"running", "'running' is not KEY=VALUE, such as state=running"},
-        {"=x", "is not KEY=VALUE"},
-        {"!=x", "is not KEY=VALUE"},
-        {"colour=red", "there is no 'colour' here, but label, id, name"},
-        {"spec=x", "there is no 'spec' here"},
+        {"running", "'running': expected KEY=VALUE, such as state=running"},
+        {"=x", "expected KEY=VALUE"},
+        {"!=x", "expected KEY=VALUE"},
+        {"colour=red", "unknown field 'colour'; valid fields: label, id, name"},
+        {"spec=x", "unknown field 'spec'"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct err err;

@@ -72,7 +72,7 @@ static void words_of_other_tools_are_known(void **state)
         {"discover", "'wherry join ADDRESS"},
         {"migrate", "'wherry move'"},
         {"node label", "--label KEY=VALUE"},
-        {"node promote", "follows from how many there are"},
+        {"node promote", "based on the number of nodes"},
         {"health", "'wherry status'"},
         {"snapshot", "'wherry backup'"},
         {"gc", "'wherry image prune'"},
@@ -100,8 +100,8 @@ static void options_of_other_tools_are_not_taken_for_ours(void **state)
     struct run_options o = {0};
     const struct arg_set sets[] = {{options, &o}, {habit_options, NULL}};
     static const char *const cases[][2] = {
-        {"--ip=10.0.0.1", "there is no option --ip here: a network gives out addresses"},
-        {"--gpus=all", "there is no option --gpus here: name the device files"},
+        {"--ip=10.0.0.1", "option --ip is not supported: addresses are assigned automatically"},
+        {"--gpus=all", "option --gpus is not supported: pass the device files"},
         {"--gpu=all", "unknown option --gpu"},
     };
     struct err err;

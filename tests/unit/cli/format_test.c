@@ -45,12 +45,12 @@ static void fields_stand_in_text(void **state)
 static void what_is_no_field_is_said(void **state)
 {
     (void)state;
-    refuses("{nmae}", "there is no field 'nmae' (did you mean 'name'?)");
-    refuses("{frobnicate}", "(--json shows them)");
-    refuses("{name.first}", "there is no field 'name.first'");
-    refuses("{name", "a '{' has no '}'");
-    refuses("{}", "there is no field ''");
-    refuses("{{.Name}}", "write a field as {name}");
+    refuses("{nmae}", "unknown field 'nmae' (did you mean 'name'?)");
+    refuses("{frobnicate}", "(use --json to see all fields)");
+    refuses("{name.first}", "unknown field 'name.first'");
+    refuses("{name", "missing closing '}'");
+    refuses("{}", "unknown field ''");
+    refuses("{{.Name}}", "write fields as {name}");
 }
 
 int main(void)

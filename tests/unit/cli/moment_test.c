@@ -59,7 +59,7 @@ static void what_is_none_is_refused(void **state)
         struct err err = {0};
         if (moment_parse("--since", texts[i], now_ms, &ms, &err) == 0)
             fail_msg("'%s' is read", texts[i]);
-        assert_non_null(strstr(err.msg, "option --since needs a time such as 10m"));
+        assert_non_null(strstr(err.msg, "option --since requires a time such as 10m"));
     }
 }
 

@@ -47,7 +47,7 @@ static void what_is_none(void **state)
         struct err err;
         if (registry_name_read(names[i], &name, &err) != ERR_INVALID)
             fail_msg("%s was taken", names[i]);
-        assert_non_null(strstr(err.msg, "is no registry"));
+        assert_non_null(strstr(err.msg, "invalid registry"));
     }
 }
 

@@ -177,8 +177,8 @@ static void only_tasks_of_this_revision_fail_it(void **state)
     assert_string_equal(r.reason, "app.web.1 on n1: exited with 3");
     t[0].run = 1;
     assert_int_equal(judge(&r, s, t, 2, 2), VERDICT_FAILED);
-    assert_string_equal(r.reason,
-                        "app.web.1 on n1: exited with 3; 'wherry restart app.web' runs it again");
+    assert_string_equal(
+        r.reason, "app.web.1 on n1: exited with 3; run 'wherry restart app.web' to try again");
     t[0].service = "app.web2";
     assert_int_equal(judge(&r, s, t, 2, 3), VERDICT_GOING);
 }
@@ -226,7 +226,7 @@ static void alone_it_fails_sooner(void **state)
     assert_int_equal(judge(&r, s, &t, 1, 1), VERDICT_GOING);
     t.id = 2;
     assert_int_equal(judge(&r, s, &t, 1, 2), VERDICT_FAILED);
-    assert_non_null(strstr(r.reason, "on other members too"));
+    assert_non_null(strstr(r.reason, "also on other nodes"));
     /* A command that is not there is not there the next time. */
     r = (struct rollout){.name = "app.web"};
     t.exit_code = 127;

@@ -101,19 +101,19 @@ static void mistakes_have_a_place(void **state)
         const char *want;
     } mistakes[] = {
         {"\n[lift]\n  timeot = 5m", ":3:3: unknown key 'timeot' (did you mean 'timeout'?)"},
-        {"[lift]\ntimeout = 5 min", ":2:11: option --timeout needs a duration"},
-        {"[lift]\nslowly = yes", ":2:10: option --slowly takes no value but true or false"},
-        {"[lift]\nslowly =", ":2:9: a value is missing"},
-        {"slowly = true", ":1:1: unknown key 'slowly': host and context are of all commands"},
+        {"[lift]\ntimeout = 5 min", ":2:11: option --timeout requires a duration"},
+        {"[lift]\nslowly = yes", ":2:10: option --slowly accepts only true or false"},
+        {"[lift]\nslowly =", ":2:9: missing value"},
+        {"slowly = true", ":1:1: unknown key 'slowly': only host and context are global"},
         {"token = secret", ":1:1: unknown key 'token'"},
-        {"host", ":1:1: this is no KEY = VALUE"},
+        {"host", ":1:1: expected KEY = VALUE"},
         {"[lfit]", ":1:1: unknown command 'lfit' (did you mean 'wherry lift'?)"},
         {"[house sl]", ":1:1: unknown command 'house sl'"},
-        {"[house]", ":1:1: there is no such command"},
-        {"[house ls more]", ":1:1: there is no such command"},
-        {"[]", ":1:1: there is no such command"},
-        {"[lift", ":1:1: a section is [COMMAND]"},
-        {"[daemon]", ":1:1: this command calls no member"},
+        {"[house]", ":1:1: unknown command"},
+        {"[house ls more]", ":1:1: unknown command"},
+        {"[]", ":1:1: unknown command"},
+        {"[lift", ":1:1: invalid section header: expected [COMMAND]"},
+        {"[daemon]", ":1:1: this command runs locally"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {

@@ -66,14 +66,14 @@ static void test_well(void **state)
     (void)state;
     assert_text(&status, &health, 0,
                 "All is well.\n\n"
-                "cluster   f1aae353, level 8\n"
-                "leader    n1\n"
-                "voters    3: survives the loss of any one\n"
-                "services  2 as wanted, 5 tasks running\n"
-                "seen by   n1, version 0.8.0\n\n"
-                "MEMBER  STATUS           ROLE    SINCE   TASKS  DISK FREE\n"
-                "n1      up               leader  2h ago  3      41 GB\n"
-                "n2      silent, drained  voter   2m ago  -      -\n");
+                "cluster      f1aae353, feature level 8\n"
+                "leader       n1\n"
+                "voters       3: survives the loss of any one\n"
+                "services     2 healthy, 5 tasks running\n"
+                "reported by  n1, version 0.8.0\n\n"
+                "NODE  STATUS           ROLE    SINCE   TASKS  DISK FREE\n"
+                "n1    up               leader  2h ago  3      41 GB\n"
+                "n2    silent, drained  voter   2m ago  -      -\n");
 }
 
 /* The worst on top; a narrow terminal breaks lines between words, and below their beginning. */
@@ -118,13 +118,13 @@ static void assert_voters(int64_t voters, int64_t up, const char *leader, const 
 static void test_voters(void **state)
 {
     (void)state;
-    assert_voters(1, 1, "n1", "1: its loss stops changes");
+    assert_voters(1, 1, "n1", "1: no fault tolerance");
     assert_voters(3, 3, "n1", "3: survives the loss of any one");
-    assert_voters(3, 2, "n1", "2 of 3 up: the loss of one more stops changes");
+    assert_voters(3, 2, "n1", "2 of 3 up: losing one more loses quorum");
     assert_voters(5, 5, "n1", "5: survives the loss of any two");
     assert_voters(5, 4, "n1", "4 of 5 up: survives the loss of one more");
-    assert_voters(3, 1, "n1", "1 of 3 up: no changes, 2 must be up");
-    assert_voters(3, 1, "", "3, of which 2 must be up for changes");
+    assert_voters(3, 1, "n1", "1 of 3 up: no quorum, 2 required");
+    assert_voters(3, 1, "", "3 (quorum is 2)");
 }
 
 static void test_elsewhere(void **state)
@@ -140,21 +140,21 @@ static void test_elsewhere(void **state)
                                   .members_n = 1};
     (void)state;
     assert_text(&none, &health, 0,
-                "This machine is in no cluster: 'wherry init' makes one, 'wherry join' goes into "
-                "one.\n\nseen by  a, version 0.8.0\n");
+                "This machine is not in a cluster. Run 'wherry init' to create one, or 'wherry "
+                "join' to join one.\n\nreported by  a, version 0.8.0\n");
     cut.leader = "";
     cut.contact_ms = 90000;
     assert_text(&cut, &health, 0,
                 "Needs attention:\n"
                 "  n1  no leader\n\n"
-                "cluster   f1aae353, level 8\n"
-                "leader    none now\n"
-                "voters    3, of which 2 must be up for changes\n"
-                "services  2, 5 tasks running\n"
-                "seen by   n1, version 0.8.0\n"
-                "its copy  no word from a leader for 1m30s: it may lack all since then\n\n"
-                "MEMBER  STATUS  ROLE   SINCE  TASKS  DISK FREE\n"
-                "n1      up      voter  now    0      -\n");
+                "cluster      f1aae353, feature level 8\n"
+                "leader       none\n"
+                "voters       3 (quorum is 2)\n"
+                "services     2, 5 tasks running\n"
+                "reported by  n1, version 0.8.0\n"
+                "local state  no contact with a leader for 1m30s; may be out of date\n\n"
+                "NODE  STATUS  ROLE   SINCE  TASKS  DISK FREE\n"
+                "n1    up      voter  now    0      -\n");
 }
 
 int main(void)

@@ -30,9 +30,9 @@ static void depth_is_of_brackets_that_count(void **state)
         const char *start, *text, *end;
         const char *error; /* NULL: it is fine */
     } cases[] = {
-        {"", "[", "", "nested deeper than 32 levels"},
-        {"a: ", "{b: ", "", "nested deeper than 32 levels"},
-        {"a: ", "[b, ", "", "nested deeper than 32 levels"},
+        {"", "[", "", "nested too deeply (limit 32 levels)"},
+        {"a: ", "{b: ", "", "nested too deeply (limit 32 levels)"},
+        {"a: ", "[b, ", "", "nested too deeply (limit 32 levels)"},
         {"a: \"", "[", "\"", NULL},
         {"a: |\n  ", "[{ ", "\n", NULL},
         {"# ", "{", "\na: b", NULL},

@@ -107,7 +107,7 @@ static void every_cut_is_found(void **unused)
         assert_int_equal(scan_in_steps(file.data, len, 500, &header, &err), ERR_CORRUPT);
     buf_putc(&file, 'x');
     assert_int_equal(scan_in_steps(file.data, file.len, 500, &header, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "bytes after its end"));
+    assert_non_null(strstr(err.msg, "unexpected trailing data"));
 }
 
 static void a_newer_format_is_refused(void **unused)
@@ -131,7 +131,7 @@ static void impossible_lengths_take_no_memory(void **unused)
     make_file(&file);
     memset(file.data + 8, 0xff, 8);
     assert_int_equal(scan_in_steps(file.data, file.len, 500, &header, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "impossible lengths"));
+    assert_non_null(strstr(err.msg, "invalid lengths"));
     memset(file.data + 8, 0, 8);
     memset(file.data + 16, 0xff, 8);
     assert_int_equal(scan_in_steps(file.data, file.len, 500, &header, &err), ERR_CORRUPT);

@@ -565,7 +565,7 @@ static void test_a_log_of_another_id_is_refused(void **state)
     m->id = 2;
     assert_int_equal(member_try_start(m, false, &err), ERR_CORRUPT);
     m->id = 1;
-    assert_non_null(strstr(err.msg, "member 1"));
+    assert_non_null(strstr(err.msg, "Raft server 1,"));
     member_start(m, false);
 }
 

@@ -129,7 +129,7 @@ static int code_as_stranger(void)
         int rv = other ? client_open(to, NULL, &client, &err) : ERR_INTERNAL;
         if (rv == 0)
             rv = call_code(client, "echo", 10000, &err);
-        if (rv == ERR_DENIED && !strstr(err.msg, "root and the group"))
+        if (rv == ERR_DENIED && !strstr(err.msg, "only root and the"))
             rv = ERR_INTERNAL;
         _exit(rv == 0 ? 100 : -rv);
     }

@@ -92,7 +92,7 @@ static void test_a_runtime_is_where_it_works(void **state)
     w->nodes[1].labels = &first;
     w->nodes[0].labels_n = w->nodes[1].labels_n = 1;
     world_settle(w);
-    assert_waits(w, web, 1, "0 of 2 nodes fit: 2 lack the OCI runtime runsc");
+    assert_waits(w, web, 1, "0 of 2 nodes are suitable: 2 lack the OCI runtime runsc");
     w->nodes[1].labels = &second;
     world_settle(w);
     assert_int_equal(count_on(w, web, 2), 4);
@@ -166,7 +166,7 @@ static void test_volumes_with_two_homes_fit_nowhere(void **state)
     db->spec.mounts = mounts;
     db->spec.mounts_n = 4;
     world_settle(w);
-    assert_waits(w, db, 1, "0 of 2 nodes fit: 2 are not the home of its volume");
+    assert_waits(w, db, 1, "0 of 2 nodes are suitable: 2 do not have its volume");
     w->volumes[1].home_node_id = 0; /* the one without a home goes with the other */
     world_settle(w);
     assert_int_equal(running(w, db, 1)->node_id, 2);
@@ -185,7 +185,7 @@ static void test_at_most_so_many_on_a_node(void **state)
     world_settle(w);
     assert_int_equal(count_on(w, web, 1), 2);
     assert_int_equal(count_on(w, web, 2), 2);
-    assert_waits(w, web, 5, "0 of 2 nodes fit: 2 at max replicas per node");
+    assert_waits(w, web, 5, "0 of 2 nodes are suitable: 2 at max replicas per node");
     world_free(w);
 }
 
@@ -198,7 +198,7 @@ static void test_explanations(void **state)
     } cases[] = {
         {{.nodes = 0}, "no nodes"},
         {{.nodes = 5, .refused = {[REFUSED_DOWN] = 2, [REFUSED_MEMORY] = 3}},
-         "0 of 5 nodes fit: 2 down, 3 short of memory"},
+         "0 of 5 nodes are suitable: 2 down, 3 with insufficient memory"},
         {{.nodes = 7,
           .refused = {[REFUSED_WITNESS] = 1,
                       [REFUSED_PAUSED] = 1,
@@ -207,11 +207,11 @@ static void test_explanations(void **state)
                       [REFUSED_VOLUME] = 1,
                       [REFUSED_CPU] = 1,
                       [REFUSED_MAX_PER_NODE] = 1}},
-         "0 of 7 nodes fit: 1 witness only, 1 paused, 1 draining, 1 do not meet the constraints, 1 "
-         "are not the "
-         "home of its volume, 1 short of CPU, 1 at max replicas per node"},
+         "0 of 7 nodes are suitable: 1 witness only, 1 paused, 1 draining, 1 do not meet the "
+         "constraints, 1 "
+         "do not have its volume, 1 with insufficient CPU, 1 at max replicas per node"},
         {{.nodes = 2, .platform = "linux/arm64", .refused = {[REFUSED_PLATFORM] = 2}},
-         "0 of 2 nodes fit: 2 are not linux/arm64"},
+         "0 of 2 nodes are suitable: 2 are not linux/arm64"},
         {{.nodes = 3, .waits_for = "app.db to be healthy"}, "waits for app.db to be healthy"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

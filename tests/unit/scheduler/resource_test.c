@@ -39,7 +39,7 @@ static void as_many_as_there_are(void **state)
     assert_int_equal(count_on(w, s, 2), 2);
     assert_int_equal(count_on(w, s, 3), 0);
     explain(w, s, 6, text, sizeof(text));
-    assert_string_equal(text, "0 of 4 nodes fit: 4 short of a resource");
+    assert_string_equal(text, "0 of 4 nodes are suitable: 4 with too few of a resource");
     s->spec.replicas = 4;
     world_settle(w);
     assert_int_equal(w->tasks_n, 4);
@@ -75,10 +75,10 @@ static void each_node_says_what_it_lacks(void **state)
                               .services_n = 1};
     struct buf text = BUF_INIT;
     scheduler_why(&view, s, &w->nodes[0], &text);
-    assert_string_equal(text.data, "2 of gpu left, 3 are asked for");
+    assert_string_equal(text.data, "2 of resource gpu available, 3 requested");
     buf_reset(&text);
     scheduler_why(&view, s, &w->nodes[1], &text);
-    assert_string_equal(text.data, "0 of gpu left, 3 are asked for");
+    assert_string_equal(text.data, "0 of resource gpu available, 3 requested");
     buf_release(&text);
     world_free(w);
 }

@@ -162,7 +162,7 @@ static void test_with_nowhere_to_go_a_lost_task_stays(void **state)
     w->nodes[1].status = NODE_DOWN;
     world_settle(w);
     assert_int_equal(running(w, web, 2)->id, id);
-    assert_waits(w, web, 2, "0 of 2 nodes fit: 1 down, 1 short of memory");
+    assert_waits(w, web, 2, "0 of 2 nodes are suitable: 1 down, 1 with insufficient memory");
     w->nodes[1].status = NODE_UP;
     world_settle(w);
     assert_int_equal(running(w, web, 2)->id, id);
@@ -221,7 +221,7 @@ static void test_a_global_service_is_on_the_nodes_of_its_platform(void **state)
     agent->spec.platform = (char *)(uintptr_t) "linux/riscv64";
     agent->revision++;
     world_settle(w);
-    assert_waits(w, agent, 0, "0 of 3 nodes fit: 3 are not linux/riscv64");
+    assert_waits(w, agent, 0, "0 of 3 nodes are suitable: 3 are not linux/riscv64");
     agent->spec.platform = web->spec.platform = NULL;
     world_free(w);
 }
@@ -251,7 +251,7 @@ static void test_a_global_service_without_a_node_says_why(void **state)
     agent->spec.constraints_n = 1;
     w->nodes[0].status = NODE_DOWN;
     world_settle(w);
-    assert_waits(w, agent, 0, "0 of 2 nodes fit: 1 down, 1 do not meet the constraints");
+    assert_waits(w, agent, 0, "0 of 2 nodes are suitable: 1 down, 1 do not meet the constraints");
     struct pair label = {.key = (char *)(uintptr_t) "zone", .value = (char *)(uintptr_t) "a"};
     w->nodes[1].labels = &label;
     w->nodes[1].labels_n = 1;
@@ -342,7 +342,7 @@ static void test_replicas_share_the_home_of_their_volume(void **state)
     w->nodes[0].status = NODE_DOWN;
     world_settle(w);
     assert_int_equal(count_on(w, db, 1), 3);
-    assert_waits(w, db, 3, "0 of 3 nodes fit: 1 down, 2 are not the home of its volume");
+    assert_waits(w, db, 3, "0 of 3 nodes are suitable: 1 down, 2 do not have its volume");
     world_free(w);
 }
 
@@ -359,7 +359,7 @@ static void test_absurd_numbers_do_no_harm(void **state)
     assert_int_equal(plan.steps_n, 0);
     assert_int_equal(plan.unplaced_n, 65536);
     plan_release(&plan);
-    assert_waits(w, web, 1, "0 of 1 nodes fit: 1 short of CPU");
+    assert_waits(w, web, 1, "0 of 1 nodes are suitable: 1 with insufficient CPU");
     world_free(w);
 }
 

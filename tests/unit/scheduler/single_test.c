@@ -50,7 +50,7 @@ static void a_lost_node_is_waited_for_until_its_lease_is_over(void **state)
     int64_t node_id = task->node_id;
     w->nodes[node_id - 1].status = NODE_DOWN;
     nothing_is_placed(w); /* nobody knows since when */
-    assert_waits(w, &w->services[0], 1, "waits for its lease on n1 to run out");
+    assert_waits(w, &w->services[0], 1, "waits for its lease on n1 to expire");
     outage(w, node_id);
     int64_t since_ms = w->now_ms;
     world_plan(w, &plan);

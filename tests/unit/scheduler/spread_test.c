@@ -90,7 +90,7 @@ static void a_full_zone_is_no_reason_to_wait(void **state)
     char text[200];
     world_settle(w);
     explain(w, s, 2000, text, sizeof(text));
-    assert_string_equal(text, "0 of 2 nodes fit: 2 short of memory");
+    assert_string_equal(text, "0 of 2 nodes are suitable: 2 with insufficient memory");
     world_free(w);
 }
 

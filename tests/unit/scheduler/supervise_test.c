@@ -335,7 +335,7 @@ static void a_paused_rollout_takes_no_step_but_lost_tasks_are_replaced(void **st
     settle(w);
     assert_int_equal(healthy(w, 1), 2);
     assert_int_equal(healthy(w, 2), 1);
-    assert_waits(w, web, 2, "waits for its rollout to go on: it is paused");
+    assert_waits(w, web, 2, "waits for its paused rollout to resume");
     web->rollout = ROLLOUT_UPDATING;
     web->rollout_ms = w->now_ms;
     settle(w);
@@ -501,7 +501,7 @@ static void tasks_of_a_lost_node_wait_as_long_as_they_are_told(void **state)
     assert_int_equal(plan.steps_n, 0);
     assert_true(plan.wake_ms > 0 && plan.wake_ms <= w->now_ms + 60000);
     plan_release(&plan);
-    assert_waits(w, web, slot, "waits for node n1 to come back (60 s more)");
+    assert_waits(w, web, slot, "waits for node n1 to come back (60 s left)");
     w->now_ms += 60000;
     settle(w);
     assert_int_not_equal(running(w, web, slot)->id, id);

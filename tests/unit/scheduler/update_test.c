@@ -141,7 +141,7 @@ static void test_a_revision_that_fits_nowhere_ends_nothing(void **state)
     w->services[0].spec.reservations.memory_bytes = 5000;
     rounds(w, 50);
     assert_int_equal(count_healthy(w, 1), 2);
-    assert_waits(w, &w->services[0], 1, "0 of 3 nodes fit: 3 short of memory");
+    assert_waits(w, &w->services[0], 1, "0 of 3 nodes are suitable: 3 with insufficient memory");
     world_free(w);
 }
 
@@ -155,7 +155,7 @@ static void test_a_slot_that_finds_no_node_does_not_hold_up_the_rest(void **stat
     web->spec.max_per_node = 1;
     world_settle(w);
     assert_int_equal(count_healthy(w, 2), 2);
-    assert_waits(w, web, 3, "0 of 2 nodes fit: 2 at max replicas per node");
+    assert_waits(w, web, 3, "0 of 2 nodes are suitable: 2 at max replicas per node");
     world_free(w);
 }
 
@@ -187,7 +187,7 @@ static void test_global_tasks_are_updated_one_by_one(void **state)
     world_revise(w, agent);
     rounds(w, 50);
     assert_int_equal(count_healthy(w, 2), 2);
-    assert_waits(w, agent, 4, "0 of 1 nodes fit: 1 paused");
+    assert_waits(w, agent, 4, "0 of 1 nodes are suitable: 1 paused");
     w->nodes[2].status = NODE_UP;
     w->nodes[3].availability = AVAILABLE_ACTIVE;
     world_settle(w);
@@ -314,7 +314,7 @@ static void test_a_node_is_emptied_though_nothing_else_fits(void **state)
     w->nodes[1].availability = AVAILABLE_PAUSE;
     world_settle(w);
     assert_int_equal(w->tasks_n, 1);
-    assert_waits(w, &w->services[0], 1, "0 of 2 nodes fit: 1 paused, 1 draining");
+    assert_waits(w, &w->services[0], 1, "0 of 2 nodes are suitable: 1 paused, 1 draining");
     w->nodes[0].availability = AVAILABLE_ACTIVE;
     world_settle(w);
     assert_int_equal(count_healthy(w, 0), 2);
