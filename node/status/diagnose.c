@@ -211,7 +211,7 @@ static void put_volumes(const struct diagnose_cluster *c, int64_t node_id, struc
             buf_printf(out, "%s%s", said++ == 0 ? "; it stores the data of " : ", ",
                        c->volumes[i].name);
     if (n > said)
-        buf_printf(out, " and %zu more volumes", n - said);
+        buf_printf(out, " and %zu more volume%s", n - said, n - said == 1 ? "" : "s");
 }
 
 static void judge_clock(const struct health_member *m, struct health_reply *to)

@@ -79,16 +79,16 @@ static void unusable_certificates_say_why(void **state)
     cleanup_free char *other_ca = issue("*.shop.org", &b);
     cleanup_free char *both = str_printf("%s%s", a.key, a.chain);
     (void)state;
-    unusable(a.key, "", "a.shop.org", now, "no certificate");
+    unusable(a.key, "", "a.shop.org", now, "no PEM certificate");
     unusable(a.chain, "", "a.shop.org", now, "no private key");
-    unusable(a.chain, b.key, "a.shop.org", now, "does not belong");
-    unusable(both, other_ca, "a.shop.org", now, "did not sign");
+    unusable(a.chain, b.key, "a.shop.org", now, "does not match the certificate");
+    unusable(both, other_ca, "a.shop.org", now, "is not signed by");
     unusable(both, "", "*.shop.org", now, "not among");
     unusable(b.chain, b.key, "shop.org", now, "not among");
     unusable(both, "", "a.shop.org", now + 91 * day, "expired on 2027-04-01");
     unusable(both, "", "a.shop.org", now - 2 * day, "not valid before");
     ca[strlen(ca) / 2] = '\0';
-    unusable(both, ca, "a.shop.org", now, "damaged");
+    unusable(both, ca, "a.shop.org", now, "is corrupt");
 }
 
 static void a_trusted_certificate_is_kept_until_its_last_day(void **state)
@@ -208,12 +208,12 @@ static void a_new_cluster_key_must_bring_the_site_key(void **state)
     init_cluster(w);
     must(w, CHANGE_ISSUER_SET, &first);
     rotation.issuer_index = store_index(w->store);
-    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "meanwhile");
-    refused(w, CHANGE_KEY_SET, &rotation, ERR_CONFLICT, "meanwhile");
+    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "concurrently");
+    refused(w, CHANGE_KEY_SET, &rotation, ERR_CONFLICT, "concurrently");
     rotation.site_key = sealed;
     must(w, CHANGE_KEY_SET, &rotation);
     first.issuer.modified_index = store_index(w->store);
-    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "meanwhile");
+    refused(w, CHANGE_ISSUER_SET, &first, ERR_CONFLICT, "concurrently");
 }
 
 static void a_new_site_key_ends_orders_and_leaves_other_rows(void **state)
@@ -235,11 +235,11 @@ static void a_new_site_key_ends_orders_and_leaves_other_rows(void **state)
     set.issuer.modified_index = store_index(w->store);
     assert_int_equal(store_find(w->store, TABLE_CERTIFICATE, "b.org", &row), 0);
     assert_int_equal(row.next_key.data.len, 0);
-    refused(w, CHANGE_CERTIFICATE_SET, &settled, ERR_CONFLICT, "meanwhile");
+    refused(w, CHANGE_CERTIFICATE_SET, &settled, ERR_CONFLICT, "concurrently");
     settled.era = settled.certificate.key.generation = 1;
     must(w, CHANGE_CERTIFICATE_SET, &settled);
     set.issuer.secrets.generation = 2;
-    refused(w, CHANGE_ISSUER_SET, &set, ERR_BUSY, "b.org has had no new certificate");
+    refused(w, CHANGE_ISSUER_SET, &set, ERR_BUSY, "b.org has not received a new certificate");
 }
 
 static void answers(struct world *w, const char *name, const char *words)

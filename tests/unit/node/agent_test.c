@@ -532,11 +532,11 @@ static void an_exit_code_is_said_with_what_it_means(void **state)
 {
     (void)state;
     end_of_run((struct spec){0}, 3, AGENT_DELAY, TASK_WAITING);
-    assert_string_equal(said_message, "exited with 3");
+    assert_string_equal(said_message, "exited with code 3");
     end_of_run((struct spec){0}, 127, AGENT_DELAY, TASK_WAITING);
-    assert_string_equal(said_message, "exited with 127: command not found");
+    assert_string_equal(said_message, "exited with code 127: command not found");
     end_of_run((struct spec){0}, 139, AGENT_DELAY, TASK_WAITING);
-    assert_string_equal(said_message, "exited with 139: invalid memory access (SIGSEGV)");
+    assert_string_equal(said_message, "exited with code 139: segmentation fault (SIGSEGV)");
 }
 
 static void a_lost_shim_and_a_reboot_begin_with_the_files(void **state)
@@ -684,7 +684,7 @@ static void other_limits_reach_the_container_that_runs(void **state)
     desire(p, DESIRED_RUN, 2);
     assert_int_equal(p->agent->spec.limits.cpu_milli, 700);
     ends(p, LIMITS, ERR_UNSUPPORTED);
-    assert_non_null(strstr(said_message, "its new limits do not hold: no luck"));
+    assert_non_null(strstr(said_message, "cannot apply its new limits: no luck"));
     desire(p, DESIRED_RUN, 3);
     assert_int_equal(job, NO_JOB); /* they are the same */
     play_end(p);
@@ -708,7 +708,7 @@ static void one_that_does_not_listen_is_killed(void **state)
     looked(p, CONTAINER_EXITED, 137);
     is_gone(p);
     assert_int_equal(said.state, TASK_ENDED);
-    assert_string_equal(said_message, "killed, as it did not end within 5s of SIGTERM");
+    assert_string_equal(said_message, "killed: did not exit within 5s of SIGTERM");
     play_end(p);
 }
 
@@ -722,14 +722,15 @@ static void why_it_takes_long_to_end_is_said(void **state)
     desire_end(p);
     ends(p, SIGNAL, 0);
     assert_int_equal(said.state, TASK_RUNNING);
-    assert_string_equal(said_message,
-                        "SIGTERM does not reach its program: killed in 10s ('init: true' helps)");
+    assert_string_equal(
+        said_message,
+        "SIGTERM does not reach its process: it will be killed in 10s (try 'init: true')");
     looked(p, CONTAINER_RUNNING, 0);
     pass_ms(p, 10000);
     ends(p, KILL, 0);
     looked(p, CONTAINER_EXITED, 137);
     is_gone(p);
-    assert_non_null(strstr(said_message, "does not reach its program ('init: true' helps)"));
+    assert_non_null(strstr(said_message, "does not reach its process (try 'init: true')"));
     play_end(p);
 }
 
@@ -824,7 +825,7 @@ static void a_single_one_runs_on_a_lease_only(void **state)
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
     assert_int_equal(p->agent->phase, AGENT_DELAY);
-    assert_string_equal(said_message, "its lease ran out: no leader confirmed it");
+    assert_string_equal(said_message, "its lease expired: no leader renewed it");
     pass_ms(p, 100);
     assert_int_equal(p->agent->phase, AGENT_START); /* and waits for another */
     assert_int_equal(job, NO_JOB);

@@ -124,7 +124,7 @@ static void a_given_folder_is_not_made(void **state)
     cleanup_free char *folder = str_printf("%s/nas", (char *)*state);
     struct err err;
     assert_int_equal(write_one(folder, false, "n1", 10, 2, &err), ERR_NOTFOUND);
-    assert_non_null(strstr(err.msg, "mount what belongs there"));
+    assert_non_null(strstr(err.msg, "create or mount it"));
     assert_false(file_exists(folder));
     put(*state, "nas");
     assert_int_equal(write_one(folder, false, "n1", 10, 2, &err), ERR_INVALID);

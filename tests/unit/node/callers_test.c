@@ -316,7 +316,7 @@ static void out_of_contact_nobody_is_served(void **state)
     answered(c);
     assert_null(call_with('1'));
     assert_int_equal(failed, 1);
-    assert_non_null(strstr(last_err.msg, "own socket"));
+    assert_non_null(strstr(last_err.msg, "local socket"));
     unsynced_ms = INT64_MAX; /* never since the start */
     assert_null(call_with('1'));
     assert_non_null(strstr(last_err.msg, "since its daemon started"));

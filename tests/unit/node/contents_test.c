@@ -30,7 +30,7 @@ static void all_together_have_a_limit(void **state)
     assert_true(same);
     str_fill(base, sizeof(base), "more");
     assert_int_equal(content_next(&d, &given, "", &add, &same, &err), ERR_TOOBIG);
-    assert_non_null(strstr(err.msg, "65 MiB together, and at most 64 MiB are kept"));
+    assert_non_null(strstr(err.msg, "would total 65 MiB (limit 64 MiB)"));
 }
 
 int main(void)

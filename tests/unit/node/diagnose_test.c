@@ -64,14 +64,17 @@ static void test_member(void **state)
     self.network = "port 80 is held by nginx (pid 7)";
     diagnose_member(&self, &reply);
     assert_found(&reply, "warning",
-                 "warning member n1: it has no new backup of the state: there is no folder /nas -> "
-                 "it is tried again; 'wherry backup schedule' says when and where\n"
-                 "warning member n1: its certificate was not renewed, and ends on 2026-09-26 -> "
-                 "its log says why; 'wherry ca inspect' shows the certificates\n"
-                 "warning member n1: its disk is full: 12 MiB are free in /var/lib/wherry, 40 are "
-                 "needed; it takes no changes until there is room -> make room there\n"
-                 "warning member n1: locked since it started: it can open no secrets -> 'wherry "
-                 "unlock' there opens it\n"
+                 "warning member n1: it failed to back up the cluster state: there is no folder "
+                 "/nas -> it will be retried; see 'wherry backup schedule' for the time and "
+                 "location\n"
+                 "warning member n1: its certificate was not renewed and expires on 2026-09-26 ->"
+                 " check its log for the reason; run 'wherry ca inspect' to see the "
+                 "certificates\n"
+                 "warning member n1: its disk is full: 12 MiB free in /var/lib/wherry, 40 MiB "
+                 "needed; it accepts no changes until space is freed -> free disk space on that "
+                 "node\n"
+                 "warning member n1: locked since it started: it cannot decrypt secrets -> run "
+                 "'wherry unlock' on that node\n"
                  "warning network n1: port 80 is held by nginx (pid 7)\n");
 
     self = (struct diagnose_self){.name = "n1", .outside = "this disk is a copy"};
@@ -103,15 +106,16 @@ static void test_ways(void **state)
         (struct health_member){.name = str_copy("n4"), .firewall = str_copy("ufw allow 7400/tcp")};
     diagnose_ports(&reply);
     assert_found(&reply, "broken",
-                 "broken network n1, n2: containers of one do not reach those of the other -> "
-                 "'wherry network status' shows all ways; 4789/udp must get through\n"
-                 "broken network n1, n5: published ports of one do not lead to containers of the "
-                 "other -> 4789/udp must get through, both ways: 'wherry check-host' on them knows "
-                 "their firewalls\n"
-                 "warning member n4: other members cannot connect to it, so it may be cut off when "
-                 "they restart -> run there: ufw allow 7400/tcp\n"
-                 "warning network n2, n3: 12 % of the packets between them are lost -> 'wherry "
-                 "network status' shows all ways; 4789/udp must get through\n");
+                 "broken network n1, n2: containers on one node cannot reach containers on the "
+                 "other -> make sure 4789/udp is open; see 'wherry network status' for all "
+                 "paths\n"
+                 "broken network n1, n5: published ports on one node do not reach containers on "
+                 "the other -> open 4789/udp in both directions; run 'wherry check-host' on both "
+                 "nodes to check their firewalls\n"
+                 "warning member n4: other nodes cannot connect to it, so it may be cut off when "
+                 "they restart -> run on that node: ufw allow 7400/tcp\n"
+                 "warning network n2, n3: 12% packet loss between them -> make sure 4789/udp is "
+                 "open; see 'wherry network status' for all paths\n");
 }
 
 /* --- the cluster ------------------------------------------------------------------------------ */
@@ -171,14 +175,18 @@ static void test_cluster(void **state)
     f.members[2].since_ms = NOW - 12 * MINUTE;
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "warning",
-                 "warning cluster : 2 of 3 voters are up: the loss of one more stops changes\n"
-                 "warning member n2: the clock of n2 is 3 days behind; until it is right n2 does "
-                 "not lead -> set it, by NTP best\n"
-                 "warning member n3: down for 12 minutes; it has the content of a, c, d and 1 more "
-                 "volumes -> start its daemon; 'wherry node rm n3' if it is lost for good\n"
-                 "warning volume f: its content is on old, which has not joined since the restore "
-                 "-> let that machine join, or restore the volume ('wherry help volume')\n"
-                 "note member n2: drained: its tasks go elsewhere -> 'wherry node activate n2'\n");
+                 "warning cluster : 2 of 3 voters are up: losing one more would block all "
+                 "changes\n"
+                 "warning member n2: the clock of n2 is 3 days behind; until it is corrected, n2 "
+                 "cannot be the leader -> correct its clock, preferably with NTP\n"
+                 "warning member n3: down for 12 minutes; it stores the data of a, c, d and 1 "
+                 "more volume -> start its daemon, or run 'wherry node rm n3' if it is "
+                 "permanently lost\n"
+                 "warning volume f: its data is on old, which has not joined since the restore ->"
+                 " join that node to the cluster, or restore the volume (see 'wherry help "
+                 "volume')\n"
+                 "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
+                 " activate n2'\n");
 }
 
 static void test_no_leader(void **state)
@@ -190,28 +198,28 @@ static void test_no_leader(void **state)
     f.c.led = false;
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "broken",
-                 "broken cluster : no leader now, so no changes are possible; what runs goes on -> "
-                 "a new one is elected in about a second\n");
+                 "broken cluster : no leader right now, so no changes are possible; running "
+                 "containers are not affected -> a new leader should be elected in about a "
+                 "second\n");
 
     f.c.voters_reached = 1;
     f.members[1].silence = f.members[2].silence = "it cannot be reached";
     f.members[2].since_ms = NOW - 1000; /* it came a moment ago */
     diagnose_cluster(&f.c, &reply);
-    assert_found(
-        &reply, "broken",
-        "broken cluster : no leader, so no changes are possible; what runs goes on. n1 reaches 1 "
-        "of 3 voters, and 2 are needed -> bring the others back; 'wherry help connect' is for "
-        "addresses that changed, 'wherry help recover' for voters that are lost for good\n"
-        "warning member n2: n1 hears nothing from it: it cannot be reached -> look at its daemon, "
-        "and at 7400/tcp between them\n");
+    assert_found(&reply, "broken",
+                 "broken cluster : no leader, so no changes are possible; running containers are "
+                 "not affected. n1 can reach 1 of 3 voters, and a quorum is 2 -> bring the other "
+                 "nodes back; see 'wherry help connect' if addresses changed, or 'wherry help "
+                 "recover' if voters are permanently lost\n"
+                 "warning member n2: n1 gets no response from it: it cannot be reached -> check "
+                 "its daemon, and that 7400/tcp is open between the nodes\n");
 
     f.c.strength = (struct shape_strength){.quorum = 1};
     f.c.voters_reached = f.c.members_n = 0; /* it joined a moment ago, and has no rows yet */
     diagnose_cluster(&f.c, &reply);
-    assert_found(
-        &reply, "warning",
-        "warning cluster : n1 has joined, and waits for the state -> if it lasts: 7400/tcp "
-        "must get through between members, both ways\n");
+    assert_found(&reply, "warning",
+                 "warning cluster : n1 has joined and is waiting for the cluster state -> if this"
+                 " persists, open 7400/tcp between nodes, in both directions\n");
 }
 
 static void test_credentials(void **state)
@@ -237,14 +245,17 @@ static void test_credentials(void **state)
     f.members[2].version = "0.7.0";
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "warning",
-                 "warning cluster : the certificate of the cluster's CA ends on 2026-10-01 -> "
-                 "'wherry ca rotate' makes another\n"
-                 "note cluster : n1 has version 0.8.0, n3 has 0.7.0 -> upgrade the others: what is "
-                 "new is there once all have it\n"
-                 "note cluster : the CA is being changed: the one before is still trusted -> "
-                 "'wherry ca rotate --finish' when no token of before is in use\n"
-                 "note token 5: it ends on 2026-09-24 -> 'wherry token create' makes another\n"
-                 "note token ci: it ends on 2026-09-24 -> 'wherry token create' makes another\n");
+                 "warning cluster : the cluster's CA certificate expires on 2026-10-01 -> run "
+                 "'wherry ca rotate' to create a new one\n"
+                 "note cluster : CA rotation in progress: the previous CA is still trusted -> run"
+                 " 'wherry ca rotate --finish' once no tokens from before the rotation are in "
+                 "use\n"
+                 "note cluster : n1 has version 0.8.0, n3 has 0.7.0 -> upgrade the other nodes: "
+                 "new features are enabled once all nodes are upgraded\n"
+                 "note token 5: it expires on 2026-09-24 -> run 'wherry token create' to create a"
+                 " new one\n"
+                 "note token ci: it expires on 2026-09-24 -> run 'wherry token create' to create "
+                 "a new one\n");
 }
 
 /* --- services --------------------------------------------------------------------------------- */
@@ -314,16 +325,17 @@ static void test_services(void **state)
     assert_int_equal(reply.services_wanted, 6);
     assert_int_equal(reply.services_well, 2); /* "stuck" has all its tasks */
     assert_found(&reply, "broken",
-                 "broken service app.waits: no task runs: its volume app_data is on n2, which is "
-                 "down -> it goes on when n2 is back; if that is lost for good, restore the volume "
-                 "from a backup\n"
-                 "warning service app.fails: 1 of 2 tasks runs: app.fails.2 on n1 failed 5 times: "
-                 "exited with 3 -> 'wherry logs app.fails.2' shows what it wrote\n"
-                 "warning service app.job: its last run failed: it took too long -> 'wherry logs "
-                 "app.job' shows what it wrote\n"
-                 "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> 'wherry "
-                 "rollout resume app.stuck' goes on, 'wherry rollback app.stuck' goes back\n"
-                 "note service app.off: stopped by hand -> 'wherry start app.off'\n"
+                 "broken service app.waits: no tasks running: its volume app_data is on n2, which"
+                 " is down -> it resumes when n2 is back; if that node is permanently lost, "
+                 "restore the volume from a backup\n"
+                 "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 failed 5 "
+                 "times: exited with 3 -> see 'wherry logs app.fails.2'\n"
+                 "warning service app.job: its last run failed: it took too long -> see 'wherry "
+                 "logs app.job'\n"
+                 "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
+                 "'wherry rollout resume app.stuck' to continue, or 'wherry rollback app.stuck' "
+                 "to roll back\n"
+                 "note service app.off: stopped manually -> run 'wherry start app.off'\n"
                  "note service app.starts: starting\n");
 
     diagnose_services(&view, &plan, sees, "none", &reply);

@@ -110,7 +110,7 @@ static void members_and_registry_are_weighed(void **state)
     concludes(PIN_REGISTRY_FIRST, loaded, ONE, "connection refused");
     concludes(PIN_REGISTRY_FIRST, only_loaded, ONE, "authentication required");
     concludes(PIN_MEMBERS, (struct pin_found){.members = ONE}, ONE, NULL);
-    concludes(PIN_MEMBERS, neither, "none", "no member has");
+    concludes(PIN_MEMBERS, neither, "none", "no node has");
     concludes(PIN_MEMBERS_FIRST, unreachable, "none", "replicas may differ: connection refused");
     concludes(PIN_REGISTRY_FIRST, unreachable, "none", "replicas may differ");
     concludes(PIN_MEMBERS_FIRST, refusing, "refused", NULL);

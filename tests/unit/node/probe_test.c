@@ -92,15 +92,15 @@ static void http_answers(void **state)
         {"HTTP/1.1 200 OK\r\n\r\n", NULL},
         {"HTTP/1.0 204 \r\n\r\n", NULL},
         {"HTTP/1.1 302 Found\r\nLocation: http://elsewhere/\r\n\r\n", NULL},
-        {"HTTP/1.1 404 Not Found\r\n\r\n", "GET /healthz: answered 404"},
-        {"HTTP/1.1 503 \r\n\r\n", "answered 503"},
-        {"HTTP/2 200\r\n", "what is not HTTP"},
-        {"HTTP/1.1 2x0 OK\r\n", "what is not HTTP"},
-        {"HTTP/1.1 099 OK\r\n", "what is not HTTP"},
-        {"HTTP/1.1 200", "what is not HTTP"}, /* the line does not end */
-        {"SSH-2.0-OpenSSH_9.2\r\n", "what is not HTTP"},
-        {"\n", "what is not HTTP"},
-        {"", "what is not HTTP"},
+        {"HTTP/1.1 404 Not Found\r\n\r\n", "GET /healthz: HTTP status 404"},
+        {"HTTP/1.1 503 \r\n\r\n", "HTTP status 503"},
+        {"HTTP/2 200\r\n", "invalid HTTP response"},
+        {"HTTP/1.1 2x0 OK\r\n", "invalid HTTP response"},
+        {"HTTP/1.1 099 OK\r\n", "invalid HTTP response"},
+        {"HTTP/1.1 200", "invalid HTTP response"}, /* the line does not end */
+        {"SSH-2.0-OpenSSH_9.2\r\n", "invalid HTTP response"},
+        {"\n", "invalid HTTP response"},
+        {"", "invalid HTTP response"},
     };
     for (int slowly = 0; slowly < 2; slowly++)
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -181,19 +181,20 @@ static void grpc_answers(void **state)
         {ANSWER(SETTINGS ACK HEADERS DATA "\1" TRAILERS), NULL},
         {ANSWER(SETTINGS PING ACK HEADERS DATA "\1"), NULL},
         {ANSWER(SETTINGS HEADERS "\0\0\12\0\10\0\0\0\1\2\0\0\0\0\2\10\1zz"), NULL}, /* padded */
-        {ANSWER(SETTINGS HEADERS DATA "\2"), "its status is 2, not SERVING"},
-        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\0\0\0\0\0"), "its status is 0"},
-        {ANSWER(SETTINGS TRAILERS), "without a status"},
-        {ANSWER(SETTINGS "\0\0\4\3\0\0\0\0\1\0\0\0\7"), "it refused the call"},
-        {ANSWER(SETTINGS "\0\0\10\7\0\0\0\0\0\0\0\0\0\0\0\0\1"), "it ended the connection"},
-        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\1\0\0\0\0"), "compressed, or too long"},
-        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\0\xff\0\0\0"), "compressed, or too long"},
-        {ANSWER(SETTINGS HEADERS "\0\0\5\0\1\0\0\0\1\0\0\0\0\2"), "breaks off"},
+        {ANSWER(SETTINGS HEADERS DATA "\2"), "status is 2, not SERVING"},
+        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\0\0\0\0\0"), "status is 0"},
+        {ANSWER(SETTINGS TRAILERS), "has no status"},
+        {ANSWER(SETTINGS "\0\0\4\3\0\0\0\0\1\0\0\0\7"), "rejected the call"},
+        {ANSWER(SETTINGS "\0\0\10\7\0\0\0\0\0\0\0\0\0\0\0\0\1"),
+         "the server closed the connection"},
+        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\1\0\0\0\0"), "compressed or too long"},
+        {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\0\xff\0\0\0"), "compressed or too long"},
+        {ANSWER(SETTINGS HEADERS "\0\0\5\0\1\0\0\0\1\0\0\0\0\2"), "truncated response"},
         {ANSWER(SETTINGS HEADERS "\0\0\1\0\10\0\0\0\1\7"), "malformed"},
-        {ANSWER("HTTP/1.1 400 Bad Request\r\n\r\n"), "does not speak HTTP/2"},
-        {ANSWER(HEADERS), "does not speak HTTP/2"},
-        {ANSWER(SETTINGS "\0"), "without an answer"},
-        {ANSWER(""), "without an answer"},
+        {ANSWER("HTTP/1.1 400 Bad Request\r\n\r\n"), "does not support cleartext HTTP/2"},
+        {ANSWER(HEADERS), "does not support cleartext HTTP/2"},
+        {ANSWER(SETTINGS "\0"), "closed without a response"},
+        {ANSWER(""), "closed without a response"},
     };
     for (int slowly = 0; slowly < 2; slowly++)
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -215,7 +216,7 @@ static void frames_without_end(void **state)
         buf_append(&answer, SETTINGS, 9);
     struct server s = {.answer = answer.data, .len = answer.len};
     assert_int_equal(ask(&s, PROBE_GRPC, 20000, &err), ERR_FAILED);
-    assert_non_null(strstr(err.msg, "frame after frame"));
+    assert_non_null(strstr(err.msg, "too many frames"));
     buf_release(&answer);
 }
 

@@ -172,7 +172,7 @@ static void a_password_is_for_its_registry(void **state)
     must(f->world, CHANGE_REGISTRY_SET, &change);
     bytes_set(&change.registry.password.data, NULL, 0);
     keys_on_change(f->daemon.trust->keys);
-    asks_in_vain(f, "evil.example", "log in again: 'wherry registry login evil.example'");
+    asks_in_vain(f, "evil.example", "log in again with 'wherry registry login evil.example'");
 }
 
 /* Nothing of the plain text is in the state. */

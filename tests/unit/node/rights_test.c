@@ -521,7 +521,7 @@ static void test_a_token_names_its_caller(void **state)
     caller_release(&caller);
     assert_int_equal(caller_from_token(w->store, ci, w->now_ms, &caller, &err), ERR_DENIED);
     assert_int_equal(caller_from_token(w->store, join, w->now_ms, &caller, &err), ERR_DENIED);
-    assert_non_null(strstr(err.msg, "joining"));
+    assert_non_null(strstr(err.msg, "this is a join token"));
     assert_int_equal(caller_from_token(w->store, "nonsense", w->now_ms, &caller, &err),
                      ERR_INVALID);
     assert_int_equal(caller_from_token(w->store, NULL, w->now_ms, &caller, &err), ERR_INVALID);

@@ -33,7 +33,7 @@ static void a_bad_value_is_refused_by_name(void **state)
     struct err err;
     assert_int_equal(check_with((struct container_options){0}, &err), 0);
     assert_int_equal(check_with((struct container_options){.cpu_shares = 1}, &err), ERR_INVALID);
-    assert_true(str_starts(err.msg, "service app.db: cpu_shares is 1"));
+    assert_true(str_starts(err.msg, "service app.db: cpu_shares: 1 is out of range"));
 }
 
 static void a_bad_profile_is_refused(void **state)

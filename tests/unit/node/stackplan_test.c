@@ -87,7 +87,7 @@ static void what_changes_is_named(void **state)
         "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
     reply = plan(w, &deploy);
     assert_non_null(
-        strstr(find(&reply, "update", "app.web")->detail, "image i now is sha256:0123456789ab…"));
+        strstr(find(&reply, "update", "app.web")->detail, "image i is now sha256:0123456789ab…"));
     record_release(&plan_reply_type, &reply);
     second[0].spec.image = "j";
     second[0].spec.image_digest = NULL;
@@ -213,7 +213,7 @@ static void refuses_what_a_deploy_would(void **state)
     struct deploy_service web = service_of("web", image, 1);
     struct change_stack_deploy deploy = deploy_of(&web, 1, 0);
     assert_int_equal(stack_plan(w->store, &deploy, false, &reply, &err), ERR_TOOBIG);
-    assert_non_null(strstr(err.msg, "and at most 1023 KiB"));
+    assert_non_null(strstr(err.msg, "limit 1023 KiB"));
     assert_non_null(strstr(err.msg, "split the stack"));
     assert_int_equal(reply.items_n, 0);
     free(image);

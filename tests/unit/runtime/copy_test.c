@@ -92,7 +92,7 @@ static void test_a_root_that_is_out_of_reach(void **unused)
     begin((struct container_spec){.id = "unseen", .options = {.runtime = "unseen"}}, "");
     struct container_file file;
     assert_int_equal(container_look(lab_rt, "unseen", "/etc/passwd", &file, &err), ERR_UNSUPPORTED);
-    assert_non_null(strstr(err.msg, "cannot be reached while it runs"));
+    assert_non_null(strstr(err.msg, "while it is running: its OCI runtime hides them"));
     assert_ok(container_signal(lab_rt, "unseen", SIGKILL, &err));
     lab_wait_end("unseen");
     check_copies("unseen");

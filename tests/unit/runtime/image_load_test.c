@@ -555,7 +555,7 @@ static void an_index_of_null_is_no_obstacle(void **state)
     make_docker_25(&m, &lines, "/one", "null", NULL);
     cleanup_free char *path = end_docker_25(&m, &lines, f);
     assert_int_equal(load(f, path, NULL), ERR_INVALID);
-    assert_non_null(strstr(f->err.msg, "give a name"));
+    assert_non_null(strstr(f->err.msg, "no name; set one with --name"));
     assert_int_equal(load(f, path, "app"), 0);
     assert_int_equal(image_find(&f->rt, "app", &image, &f->err), 0);
     image_release(&image);
@@ -610,7 +610,7 @@ static void nameless_archives_ask_for_a_name(void **state)
     struct image image;
     cleanup_free char *path = docker_archive(f, "null");
     assert_int_equal(load(f, path, NULL), ERR_INVALID);
-    assert_non_null(strstr(f->err.msg, "give a name"));
+    assert_non_null(strstr(f->err.msg, "no name; set one with --name"));
     assert_int_equal(load(f, path, "given:3"), 0);
     assert_int_equal(image_find(&f->rt, "given:3", &image, &f->err), 0);
     image_release(&image);
@@ -648,7 +648,7 @@ static void a_tag_alone_goes_behind_a_name(void **state)
     char **names;
     assert_int_equal(image_load_copy(&f->rt, path, "", NULL, &names, NULL, NULL, &f->err),
                      ERR_INVALID);
-    assert_non_null(strstr(f->err.msg, "the tag 'v1', but no name; give a name"));
+    assert_non_null(strstr(f->err.msg, "the tag 'v1' but no name; set one with --name"));
 }
 
 static void several_tags_go_behind_one_name(void **state)
@@ -751,7 +751,7 @@ static void missing_and_wrong_blobs_are_named(void **state)
     tar_bytes(&m.tar, name, &other); /* the last of a name counts */
     cleanup_free char *path = make_end(&m, f, "a.tar");
     assert_int_equal(load(f, path, NULL), ERR_CORRUPT);
-    assert_non_null(strstr(f->err.msg, "damaged"));
+    assert_non_null(strstr(f->err.msg, "is corrupt"));
     assert_int_equal(count(f, "images/blobs/sha256"), 0);
     make_begin(&m);
     buf_printf(&m.index,
@@ -761,7 +761,7 @@ static void missing_and_wrong_blobs_are_named(void **state)
     free(steal(&path));
     path = make_end(&m, f, "b.tar");
     assert_int_equal(load(f, path, NULL), ERR_CORRUPT);
-    assert_non_null(strstr(f->err.msg, "lacks"));
+    assert_non_null(strstr(f->err.msg, "the archive is missing"));
 }
 
 static void escaping_layers_are_refused(void **state)
@@ -797,7 +797,7 @@ static void the_limit_that_is_met_is_said(void **state)
     cleanup_free char *path = make_end(&m, f, "a.tar");
     buf_release(&t.bytes);
     if (load(f, path, NULL) != ERR_TOOBIG ||
-        !strstr(f->err.msg, "the layer unpacks to more than 1.1 GB, the limit for one of"))
+        !strstr(f->err.msg, "the unpacked layer exceeds 1.1 GB, the limit for a blob of"))
         fail_msg("%s", f->err.msg);
 }
 
@@ -808,7 +808,7 @@ static void no_archive_is_said(void **state)
     assert_int_equal(load(f, f->dir, NULL), ERR_INVALID);
     cleanup_buf struct buf tar = one_file("readme", "hello");
     assert_int_equal(load_bytes(f, &tar), ERR_INVALID);
-    assert_non_null(strstr(f->err.msg, "no image archive"));
+    assert_non_null(strstr(f->err.msg, "not an image archive"));
 }
 
 static bool refuse(void *arg, const char *text)

@@ -91,7 +91,7 @@ static void long_names_are_refused(void **state)
         }
     }
     assert_int_equal(image_name_parse(text, &name, &err), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "999 characters, where 236 may stand before the tag"));
+    assert_non_null(strstr(err.msg, "999 characters, limit 236 before the tag"));
 }
 
 static void local_registries_are_known(void **state)

@@ -456,7 +456,7 @@ static void too_many_entries_are_refused_with_the_limit(void **state)
     tar_file(&f->tar, "b", "x");
     tar_file(&f->tar, "c", "x");
     assert_int_equal(unpack(f), ERR_TOOBIG);
-    assert_non_null(strstr(f->err.msg, "more than 2000000 files and folders, the limit"));
+    assert_non_null(strstr(f->err.msg, "too many files and directories (limit 2000000)"));
 }
 
 static void unnamed_folders_are_reported(void **state)

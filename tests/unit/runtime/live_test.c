@@ -361,7 +361,7 @@ static void test_less_memory_than_is_used_is_refused(void **state)
     put("v2", "memory.stat", "inactive_file 4194304\nactive_file 4194304\n");
     assert_int_equal(update_group(&rt, GROUP, &limits, &to, CONTAINER_UPDATE_MEMORY, &err),
                      ERR_CONFLICT);
-    assert_non_null(strstr(err.msg, "uses 25165824 bytes"));
+    assert_non_null(strstr(err.msg, "is using 25165824 bytes"));
     assert_wrote("v2", "memory.max", "before");
     /* Cached files can be given back. */
     to.memory_bytes = 25 << 20;

@@ -299,7 +299,7 @@ static void test_refused(void **unused)
         {{.options = {.ulimits = high, .ulimits_n = 1}}, ERR_UNSUPPORTED, "ulimits: msgqueue"},
         {{.options = {.ulimits = odd, .ulimits_n = 1}}, ERR_INVALID, "ulimits"},
         {{.options = {.devices = gone, .devices_n = 1}}, ERR_NOTFOUND, "/dev/no-such"},
-        {{.options = {.devices = file, .devices_n = 1}}, ERR_INVALID, "no device"},
+        {{.options = {.devices = file, .devices_n = 1}}, ERR_INVALID, "is not a device file"},
         {{.options = {TEXTS(device_rules, "c 1:3")}}, ERR_INVALID, "device_cgroup_rules"},
         {{.options = {PAIRS(sysctls, {"kernel.panic", "1"})}}, ERR_INVALID, "kernel.panic"},
         {{.options = {PAIRS(sysctls, {"net.core.somaxconn", "1"})}}, ERR_INVALID, "net.core"},

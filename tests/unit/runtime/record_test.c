@@ -179,7 +179,7 @@ static void test_damaged(void **unused)
         write_record("bad", texts[i]);
         if (container_record_load(&rt, "bad", &record, &err) != ERR_CORRUPT)
             fail_msg("text %zu is not refused", i);
-        assert_non_null(strstr(err.msg, "bad/spec.json is damaged"));
+        assert_non_null(strstr(err.msg, "bad/spec.json is corrupt"));
     }
 }
 

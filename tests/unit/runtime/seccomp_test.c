@@ -176,7 +176,7 @@ static void test_refused(void **unused)
         {"[]", "profile"},
         {"{}", "defaultAction"},
         {"{\"defaultAction\":1}", "defaultAction"},
-        {"{\"defaultAction\":\"SCMP_ACT_NOPE\"}", "defaultAction: is no action"},
+        {"{\"defaultAction\":\"SCMP_ACT_NOPE\"}", "defaultAction: is not a valid action"},
         {"{\"defaultAction\":\"SCMP_ACT_ALLOW\",\"syscalls\":{}}", "syscalls"},
         {"{\"defaultAction\":\"SCMP_ACT_ALLOW\",\"syscalls\":[1]}", "syscalls[0]"},
         {"{\"defaultAction\":\"SCMP_ACT_ALLOW\",\"syscalls\":[{}]}", "syscalls[0].names"},

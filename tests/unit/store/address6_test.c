@@ -123,7 +123,7 @@ static void one_number_of_two_addresses_stays_claimed(void **state)
     struct change_stack_deploy change = {
         .name = "other", .project = "q", .services = &thief, .services_n = 1};
     refused(w, CHANGE_STACK_DEPLOY, &change, ERR_EXISTS,
-            "172.28.0.16 of network app_lan is in use");
+            "172.28.0.16 in network app_lan is already in use");
 }
 
 static void what_cannot_be_is_refused(void **state)
@@ -136,16 +136,16 @@ static void what_cannot_be_is_refused(void **state)
         {"fd00:28::1/64", "", "is not an IPv6 range"},
         {"172.28.0.0/16", "", "is not an IPv6 range"},
         {"fd00::/8", "", "is not an IPv6 range"},
-        {"fd00:28::/117", "", "is smaller than the network's range of IPv4"},
-        {"fe80::/64", "", "is not for machines"},
-        {"ff00:1::/64", "", "is not for machines"},
-        {"fd01:2345:6789:1::/64", "", "meets the cluster's own"},
-        {"fd00:99::/64", "", "meets that of network other"},
-        {"", "fd01:2345:6789::ac0:1009", "needs an IPv6 subnet of its own"},
-        {"fd00:28::/64", "fd00:29::9", "is no address for a task"},
-        {"fd00:28::/64", "fd00:28::1", "is no address for a task"},
-        {"fd00:28::/64", "fd00:28::0:9", "in its shortest form"},
-        {"fd00:28::/64", "10.192.16.9", "in its shortest form"},
+        {"fd00:28::/117", "", "is smaller than the network's IPv4 range"},
+        {"fe80::/64", "", "is in a reserved address range"},
+        {"ff00:1::/64", "", "is in a reserved address range"},
+        {"fd01:2345:6789:1::/64", "", "overlaps the cluster's IPv6 range"},
+        {"fd00:99::/64", "", "overlaps network other"},
+        {"", "fd01:2345:6789::ac0:1009", "requires an explicit IPv6 subnet"},
+        {"fd00:28::/64", "fd00:29::9", "is not a usable address"},
+        {"fd00:28::/64", "fd00:28::1", "is not a usable address"},
+        {"fd00:28::/64", "fd00:28::0:9", "in canonical form"},
+        {"fd00:28::/64", "10.192.16.9", "in canonical form"},
     };
     struct change_network_create other = {.network = {.name = "other", .prefix6 = "fd00:99::/48"},
                                           .ipv6 = true};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Members of release 0.8.0 and of this build apply the same changes during an upgrade, and must
- * come to the same state: random changes leave here what they left in that release.
+ * come to the same state: random changes leave here what they left in that release. Only the
+ * wording of events may differ.
  *
  * The expected digests are that release's. A changed generator needs new ones: copy this file into
  * a tree of commit 22d5497 with world.h, where level 8 is no LEVEL_FIRST and neither store_copy()
@@ -12,6 +13,7 @@
 #include "base/digest.h"
 #include "store/internal.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 enum {
@@ -23,8 +25,8 @@ enum {
 };
 
 static const char *const expected[] = {
-    "3d2c1ffffee063d7", "998f2ed09a5771b1", "9b6dea7f3cc29feb", "1cd8d82dc1dbdb35",
-    "3d0b915e09d2dde3", "5c3f361071cd6560", "f392f35218cb5a46", "9b58a94ebb910bb6",
+    "97124ace1a14cab3", "dc0b51587a9dac3d", "8e14dab210ad6fe8", "f59f9a9078804a0f",
+    "f871d05de9cfc9c5", "2bd0dd2c49e24f81", "2d9b7ca3ddaf64c8", "d79e1f8a711782f7",
 };
 
 /* --- chance -------------------------------------------------------------------------------- */
@@ -406,18 +408,24 @@ static void restore_twin(struct world *w)
         fail_msg("%s", err.msg);
 }
 
-/* A copy to try changes on has the same rows, but for events and what is in configs and secrets. */
-static void check_copy(struct store *store)
+static struct store *without_events(struct store *store)
 {
-    struct content *contents;
-    size_t n;
-    struct store *copy = store_copy(store);
     struct store *eventless = store_new();
     cleanup_buf struct buf image = BUF_INIT;
     struct err err;
     store_snapshot(store, &image);
     assert_int_equal(store_restore_trusted(eventless, image.data, image.len, &err), 0);
     assert_int_equal(sqlite3_exec(eventless->sql.db, "DELETE FROM event", NULL, NULL, NULL), 0);
+    return eventless;
+}
+
+/* A copy to try changes on has the same rows, but for events and what is in configs and secrets. */
+static void check_copy(struct store *store)
+{
+    struct content *contents;
+    size_t n;
+    struct store *copy = store_copy(store);
+    struct store *eventless = without_events(store);
     assert_same_digest(eventless, copy);
     store_free(eventless);
     assert_int_equal(store_count(copy, TABLE_CONTENT), store_count(store, TABLE_CONTENT));
@@ -444,12 +452,35 @@ static void digest_rows(struct store *store, enum table table, struct digest *di
     record_free_list(type, rows, n);
 }
 
+/* Every field of every event, but of its text only the digits: revisions, counts, node names. */
+static void digest_events(struct store *store, struct digest *digest)
+{
+    struct event *events;
+    size_t n;
+    store_list(store, TABLE_EVENT, BY_NONE, 0, &events, &n);
+    assert_true(n > 0);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_buf struct buf row = BUF_INIT;
+        char *end = events[i].text;
+        for (const char *c = events[i].text; *c; c++)
+            if (isdigit((unsigned char)*c))
+                *end++ = *c;
+        *end = '\0';
+        record_encode(&event_type, &events[i], &row);
+        digest_update(digest, row.data, row.len);
+    }
+    record_free_list(&event_type, events, n);
+}
+
 static void digest_state(struct store *store, char out[65])
 {
     unsigned char bytes[32];
     struct digest *digest = digest_new();
-    store_digest(store, bytes);
+    struct store *eventless = without_events(store);
+    store_digest(eventless, bytes);
+    store_free(eventless);
     digest_update(digest, bytes, sizeof(bytes));
+    digest_events(store, digest);
     digest_rows(store, TABLE_CONTENT, digest);
     digest_rows(store, TABLE_DNS_RECORD, digest);
     digest_final(digest, bytes);

@@ -16,7 +16,7 @@ static void test_init_once(void **state)
     struct world *w = *state;
     init_cluster(w);
     struct change_cluster_init again = {.cluster = {.uuid = "x"}};
-    refused(w, CHANGE_CLUSTER_INIT, &again, ERR_EXISTS, "exists already");
+    refused(w, CHANGE_CLUSTER_INIT, &again, ERR_EXISTS, "already exists");
     struct node node;
     assert_int_equal(store_find(w->store, TABLE_NODE, "n1", &node), 0);
     assert_int_equal(node.id, 1);
@@ -48,7 +48,7 @@ static void test_a_witness_is_not_the_first(void **state)
                     .level = LEVEL_FIRST,
                     .pool = "10.192.0.0/10"},
         .node = {.name = "n1", .address = "a", .witness = true, .public_key = BYTES("k")}};
-    refused(*state, CHANGE_CLUSTER_INIT, &init, ERR_INVALID, "first member");
+    refused(*state, CHANGE_CLUSTER_INIT, &init, ERR_INVALID, "first node");
 }
 
 static void test_settings(void **state)
@@ -73,7 +73,7 @@ static void test_settings(void **state)
                          "0123456789012345678901234567890123456789012345678901234567890123"};
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         set.spread = bad[i];
-        refused(w, CHANGE_CLUSTER_SET, &set, ERR_INVALID, "no key of a label");
+        refused(w, CHANGE_CLUSTER_SET, &set, ERR_INVALID, "invalid label key");
     }
     set.spread = "";
     must(w, CHANGE_CLUSTER_SET, &set);
@@ -115,12 +115,12 @@ static void test_backup_settings(void **state)
     const struct {
         struct backup_policy policy;
         const char *says;
-    } bad[] = {{{.schedule = "now and then"}, "the schedule of backups"},
+    } bad[] = {{{.schedule = "now and then"}, "backup schedule"},
                {{.zone = "../etc"}, "time zone"},
                {{.keep = -1}, "1 to 1000"},
                {{.keep = 1001}, "1 to 1000"},
-               {{.folder = "backups"}, "its whole path"},
-               {{.folder = "/srv/\n"}, "its whole path"}};
+               {{.folder = "backups"}, "expected an absolute path"},
+               {{.folder = "/srv/\n"}, "expected an absolute path"}};
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         set = (struct change_cluster_set){.backup = bad[i].policy};
         refused(w, CHANGE_CLUSTER_SET, &set, ERR_INVALID, bad[i].says);
@@ -136,17 +136,17 @@ static void test_join(void **state)
                                            .level = LEVEL_FIRST,
                                            .public_key = BYTES("key2")},
                                   .token_hash = HASH_B};
-    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "not known");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "does not recognize the join token");
     struct change_token_add token = {
         .token = {.kind = TOKEN_JOIN, .hash = HASH_B, .expires_ms = w->now_ms + 1000}};
     int64_t token_id = must(w, CHANGE_TOKEN_ADD, &token);
     refused(w, CHANGE_TOKEN_ADD, &token, ERR_EXISTS, "exists");
     assert_int_equal(must(w, CHANGE_NODE_ADD, &add), 2);
-    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "a member already: n2");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "already in the cluster as n2");
     add.node.public_key = BYTES("key3");
-    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "a member named n2 exists");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "a node named n2 already exists");
     add.node.name = "n 3";
-    refused(w, CHANGE_NODE_ADD, &add, ERR_INVALID, "no name");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_INVALID, "invalid node name");
     add.node.name = "n3";
     w->now_ms += 1000;
     refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "expired");
@@ -155,9 +155,9 @@ static void test_join(void **state)
     struct change_token_remove removal = {.token_id = token_id};
     must(w, CHANGE_TOKEN_REMOVE, &removal);
     refused(w, CHANGE_TOKEN_REMOVE, &removal, ERR_NOTFOUND, "token");
-    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "not known");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "does not recognize the join token");
     add.token_hash = HASH_A;
-    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "n2 is at 10.0.0.2:7400 already");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "n2 already has the address 10.0.0.2:7400");
     add.node.address = "10.0.0.3:7400";
     add.node.witness = true;
     assert_int_equal(must(w, CHANGE_NODE_ADD, &add), 3); /* refused ones took no number */
@@ -179,7 +179,7 @@ static void test_a_machine_takes_the_place_of_a_dead_one(void **state)
                                            .public_key = BYTES("another key")},
                                   .token_hash = HASH_A,
                                   .replace = true};
-    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "n2 exists and is up");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_EXISTS, "n2 already exists and is up");
     struct change_node_status down = {.node_id = 2, .status = NODE_DOWN};
     must(w, CHANGE_NODE_STATUS, &down);
     add.replace = false;
@@ -206,7 +206,7 @@ static void test_a_call_token_lets_nobody_join(void **state)
     struct change_node_add add = {
         .node = {.name = "n2", .address = "a", .level = LEVEL_FIRST, .public_key = BYTES("key2")},
         .token_hash = HASH_B};
-    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "not known");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_DENIED, "does not recognize the join token");
 }
 
 static void test_node_update_changes_the_given_parts(void **state)
@@ -233,7 +233,7 @@ static void test_node_update_changes_the_given_parts(void **state)
     assert_int_equal(node.modified_index, changed_at);
     record_release(&node_type, &node);
     drain.node_id = 9;
-    refused(w, CHANGE_NODE_UPDATE, &drain, ERR_NOTFOUND, "member 9");
+    refused(w, CHANGE_NODE_UPDATE, &drain, ERR_NOTFOUND, "node 9");
 }
 
 static void test_node_remove(void **state)
@@ -241,7 +241,7 @@ static void test_node_remove(void **state)
     struct world *w = *state;
     init_cluster(w);
     struct change_node_remove removal = {.node_id = 1, .force = true};
-    refused(w, CHANGE_NODE_REMOVE, &removal, ERR_INVALID, "last member");
+    refused(w, CHANGE_NODE_REMOVE, &removal, ERR_INVALID, "last node");
     add_node(w, "n2");
     struct mount_spec mount = {.source = "app_data", .target = "/data"};
     struct deploy_service web = {"web",
@@ -262,7 +262,7 @@ static void test_node_remove(void **state)
     assert_int_equal(store_find(w->store, TABLE_VOLUME, "app_data", &volume), 0);
     assert_int_equal(volume.home_node_id, 0);
     record_release(&volume_type, &volume);
-    refused(w, CHANGE_NODE_REMOVE, &removal, ERR_NOTFOUND, "member 2");
+    refused(w, CHANGE_NODE_REMOVE, &removal, ERR_NOTFOUND, "node 2");
     assert_int_equal(add_node(w, "n2"), 3); /* numbers are never used again */
 }
 
@@ -273,7 +273,7 @@ static void test_node_renew(void **state)
     init_three(w);
     assert_int_equal(store_get(w->store, TABLE_NODE, 2, &before), 0);
     struct change_node_renew renew = {.node_id = 2, .public_key = BYTES("another key")};
-    refused(w, CHANGE_NODE_RENEW, &renew, ERR_DENIED, "another key");
+    refused(w, CHANGE_NODE_RENEW, &renew, ERR_DENIED, "different key");
     renew.public_key = before.public_key;
     assert_int_equal(must(w, CHANGE_NODE_RENEW, &renew), 4);
     assert_int_equal(store_get(w->store, TABLE_NODE, 2, &node), 0);
@@ -286,7 +286,7 @@ static void test_node_renew(void **state)
     /* A number is given out once, whatever for. */
     assert_int_equal(add_node(w, "n5"), 5);
     renew.node_id = 9;
-    refused(w, CHANGE_NODE_RENEW, &renew, ERR_NOTFOUND, "member 9");
+    refused(w, CHANGE_NODE_RENEW, &renew, ERR_NOTFOUND, "node 9");
     record_release(&node_type, &before);
 }
 
@@ -314,11 +314,11 @@ static void test_deploy_names_the_revision_it_was_planned_from(void **state)
     refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_CONFLICT, "stack app does not exist");
     deploy.expected_revision = 0;
     must(w, CHANGE_STACK_DEPLOY, &deploy);
-    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_CONFLICT, "exists already");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_CONFLICT, "already exists");
     deploy.expected_revision = 1;
     must(w, CHANGE_STACK_DEPLOY, &deploy);
     refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_CONFLICT,
-            "stack app is at revision 2, the deploy was planned from 1");
+            "stack app is at revision 2, but the deploy was planned from revision 1");
     deploy.project = "p2";
     deploy.expected_revision = 2;
     refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_EXISTS, "--adopt");
@@ -363,13 +363,13 @@ static void test_deploy_refuses_what_cannot_run(void **state)
     char *environment[] = {"=x"};
 #define REFUSE(text, ...)                                                                          \
     refuse_spec(w, (struct spec){.image = "web", __VA_ARGS__}, ERR_INVALID, text)
-    refuse_spec(w, (struct spec){.image = ""}, ERR_INVALID, "service bad.web: has no image");
-    REFUSE("replicas is 10001, not within 0 to 10000", .replicas = 10001);
+    refuse_spec(w, (struct spec){.image = ""}, ERR_INVALID, "service bad.web: no image specified");
+    REFUSE("replicas is 10001, expected 0 to 10000", .replicas = 10001);
     REFUSE("replicas is -1", .replicas = -1);
-    REFUSE("not within 1 to 65535", .ports = &zero, .ports_n = 1);
+    REFUSE("out of range: expected 1 to 65535", .ports = &zero, .ports_n = 1);
     REFUSE("80/tcp is published twice", .ports = twice, .ports_n = 2);
     REFUSE("network \"lan\" does not exist", .networks = &lan, .networks_n = 1);
-    REFUSE("not an absolute path", .mounts = &relative, .mounts_n = 1);
+    REFUSE("must be an absolute path", .mounts = &relative, .mounts_n = 1);
     REFUSE("volume \"bad_data\" does not exist", .mounts = &unknown, .mounts_n = 1);
     REFUSE("\"./x\" is not an absolute", .mounts = &bind, .mounts_n = 1);
     REFUSE("depends on \"cache\"", .depends_on = &cache, .depends_on_n = 1);
@@ -381,11 +381,11 @@ static void test_deploy_refuses_what_cannot_run(void **state)
 #undef REFUSE
     struct deploy_service twins[] = {{"web", {.image = "a"}}, {"web", {.image = "b"}}};
     struct change_stack_deploy deploy = {.name = "app", .services = twins, .services_n = 2};
-    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "given twice");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "defined more than once");
     twins[1].name = "Web";
-    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "\"Web\" is no name");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "\"Web\" is not a valid service name");
     deploy.name = "a.b";
-    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "\"a.b\" is no name");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_INVALID, "\"a.b\" is not a valid stack name");
 }
 
 static void test_dependencies_must_not_go_in_a_circle(void **state)
@@ -418,7 +418,7 @@ static void test_a_port_is_published_once_in_the_cluster(void **state)
     struct deploy_service other = {"web", {.image = "i", .ports = &p80, .ports_n = 1}};
     struct change_stack_deploy deploy = {.name = "other", .services = &other, .services_n = 1};
     refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_EXISTS,
-            "other.web: port 8080/tcp is published by app.web already; publish another");
+            "other.web: port 8080/tcp is already published by app.web; choose another port");
     /* Two services may swap theirs, and one may take that of a pruned one. */
     services[0].spec.ports = &p81;
     services[1].spec.ports = &p80;
@@ -508,7 +508,7 @@ static void test_scale(void **state)
     scale.service = "agent";
     refused(w, CHANGE_SERVICE_SCALE, &scale, ERR_INVALID, "global");
     scale.service = "web2";
-    refused(w, CHANGE_SERVICE_SCALE, &scale, ERR_NOTFOUND, "service app.web2 does not exist");
+    refused(w, CHANGE_SERVICE_SCALE, &scale, ERR_NOTFOUND, "no such service: app.web2");
 }
 
 static void test_a_stack_goes_with_its_last_task(void **state)
@@ -537,7 +537,7 @@ static void test_a_stack_goes_with_its_last_task(void **state)
     assert_int_equal(store_count(w->store, TABLE_STACK), 0);
     assert_int_equal(store_count(w->store, TABLE_NETWORK), 0);
     assert_int_equal(store_count(w->store, TABLE_VOLUME), 1);
-    refused(w, CHANGE_STACK_REMOVE, &removal, ERR_NOTFOUND, "stack app does not exist");
+    refused(w, CHANGE_STACK_REMOVE, &removal, ERR_NOTFOUND, "no such stack: app");
     /* The volume is found again by its name. */
     int64_t stack_id = deploy_app(w, services, 2, false);
     struct volume volume;

@@ -135,7 +135,7 @@ static void test_what_is_not_known_stops_the_member(void **state)
     batch.data[kind_at] = 0x7f;
     assert_int_equal(decode(&batch, &err), ERR_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "kind 127"));
-    assert_non_null(strstr(err.msg, "upgrade this member"));
+    assert_non_null(strstr(err.msg, "upgrade this node"));
     batch.data[kind_at] = CHANGE_CLUSTER_INIT;
     batch.data[4]++;
     assert_int_equal(decode(&batch, &err), ERR_UNSUPPORTED);
@@ -170,10 +170,10 @@ static void test_size_limit(void **state)
     memset(buf_reserve(&batch, BATCH_BYTES_MAX), 0, BATCH_BYTES_MAX);
     batch.len += BATCH_BYTES_MAX;
     assert_int_equal(decode(&batch, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "at most"));
+    assert_non_null(strstr(err.msg, "too large"));
     batch.len = BATCH_HEADER_BYTES + 6;
     assert_int_equal(decode(&batch, &err), ERR_CORRUPT);
-    assert_non_null(strstr(err.msg, "after its end"));
+    assert_non_null(strstr(err.msg, "unexpected trailing data"));
 }
 
 static void test_damaged_bytes(void **state)

@@ -155,7 +155,7 @@ static void its_tasks_do_not_move(void **state)
     struct world *w = *state;
     setup(w, (struct spec){.mode = MODE_REPLICATED_JOB});
     struct change_task_move move = {.task_id = put(w, 1, begin(w), 0), .node_id = 2};
-    refused(w, CHANGE_TASK_MOVE, &move, ERR_INVALID, "is of a job");
+    refused(w, CHANGE_TASK_MOVE, &move, ERR_INVALID, "belongs to a job");
 }
 
 static void a_change_of_limits_is_no_new_run(void **state)

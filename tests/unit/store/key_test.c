@@ -44,10 +44,10 @@ static void keys_follow_one_another(void **state)
 {
     struct world *w = *state;
     init_cluster(w);
-    not_set(w, 0, keys_of(2), ERR_INVALID, "does not come after");
+    not_set(w, 0, keys_of(2), ERR_INVALID, "does not follow");
     set(w, 0, keys_of(1));
-    not_set(w, 0, keys_of(2), ERR_CONFLICT, "changed meanwhile");
-    not_set(w, 1, keys_of(3), ERR_INVALID, "key 3 does not come after 1");
+    not_set(w, 0, keys_of(2), ERR_CONFLICT, "changed concurrently");
+    not_set(w, 1, keys_of(3), ERR_INVALID, "key 3 does not follow key 1");
     set(w, 1, keys_of(2));
     struct cluster cluster = cluster_of(w);
     assert_int_equal(cluster.keys.generation, 2);
@@ -56,7 +56,7 @@ static void keys_follow_one_another(void **state)
     /* Another key of the same generation is none. */
     struct cluster_keys other = keys_of(2);
     other.check = HASH_A;
-    not_set(w, 2, other, ERR_INVALID, "does not come after");
+    not_set(w, 2, other, ERR_INVALID, "does not follow");
 }
 
 static void what_is_no_key_is_refused(void **state)
@@ -65,23 +65,23 @@ static void what_is_no_key_is_refused(void **state)
     init_cluster(w);
     struct cluster_keys keys = keys_of(1);
     keys.check = BYTES("short");
-    not_set(w, 0, keys, ERR_INVALID, "not described");
+    not_set(w, 0, keys, ERR_INVALID, "invalid cluster key metadata");
     keys = keys_of(1);
     keys.ca_key.generation = 2;
-    not_set(w, 0, keys, ERR_INVALID, "not described");
+    not_set(w, 0, keys, ERR_INVALID, "invalid cluster key metadata");
     keys = keys_of(1);
     keys.ca_key.data = BYTES("");
-    not_set(w, 0, keys, ERR_INVALID, "not described");
-    not_set(w, 0, keys_of(0), ERR_INVALID, "not described");
+    not_set(w, 0, keys, ERR_INVALID, "invalid cluster key metadata");
+    not_set(w, 0, keys_of(0), ERR_INVALID, "invalid cluster key metadata");
     keys = locked_keys(1);
     keys.locked = false;
-    not_set(w, 0, keys, ERR_INVALID, "a lock without its key");
+    not_set(w, 0, keys, ERR_INVALID, "the lock setting and the unlock key are inconsistent");
     keys = locked_keys(1);
     keys.wrap.data = BYTES("");
-    not_set(w, 0, keys, ERR_INVALID, "a lock without its key");
+    not_set(w, 0, keys, ERR_INVALID, "the lock setting and the unlock key are inconsistent");
     keys = locked_keys(1);
     keys.unlock.generation = 7;
-    not_set(w, 0, keys, ERR_INVALID, "a lock without its key");
+    not_set(w, 0, keys, ERR_INVALID, "the lock setting and the unlock key are inconsistent");
 }
 
 static void the_lock_goes_on_and_off(void **state)
@@ -120,15 +120,15 @@ static void a_ca_takes_over_and_the_one_before_is_forgotten(void **state)
     init_cluster(w);
     set(w, 0, keys_of(1));
     struct change_ca_finish finish = {.expected_revision = 1, .ca_hash = HASH_B};
-    refused(w, CHANGE_CA_FINISH, &finish, ERR_NOTFOUND, "no change of the CA");
+    refused(w, CHANGE_CA_FINISH, &finish, ERR_NOTFOUND, "no CA rotation");
     struct change_ca_rotate rotate = rotation(0, 1);
-    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_CONFLICT, "changed meanwhile");
+    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_CONFLICT, "changed concurrently");
     rotate = rotation(1, 2);
-    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_INVALID, "without its certificates");
+    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_INVALID, "missing its certificates");
     rotate = rotation(1, 1);
     must(w, CHANGE_CA_ROTATE, &rotate);
     rotate = rotation(2, 1);
-    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_CONFLICT, "being changed already");
+    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_CONFLICT, "already in progress");
     struct cluster cluster = cluster_of(w);
     assert_string_equal(cluster.ca, "new");
     assert_string_equal(cluster.ca_cross, "cross");
@@ -148,7 +148,7 @@ static void a_ca_takes_over_and_the_one_before_is_forgotten(void **state)
 
     finish.expected_revision = 2;
     finish.ca_hash = BYTES("short");
-    refused(w, CHANGE_CA_FINISH, &finish, ERR_INVALID, "hash of the CA");
+    refused(w, CHANGE_CA_FINISH, &finish, ERR_INVALID, "the CA hash");
     finish.ca_hash = HASH_B;
     must(w, CHANGE_CA_FINISH, &finish);
     cluster = cluster_of(w);
@@ -169,7 +169,7 @@ static void a_cluster_without_a_key_has_no_ca_to_change(void **state)
     struct world *w = *state;
     init_cluster(w);
     struct change_ca_rotate rotate = rotation(0, 0);
-    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_INVALID, "without its certificates");
+    refused(w, CHANGE_CA_ROTATE, &rotate, ERR_INVALID, "missing its certificates");
 }
 
 int main(void)

@@ -30,9 +30,9 @@ static void a_level_rises_and_never_falls(void **state)
     raise_to(w, LEVEL_NEXT);
     assert_int_equal(store_level(w->store), LEVEL_NEXT);
     struct change_level_raise again = {.level = LEVEL_NEXT};
-    refused(w, CHANGE_LEVEL_RAISE, &again, ERR_EXISTS, "level 9 already");
+    refused(w, CHANGE_LEVEL_RAISE, &again, ERR_EXISTS, "already at feature level 9");
     again.level = LEVEL_FIRST;
-    refused(w, CHANGE_LEVEL_RAISE, &again, ERR_EXISTS, "level 9 already");
+    refused(w, CHANGE_LEVEL_RAISE, &again, ERR_EXISTS, "already at feature level 9");
 }
 
 static void a_machine_that_is_too_old_may_not_join(void **state)
@@ -47,7 +47,7 @@ static void a_machine_that_is_too_old_may_not_join(void **state)
                                            .level = LEVEL_FIRST,
                                            .public_key = BYTES("key3")},
                                   .token_hash = HASH_A};
-    refused(w, CHANGE_NODE_ADD, &add, ERR_UNSUPPORTED, "wherry 0.8.0 on this machine is too old");
+    refused(w, CHANGE_NODE_ADD, &add, ERR_UNSUPPORTED, "wherry 0.8.0 on this node is too old");
     add.node.level = LEVEL_NEXT;
     assert_int_equal(must(w, CHANGE_NODE_ADD, &add), 3);
 }
@@ -143,8 +143,8 @@ static void a_batch_above_its_level_stops_a_member(void **state)
     assert_int_equal(batch_level(batch.data, batch.len), LEVEL_NEXT);
     batch.data[4] = (char)(LEVEL_KNOWN + 1);
     assert_int_equal(apply(w, &batch, &err), ERR_UNSUPPORTED);
-    assert_non_null(strstr(err.msg, "version 11 is not known"));
-    assert_non_null(strstr(err.msg, "upgrade this member"));
+    assert_non_null(strstr(err.msg, "version 11 is not supported"));
+    assert_non_null(strstr(err.msg, "upgrade this node"));
 }
 
 static void a_log_of_before_the_first_release_stops_a_member(void **state)
@@ -158,8 +158,7 @@ static void a_log_of_before_the_first_release_stops_a_member(void **state)
     change_encode(&change, &encoded);
     batch_encode(w->now_ms, &encoded, 1, &batch);
     assert_int_equal(apply(w, &batch, &err), ERR_UNSUPPORTED);
-    assert_non_null(
-        strstr(err.msg, "of level 7, which only versions before the first release had"));
+    assert_non_null(strstr(err.msg, "feature level 7, which predates the first release"));
 }
 
 static void refuses(struct store *from, const char *why)
@@ -194,10 +193,10 @@ static void a_snapshot_of_an_unknown_level_stops_a_member(void **state)
     assert_int_equal(store_restore(old, image.data, image.len, &err), 0);
     assert_int_equal(store_refound(old, &refound, &result, &err), 0);
     refound_result_release(&result);
-    refuses(old, "of level 7, which only versions before the first release had");
+    refuses(old, "feature level 7, which predates the first release");
     store_free(old);
     raise_to(w, LEVEL_KNOWN + 1);
-    refuses(w->store, "of level 11, and this version of wherry knows 10; upgrade this member");
+    refuses(w->store, "level 11, but this version of wherry supports 10; upgrade this node");
 }
 
 /* A table that the others do not have must not be in what they read. */
@@ -228,7 +227,7 @@ static void a_recovered_cluster_cuts_off_the_others(void **state)
     struct world *w = *state;
     init_three(w);
     struct change_recovered change = {.epoch = 1, .node_id = 9};
-    refused(w, CHANGE_RECOVERED, &change, ERR_NOTFOUND, "member 9");
+    refused(w, CHANGE_RECOVERED, &change, ERR_NOTFOUND, "node 9");
     change.node_id = 2;
     must(w, CHANGE_RECOVERED, &change);
     for (int64_t id = 1; id <= 3; id++) {
@@ -238,7 +237,7 @@ static void a_recovered_cluster_cuts_off_the_others(void **state)
         assert_int_equal(node.status, id != 2 ? NODE_DOWN : NODE_UP);
         record_release(&node_type, &node);
     }
-    refused(w, CHANGE_RECOVERED, &change, ERR_EXISTS, "epoch 1 already");
+    refused(w, CHANGE_RECOVERED, &change, ERR_EXISTS, "already in epoch 1");
 }
 
 /* --- the fields of each release --------------------------------------------------------------- */

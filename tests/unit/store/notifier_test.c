@@ -24,7 +24,7 @@ static void only_one_of_two_members_gets_to_send(void **state)
                                         .delivery.stamp = 1};
     must(*state, CHANGE_NOTIFIER_MARK, &mark);
     mark.delivery.stamp = 2;
-    refused(*state, CHANGE_NOTIFIER_MARK, &mark, ERR_CONFLICT, "another member was first");
+    refused(*state, CHANGE_NOTIFIER_MARK, &mark, ERR_CONFLICT, "another node updated it first");
 }
 
 static void the_digest_covers_notifiers(void **state)

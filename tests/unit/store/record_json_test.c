@@ -48,21 +48,21 @@ static void what_is_wrong_is_named(void **state)
     static const struct {
         const char *json, *message;
     } wrong[] = {
-        {"", "no JSON: line 1, column 0: "},
-        {"{\n  \"image\": }", "no JSON: line 2, column 12: "},
-        {"[]", "the request: an object is wanted"},
-        {"{\"image\": 1}", "image: a string is wanted"},
-        {"{\"image\": \"a\\u0000b\"}", "no JSON: "},
-        {"{\"imag\": \"x\"}", "imag: there is no such field in spec"},
-        {"{\"replicas\": 1.5}", "replicas: a whole number is wanted"},
-        {"{\"replicas\": 99999999999999999999}", "no JSON: "},
-        {"{\"read_only\": 1}", "read_only: true or false is wanted"},
-        {"{\"mode\": \"x\"}", "mode: one of replicated global replicated-job global-job is wanted"},
-        {"{\"command\": \"x\"}", "command: an array is wanted"},
-        {"{\"command\": [\"a\", 2]}", "command[1]: a string is wanted"},
-        {"{\"ports\": [{}, {\"target\": \"80\"}]}", "ports[1].target: a whole number is wanted"},
-        {"{\"limits\": {\"cpu\": 1}}", "limits.cpu: there is no such field in resources"},
-        {"{\"image\": \"a\", \"image\": \"b\"}", "no JSON: line 1, column "},
+        {"", "invalid JSON: line 1, column 0: "},
+        {"{\n  \"image\": }", "invalid JSON: line 2, column 12: "},
+        {"[]", "request: expected an object"},
+        {"{\"image\": 1}", "image: expected a string"},
+        {"{\"image\": \"a\\u0000b\"}", "invalid JSON: "},
+        {"{\"imag\": \"x\"}", "imag: unknown field in spec"},
+        {"{\"replicas\": 1.5}", "replicas: expected an integer"},
+        {"{\"replicas\": 99999999999999999999}", "invalid JSON: "},
+        {"{\"read_only\": 1}", "read_only: expected true or false"},
+        {"{\"mode\": \"x\"}", "mode: expected one of replicated global replicated-job global-job"},
+        {"{\"command\": \"x\"}", "command: expected an array"},
+        {"{\"command\": [\"a\", 2]}", "command[1]: expected a string"},
+        {"{\"ports\": [{}, {\"target\": \"80\"}]}", "ports[1].target: expected an integer"},
+        {"{\"limits\": {\"cpu\": 1}}", "limits.cpu: unknown field in resources"},
+        {"{\"image\": \"a\", \"image\": \"b\"}", "invalid JSON: line 1, column "},
     };
     for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
         struct spec spec;
@@ -98,7 +98,7 @@ static void arrays_have_an_end(void **state)
         buf_puts(&json, i > 0 ? ",{}" : "{}");
     buf_puts(&json, "]}");
     assert_int_equal(record_from_json(&spec_type, json.data, json.len, &spec, &err), ERR_INVALID);
-    assert_string_equal(err.msg, "ports: a shorter array is wanted");
+    assert_string_equal(err.msg, "ports: expected a shorter array");
 }
 
 int main(void)

@@ -145,7 +145,7 @@ static void a_volume_waits_for_the_machine_of_its_name(void **state)
     w->index = store_index(store);
     struct change_result placed = place(w, "app.web", 1, 1);
     assert_int_equal(placed.err.code, ERR_CONFLICT);
-    assert_non_null(strstr(placed.err.msg, "volume app_data waits for its home n2 to join"));
+    assert_non_null(strstr(placed.err.msg, "volume app_data is waiting for its node n2 to join"));
     struct change_token_add token = {.token = {.kind = TOKEN_JOIN, .hash = HASH_A}};
     must(w, CHANGE_TOKEN_ADD, &token);
     struct change_node_add add = {.node = {.name = "n2",

@@ -69,13 +69,13 @@ static void a_registry_is_set_changed_and_removed(void **state)
     assert_string_equal(registry.username, "ann");
     record_release(&registry_type, &registry);
     /* Another at the same time: the second was planned from what is no more. */
-    not_set(w, login("docker.io"), ERR_CONFLICT, "docker.io was changed meanwhile");
+    not_set(w, login("docker.io"), ERR_CONFLICT, "docker.io was modified concurrently");
     struct change_registry_set change = {.registry = login("docker.io"),
                                          .expected_index = index_of(w, "docker.io")};
     change.registry.plain_http = true;
     w->now_ms += 5000;
     assert_int_equal(must(w, CHANGE_REGISTRY_SET, &change), id);
-    refused(w, CHANGE_REGISTRY_SET, &change, ERR_CONFLICT, "changed meanwhile");
+    refused(w, CHANGE_REGISTRY_SET, &change, ERR_CONFLICT, "modified concurrently");
     registry = get(w->store, "docker.io");
     assert_true(registry.plain_http);
     assert_int_equal(registry.created_ms, w->now_ms - 5000);
@@ -83,12 +83,12 @@ static void a_registry_is_set_changed_and_removed(void **state)
     struct change_registry_remove removal = {.registry_id = id,
                                              .expected_index = registry.created_index};
     record_release(&registry_type, &registry);
-    refused(w, CHANGE_REGISTRY_REMOVE, &removal, ERR_CONFLICT, "changed meanwhile");
+    refused(w, CHANGE_REGISTRY_REMOVE, &removal, ERR_CONFLICT, "modified concurrently");
     removal.expected_index = index_of(w, "docker.io");
     must(w, CHANGE_REGISTRY_REMOVE, &removal);
     refused(w, CHANGE_REGISTRY_REMOVE, &removal, ERR_NOTFOUND, "does not exist");
     change.expected_index = 7; /* it is gone since */
-    refused(w, CHANGE_REGISTRY_SET, &change, ERR_CONFLICT, "changed meanwhile");
+    refused(w, CHANGE_REGISTRY_SET, &change, ERR_CONFLICT, "modified concurrently");
 }
 
 static void what_no_registry_is_is_refused(void **state)
@@ -108,31 +108,32 @@ static void what_no_registry_is_is_refused(void **state)
                                 "[::1",
                                 "a b"};
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        not_set(w, (struct registry){.name = bad[i]}, ERR_INVALID, "is no registry");
+        not_set(w, (struct registry){.name = bad[i]}, ERR_INVALID, "invalid registry");
     static char *const good[] = {"docker.io", "127.0.0.1:5000", "[::1]:5000", "localhost", "a:1"};
     for (size_t i = 0; i < ARRAY_SIZE(good); i++)
         set(w, (struct registry){.name = good[i]});
     struct registry registry = login("b.example");
     registry.username = "a:b";
-    not_set(w, registry, ERR_INVALID, "no colon");
+    not_set(w, registry, ERR_INVALID, "without colons");
     registry.username = "a\nb";
-    not_set(w, registry, ERR_INVALID, "no control characters");
+    not_set(w, registry, ERR_INVALID, "or control characters");
     registry.username = NULL;
-    not_set(w, registry, ERR_INVALID, "a password without a user");
+    not_set(w, registry, ERR_INVALID, "a password requires a user name");
     static char *mirrors[] = {"ftp://m",         "https://",        "m.example",
                               "https://u:p@m.e", "https://m.e/ x/", "https:///x"};
     for (size_t i = 0; i < ARRAY_SIZE(mirrors); i++) {
         registry = (struct registry){.name = "b.example", .mirrors = &mirrors[i], .mirrors_n = 1};
-        not_set(w, registry, ERR_INVALID, "is no mirror");
+        not_set(w, registry, ERR_INVALID, "invalid mirror");
     }
     cleanup_free char *ca = mem_alloc(REGISTRY_CA_MAX + 2, 1);
     memset(ca, 'x', REGISTRY_CA_MAX + 1);
-    not_set(w, (struct registry){.name = "b.example", .ca = ca}, ERR_TOOBIG, "of certificates");
+    not_set(w, (struct registry){.name = "b.example", .ca = ca}, ERR_TOOBIG,
+            "certificates are too large");
     cleanup_free char *secret = mem_alloc(REGISTRY_PASSWORD_MAX + 100, 1);
     registry = login("b.example");
     registry.password.data =
         (struct bytes){.data = (unsigned char *)secret, .len = REGISTRY_PASSWORD_MAX + 100};
-    not_set(w, registry, ERR_TOOBIG, "password is longer");
+    not_set(w, registry, ERR_TOOBIG, "password is too long");
 }
 
 static void there_are_not_too_many(void **state)
@@ -144,7 +145,7 @@ static void there_are_not_too_many(void **state)
         snprintf(name, sizeof(name), "r%d.example", i);
         set(w, (struct registry){.name = name});
     }
-    not_set(w, (struct registry){.name = "more.example"}, ERR_TOOBIG, "registries already");
+    not_set(w, (struct registry){.name = "more.example"}, ERR_TOOBIG, "too many registries");
     /* All of their passwords fit into the change of the key. */
     _Static_assert((int)REGISTRIES_MAX * ((int)REGISTRY_PASSWORD_MAX + 256) < (int)BATCH_BYTES_MAX,
                    "a key can be rotated");
@@ -158,16 +159,16 @@ static void another_key_seals_anew(void **state)
     int64_t id = set(w, login("docker.io"));
     set(w, (struct registry){.name = "open.example"});
     struct change_key_set change = {.expected_revision = 1, .keys = keys_of(2)};
-    refused(w, CHANGE_KEY_SET, &change, ERR_CONFLICT, "docker.io was changed meanwhile");
+    refused(w, CHANGE_KEY_SET, &change, ERR_CONFLICT, "docker.io was modified concurrently");
     struct resealed again = {.registry_id = id,
                              .expected_index = index_of(w, "docker.io"),
                              .password = {.generation = 1, .data = BYTES("sealed by 1")}};
     change.registries = &again;
     change.registries_n = 1;
-    refused(w, CHANGE_KEY_SET, &change, ERR_INVALID, "not sealed by the new key");
+    refused(w, CHANGE_KEY_SET, &change, ERR_INVALID, "not encrypted with the new key");
     again.password = (struct sealed){.generation = 2, .data = BYTES("sealed by 2")};
     again.expected_index--;
-    refused(w, CHANGE_KEY_SET, &change, ERR_CONFLICT, "docker.io was changed meanwhile");
+    refused(w, CHANGE_KEY_SET, &change, ERR_CONFLICT, "docker.io was modified concurrently");
     again.expected_index++;
     must(w, CHANGE_KEY_SET, &change);
     struct registry registry = get(w->store, "docker.io");

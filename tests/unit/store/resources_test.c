@@ -39,13 +39,13 @@ static void a_range_of_ones_own_meets_no_other(void **state)
 {
     struct world *w = *state;
     create_network(w, "one", "172.28.0.0/16", "172.28.5.0/24");
-    refuse_network(w, "172.28.128.0/20", "", ERR_EXISTS, "meets that of network one");
-    refuse_network(w, "10.0.0.0/8", "", ERR_EXISTS, "meets the cluster's own range");
-    refuse_network(w, "10.200.0.0/16", "", ERR_EXISTS, "meets the cluster's own range");
-    refuse_network(w, "172.30.0.1/16", "", ERR_INVALID, "is not an IPv4 range");
-    refuse_network(w, "172.30.0.0/30", "", ERR_INVALID, "is not an IPv4 range");
-    refuse_network(w, "127.0.0.0/16", "", ERR_INVALID, "is not for machines");
-    refuse_network(w, "172.30.0.0/16", "172.31.0.0/24", ERR_INVALID, "is not a part of");
+    refuse_network(w, "172.28.128.0/20", "", ERR_EXISTS, "overlaps network one");
+    refuse_network(w, "10.0.0.0/8", "", ERR_EXISTS, "overlaps the cluster's address pool");
+    refuse_network(w, "10.200.0.0/16", "", ERR_EXISTS, "overlaps the cluster's address pool");
+    refuse_network(w, "172.30.0.1/16", "", ERR_INVALID, "expected an IPv4 range");
+    refuse_network(w, "172.30.0.0/30", "", ERR_INVALID, "expected an IPv4 range");
+    refuse_network(w, "127.0.0.0/16", "", ERR_INVALID, "is in a reserved address range");
+    refuse_network(w, "172.30.0.0/16", "172.31.0.0/24", ERR_INVALID, "is not within subnet");
     create_network(w, "pooled", "", "");
     struct network pooled = get_network(w, "pooled");
     assert_false(pooled.own_range);
@@ -53,7 +53,7 @@ static void a_range_of_ones_own_meets_no_other(void **state)
     record_release(&network_type, &pooled);
     struct change_network_remove remove = {.name = "one"};
     must(w, CHANGE_NETWORK_REMOVE, &remove);
-    refused(w, CHANGE_NETWORK_REMOVE, &remove, ERR_NOTFOUND, "no network one");
+    refused(w, CHANGE_NETWORK_REMOVE, &remove, ERR_NOTFOUND, "no such network: one");
 }
 
 /* Service @name of app, in networks @in. */
@@ -123,9 +123,9 @@ static void an_address_that_is_asked_for_is_nobody_elses(void **state)
                                          .expected_revision = stack.revision,
                                          .services = &rival,
                                          .services_n = 1};
-    refused(w, CHANGE_STACK_DEPLOY, &second, ERR_EXISTS, "in use already");
+    refused(w, CHANGE_STACK_DEPLOY, &second, ERR_EXISTS, "already in use");
     rival.spec.replicas = 2;
-    refused(w, CHANGE_STACK_DEPLOY, &second, ERR_INVALID, "which only one task can have");
+    refused(w, CHANGE_STACK_DEPLOY, &second, ERR_INVALID, "can only be used by one task");
     record_release(&stack_type, &stack);
 }
 
@@ -204,10 +204,10 @@ static void one_made_by_hand_rolls_those_that_have_it(void **state)
     assert_string_equal(web.cause, "config changed");
     record_release(&service_type, &web);
     struct change_content_add late = {.content = {.base = "site", .version = 2, .stack = ""}};
-    refused(w, CHANGE_CONTENT_ADD, &late, ERR_CONFLICT, "changed meanwhile");
+    refused(w, CHANGE_CONTENT_ADD, &late, ERR_CONFLICT, "modified concurrently");
     late.content.version = 3;
     late.content.stack = "app";
-    refused(w, CHANGE_CONTENT_ADD, &late, ERR_EXISTS, "made by hand");
+    refused(w, CHANGE_CONTENT_ADD, &late, ERR_EXISTS, "created manually");
     struct change_content_remove remove = {.base = "site"};
     refused(w, CHANGE_CONTENT_REMOVE, &remove, ERR_CONFLICT, "in use by app.web");
 }
@@ -224,7 +224,7 @@ static void what_is_not_there_is_refused(void **state)
     add_content(w, "site", 1, "other", "one");
     refused(w, CHANGE_STACK_DEPLOY, &deploy_it, ERR_DENIED, "belongs to another stack");
     ref.target = "site";
-    refused(w, CHANGE_STACK_DEPLOY, &deploy_it, ERR_INVALID, "is no absolute path");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy_it, ERR_INVALID, "is not an absolute file path");
     struct change_content_add secret = {
         .content = {.kind = CONTENT_SECRET, .base = "s", .version = 1, .key = {.generation = 7}}};
     refused(w, CHANGE_CONTENT_ADD, &secret, ERR_CONFLICT, "the cluster key was changed");
@@ -263,7 +263,7 @@ static void a_volume_goes_where_it_is_said_to_be(void **state)
     report(w, 2, (struct task_observation){.task_id = id, .state = TASK_ENDED, .sequence = 1});
     must(w, CHANGE_TASK_REMOVE, &gone);
     must(w, CHANGE_VOLUME_HOME, &home);
-    refused(w, CHANGE_VOLUME_HOME, &home, ERR_CONFLICT, "went to another member");
+    refused(w, CHANGE_VOLUME_HOME, &home, ERR_CONFLICT, "moved to another node");
     assert_int_equal(place(w, "app.db", 1, 2).err.code, ERR_CONFLICT);
     assert_int_equal(place(w, "app.db", 1, 3).err.code, 0);
 }
@@ -291,7 +291,7 @@ static void what_is_on_no_member_has_no_home(void **state)
     struct change_volume_create create = {
         .volume = {.name = "media", .options = options, .options_n = 2}};
     must(w, CHANGE_VOLUME_CREATE, &create);
-    refused(w, CHANGE_VOLUME_CREATE, &create, ERR_EXISTS, "there is a volume media");
+    refused(w, CHANGE_VOLUME_CREATE, &create, ERR_EXISTS, "volume media already exists");
     struct mount_spec mount = {.source = "media", .target = "/d"};
     struct deploy_service service = {
         .name = "web", .spec = {.image = "i", .replicas = 2, .mounts = &mount, .mounts_n = 1}};
@@ -315,14 +315,14 @@ static void records_are_set_and_removed(void **state)
     must(w, CHANGE_DNS_SET, &set);
     assert_int_equal(store_count(w->store, TABLE_DNS_RECORD), 2);
     struct change_dns_set alias = {.name = "a.lan", .type = "CNAME", .value = "b.lan"};
-    refused(w, CHANGE_DNS_SET, &alias, ERR_EXISTS, "stands alone");
+    refused(w, CHANGE_DNS_SET, &alias, ERR_EXISTS, "CNAME cannot coexist");
     struct change_dns_set bad = {.name = "A.lan", .type = "A", .value = "x"};
-    refused(w, CHANGE_DNS_SET, &bad, ERR_INVALID, "is no name");
+    refused(w, CHANGE_DNS_SET, &bad, ERR_INVALID, "invalid DNS name");
     bad = (struct change_dns_set){.name = "a", .type = "NS", .value = "x"};
-    refused(w, CHANGE_DNS_SET, &bad, ERR_INVALID, "is none of");
+    refused(w, CHANGE_DNS_SET, &bad, ERR_INVALID, "invalid record type");
     struct change_dns_remove remove = {.name = "a.lan", .type = "", .value = "10.0.0.2"};
     must(w, CHANGE_DNS_REMOVE, &remove);
-    refused(w, CHANGE_DNS_REMOVE, &remove, ERR_NOTFOUND, "no such record");
+    refused(w, CHANGE_DNS_REMOVE, &remove, ERR_NOTFOUND, "no matching DNS record");
 }
 
 int main(void)

@@ -173,14 +173,14 @@ static void by_hand_it_goes_to_any_that_is_kept(void **state)
     deploy(w, (struct spec){.image = "one"});
     struct change_service_rollback back = {
         .stack = "app", .service = "web", .expected_revision = 1};
-    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_NOTFOUND, "no revision before");
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_NOTFOUND, "no previous revision");
     place(w, "app.web", 1, 1);
     deploy(w, (struct spec){.image = "two", .replicas = 7});
     deploy(w, (struct spec){.image = "three", .replicas = 7});
-    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_CONFLICT, "planned from 1");
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_CONFLICT, "planned from revision 1");
     back.expected_revision = 3;
     back.revision = 9;
-    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_NOTFOUND, "revision 9 is not kept");
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_NOTFOUND, "revision 9 is not in the history");
     back.revision = 2;
     must(w, CHANGE_SERVICE_ROLLBACK, &back);
     struct service web = get_service(w, "app.web");
@@ -188,7 +188,7 @@ static void by_hand_it_goes_to_any_that_is_kept(void **state)
     assert_int_equal(web.spec.replicas, 7);
     record_release(&service_type, &web);
     back.expected_revision = 4;
-    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_INVALID, "is what it has now");
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_INVALID, "is already at revision");
 }
 
 static void a_rollback_takes_its_ports_or_nothing(void **state)
@@ -225,7 +225,7 @@ static void a_restart_is_a_rollout_that_a_deploy_does_not_undo(void **state)
     deploy(w, (struct spec){.image = "one"});
     assert_rollout(w, 2, ROLLOUT_UPDATING);
     restart.service = "none";
-    refused(w, CHANGE_SERVICE_RESTART, &restart, ERR_NOTFOUND, "app.none does not exist");
+    refused(w, CHANGE_SERVICE_RESTART, &restart, ERR_NOTFOUND, "no such service: app.none");
 }
 
 static void a_stopped_service_gets_no_task(void **state)
@@ -279,7 +279,7 @@ static void a_held_task_is_released_when_the_slot_is_free(void **state)
                                         .hold = true};
     record_release(&service_type, &web);
     int64_t held = must(w, CHANGE_TASK_CREATE, &create);
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "has a task already");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "already has a task");
     report(w, 2,
            (struct task_observation){
                .task_id = held, .state = TASK_WAITING, .sequence = 1, .ready = true});
@@ -295,7 +295,7 @@ static void a_held_task_is_released_when_the_slot_is_free(void **state)
     must(w, CHANGE_TASK_RELEASE, &release);
     end.task_id = held;
     must(w, CHANGE_TASK_END, &end);
-    refused(w, CHANGE_TASK_RELEASE, &release, ERR_CONFLICT, "is to end");
+    refused(w, CHANGE_TASK_RELEASE, &release, ERR_CONFLICT, "is stopping or stopped");
 }
 
 static void a_move_is_noted_and_taken_back(void **state)
@@ -308,9 +308,9 @@ static void a_move_is_noted_and_taken_back(void **state)
     int64_t task = place(w, "app.web", 1, 1).id;
     int64_t global = place(w, "app.agent", 2, 2).id;
     struct change_task_move move = {.task_id = task, .node_id = 1, .reason = "by hand"};
-    refused(w, CHANGE_TASK_MOVE, &move, ERR_INVALID, "on that member already");
+    refused(w, CHANGE_TASK_MOVE, &move, ERR_INVALID, "already on that node");
     move.node_id = 9;
-    refused(w, CHANGE_TASK_MOVE, &move, ERR_CONFLICT, "member 9 does not exist");
+    refused(w, CHANGE_TASK_MOVE, &move, ERR_CONFLICT, "node 9 does not exist");
     move.node_id = 3;
     must(w, CHANGE_TASK_MOVE, &move);
     struct task row = get_task(w, task);
@@ -335,19 +335,21 @@ static void what_makes_no_sense_is_refused(void **state)
         struct spec spec;
         const char *why;
     } cases[] = {
-        {{.single = true, .mode = MODE_GLOBAL}, "only replicated services are single"},
-        {{.single = true, .lease_ms = 1000}, "is not within 5 s to 600 s"},
-        {{.lease_ms = 20000}, "is not single"},
-        {{.single = true, .options = {.pid = "host"}}, "its end cannot be seen to"},
-        {{.job = {.deadline_ms = 1000}}, "is no job"},
+        {{.single = true, .mode = MODE_GLOBAL}, "single is only supported for replicated"},
+        {{.single = true, .lease_ms = 1000}, "must be between 5 s and 600 s"},
+        {{.lease_ms = 20000}, "lease requires single"},
+        {{.single = true, .options = {.pid = "host"}}, "could not be stopped reliably"},
+        {{.job = {.deadline_ms = 1000}}, "are only for jobs"},
         {{.mode = MODE_REPLICATED_JOB, .job = {.schedule = "0 25 * * *"}}, "hour '25'"},
-        {{.mode = MODE_REPLICATED_JOB, .job = {.time_zone = "../x"}}, "name of a time zone"},
+        {{.mode = MODE_REPLICATED_JOB, .job = {.time_zone = "../x"}}, "invalid time zone name"},
         {{.mode = MODE_REPLICATED_JOB, .job = {.history = 101}}, "x-wherry.history"},
         {{.health = {.probe = PROBE_TCP}}, "port 0"},
-        {{.health = {.probe = PROBE_HTTP, .port = 80, .path = "/a b"}}, "blanks"},
-        {{.health = {.probe = PROBE_HTTP, .port = 80, .host = "a\r\nX: y"}}, "blanks"},
-        {{.health = {.probe = PROBE_TCP, .port = 80, .test = argv, .test_n = 1}}, "has both"},
-        {{.resources = twice, .resources_n = 2}, "once each"},
+        {{.health = {.probe = PROBE_HTTP, .port = 80, .path = "/a b"}}, "cannot contain spaces"},
+        {{.health = {.probe = PROBE_HTTP, .port = 80, .host = "a\r\nX: y"}},
+         "cannot contain spaces"},
+        {{.health = {.probe = PROBE_TCP, .port = 80, .test = argv, .test_n = 1}},
+         "cannot be combined with a probe"},
+        {{.resources = twice, .resources_n = 2}, "sorted and unique"},
         {{.spread = labels, .spread_n = 1}, "node.labels.KEY"},
     };
     setup(w);

@@ -44,10 +44,10 @@ static void a_host_belongs_to_one_stack(void **state)
     struct change_service_rollback back = {
         .stack = "app", .service = "web", .expected_revision = 2};
     deploy_app(w, &first, 1, false);
-    refused(w, CHANGE_STACK_DEPLOY, &other, ERR_EXISTS, "a.test belongs to stack app");
+    refused(w, CHANGE_STACK_DEPLOY, &other, ERR_EXISTS, "a.test is in use by stack app");
     deploy_app(w, &moved, 1, false);
     must(w, CHANGE_STACK_DEPLOY, &other);
-    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_EXISTS, "a.test belongs to stack new");
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_EXISTS, "a.test is in use by stack new");
     must(w, CHANGE_STACK_REMOVE, &(struct change_stack_remove){"new"});
     must(w, CHANGE_SERVICE_ROLLBACK, &back);
 }
@@ -62,10 +62,10 @@ static void services_that_share_an_address_agree(void **state)
     } cases[] = {
         {SERVICE("b", .host = "a.test"), ERR_EXISTS, "weight: to share it"},
         {SERVICE("b", .host = "a.test", .weight = 5, .rules.compress = true), ERR_INVALID,
-         "same settings"},
+         "settings must match"},
         {SERVICE("b", .host = "a.test", .path = "/b", .tls = ROUTE_TLS_NONE), ERR_INVALID,
          "only one"},
-        {SERVICE("b", .host = "b.test\nbackend x"), ERR_INVALID, "is not a host name"},
+        {SERVICE("b", .host = "b.test\nbackend x"), ERR_INVALID, "invalid host name"},
         {SERVICE("b", .host = "b.test", .rules.auth = "gone@1"), ERR_CONFLICT, "does not exist"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

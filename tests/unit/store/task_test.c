@@ -30,12 +30,12 @@ static void test_create_is_refused_when_late(void **state)
     refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "service app.web changed at");
     create.service_index = w->index - 1;
     must(w, CHANGE_TASK_CREATE, &create);
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "app.web.1 has a task already");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "app.web.1 already has a task");
     create.slot = 4;
     refused(w, CHANGE_TASK_CREATE, &create, ERR_INVALID, "no slot 4");
     create.slot = 2;
     create.node_id = 9;
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "member 9 does not exist");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "node 9 does not exist");
     create.node_id = 3;
     struct change_node_status down = {.node_id = 3, .status = NODE_DOWN};
     must(w, CHANGE_NODE_STATUS, &down);
@@ -58,10 +58,10 @@ static void test_one_successor_stands_beside_a_task(void **state)
     struct change_task_create create = {
         .service_id = web.id, .service_index = web.modified_index, .slot = 1, .node_id = 3};
     record_release(&service_type, &web);
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "has a task already");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "already has a task");
     create.beside = true;
     must(w, CHANGE_TASK_CREATE, &create);
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "has a task already");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "already has a task");
 }
 
 static void test_a_slot_is_free_again_when_its_task_is_to_end(void **state)
@@ -174,7 +174,7 @@ static void test_reports_never_go_back(void **state)
     assert_string_equal(task.message, "gave up");
     record_release(&task_type, &task);
     struct change_task_report nobody = {.node_id = 9};
-    refused(w, CHANGE_TASK_REPORT, &nobody, ERR_NOTFOUND, "member 9");
+    refused(w, CHANGE_TASK_REPORT, &nobody, ERR_NOTFOUND, "node 9");
     report(w, 2, (struct task_observation){.task_id = 999, .state = TASK_RUNNING, .run = 1});
 }
 
@@ -200,12 +200,12 @@ static void test_remove_needs_an_end(void **state)
     setup_app(w, 2);
     int64_t id = place(w, "app.web", 1, 2).id;
     struct change_task_remove removal = {.task_id = id};
-    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "app.web.1 is not over");
+    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "app.web.1 has not finished");
     struct change_task_end end = {.task_id = id};
     must(w, CHANGE_TASK_END, &end);
-    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "is not over");
+    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "has not finished");
     removal.lost = true;
-    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "its member is up");
+    refused(w, CHANGE_TASK_REMOVE, &removal, ERR_CONFLICT, "its node is up");
     struct change_node_status down = {.node_id = 2, .status = NODE_DOWN};
     must(w, CHANGE_NODE_STATUS, &down);
     must(w, CHANGE_TASK_REMOVE, &removal);
@@ -319,7 +319,7 @@ static void test_the_range_of_networks_ends(void **state)
     must(w, CHANGE_CLUSTER_INIT, &init);
     char *networks[] = {"a", "b", "c", "d"};
     struct change_stack_deploy deploy = {.name = "one", .networks = networks, .networks_n = 4};
-    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_NOSPACE, "range 10.64.0.0/18: all 3 are in use");
+    refused(w, CHANGE_STACK_DEPLOY, &deploy, ERR_NOSPACE, "pool 10.64.0.0/18: all 3 are in use");
     deploy.networks_n = 3;
     must(w, CHANGE_STACK_DEPLOY, &deploy);
     struct change_stack_remove removal = {.name = "one"};

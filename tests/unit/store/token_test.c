@@ -40,10 +40,10 @@ static void test_made_as_asked(void **state)
     assert_int_equal(token.created_ms, w->now_ms);
     record_release(&token_type, &token);
     create.token.hash = HASH_C;
-    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_EXISTS, "token named ci");
+    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_EXISTS, "token ci already exists");
     create.token.name = "ci2";
     create.token.hash = HASH_B;
-    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_EXISTS, "exists already");
+    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_EXISTS, "this token already exists");
     create.token.name = "";
     create.token.hash = HASH_C;
     must(w, CHANGE_TOKEN_CREATE, &create);
@@ -64,27 +64,29 @@ static void test_what_makes_no_sense(void **state)
         const char *text;
     } cases[] = {
         {{.kind = TOKEN_CALL, .hash = BYTES("short")}, ERR_INVALID, "hash"},
-        {{.kind = TOKEN_CALL, .hash = HASH_B, .name = "12"}, ERR_INVALID, "no name for a token"},
-        {{.kind = TOKEN_CALL, .hash = HASH_B, .name = "a b"}, ERR_INVALID, "no name for a token"},
+        {{.kind = TOKEN_CALL, .hash = HASH_B, .name = "12"}, ERR_INVALID, "invalid token name"},
+        {{.kind = TOKEN_CALL, .hash = HASH_B, .name = "a b"}, ERR_INVALID, "invalid token name"},
         {{.kind = TOKEN_CALL, .hash = HASH_B, .expires_ms = -1}, ERR_INVALID, "1970"},
         {{.kind = TOKEN_CALL, .hash = HASH_B, .stacks = stacks, .stacks_n = 1},
          ERR_INVALID,
-         "an admin may do everything"},
+         "an admin has full access"},
         {{.kind = TOKEN_CALL,
           .role = TOKEN_VIEWER,
           .hash = HASH_B,
           .stacks = stacks,
           .stacks_n = 2},
          ERR_INVALID,
-         "no name of a stack"},
+         "invalid stack name"},
         {{.kind = TOKEN_CALL,
           .role = TOKEN_VIEWER,
           .hash = HASH_B,
           .stacks = many,
           .stacks_n = ARRAY_SIZE(many)},
          ERR_TOOBIG,
-         "at most 64"},
-        {{.kind = TOKEN_JOIN, .hash = HASH_B, .role = TOKEN_VIEWER}, ERR_INVALID, "call tokens"},
+         "(limit 64)"},
+        {{.kind = TOKEN_JOIN, .hash = HASH_B, .role = TOKEN_VIEWER},
+         ERR_INVALID,
+         "only apply to API tokens"},
         {{.kind = TOKEN_JOIN, .hash = HASH_B, .stacks = stacks, .stacks_n = 1},
          ERR_INVALID,
          "limited to stacks"},
@@ -155,7 +157,7 @@ static void test_there_is_a_limit(void **state)
         must(w, CHANGE_TOKEN_CREATE, &create);
     }
     hash[31] = 1;
-    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_TOOBIG, "1000 tokens");
+    refused(w, CHANGE_TOKEN_CREATE, &create, ERR_TOOBIG, "too many tokens (limit 1000)");
 }
 
 static void test_a_witness_token_lets_no_member_in(void **state)
