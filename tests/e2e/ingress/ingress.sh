@@ -178,7 +178,7 @@ test_case "each once" test "$(grep -c /first "$LAB_RUN/followed")" = 1
 token=$(w 1 token create -q --role deployer --stack blog)
 as_blog() { "$WHERRY" -H "$PREFIX.1" --token "$token" "$@"; }
 test_case "a token for one stack sees only its requests" test "$(as_blog ingress log --format '{site}' | sed 's/^www.//' | sort -u)" = news.test
-test_case "and pauses no other" says "no service uses the host name" as_blog ingress pause shop.test
+test_case "and pauses no other" says "no service uses host name .shop.test." as_blog ingress pause shop.test
 metrics() { in_host 2 curl -s http://127.0.0.1:7480/metrics | grep ingress; }
 test_case "metrics count by route and status" soon shows '^wherry_ingress_requests_total\{route="news.test",code="4xx"\} 2$' metrics
 

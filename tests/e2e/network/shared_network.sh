@@ -58,7 +58,7 @@ test_case "its port leads to whoever listens in it" wait_for 10 "an answer" answ
 test_case "and so does its name" wait_for 10 "an answer" by_name 2
 test_case "they see each other on loopback" w 1 exec shared.watch.1 wget -q -O /dev/null http://127.0.0.1/
 test_case "and the names of the cluster" w 1 exec shared.site.1 wget -q -O /dev/null http://gate/
-says_whose() { w 1 ps shared | grep -q 'shared\.site\.1 .*of shared\.gate\.1'; }
+says_whose() { w 1 ps shared | grep -q 'shared\.site\.1 .*shared with shared\.gate\.1'; }
 test_case "ps says whose" says_whose
 
 # The other's process ends: the network stays, and nobody else is restarted.

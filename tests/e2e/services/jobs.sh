@@ -45,7 +45,7 @@ test_case "deployed again it does not run again" is count.add number 1
 test_case "by hand it does" w 2 job run count.add
 test_case "as its second run" is count.add number 2
 test_case "whose cause is known" is count.add cause "by hand"
-test_case "a service that is no job cannot" says "is not a job" w 1 job run count.after
+test_case "a service that is no job cannot" says "no such job: count.after" w 1 job run count.after
 w 1 rm count >/dev/null
 
 # --- failure, retries, deadline -------------------------------------------------------------------

@@ -60,7 +60,7 @@ services:
 YAML
 )" >/dev/null 2>&1
 form() { test_case "$1" wait_for 20 "it" got "$2"; }
-form "a webhook gets the problem and its remedy" '.path == "/all" and .body.level == "broken" and (.body.text | test("What to do: .wherry why shop.web"))'
+form "a webhook gets the problem and its remedy" '.path == "/all" and .body.level == "broken" and (.body.text | test("What to do: run .wherry why shop.web"))'
 form ntfy '.path == "/topic" and .headers.Title == "Wherry: blog.web is broken" and .headers.Authorization == "Bearer tk_1" and (.body | test("é"))'
 form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.message | test("no tasks running"))'
 form Slack '.path == "/slack" and (.body.text | test("&lt;!here&gt;"))'
