@@ -116,9 +116,9 @@ test_case "rules that were flushed come back" wait_for 30 "both ways" works
 # A firewall that leaves no room.
 in_host 1 nft 'add table inet strict; add chain inet strict pass { type filter hook forward priority 10; policy drop; }'
 test_case "one that leaves no room stops it" wait_for 20 "nothing" broken
-told() { w 1 network status 2>&1 | grep -q 'n1: chain pass of table inet strict drops container traffic'; }
+told() { w 1 network status 2>&1 | grep -q 'n1: chain pass in table inet strict drops container traffic'; }
 test_case "which is told" wait_for 30 "the warning" told
-test_case "by the status, too" wait_for 20 "the warning" unwell '^  n1 +chain pass of table inet strict drops' 2
+test_case "by the status, too" wait_for 20 "the warning" unwell '^  n1 +chain pass in table inet strict drops' 2
 w 1 network status 2>&1 | sed -n "s/.*add it to your nftables config: \\(nft '.*'\\)$/\\1/p" >"$LAB_RUN/command"
 test_case "the command that is told" in_host 1 bash -e "$LAB_RUN/command"
 test_case "opens it" wait_for 20 "both ways" works
