@@ -193,7 +193,7 @@ test_case "and the labels of the file" spec '[.[0].spec.labels[].key] == ["from.
 sed -i 's/shm_size: 16m/shm_size: 32m/' "$file"
 test_case "a plan names what changes" grep -q 'shm_bytes' <(w 1 plan -f "$file")
 plan_bad() { sed 's/cap_drop: \[ALL\]/cap_drop: [FLY]/' "$file" >"$folder/bad.yaml" && w 1 plan -f "$folder/bad.yaml"; }
-test_case "nonsense is refused where it stands" says 'bad.yaml:[0-9]+:[0-9]+: services.full.cap_drop: .FLY. must be a capability' plan_bad
+test_case "nonsense is refused where it stands" says 'bad.yaml:[0-9]+:[0-9]+: services.full.cap_drop: .FLY. must be a Linux capability' plan_bad
 
 # --- who may ----------------------------------------------------------------------------------------
 host_net 9

@@ -143,7 +143,7 @@ test_case "a revoked one" eval 'w 1 token rm laptop && soon revoked remote ps'
 
 wait_for 30 "both members" members_up 1 2
 d wait "$(d run -d --name once -l wherry.node=n2 $image sh -c 'exit 4')" >/dev/null
-test_case "a drain says what stays" says "container web will not be moved" w 1 node drain n2 </dev/null
+test_case "a drain says what stays" says "Container web will not be moved" w 1 node drain n2 </dev/null
 test_case "and does not wait for it" w 1 node drain --yes --timeout 60s n2
 host_kill 2
 host_boot 2

@@ -33,8 +33,8 @@ refuses "an unknown CA is not trusted" "has an untrusted certificate" login $tls
 access $tls ca "$ca"
 refuses "a registry that wants credentials says so" "wherry registry login" login $tls
 credentials $tls u wrong
-refuses "a wrong password is refused" "rejected the credentials" login $tls
-refuses "by a pull as well" "rejected the credentials" pull $tls/team/app:1
+refuses "a wrong password is refused" "did not accept the credentials" login $tls
+refuses "by a pull as well" "did not accept the credentials" pull $tls/team/app:1
 credentials $tls u pass
 succeeds "the right one opens" login $tls
 is "what a tag stands for" "$(drive resolve $tls/team/app:1)" "$digest"
@@ -48,7 +48,7 @@ refuses "unless there is a CA; another name's certificate is not taken" "has an 
 
 # --- tokens ---
 access $tokens ca "$ca"
-refuses "without credentials a token does not open" "denied access" pull $tokens/team/app:1
+refuses "without credentials a token does not open" "did not allow access" pull $tokens/team/app:1
 succeeds "but what is public comes" pull $tokens/public/app:1
 credentials $tokens u wrong
 refuses "a token service's words are heard" "incorrect username or password" login $tokens
@@ -67,7 +67,7 @@ forget
 succeeds "a token that ends is renewed in the middle of a pull" pull $plain/fewuses/app:1
 is "more than once" "$(($(grep -c "GET /token" "$dir/5450.log") > 1))" 1
 : >"$dir/5450.log"
-refuses "tokens that never do end it" "denied access" pull $plain/neverenough/app:1
+refuses "tokens that never do end it" "did not allow access" pull $plain/neverenough/app:1
 is "after one renewal" "$(grep -c "GET /token" "$dir/5450.log")" 1
 
 # --- where credentials do not go ---
@@ -96,7 +96,7 @@ credentials $stub u "$password"
 refuses "no redirect from TLS to plain HTTP" "from HTTPS to plain HTTP" pull $stub/away/app:1
 refuses "no credentials to a token service without TLS" "token service without TLS" \
     pull $stub/plaintoken/app:1
-refuses "a registry that repeats credentials" "denied access" pull $plain/echo/app:1
+refuses "a registry that repeats credentials" "did not allow access" pull $plain/echo/app:1
 is "does not have them in an error" "$(drive pull $plain/echo/app:1 | grep -c "$(printf u:%s "$password" | base64)")" 0
 (STALL_S=2 drive pull $plain/stall/app:1 >"$dir/stalled" 2>&1) &
 for _ in $(seq 50); do

@@ -53,7 +53,7 @@ test_case "files of two names are one" [ "$(stat -c %h "$data/1/volumes/.snapsho
 goes_on() { local a; a=$(cat "$data/1/volumes/shop_data/a"); sleep 0.3; [ "$(cat "$data/1/volumes/shop_data/a")" != "$a" ]; }
 test_case "and the program goes on" wait_for 5 "a new number" goes_on
 test_case "one with a name that is taken" says "already has a snapshot named 'first'" w 1 volume snapshot create shop_data first
-test_case "one of a volume that is not there" says "volume 'none' not found" w 1 volume snapshot create none
+test_case "one of a volume that is not there" says "no such volume: none" w 1 volume snapshot create none
 test_case "one with a bad name" says "invalid snapshot name" w 1 volume snapshot create shop_data ../x
 named() { [[ "$(w 1 volume snapshot create -q shop_data)" =~ ^20[0-9]{6}-[0-9]{6}$ ]]; }
 test_case "one named by the time" named

@@ -45,7 +45,7 @@ test_case "its files are in it" bash -c "tar tf $dir/data.tar | grep -q 'a/b/wit
 test_case "with owners" bash -c "tar tvf $dir/data.tar --numeric-owner | grep -q '1000/1001.*a/one'"
 test_case "not over a file" says "already exists: choose another name" w 1 volume backup --node "$from" app_data "$dir/data.tar"
 test_case "to a pipe" bash -c "WHERRY_HOST=unix://$LAB_RUN/1/wherry.sock $WHERRY volume backup --node $from app_data - | tar t | grep -q large"
-test_case "a volume that is none" says "volume 'nothing' not found" w 1 volume backup --node "$from" nothing "$dir/x.tar"
+test_case "a volume that is none" says "no such volume: nothing" w 1 volume backup --node "$from" nothing "$dir/x.tar"
 test_case "leaves no file" [ -z "$(ls "$dir" | grep x.tar)" ]
 test_case "a member that is none" says "no such node: n9" w 1 volume backup --node n9 app_data "$dir/x.tar"
 
