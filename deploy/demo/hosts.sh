@@ -52,6 +52,8 @@ in_host() { # in_host N COMMAND...
 
 # The network of host N: a namespace with one link to the switch.
 host_net() {
+    # The kernel removes the links of a deleted namespace later, so the old one may still exist.
+    ip -n "$LAB-lan" link del "p$1" 2>/dev/null || true
     ip netns add "$LAB-$1"
     ip -n "$LAB-$1" link set lo up
     ip link add eth0 netns "$LAB-$1" type veth peer name "p$1" netns "$LAB-lan"
@@ -153,7 +155,6 @@ host_boot() {
     host_unmount "$1"
     host_remove_cgroups "$1"
     rm -rf "${LAB_RUN:?}/$1"
-    ip -n "$LAB-lan" link del "p$1" 2>/dev/null
     ip netns del "$LAB-$1"
     host_net "$1"
     daemon_start "$1"

@@ -64,7 +64,7 @@ refuses "no challenge" "expected Basic or Bearer" pull $stub/no401/app:1
 refuses "an endless challenge" "registry $stub" pull $stub/long401/app:1
 credentials $stub u pass
 : >"$dir/5450.log"
-refuses "a registry that never takes them" "rejected the credentials" pull $stub/loop401/app:1
+refuses "a registry that never takes them" "did not accept the credentials" pull $stub/loop401/app:1
 is "is asked twice" "$(grep -c loop401 "$dir/5450.log")" 2
 credentials $stub
 refuses "a refusal in its own words, made printable" "not ?[31mfor you" pull $stub/denied/app:1

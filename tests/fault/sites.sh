@@ -28,7 +28,8 @@ revive "$victim"
 
 address() {
     says "in use" w 1 ingress address "$PREFIX.9" && says "in use" w 1 ingress address fd00:5::9 &&
-        says "in use" w 1 ingress address "$PREFIX.1" && says "not in any subnet" w 1 ingress address 192.0.2.10 &&
+        says "already an address of this node" w 1 ingress address "$PREFIX.1" &&
+        says "not in any subnet" w 1 ingress address 192.0.2.10 &&
         says "IP addresses such as" w 1 ingress address "$PREFIX.$moving/24" &&
         w 1 ingress address "$PREFIX.$moving" fd00:5::100 && served shop.test 1 2 3 $moving &&
         wait_for 10 "IPv6" visit6 && wait_for 10 "one holder" one_holder

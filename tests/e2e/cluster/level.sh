@@ -48,5 +48,5 @@ test_case "upgraded again, it runs on" wait_for 30 "three members" members_up 1 
 
 host_up 4
 token=$(w 1 token -q)
-test_case "a machine that is too old may not join" says "too old for this cluster" w 4 join "$PREFIX.1:7400" --token "$token"
+test_case "a machine that is too old may not join" says "is too old: it supports feature level $old" w 4 join "$PREFIX.1:7400" --token "$token"
 finish
