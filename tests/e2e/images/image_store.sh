@@ -12,6 +12,8 @@ for program in "$driver" "$programs/wherry-image"; do
     [ -x "$program" ] || { echo "$program is missing: make $program"; exit 2; }
 done
 deploy/demo/images.sh "$images" busybox redis torture || exit 2
+# Without a network, repairing an image of a public registry fails at once.
+[ -n "$WHERRY_STORE_TEST" ] || WHERRY_STORE_TEST=1 exec unshare -n tests/e2e/images/image_store.sh "$driver" "$programs" "$images"
 images=$(realpath "$images")
 dir=$(mktemp -d /var/tmp/wherry-store.XXXXXX)
 data=$dir/data
