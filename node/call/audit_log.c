@@ -54,6 +54,6 @@ void audit_log_end(const struct api_call *c, const struct reply *reply)
     snprintf(number, sizeof(number), "%08" PRIx32, c->number);
     reply_get_err(reply, &err);
     log_request(err.code ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, "call", number,
-                "%s%s%s: %s after %" PRId64 " ms", c->verb->name, *by ? " from " : "", by,
+                "%s%s%s: %s (took %" PRId64 " ms)", c->verb->name, *by ? " from " : "", by,
                 err.code ? err.msg : "done", clock_boot_ms() - c->begun_ms);
 }
