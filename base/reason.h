@@ -75,6 +75,9 @@ struct err;
     X(INVALID_CONTAINER_NAME, "invalid_container_name")                                            \
     X(REVISION_IS_CURRENT, "revision_is_current")                                                  \
     X(LAST_NODE, "last_node")                                                                      \
+    X(IN_USE, "in_use")                                                                            \
+    X(SUBNET_OVERLAP, "subnet_overlap")                                                            \
+    X(INVALID_TOKEN, "invalid_token")                                                              \
     /* Other errors */                                                                             \
     X(UNKNOWN_OPTION, "unknown_option")                                                            \
     X(MISSPELLED_OPTION, "misspelled_option")                                                      \

@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
+#include "cli/common/print_error.h"
 #include "cli/habit.h"
 #include "cli/settings.h"
 #include "cli/topics.h"
@@ -266,6 +267,15 @@ static int own_arguments(const struct command *command, const struct arg_set *se
     return at < argc ? at : argc;
 }
 
+/* Parsing stops at the first mistake, which may come before --json. */
+static bool mentions_json(int argc, char *const *argv)
+{
+    for (int i = 0; i < argc && !str_equal(argv[i], "--"); i++)
+        if (str_equal(argv[i], "--json"))
+            return true;
+    return false;
+}
+
 static int run_command(struct cli *cli, const struct chosen *chosen, int argc, char **argv,
                        struct err *err)
 {
@@ -285,6 +295,7 @@ static int run_command(struct cli *cli, const struct chosen *chosen, int argc, c
         settings_read(cli, command, options, &defaults, &settings, &unset);
     settings_begin(cli, &defaults);
     int own = own_arguments(command, sets, ARRAY_SIZE(sets), argc, argv);
+    bool json = mentions_json(own, argv);
     int words = args_parse(sets, ARRAY_SIZE(sets), own, argv, err);
     if (words >= 0) {
         memmove(argv + words, argv + own, (size_t)(argc - own) * sizeof(*argv));
@@ -292,7 +303,7 @@ static int run_command(struct cli *cli, const struct chosen *chosen, int argc, c
     }
     int rv = words;
     settings_end(cli, &defaults);
-    cli->json |= cli->format != NULL;
+    cli->json |= cli->format != NULL || (words < 0 && json);
     if (str_equal(cli->format, "json")) /* as Docker has it */
         cli->format = NULL;
     if (rv >= 0 && cli->help)
@@ -342,6 +353,8 @@ int cli_main(const struct program *program, int argc, char **argv)
     argc = argc > 0 ? argc - 1 : 0;
     argv++;
     int rv = choose(program, &argc, argv, &chosen, &err);
+    if (rv < 0 || !chosen.command)
+        cli.json = mentions_json(argc, argv);
     if (rv == 0 && chosen.command)
         rv = run_command(&cli, &chosen, argc, argv, &err);
     else if (rv == 0)
@@ -351,11 +364,6 @@ int cli_main(const struct program *program, int argc, char **argv)
         rv = err_errno(&err, errno, "write to standard output");
     if (rv == 0)
         return cli.exit_status;
-    cli_warn("%s", err.msg);
-    if (cli.json && !cli.format) {
-        cleanup_buf struct buf line = BUF_INIT;
-        err_put_json(&err, &line);
-        fputs(line.data, stderr);
-    }
+    cli_print_error(&cli, &err);
     return err_exit_status(err.code);
 }

@@ -116,6 +116,7 @@ const struct topic topics[] = {
      "  WHERRY_TOKEN            same as --token; used with WHERRY_HOST and by 'login'\n"
      "  WHERRY_CONTEXT          same as --context\n"
      "  WHERRY_CONFIG           settings file to use instead of the default two\n"
+     "  WHERRY_JSON_ERRORS      if 1, every command also prints its error as JSON\n"
      "  XDG_CONFIG_HOME         contains wherry/ with contexts and settings\n"
      "                          (default ~/.config)\n"
      "  COMPOSE_FILE            Compose files to use when -f is not given\n"

@@ -2,6 +2,7 @@
 /* Records from JSON, which comes from anywhere. */
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "base/record/record.h"
 
 #include <jansson.h>
@@ -158,7 +159,8 @@ static int read_record(struct place *at, const struct record_type *type, const j
         const struct field *f = find_field(type, name);
         size_t before = enter(at, name);
         if (!f && !at->lenient)
-            rv = err_set(err, ERR_INVALID, "%s: unknown field in %s", at->path, type->name);
+            rv = err_set_reason(err, ERR_INVALID, REASON_UNKNOWN_FIELD, at->path,
+                                "%s: unknown field in %s", at->path, type->name);
         else if (f && !json_is_null(value))
             rv = read_field(at, f, value, record, err);
         at->path[before] = '\0';

@@ -5,6 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/filter.h"
 #include "cli/common/format.h"
+#include "cli/common/print_error.h"
 #include "cli/common/retry.h"
 #include "cli/common/target.h"
 #include "cli/text/table.h"
@@ -234,7 +235,7 @@ int cli_next(struct cli *cli, int n, struct err *err)
     if (n == 1)
         return err->code;
     advice_add(cli, err);
-    cli_warn("%s", err->msg);
+    cli_print_error(cli, err);
     cli->exit_status = err_exit_status(err->code);
     return 0;
 }

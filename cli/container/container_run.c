@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
+#include "cli/common/print_error.h"
 #include "cli/container/container.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"
@@ -93,7 +94,7 @@ static int in_foreground(struct run *run, struct err *err)
 static int not_started(struct run *run, const struct err *err)
 {
     struct err ignored;
-    cli_warn("%s", err->msg);
+    cli_print_error(run->cli, err);
     if (run->options->remove)
         remove_it(run, &ignored);
     run->cli->exit_status = container_not_started(reason_of_failed_start(err));

@@ -4,6 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/print_error.h"
 #include "cli/container/session.h"
 #include "cli/text/terminal.h"
 
@@ -45,7 +46,7 @@ static bool names(const struct arg_texts *env, const char *key)
 static int not_started(struct cli *cli, const struct err *err)
 {
     bool missing = reason_is_missing_command(reason_of_failed_start(err));
-    cli_warn("%s", err->msg);
+    cli_print_error(cli, err);
     cli->exit_status = missing ? STATUS_NOT_FOUND : STATUS_NOT_STARTED;
     return 0;
 }

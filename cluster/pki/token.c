@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/reason.h"
 #include "cluster/pki/cert.h"
 
 #include <openssl/crypto.h>
@@ -82,20 +83,23 @@ int token_parse(const char *token, enum token_kind *ret_kind, unsigned char ret_
                 unsigned char ret_secret_hash[32], struct err *err)
 {
     if (!str_starts(token, prefix))
-        return err_set(err, ERR_INVALID, "invalid token: it must start with '%s'", prefix);
+        return err_set_reason(err, ERR_INVALID, REASON_INVALID_TOKEN, NULL,
+                              "invalid token: it must start with '%s'", prefix);
     if (strlen(token) != TOKEN_LEN)
-        return err_set(
-            err, ERR_INVALID,
+        return err_set_reason(
+            err, ERR_INVALID, REASON_INVALID_TOKEN, NULL,
             "invalid token: %zu characters, expected %d; check that you copied all of it",
             strlen(token), TOKEN_LEN);
     char letter = token[PREFIX_LEN];
     if ((letter != 'j' && letter != 'c') || token[PREFIX_LEN + 1] != '-')
-        return err_set(err, ERR_INVALID, "this version does not support this type of token");
+        return err_set_reason(err, ERR_INVALID, REASON_INVALID_TOKEN, NULL,
+                              "this version does not support this type of token");
     unsigned char hash[DIGEST_BYTES];
     unsigned char secret[SECRET_BYTES];
     if (token[SECRET_AT - 1] != '-' || !decode_part(token + HASH_AT, hash, sizeof(hash)) ||
         !decode_part(token + SECRET_AT, secret, sizeof(secret)))
-        return err_set(err, ERR_INVALID, "the token is corrupt; copy it again");
+        return err_set_reason(err, ERR_INVALID, REASON_INVALID_TOKEN, NULL,
+                              "the token is corrupt; copy it again");
     *ret_kind = letter == 'j' ? TOKEN_JOIN : TOKEN_CALL;
     memcpy(ret_ca_hash, hash, sizeof(hash));
     digest_of(secret, sizeof(secret), ret_secret_hash);

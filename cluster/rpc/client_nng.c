@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cluster/address.h"
 #include "cluster/pki/tls.h"
 
@@ -68,9 +69,10 @@ static int connect_to(const struct address *address, int64_t deadline_ms, int *r
         fd = connect_one(a, deadline_ms);
     freeaddrinfo(found);
     if (fd < 0)
-        return err_set(err, ERR_UNAVAILABLE,
-                       "cannot connect to %s port %s: %s; is the daemon running and the port open?",
-                       address->host, address->port, strerror(-fd));
+        return err_set_reason(
+            err, ERR_UNAVAILABLE, fd == -ECONNREFUSED ? REASON_CONNECTION_REFUSED : REASON_NONE,
+            NULL, "cannot connect to %s port %s: %s; is the daemon running and the port open?",
+            address->host, address->port, strerror(-fd));
     *ret_fd = fd;
     return 0;
 }

@@ -373,9 +373,10 @@ static int check_unused(const struct volume_state *v, struct err *err)
     if (v->users_n == 0)
         return 0;
     bool task = v->users[0][0] == 't';
-    return err_set(err, ERR_CONFLICT, "volume %.130s is in use by container %.40s%s: %s first",
-                   v->name, v->users[0], v->users_n > 1 ? " and others" : "",
-                   task ? "remove its service" : "run 'wherry container rm' on it");
+    return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, v->name,
+                          "volume %.130s is in use by container %.40s%s: %s first", v->name,
+                          v->users[0], v->users_n > 1 ? " and others" : "",
+                          task ? "remove its service" : "run 'wherry container rm' on it");
 }
 
 /* May the data go that the cluster's services have here? */

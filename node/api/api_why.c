@@ -165,12 +165,24 @@ static bool matches(const struct asking *a, const struct service *s)
            (!a->name.service || str_equal(s->name, a->name.service));
 }
 
+/* A slot exists if @s should fill it, even while it has no task. */
+static bool has_slot(const struct asking *a, const struct service *s, int64_t slot)
+{
+    for (size_t i = 0; i < a->view.tasks_n; i++)
+        if (a->view.tasks[i].service_id == s->id && a->view.tasks[i].slot == slot)
+            return true;
+    for (size_t i = 0; i < a->plan.unplaced_n; i++)
+        if (a->plan.unplaced[i].service_id == s->id && a->plan.unplaced[i].slot == slot)
+            return true;
+    return slot <= s->spec.replicas;
+}
+
 void api_service_why(struct api_call *c, const void *request)
 {
     const struct filter_request *r = request;
     struct asking a = {.caller = &c->caller};
     struct err err = {0};
-    bool found = false;
+    bool found = false, slot_missing = false;
     if (*str_or_empty(r->name) && object_name_parse(r->name, &a.name, &err) < 0) {
         api_fail(c, &err);
         return;
@@ -182,11 +194,15 @@ void api_service_why(struct api_call *c, const void *request)
         if (!matches(&a, s))
             continue;
         found = true;
+        slot_missing = a.name.slot && !has_slot(&a, s, a.name.slot);
         look_at_service(&a, s);
         look_at_unplaced(&a, s);
         look_at_tasks(&a, s);
     }
-    if (found || !*str_or_empty(r->name))
+    if (slot_missing)
+        api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_TASK, r->name,
+                        "no such task: %.130s (see 'wherry ps')", r->name);
+    else if (found || !*str_or_empty(r->name))
         api_reply(c, &a.reply);
     else
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, r->name,

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -197,9 +198,10 @@ static void answered(struct check *check)
     if (--check->waiting > 0)
         return;
     if (check->held)
-        err_set(&err, ERR_CONFLICT, "%s%s: publish different ports, or stop what is using them",
-                check->told.len ? check->told.data : "",
-                check->held > TOLD_MAX ? "; and more" : "");
+        err_set_reason(&err, ERR_CONFLICT, REASON_PORT_IN_USE, NULL,
+                       "%s%s: publish different ports, or stop what is using them",
+                       check->told.len ? check->told.data : "",
+                       check->held > TOLD_MAX ? "; and more" : "");
     if (check->again && !check->held)
         ask_all(check);
     else

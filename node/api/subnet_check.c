@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
 #include "store/store.h"
@@ -12,8 +13,8 @@
 
 #define REMEDY "choose another subnet, or use the macvlan driver to put tasks on the LAN"
 
-static int check_nodes(struct store *store, const struct network_prefix *range, const char *subnet,
-                       struct err *err)
+static int check_nodes(struct store *store, const struct network_prefix *range, const char *network,
+                       const char *subnet, struct err *err)
 {
     struct node *nodes;
     size_t n;
@@ -25,8 +26,9 @@ static int check_nodes(struct store *store, const struct network_prefix *range, 
         str_fill(host, sizeof(host), str_or_empty(nodes[i].address));
         host[strcspn(host, ":")] = '\0';
         if (netip_parse(host, &address) && netprefix_contains(range, &address))
-            rv = err_set(err, ERR_INVALID, "subnet %s contains the address of node %s; " REMEDY,
-                         subnet, nodes[i].name);
+            rv = err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
+                                "subnet %s contains the address of node %s; " REMEDY, subnet,
+                                nodes[i].name);
     }
     record_free_list(&node_type, nodes, n);
     return rv;
@@ -39,8 +41,8 @@ static struct in_addr address_of(const struct sockaddr *address)
 
 /* Other interfaces do not count: Docker's bridges keep their subnets while a project is imported.
  */
-static int check_lan(const struct daemon *d, const struct network_prefix *range, const char *subnet,
-                     struct err *err)
+static int check_lan(const struct daemon *d, const struct network_prefix *range,
+                     const char *network, const char *subnet, struct err *err)
 {
     struct ifaddrs *all;
     int rv = 0;
@@ -54,8 +56,9 @@ static int check_lan(const struct daemon *d, const struct network_prefix *range,
         const int bits = __builtin_popcount(address_of(i->ifa_netmask).s_addr);
         const struct network_prefix lan = netprefix_around(&own, (uint8_t)(NETIP_4_BITS + bits));
         if (netprefix_contains(&lan, &range->address) || netprefix_contains(range, &lan.address))
-            rv = err_set(err, ERR_INVALID, "subnet %s overlaps the LAN of node %s (%s); " REMEDY,
-                         subnet, d->name, i->ifa_name);
+            rv = err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
+                                "subnet %s overlaps the LAN of node %s (%s); " REMEDY, subnet,
+                                d->name, i->ifa_name);
     }
     freeifaddrs(all);
     return rv;
@@ -69,8 +72,8 @@ int subnet_check(struct daemon *d, const char *network, const char *subnet, stru
         return 0;
     const bool exists = store_find(d->store, TABLE_NETWORK, str_or_empty(network), &row) == 0 &&
                         str_equal(row.prefix, subnet);
-    if (check_nodes(d->store, &range, subnet, err) < 0 ||
-        (!exists && check_lan(d, &range, subnet, err) < 0))
+    if (check_nodes(d->store, &range, network, subnet, err) < 0 ||
+        (!exists && check_lan(d, &range, network, subnet, err) < 0))
         return err_wrap(err, "network %.60s", str_or_empty(network));
     return 0;
 }

@@ -75,16 +75,18 @@ int caller_from_token(struct store *store, const char *text, int64_t now_ms,
         return rv;
     hex_encode(secret_hash, sizeof(secret_hash), hex);
     if (store_find(store, TABLE_TOKEN, hex, &token) < 0)
-        return err_set(err, ERR_DENIED,
-                       "this token is invalid or was revoked; ask an admin to create one with "
-                       "'wherry token create'");
+        return err_set_reason(
+            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+            "this token is invalid or was revoked; ask an admin to create one with "
+            "'wherry token create'");
     if (token.kind != TOKEN_CALL)
-        rv = err_set(err, ERR_DENIED,
-                     "this is a join token, not an API token; ask an admin to create one with "
-                     "'wherry token create'");
+        rv = err_set_reason(
+            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+            "this is a join token, not an API token; ask an admin to create one with "
+            "'wherry token create'");
     else if (caller_token_is_over(store, &token, now_ms))
-        rv = err_set(
-            err, ERR_DENIED,
+        rv = err_set_reason(
+            err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
             "this token has expired; ask an admin to create a new one with 'wherry token create'");
     if (rv < 0)
         record_release(&token_type, &token);

@@ -249,7 +249,11 @@ static int add_to_line(struct http_request *r, char c)
     bool after_cr = r->line.len > 0 && r->line.data[r->line.len - 1] == '\r';
     if (after_cr || (iscntrl((unsigned char)c) && c != '\t' && c != '\r'))
         return ERR_INVALID;
-    buf_putc(&r->line, c);
+    /* Clients such as curl send UTF-8 in a query as it is, and llhttp rejects that. */
+    if (r->next_line == HTTP_LINE_REQUEST && !isascii((unsigned char)c))
+        buf_printf(&r->line, "%%%02X", (unsigned char)c);
+    else
+        buf_putc(&r->line, c);
     return 0;
 }
 

@@ -61,6 +61,8 @@ static void parse(struct http_connection *c, struct http_request *r)
         begin_body(c, r);
     if (rv == ERR_TOOBIG) {
         reject(r, 431, ERR_TOOBIG, "request headers are too large (limit 48 kB)");
+    } else if (rv < 0 && r->has_head && r->parser.http_minor > 0 && !http_header(r, "Host")) {
+        reject(r, 400, ERR_INVALID, "missing Host header, which HTTP/1.1 requires");
     } else if (rv < 0) {
         reject(r, 400, ERR_INVALID, "invalid HTTP/1.1 request");
     } else if (r->has_head && is_too_big(r)) {

@@ -406,9 +406,10 @@ static bool poll_token(void *arg, bool last)
     if (!last)
         return false;
     struct err err;
-    err_set(&err, ERR_DENIED,
-            "the join token is invalid for this cluster or has expired; get a new one with 'wherry "
-            "token'");
+    err_set_reason(
+        &err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+        "the join token is invalid for this cluster or has expired; get a new one with 'wherry "
+        "token'");
     log_refused(a->stranger);
     admission_refuse(a->stranger, &err);
     admitting_free(a);

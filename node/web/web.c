@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
 #include "node/auth/rights.h"
@@ -133,7 +134,8 @@ static int put_parameter(const struct record_type *type, void *record, const cha
                            name);
         }
     }
-    return err_set(err, ERR_INVALID, "%.60s: no such parameter", name);
+    return err_set_reason(err, ERR_INVALID, REASON_UNKNOWN_FIELD, name, "%.60s: no such parameter",
+                          name);
 }
 
 /* The request of @verb, to @record, which is zeroed on failure. */

@@ -322,8 +322,9 @@ static int check_target(struct runtime *rt, const char *name, bool replace, stru
     if (rv < 0)
         return rv;
     if (n > 0 && volumes[0].users_n > 0)
-        rv = err_set(err, ERR_CONFLICT, "volume %.130s is in use by container %.40s", name,
-                     volumes[0].users[0]);
+        rv =
+            err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, name,
+                           "volume %.130s is in use by container %.40s", name, volumes[0].users[0]);
     else if (n > 0 && !replace && !folder_is_empty(volumes[0].path))
         rv = err_set(err, ERR_EXISTS,
                      "volume %.130s is not empty; use --force to replace its contents", name);

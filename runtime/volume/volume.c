@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/volume/files_sync.h"
@@ -78,7 +79,8 @@ int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
     while (umount2(path, UMOUNT_NOFOLLOW) == 0)
         ;
     if (errno == EBUSY)
-        return err_set(err, ERR_BUSY, "volume %s is mounted and in use", name);
+        return err_set_reason(err, ERR_BUSY, REASON_IN_USE, name, "volume %s is mounted and in use",
+                              name);
     if (volume_is_mounted(path))
         return err_set(err, ERR_BUSY, "cannot unmount volume %s; nothing was deleted", name);
     if ((rv = file_remove_tree(path, err)) < 0)

@@ -306,8 +306,8 @@ static int check_unused(struct runtime *rt, const char *volume, struct err *err)
     if (rv < 0)
         return rv;
     if (n > 0 && volumes[0].users_n > 0)
-        rv = err_set(
-            err, ERR_CONFLICT,
+        rv = err_set_reason(
+            err, ERR_CONFLICT, REASON_IN_USE, volume,
             "volume %.100s is in use by container %.40s; stop its service first with 'wherry stop'",
             volume, volumes[0].users[0]);
     volume_list_free(volumes, n);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 #include "store/apply/address6.h"
 
 #include <arpa/inet.h>
@@ -173,8 +174,8 @@ static bool meet(const struct prefix *a, const struct prefix *b)
     return a->first <= last_of(b) && b->first <= last_of(a);
 }
 
-static int check_free_range(struct store *store, const char *text, const struct prefix *range,
-                            struct err *err)
+static int check_free_range(struct store *store, const char *name, const char *text,
+                            const struct prefix *range, struct err *err)
 {
     cleanup_of(cluster) struct cluster cluster = {0};
     struct prefix other;
@@ -183,22 +184,25 @@ static int check_free_range(struct store *store, const char *text, const struct 
     int rv = 0;
     check(store_get(store, TABLE_CLUSTER, 1, &cluster) == 0);
     if (prefix_parse(cluster.pool, &other) && meet(range, &other))
-        rv = err_set(err, ERR_EXISTS,
-                     "subnet %s overlaps the cluster's address pool %s; choose another, or omit it "
-                     "to have one assigned",
-                     text, cluster.pool);
+        rv = err_set_reason(
+            err, ERR_EXISTS, REASON_SUBNET_OVERLAP, name,
+            "subnet %s overlaps the cluster's address pool %s; choose another, or omit it "
+            "to have one assigned",
+            text, cluster.pool);
     const struct in_addr first = {htonl(range->first)};
     const struct network_prefix near = {netip_from4(first), (uint8_t)(NETIP_4_BITS + range->bits)};
     networks_near(store, &near, &networks, &n);
     for (size_t i = 0; i < n && rv == 0; i++)
         if (prefix_parse(networks[i].prefix, &other) && meet(range, &other))
-            rv = err_set(err, ERR_EXISTS, "subnet %s overlaps network %s (%s)", text,
-                         networks[i].name, networks[i].prefix);
+            rv = err_set_reason(err, ERR_EXISTS, REASON_SUBNET_OVERLAP, name,
+                                "subnet %s overlaps network %s (%s)", text, networks[i].name,
+                                networks[i].prefix);
     record_free_list(&network_type, networks, n);
     return rv;
 }
 
-int own_range_check(struct store *store, const char *text, const char *ip_range, struct err *err)
+int own_range_check(struct store *store, const char *name, const char *text, const char *ip_range,
+                    struct err *err)
 {
     struct prefix range, part;
     if (!prefix_parse(text, &range) || range.bits < 8 || range.bits > OWN_BITS_MAX)
@@ -213,7 +217,7 @@ int own_range_check(struct store *store, const char *text, const char *ip_range,
                       part.first < range.first || last_of(&part) > last_of(&range)))
         return err_set(err, ERR_INVALID, "ip_range \"%.40s\" is not within subnet %s", ip_range,
                        text);
-    return check_free_range(store, text, &range, err);
+    return check_free_range(store, name, text, &range, err);
 }
 
 void prefix_free(struct store *store, const struct network *network)

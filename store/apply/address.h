@@ -28,9 +28,10 @@ int pool_validate(const char *pool, struct err *err);
 int prefix_take(struct store *store, const char *pool, int64_t network_id, char **ret_prefix,
                 struct err *err);
 
-/* Check that a network may have the range @text of its own: an IPv4 prefix of /8 to /29 that meets
- * neither the cluster's pool nor another network; and @ip_range, "" or a part of it. */
-int own_range_check(struct store *store, const char *text, const char *ip_range, struct err *err);
+/* Check that network @name may have the range @text of its own: an IPv4 prefix of /8 to /29 that
+ * meets neither the cluster's pool nor another network; and @ip_range, "" or a part of it. */
+int own_range_check(struct store *store, const char *name, const char *text, const char *ip_range,
+                    struct err *err);
 
 /* Give back the prefix of @network, and forget its addresses. */
 void prefix_free(struct store *store, const struct network *network);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/netip.h"
+#include "base/reason.h"
 
 enum {
     LOCAL_BITS = 48, /* fd and 40 bits of the cluster's number */
@@ -55,14 +56,15 @@ static int check_free(struct store *store, const struct network *network,
     size_t n;
     int rv = 0;
     if (meet(range, &local))
-        rv = err_set(err, ERR_EXISTS, "overlaps the cluster's IPv6 range");
+        rv = err_set_reason(err, ERR_EXISTS, REASON_SUBNET_OVERLAP, network->name,
+                            "overlaps the cluster's IPv6 range");
     networks_near(store, range, &others, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         struct network_prefix other;
         if (others[i].id != network->id &&
             netprefix_parse(str_or_empty(others[i].prefix6), &other) && meet(range, &other))
-            rv = err_set(err, ERR_EXISTS, "overlaps network %s (%s)", others[i].name,
-                         others[i].prefix6);
+            rv = err_set_reason(err, ERR_EXISTS, REASON_SUBNET_OVERLAP, network->name,
+                                "overlaps network %s (%s)", others[i].name, others[i].prefix6);
     }
     record_free_list(&network_type, others, n);
     return rv;

@@ -84,7 +84,8 @@ static int create(struct apply *apply, struct network *network, bool ipv6, struc
     if (store_count(apply->store, TABLE_NETWORK) >= NETWORKS_MAX)
         return err_set(err, ERR_TOOBIG, "too many networks (limit %d)", NETWORKS_MAX);
     if (*str_or_empty(network->prefix)) {
-        rv = own_range_check(apply->store, network->prefix, str_or_empty(network->ip_range), err);
+        rv = own_range_check(apply->store, network->name, network->prefix,
+                             str_or_empty(network->ip_range), err);
         if (rv < 0)
             return err_wrap(err, "network %s", network->name);
         network->own_range = true;
@@ -311,14 +312,15 @@ static char *task_in(struct apply *apply, const struct network *network)
 static int remove_network(struct apply *apply, const struct network *network, struct err *err)
 {
     if (network->stack_id != 0)
-        return err_set(err, ERR_DENIED,
-                       "network %s belongs to a stack and can only be removed with it",
-                       network->name);
+        return err_set_reason(err, ERR_DENIED, REASON_IN_USE, network->name,
+                              "network %s belongs to a stack and can only be removed with it",
+                              network->name);
     cleanup_free char *service = user_of(apply, network);
     cleanup_free char *task = service ? NULL : task_in(apply, network);
     if (service || task)
-        return err_set(err, ERR_CONFLICT, "network %s is in use by %s", network->name,
-                       service ? service : task);
+        return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, network->name,
+                              "network %s is in use by %s", network->name,
+                              service ? service : task);
     prefix_free(apply->store, network);
     apply_delete(apply, TABLE_NETWORK, network->id);
     apply_event(apply, "network", network->name, "removed");

@@ -51,10 +51,12 @@ static int port_is_taken(struct apply *apply, const struct service *service,
 {
     cleanup_of(service) struct service owner = {0};
     check(store_get(apply->store, TABLE_SERVICE, owner_id, &owner) == 0);
-    err_set(err, ERR_EXISTS,
-            "%s.%s: port %" PRId64 "/%s is already published by %s.%s; choose another port",
-            service->stack, service->name, port->published, protocol_names[port->protocol],
-            owner.stack, owner.name);
+    cleanup_free char *name =
+        str_printf("%" PRId64 "/%s", port->published, protocol_names[port->protocol]);
+    err_set_reason(err, ERR_EXISTS, REASON_PORT_IN_USE, name,
+                   "%s.%s: port %" PRId64 "/%s is already published by %s.%s; choose another port",
+                   service->stack, service->name, port->published, protocol_names[port->protocol],
+                   owner.stack, owner.name);
     return ERR_EXISTS;
 }
 

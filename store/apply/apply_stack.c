@@ -224,9 +224,12 @@ static int check_references(struct deploy *deploy, const struct spec *spec, cons
         cleanup_free char *name = attachment_network(deploy->stack.name, attachment);
         struct network network;
         if (store_find(store, TABLE_NETWORK, name, &network) < 0)
-            return err_set(err, ERR_INVALID, "%s: network \"%.80s\" does not exist%s", object,
-                           attachment->full ? name : attachment->network,
-                           attachment->full ? "; create it with 'wherry network create'" : "");
+            return err_set_reason(err, ERR_INVALID, REASON_NO_SUCH_NETWORK,
+                                  attachment->full ? name : attachment->network,
+                                  "%s: network \"%.80s\" does not exist%s", object,
+                                  attachment->full ? name : attachment->network,
+                                  attachment->full ? "; create it with 'wherry network create'"
+                                                   : "");
         int rv = network_attach_check(&network, deploy->stack.id, object, err);
         record_release(&network_type, &network);
         if (rv < 0)

@@ -193,8 +193,8 @@ int apply_volume_remove(struct apply *apply, const struct change_volume_remove *
     cleanup_free char *service = user_of(apply, volume.name);
     cleanup_free char *task = service ? NULL : task_with(apply, volume.name);
     if (service || task)
-        return err_set(err, ERR_CONFLICT, "volume %s is in use by %s", volume.name,
-                       service ? service : task);
+        return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, volume.name,
+                              "volume %s is in use by %s", volume.name, service ? service : task);
     apply_delete(apply, TABLE_VOLUME, volume.id);
     apply_event(apply, "volume", volume.name, "removed");
     return 0;
@@ -205,9 +205,10 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
     cleanup_of(node) struct node node = {0};
     cleanup_free char *task = task_with(apply, volume->name);
     if (task)
-        return err_set(err, ERR_CONFLICT,
-                       "volume %s is in use by %s, which may write to it; stop its service first",
-                       volume->name, task);
+        return err_set_reason(
+            err, ERR_CONFLICT, REASON_IN_USE, volume->name,
+            "volume %s is in use by %s, which may write to it; stop its service first",
+            volume->name, task);
     if (node_id != 0 && apply_get(apply, TABLE_NODE, node_id, &node, err) < 0)
         return err->code;
     if (node.witness)

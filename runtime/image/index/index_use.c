@@ -24,9 +24,11 @@ static int refuse_held(struct index *index, const char *name, struct err *err)
     if (sqlite3_column_type(st, 0) == SQLITE_NULL)
         return 0;
     if (strchr(index_text(st, 0), ' '))
-        return err_set(err, ERR_BUSY, "image %s is being saved; try again later", name);
-    return err_set(err, ERR_BUSY, "image %s is in use by container %s; remove the container first",
-                   name, index_text(st, 0));
+        return err_set_reason(err, ERR_BUSY, REASON_IN_USE, name,
+                              "image %s is being saved; try again later", name);
+    return err_set_reason(err, ERR_BUSY, REASON_IN_USE, name,
+                          "image %s is in use by container %s; remove the container first", name,
+                          index_text(st, 0));
 }
 
 #define BY_DIGEST "LIKE '%@sha256:%'"

@@ -149,6 +149,13 @@ static void test_an_absolute_target_is_served_and_overrides_the_host(void **stat
     expect("GET ftp://host/ HTTP/1.0\r\n\r\n", "invalid");
 }
 
+static void test_a_target_may_contain_raw_non_ascii_bytes(void **state)
+{
+    (void)state;
+    expect("GET /caf\xc3\xa9%\xff?\xc3\xa9=\x80 HTTP/1.0\r\n\r\n", " /caf\xc3\xa9%\xff [] ");
+    expect("G\xc3\xa9T / HTTP/1.0\r\n\r\n", "invalid");
+}
+
 static void test_other_protocols_and_tunnels_are_rejected(void **state)
 {
     (void)state;
@@ -183,6 +190,7 @@ int main(void)
         cmocka_unit_test(test_chunked_is_the_only_transfer_coding),
         cmocka_unit_test(test_http_1_1_requires_exactly_one_host),
         cmocka_unit_test(test_an_absolute_target_is_served_and_overrides_the_host),
+        cmocka_unit_test(test_a_target_may_contain_raw_non_ascii_bytes),
         cmocka_unit_test(test_other_protocols_and_tunnels_are_rejected),
         cmocka_unit_test(test_headers_trailers_and_chunk_extensions_have_a_size_limit),
     };

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* print_error - how a command's error reaches people and scripts. */
+#ifndef WHERRY_CLI_COMMON_PRINT_ERROR_H
+#define WHERRY_CLI_COMMON_PRINT_ERROR_H
+
+struct cli;
+struct err;
+
+/* Print the message of @err to standard error. With --json or WHERRY_JSON_ERRORS=1, one line of
+ * JSON follows. */
+void cli_print_error(const struct cli *cli, const struct err *err);
+
+#endif
