@@ -93,6 +93,7 @@ struct err;
     X(START_FILE_MISSING, "start_file_missing")                                                    \
     X(COMMAND_NOT_EXECUTABLE, "command_not_executable")                                            \
     X(START_FAILED, "start_failed")                                                                \
+    X(PULL_FAILED, "pull_failed")                                                                  \
     X(EXITED, "exited")                                                                            \
     X(OUT_OF_MEMORY, "out_of_memory")                                                              \
     X(KILLED, "killed")                                                                            \

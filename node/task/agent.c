@@ -187,11 +187,22 @@ void agent_report(struct agent *a)
                                            .ready = a->ready});
 }
 
+/* A task keeps the reason of its last failure until it runs again. A container of 'docker run' does
+ * not: its client would take the old reason for the result of this start. */
+static bool keeps_reason(const struct agent *a, enum task_state state)
+{
+    bool starting = state == TASK_FETCHING || state == TASK_CREATING || state == TASK_STARTING;
+    bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
+                  a->reason == REASON_WAITING_FOR_NETWORK;
+    return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
+}
+
 void agent_say(struct agent *a, enum task_state state, int reason, const char *text)
 {
     char message[sizeof(a->message)];
     str_shorten(message, sizeof(message), text);
-    a->reason = (unsigned short)(*text ? reason : REASON_NONE);
+    if (*text || !keeps_reason(a, state))
+        a->reason = (unsigned short)(*text ? reason : REASON_NONE);
     if (a->state == state && a->said_run == a->run && a->said_health == a->health &&
         a->said_ready == a->ready && strcmp(a->message, message) == 0)
         return;

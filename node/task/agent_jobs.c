@@ -5,6 +5,7 @@
 #include "base/container/vm_options.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
@@ -221,6 +222,8 @@ static void work_fetch(void *arg)
                 "no node has the built image; run 'wherry deploy' to rebuild it");
     else if (never)
         err_wrap(&job->err, "pull_policy is never");
+    if (job->err.code != 0 && job->err.reason == REASON_NONE)
+        job->err.reason = REASON_PULL_FAILED;
 }
 
 static void done_fetch(struct agent_job *job)

@@ -51,12 +51,14 @@ w 1 deploy -d -f "$(compose app <<'END'
 services:
   good: {image: demo/busybox:1, command: sleep 1000, init: true, ports: ["8080:80"], secrets: [pw], volumes: ["data:/data"]}
   missing: {image: demo/busybox:1, entrypoint: no-such-program, restart: "no"}
+  unpulled: {image: "127.0.0.1:1/none:1"}
   nowhere: {image: demo/busybox:1, deploy: {placement: {constraints: [node.labels.zone == none]}}}
 secrets: {pw: {external: true}}
 volumes: {data: {}}
 END
 )" >/dev/null
 test_case "a task that cannot start has a reason" wait_for 60 "the reason" json_has '.name == "app.missing.1" and .reason == "command_not_found"' ps
+test_case "a failed pull has a reason" wait_for 60 "the reason" json_has '.object == "app.unpulled.1" and .reason == "pull_failed"' why
 test_case "a slot without a node has a reason" json_has '.name == "app.nowhere.1" and .reason == "unschedulable"' ps
 test_case "an item of why has a reason" json_has '.object == "app.missing.1" and .reason == "command_not_found"' why
 findings_have_reasons() {

@@ -398,6 +398,21 @@ static void an_end_during_a_look_is_looked_at_again(void **state)
     play_end(p);
 }
 
+static void a_task_keeps_the_reason_of_its_failure_until_it_runs_again(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){0});
+    run_it(p);
+    agent_look(p->agent);
+    looked(p, CONTAINER_EXITED, 1);
+    pass_ms(p, agent_due_ms(p->agent) - boot_ms);
+    assert_int_equal(said.state, TASK_STARTING);
+    assert_string_equal(said.reason, "exited");
+    ends(p, START, 0);
+    assert_string_equal(said.reason, "");
+    play_end(p);
+}
+
 static void without_networks_it_does_not_wait_for_one(void **state)
 {
     (void)state;
@@ -1222,6 +1237,7 @@ int main(void)
         cmocka_unit_test(a_companion_waits_for_the_other),
         cmocka_unit_test(a_task_runs),
         cmocka_unit_test(an_end_during_a_look_is_looked_at_again),
+        cmocka_unit_test(a_task_keeps_the_reason_of_its_failure_until_it_runs_again),
         cmocka_unit_test(without_networks_it_does_not_wait_for_one),
         cmocka_unit_test(what_fails_before_the_start_is_tried_again_later_and_later),
         cmocka_unit_test(it_restarts_after_a_growing_delay),
