@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/cron.h"
+#include "base/plural.h"
 
 #include "base/cleanup.h"
 
@@ -173,10 +174,11 @@ int cron_parse(const char *text, struct cron *ret_cron, struct err *err)
         at += strcspn(at, " \t");
     }
     if (n != 5)
-        return err_set(err, ERR_INVALID,
-                       "'%.60s' has %zu fields: expected 5 (minute, hour, day of month, month, day "
-                       "of week), as in \"0 3 * * *\"",
-                       text, n);
+        return err_set(
+            err, ERR_INVALID,
+            "'%.60s' has %zu field%s: expected 5 (minute, hour, day of month, month, day "
+            "of week), as in \"0 3 * * *\"",
+            text, n, plural((int64_t)n));
     for (size_t i = 0; i < 5; i++) {
         int rv = take_field(&forms[i], starts[i], lens[i], &bits[i], err);
         if (rv < 0)

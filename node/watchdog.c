@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/sd_notify.h"
@@ -47,9 +48,11 @@ static void describe(const struct daemon *d, char *out, size_t size)
     int64_t id = consensus_leader(d->consensus);
     if (id)
         daemon_node_name(d, id, leader, sizeof(leader));
-    snprintf(out, size, "%s at %s, one of %" PRId64 " nodes; %s%s; %zu tasks running here", d->name,
-             d->address, store_count(d->store, TABLE_NODE), id ? "leader: " : "no leader", leader,
-             count_running(d));
+    int64_t nodes = store_count(d->store, TABLE_NODE), tasks = (int64_t)count_running(d);
+    snprintf(out, size,
+             "%s at %s, in a cluster of %" PRId64 " node%s; %s%s; %" PRId64 " task%s running here",
+             d->name, d->address, nodes, plural(nodes), id ? "leader: " : "no leader", leader,
+             tasks, plural(tasks));
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -5,6 +5,7 @@
 #include "scheduler/filter.h"
 
 #include "base/mem.h"
+#include "base/plural.h"
 
 #include <inttypes.h>
 
@@ -79,6 +80,7 @@ void elsewhere(struct planner *planner)
         const struct node_ledger *to = find(planner, &demand, task->node_id);
         if (to)
             planner_move(planner, service, task, to->node->id,
-                         "failed %" PRId64 " times on this node", task->attempts);
+                         "failed %" PRId64 " time%s on this node", task->attempts,
+                         plural(task->attempts));
     }
 }

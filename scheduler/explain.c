@@ -72,6 +72,21 @@ const char *refusal_text_of_one(enum refusal refusal)
     return "?";
 }
 
+/* The caller appends the name of the platform or runtime. */
+static const char *singular_text(enum refusal refusal)
+{
+    return refusal == REFUSED_PLATFORM  ? "is not"
+           : refusal == REFUSED_RUNTIME ? "lacks the OCI runtime"
+                                        : refusal_text_of_one(refusal);
+}
+
+static const char *counted_text(enum refusal refusal, int64_t count)
+{
+    bool has_verb = refusal == REFUSED_PLATFORM || refusal == REFUSED_RUNTIME ||
+                    refusal == REFUSED_CONSTRAINT || refusal == REFUSED_VOLUME;
+    return count == 1 && has_verb ? singular_text(refusal) : refusal_text(refusal);
+}
+
 int unplaced_reason(const struct unplaced *unplaced)
 {
     if (unplaced->waits_for_successor)
@@ -90,13 +105,19 @@ void unplaced_explain(const struct unplaced *unplaced, struct buf *out)
         buf_puts(out, "no nodes");
         return;
     }
-    buf_printf(out, "0 of %" PRId64 " nodes are suitable", unplaced->nodes);
+    if (unplaced->nodes == 1)
+        buf_puts(out, "the only node is not suitable");
+    else
+        buf_printf(out, "0 of %" PRId64 " nodes are suitable", unplaced->nodes);
     const char *separator = ": ";
     for (int i = 0; i < REFUSED_MAX; i++) {
         if (unplaced->refused[i] == 0)
             continue;
-        buf_printf(out, "%s%" PRId64 " %s", separator, unplaced->refused[i],
-                   refusal_text((enum refusal)i));
+        if (unplaced->nodes == 1)
+            buf_printf(out, "%sit %s", separator, singular_text((enum refusal)i));
+        else
+            buf_printf(out, "%s%" PRId64 " %s", separator, unplaced->refused[i],
+                       counted_text((enum refusal)i, unplaced->refused[i]));
         if (i == REFUSED_PLATFORM)
             buf_printf(out, " %s", unplaced->platform);
         if (i == REFUSED_RUNTIME)

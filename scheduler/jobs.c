@@ -173,9 +173,10 @@ static bool ends(struct round *r)
         snprintf(reason, sizeof(reason), "service stopped");
     } else if (r->failed) {
         const char *message = str_or_empty(r->failed->message);
-        snprintf(reason, sizeof(reason), "%.40s.%.40s.%" PRId64 " failed: %.60s",
-                 str_or_empty(service->stack), str_or_empty(service->name), r->failed->slot,
-                 *message ? message : "no details");
+        cleanup_free char *text =
+            str_printf("%s.%s.%" PRId64 ": %s", str_or_empty(service->stack),
+                       str_or_empty(service->name), r->failed->slot, *message ? message : "failed");
+        str_fill(reason, sizeof(reason), text);
     } else if (all) {
         state = JOB_SUCCEEDED;
     } else if (deadline_ms > 0 && now_ms - r->run->started_ms >= deadline_ms) {

@@ -115,7 +115,7 @@ int64_t volume_size(const struct pair *options, size_t n)
     return errno == 0 && end && *end == '\0' && bytes >= SIZE_MIN ? bytes : 0;
 }
 
-int volume_options_check(const struct pair *options, size_t n, struct err *err)
+static int check_volume_options(const struct pair *options, size_t n, struct err *err)
 {
     enum {
         VALUE_MAX = 1024,
@@ -124,34 +124,34 @@ int volume_options_check(const struct pair *options, size_t n, struct err *err)
         const char *key = str_or_empty(options[i].key), *value = str_or_empty(options[i].value);
         if (!is_volume_key(key))
             return err_set(err, ERR_INVALID,
-                           "driver_opts: unknown option '%.40s': expected type, device, o or size",
-                           key);
+                           "unknown option '%.40s': expected type, device, o or size", key);
         for (size_t k = 0; k < i; k++)
             if (str_equal(options[k].key, key))
-                return err_set(err, ERR_INVALID, "driver_opts: %s is specified more than once",
-                               key);
+                return err_set(err, ERR_INVALID, "%s is specified more than once", key);
         bool plain = strlen(value) <= VALUE_MAX;
         for (const char *c = value; *c && plain; c++)
             plain = (unsigned char)*c >= ' ' && *c != 0x7f;
         if (!plain)
-            return err_set(
-                err, ERR_INVALID,
-                "driver_opts: %s is too long (limit %d bytes) or contains invalid characters", key,
-                VALUE_MAX);
+            return err_set(err, ERR_INVALID,
+                           "%s is too long (limit %d bytes) or contains invalid characters", key,
+                           VALUE_MAX);
     }
     const char *type = pair_get(options, n, "type"), *device = pair_get(options, n, "device");
     const char *o = pair_get(options, n, "o");
     if (pair_get(options, n, "size") && volume_size(options, n) == 0)
-        return err_set(err, ERR_INVALID,
-                       "driver_opts: size must be a number of bytes, at least 1 MiB");
+        return err_set(err, ERR_INVALID, "size must be a number of bytes, at least 1 MiB");
     if (pair_get(options, n, "size") && type)
         return err_set(err, ERR_INVALID,
-                       "driver_opts: size only limits a local directory, not a mount; for a tmpfs, "
+                       "size only limits a local directory, not a mount; for a tmpfs, "
                        "use o: size=64m");
     if ((device || o) && !type)
-        return err_set(err, ERR_INVALID, "driver_opts: %s requires a type",
-                       device ? "device" : "o");
+        return err_set(err, ERR_INVALID, "%s requires a type", device ? "device" : "o");
     if (type && strcmp(type, "tmpfs") != 0 && !*str_or_empty(device))
-        return err_set(err, ERR_INVALID, "driver_opts: type %.40s requires a device", type);
+        return err_set(err, ERR_INVALID, "type %.40s requires a device", type);
     return 0;
+}
+
+int volume_options_check(const struct pair *options, size_t n, struct err *err)
+{
+    return check_volume_options(options, n, err) < 0 ? err_wrap(err, "driver_opts") : 0;
 }

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/plural.h"
 #include "cli/cluster/backup_file.h"
 #include "cli/cluster/backup_own.h"
 #include "cli/common/cli.h"
@@ -157,8 +158,9 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
     if (!standard && cli->json)
         cli_print_json_one(cli, &backup_header_type, &header);
     else if (!standard)
-        printf("%s: cluster %s at index %" PRId64 ", %" PRId64 " services, %s.\n", words[0],
-               header.cluster, header.index, header.services, units_size(size, text));
+        printf("%s: cluster %s at index %" PRId64 ", %" PRId64 " service%s, %s.\n", words[0],
+               header.cluster, header.index, header.services, plural(header.services),
+               units_size(size, text));
     record_release(&backup_header_type, &header);
     return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "cli/text/table.h"
 
 #include <errno.h>
@@ -96,9 +97,10 @@ void backup_file_print(const struct backup_header *h)
                h->term, h->level);
     table_add(&table, "holds");
     table_addf(&table,
-               "%" PRId64 " services, %" PRId64 " tasks, %" PRId64 " networks, %" PRId64
-               " tokens, %" PRId64 " events",
-               h->services, h->tasks, h->networks, h->tokens, h->events);
+               "%" PRId64 " service%s, %" PRId64 " task%s, %" PRId64 " network%s, %" PRId64
+               " token%s, %" PRId64 " event%s",
+               h->services, plural(h->services), h->tasks, plural(h->tasks), h->networks,
+               plural(h->networks), h->tokens, plural(h->tokens), h->events, plural(h->events));
     add_names(&table, "nodes", h->members, h->members_n);
     table_print(&table, &out);
     table_release(&table);

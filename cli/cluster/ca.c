@@ -2,6 +2,7 @@
 /* ca: the cluster's certificate authority. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/confirm.h"
@@ -60,9 +61,9 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     } else {
         printf("CA %s, valid until %s\n", info.ca, date(info.until_ms, until));
         if (*str_or_empty(info.before))
-            printf("It replaces CA %s, which %" PRId64 " tokens still use.\n"
+            printf("It replaces CA %s, which is still used by %" PRId64 " token%s.\n"
                    "Run 'wherry ca rotate --finish' to complete the rotation.\n",
-                   info.before, info.tokens_before);
+                   info.before, info.tokens_before, plural(info.tokens_before));
         printf("\n");
         print_members(&info);
     }
@@ -146,9 +147,9 @@ static int ask_finish(struct cli *cli, struct err *err)
                    info.tokens_before);
     if (info.members_before > 0)
         buf_printf(&text,
-                   "%" PRId64 " nodes have no certificate from the new CA yet; they get one "
-                   "automatically when they reconnect.\n",
-                   info.members_before);
+                   "%" PRId64 " %s no certificate from the new CA yet; nodes get one automatically "
+                   "when they reconnect.\n",
+                   info.members_before, info.members_before == 1 ? "node has" : "nodes have");
     bool changing = *str_or_empty(info.before) != '\0';
     record_release(&ca_info_type, &info);
     return changing && text.len > 0 ? confirm(text.data, "remove the old CA", err) : 0;

@@ -2,6 +2,7 @@
 /* recover: a cluster that lost its quorum goes on from one member. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
@@ -31,7 +32,8 @@ static void add_facts(struct table *table, const struct recover_report *r)
     table_add(table, "last contact");
     table_add(table, r->heard_ms ? units_ago(r->heard_ms, clock_wall_ms(), heard) : "unknown");
     table_add(table, "state");
-    table_addf(table, "%" PRId64 " services, %" PRId64 " tasks", r->services, r->tasks);
+    table_addf(table, "%" PRId64 " service%s, %" PRId64 " task%s", r->services, plural(r->services),
+               r->tasks, plural(r->tasks));
 }
 
 static void print_report(const struct recover_report *r)

@@ -2,6 +2,7 @@
 #include "cli/cluster/status_text.h"
 
 #include "base/base.h"
+#include "base/plural.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -133,7 +134,7 @@ void status_text_voters(const struct status_reply *s, struct buf *out)
     if (s->voters_up < s->quorum)
         buf_printf(out, "no quorum, %" PRId64 " required", s->quorum);
     else if (s->losable == 0)
-        buf_puts(out, s->voters == 1 ? "no fault tolerance" : "losing one more loses quorum");
+        buf_puts(out, s->voters == 1 ? "no fault tolerance" : "one more failure loses quorum");
     else if (all_up)
         buf_printf(out, "survives the loss of any %s", s->losable == 1 ? "one" : "two");
     else
@@ -152,7 +153,8 @@ static void add_services(const struct status_reply *s, const struct health_reply
         buf_printf(&text, "%" PRId64 " of %" PRId64 " healthy", h->services_well,
                    h->services_wanted);
     if (s->tasks_running || s->tasks_waiting)
-        buf_printf(&text, ", %" PRId64 " tasks running", s->tasks_running);
+        buf_printf(&text, ", %" PRId64 " task%s running", s->tasks_running,
+                   plural(s->tasks_running));
     if (s->tasks_waiting)
         buf_printf(&text, ", %" PRId64 " waiting", s->tasks_waiting);
     table_add(table, "services");
@@ -178,7 +180,8 @@ static void add_source(const struct status_reply *s, struct table *table)
         buf_printf(&text, "no contact with a leader for %s; may be out of date",
                    units_duration(s->contact_ms, ago));
     else if (s->behind > 0)
-        buf_printf(&text, "%" PRId64 " entries behind the leader", s->behind);
+        buf_printf(&text, "%" PRId64 " %s behind the leader", s->behind,
+                   s->behind == 1 ? "entry" : "entries");
     if (text.len > 0) {
         table_add(table, "local state");
         table_add(table, text.data);

@@ -101,8 +101,8 @@ static int choose(const struct cli *cli, const struct contexts *contexts, char *
         return 0;
     if (!contexts_find(contexts, name))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTEXT, name,
-                              "context '%.80s' not found; see 'wherry context ls', or create it "
-                              "with 'wherry login ADDRESS --name %.80s'",
+                              "no such context: %.80s (see 'wherry context ls', or create it with "
+                              "'wherry login ADDRESS --name %.80s')",
                               name, name);
     *ret_name = str_copy(name);
     return 0;

@@ -349,8 +349,8 @@ static int load(const struct compose_options *options, const struct compose_env 
     }
     if (!found.file) {
         compose_error_at(errs, "compose.yaml", 0, 0,
-                         "not found, nor is compose.yml, docker-compose.yaml or "
-                         "docker-compose.yml; specify the file with -f");
+                         "not found in this directory (also looked for compose.yml, "
+                         "docker-compose.yaml and docker-compose.yml); specify the file with -f");
         return ERR_NOTFOUND;
     }
     int rc = compose_read_named(errs, found.file, &text);

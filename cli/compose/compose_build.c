@@ -190,7 +190,8 @@ static void read_cache_from(struct reader *r, const struct yaml *value, void *ob
             compose_strings_add(&order->cache_from, &order->cache_from_n,
                                 str_printf("%.*s", (int)strcspn(name, ","), name));
         else
-            compose_warn(r, value, "'%.64s' is ignored: only images can be used as a cache", name);
+            compose_warn(r, value, "'%.64s' is ignored: only images can be used as a build cache",
+                         name);
         free(all[i]);
     }
 }

@@ -156,9 +156,9 @@ const char *compose_kind(const struct yaml *node)
 {
     switch (node->kind) {
     case YAML_NULL:
-        return "nothing";
+        return "empty";
     case YAML_SCALAR:
-        return "text";
+        return "a single value";
     case YAML_LIST:
         return "a list";
     case YAML_MAP:

@@ -226,7 +226,7 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     bool detached = false;
     if (o->publish.n > 0)
         return err_set(err, ERR_INVALID,
-                       "--publish is not supported for jobs; use 'wherry container run'");
+                       "'wherry run' cannot publish ports; use 'wherry container run'");
     if (o->detach && o->remove)
         return err_set(err, ERR_INVALID,
                        "--rm and -d cannot be used together; with -d, remove the job later with "

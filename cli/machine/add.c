@@ -28,7 +28,8 @@ static int add_word(struct fleet *fleet, const char *word, const struct machine_
         return err_set(err, ERR_INVALID, "to apply a file, run 'wherry machine apply %.100s'",
                        word);
     if (str_ends(word, ".bundle"))
-        return err_set(err, ERR_INVALID, "to install a bundle, use '--bundle %.100s'", word);
+        return err_set(err, ERR_INVALID,
+                       "expected a host, not a bundle; to install it, use '--bundle %.100s'", word);
     if (ssh_check_host(host, err) < 0)
         return err->code;
     for (size_t i = 0; i < fleet->n; i++)

@@ -207,8 +207,8 @@ static int check_copies(FILE *in, int64_t allowance, struct err *err)
     }
     if (allowance < 0)
         return err_set(err, ERR_TOOBIG,
-                       "the bundle is corrupt, or would unpack to over %d times the size of its "
-                       "base: copy it again",
+                       "the delta bundle is corrupt, or would unpack to over %d times the size of "
+                       "the bundle it updates: copy it again",
                        BUNDLE_COPIES_MAX);
     return fseeko(in, start, SEEK_SET) < 0 ? damaged(err) : 0;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* push: an image of this machine into the cluster, without the layers that a member has. */
 #include "base/base.h"
+#include "base/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/push/local_image.h"
@@ -90,8 +91,8 @@ static void report(struct push *p)
         printf("%s is", r->name);
         for (size_t i = 0; i < r->members_n; i++)
             printf(" %s %s", i ? "and" : "on", r->members[i]);
-        printf(": sent %" PRId64 " of %" PRId64 " layers, %s\n", r->sent_layers, r->layers,
-               units_size(r->sent_bytes, size));
+        printf(": sent %" PRId64 " of %" PRId64 " layer%s, %s\n", r->sent_layers, r->layers,
+               plural(r->layers), units_size(r->sent_bytes, size));
     }
 }
 
@@ -107,7 +108,9 @@ static int push(struct push *p, const char *image, const char *archive, struct e
         cli_call(p->cli, "push.offer", &p->saved.offer, &p->found, err) < 0)
         return err->code;
     if (p->found.layers_n != p->saved.offer.layers_n)
-        return err_set(err, ERR_CORRUPT, "the node's response does not match the image's layers");
+        return err_set(err, ERR_CORRUPT,
+                       "invalid response from the node: it lists a different number of layers than "
+                       "the image has");
     for (size_t i = 0; i < p->found.layers_n; i++)
         if (p->found.layers[i].size == 0 && send_layer(p, i, err) < 0)
             return err->code;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image save, image prune, image check: take images along, and keep those here well. */
 #include "base/base.h"
+#include "base/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/resource/image_commands.h"
@@ -146,9 +147,10 @@ static size_t print_checked(const struct image_checked *c)
         left += !c->findings[i].repaired;
     }
     fprintf(stderr,
-            "%" PRId64 " images, %" PRId64 " blobs and %" PRId64 " layers checked, %s read: %s\n",
-            c->images, c->blobs, c->layers, units_size(c->bytes, size),
-            left ? "problems found" : "all is well");
+            "%" PRId64 " image%s, %" PRId64 " blob%s and %" PRId64
+            " layer%s checked, %s read: %s\n",
+            c->images, plural(c->images), c->blobs, plural(c->blobs), c->layers, plural(c->layers),
+            units_size(c->bytes, size), left ? "problems found" : "all is well");
     return left;
 }
 

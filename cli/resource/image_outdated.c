@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* image outdated: which services could run a newer image. */
 #include "base/base.h"
+#include "base/plural.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/resource/image_commands.h"
@@ -27,7 +28,8 @@ static int ask(struct cli *cli, struct outdated_request *request, struct outdate
         size_t pending = count(ret, FRESHNESS_PENDING);
         if (pending == 0 || round == ROUNDS_MAX)
             return 0;
-        cli_warn("waiting for the registries of %zu of %zu services", pending, ret->images_n);
+        cli_warn("waiting for the registries of %zu of %zu service%s", pending, ret->images_n,
+                 plural((int64_t)ret->images_n));
         record_release(&outdated_reply_type, ret);
         request->cached = true;
     }

@@ -79,10 +79,14 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     struct volume_list_reply reply;
     (void)words_n;
     (void)words;
-    if (cli_call_within(cli, "volume.list", &request, &reply, WAIT_MS, err) < 0 ||
-        cli_filter(cli, "volume.list", &reply, err) < 0)
+    if (cli_call_within(cli, "volume.list", &request, &reply, WAIT_MS, err) < 0)
+        return err->code;
+    bool has_none = reply.volumes_n == 0;
+    if (cli_filter(cli, "volume.list", &reply, err) < 0)
         return err->code;
     print_volumes(cli, &reply);
+    if (has_none && !o->node && !cli->json && !cli->quiet && fflush(stdout) == 0)
+        cli_warn("no volumes on this node; use --node to list those of another node");
     record_release(&volume_list_reply_type, &reply);
     return 0;
 }

@@ -101,7 +101,7 @@ static int act_on_all(struct cli *cli, const struct hand_options *o, const char 
         struct service_act_request request = {.name = names.items[i],
                                               .action = (char *)(uintptr_t)action};
         rv = cli_call(cli, "service.act", &request, &reply, err);
-        if (rv < 0)
+        if (rv < 0 && names.n > 1 && !*err->object)
             err_wrap(err, "%s %s", action, names.items[i]);
     }
     if (rv == 0 && names.n > 0)

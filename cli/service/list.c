@@ -166,7 +166,7 @@ static int add_tasks(struct cli *cli, const char *word, struct task_list_reply *
         return err->code;
     if (reply.tasks_n == 0 && name && strchr(name, '.') != strrchr(name, '.'))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                              "task '%.130s' not found; see 'wherry ps'", name);
+                              "no such task: %.130s (see 'wherry ps')", name);
     all->tasks = mem_resize(all->tasks, all->tasks_n + reply.tasks_n + 1, sizeof(*all->tasks));
     size_t before = all->tasks_n;
     for (size_t i = 0; i < reply.tasks_n; i++) {
@@ -268,7 +268,7 @@ static int inspect_tasks(struct cli *cli, const char *name, struct err *err)
         return err->code;
     if (reply.tasks_n == 0)
         err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TASK, name,
-                       "task '%.130s' not found; see 'wherry ps'", name);
+                       "no such task: %.130s (see 'wherry ps')", name);
     else
         cli_print_json(cli, &task_info_type, reply.tasks, reply.tasks_n);
     int rv = reply.tasks_n == 0 ? ERR_NOTFOUND : 0;

@@ -200,9 +200,15 @@ static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, i
             snprintf(times, sizeof(times), "restarted %" PRId64 " time%s", t->restarts,
                      t->restarts == 1 ? "" : "s");
         r->verdict = VERDICT_FAILED;
-        snprintf(r->reason, sizeof(r->reason),
-                 "%s on %s: keeps exiting: %.160s (%s); see 'wherry logs %s'", t->name, t->node,
-                 last_end(r, t), times, t->name);
+        int reason = legacy_task_reason(t->reason, t->message);
+        if (has_message(t) &&
+            (reason == REASON_COMMAND_NOT_FOUND || reason == REASON_COMMAND_NOT_EXECUTABLE))
+            snprintf(r->reason, sizeof(r->reason), "%s on %s: cannot run its command: %.160s",
+                     t->name, t->node, t->message);
+        else
+            snprintf(r->reason, sizeof(r->reason),
+                     "%s on %s: keeps exiting: %.160s (%s); see 'wherry logs %s'", t->name, t->node,
+                     last_end(r, t), times, t->name);
     }
 }
 

@@ -127,7 +127,7 @@ static int scale_all(struct cli *cli, const struct wait_options *o,
     cleanup_free const char **names = mem_alloc(n, sizeof(char *));
     for (size_t i = 0; i < n; i++) {
         if (cli_call(cli, "service.scale", &requests[i], &reply, err) < 0)
-            return err_wrap(err, "scale %s", requests[i].name);
+            return n > 1 && !*err->object ? err_wrap(err, "scale %s", requests[i].name) : err->code;
         names[i] = requests[i].name;
     }
     if (o->detach)

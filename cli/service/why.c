@@ -5,6 +5,12 @@
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
 
+/* Two of the states that --json has always had are unclear in a table. */
+static const char *shown_state(const char *state)
+{
+    return str_equal(state, "waits") ? "pending" : str_equal(state, "no") ? "unsuitable" : state;
+}
+
 static void print_items(const struct why_reply *reply)
 {
     cleanup_buf struct buf out = BUF_INIT;
@@ -14,7 +20,7 @@ static void print_items(const struct why_reply *reply)
         const struct why_item *item = &reply->items[i];
         table_add(&table, item->object);
         table_add(&table, item->node);
-        table_add(&table, item->state);
+        table_add(&table, shown_state(item->state));
         table_add(&table, item->cause);
     }
     table_print(&table, &out);

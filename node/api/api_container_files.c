@@ -94,7 +94,8 @@ static int open_upload(const struct daemon *d, const char *id, int *ret_fd, stru
     cleanup_free char *path = str_printf("%s/upload/%s", d->data_dir, id);
     *ret_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (*ret_fd < 0)
-        return err_set(err, ERR_NOTFOUND, "the copy no longer exists: start again");
+        return err_set(err, ERR_NOTFOUND,
+                       "the uploaded files are no longer on the node; run the copy again");
     return 0;
 }
 

@@ -37,8 +37,8 @@ static void set_rollout(struct api_call *c, const struct service *s, bool resume
     bool paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
     bool going = s->rollout == ROLLOUT_UPDATING || s->rollout == ROLLOUT_ROLLING_BACK;
     if (resume ? !paused : !going) {
-        api_fail_with(c, ERR_CONFLICT, "service %s.%s: no rollout is %s", s->stack, s->name,
-                      resume ? "paused" : "in progress");
+        api_fail_with(c, ERR_CONFLICT, "service %s.%s has no %s", s->stack, s->name,
+                      resume ? "paused rollout" : "rollout in progress");
         return;
     }
     enum rollout_state state = back     ? resume ? ROLLOUT_ROLLING_BACK : ROLLOUT_ROLLBACK_PAUSED

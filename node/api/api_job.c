@@ -55,7 +55,7 @@ static void describe(struct store *store, struct dues *dues, int64_t now_ms,
 static bool matches(const struct api_call *c, const struct service *s,
                     const struct object_name *name)
 {
-    return mode_is_job(s->spec.mode) && !s->removed && caller_sees(&c->caller, s->stack) &&
+    return !s->removed && caller_sees(&c->caller, s->stack) &&
            (!name->stack || str_equal(s->stack, name->stack)) &&
            (!name->service || str_equal(s->name, name->service));
 }
@@ -76,15 +76,22 @@ void api_job_list(struct api_call *c, const void *request)
     struct dues *dues = dues_new();
     store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     reply.jobs = mem_alloc(n, sizeof(*reply.jobs));
-    for (size_t i = 0; i < n; i++)
-        if (matches(c, &services[i], &name))
+    bool is_service = false;
+    for (size_t i = 0; i < n; i++) {
+        if (!matches(c, &services[i], &name))
+            continue;
+        if (mode_is_job(services[i].spec.mode))
             describe(store, dues, daemon_now_ms(c->daemon), &services[i],
                      &reply.jobs[reply.jobs_n++]);
+        else
+            is_service = name.service != NULL;
+    }
     if (reply.jobs_n > 0 || !*str_or_empty(r->name))
         api_reply(c, &reply);
     else
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_JOB, r->name,
-                        "no such job: %.130s (see 'wherry job ls')", r->name);
+                        "no such job: %.130s (%ssee 'wherry job ls')", r->name,
+                        is_service ? "it is a service; " : "");
     record_release(&job_list_reply_type, &reply);
     record_free_list(&service_type, services, n);
     dues_free(dues);

@@ -346,7 +346,7 @@ int callers_admit(struct callers *callers, struct api_call *c, const struct call
     if (rv == ERR_INVALID && !*str_or_empty(call->token))
         err_set(err, ERR_DENIED,
                 "a token is required: run 'wherry token create' on a node, then save it with "
-                "'wherry login'");
+                "'wherry login' or send it as 'Authorization: Bearer TOKEN'");
     else if (rv == ERR_INVALID)
         err->code = ERR_DENIED;
     char source[SOURCE_TEXT];

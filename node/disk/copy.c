@@ -33,7 +33,7 @@ static void say(const struct daemon *d)
 {
     cleanup_buf struct buf text = BUF_INIT;
     copy_explain(d, &text);
-    log_error("members", "%s", text.data);
+    log_error("cluster", "%s", text.data);
 }
 
 void copy_load(struct daemon *d)
@@ -62,10 +62,10 @@ void copy_on_refused(struct daemon *d, int64_t by, const char *host)
         return;
     d->is_copy = true;
     str_fill(d->copy_host, sizeof(d->copy_host), host);
-    log_error("members", "%s rejected this node", node_label(d, by).text);
+    log_error("cluster", "%s rejected this node", node_label(d, by).text);
     say(d);
     buf_printf(&text, "%s%s\n", head, host);
     if (file_write(path, text.data, text.len, 0600, &err) < 0)
-        log_warn("members", "%s", err.msg);
+        log_warn("cluster", "%s", err.msg);
     addresses_set_members(d->reach->addresses, NULL, 0);
 }

@@ -88,7 +88,10 @@ int haproxy_ask(const struct runtime *rt, const char *command, struct buf *out, 
             buf_append(out, piece, (size_t)n);
     }
     /* Even success is an empty line. A command that exceeds its buffer gets nothing. */
-    return out->len ? 0 : err_set(err, ERR_FAILED, "HAProxy dropped the command '%.20s'", command);
+    return out->len ? 0
+                    : err_set(err, ERR_FAILED,
+                              "HAProxy closed the connection without answering the command '%.20s'",
+                              command);
 }
 
 int haproxy_tell(const struct runtime *rt, const char *expected, struct err *err, const char *fmt,

@@ -59,7 +59,7 @@ static void end(struct leave *l)
 
 static void give_up(struct leave *l, const struct err *err)
 {
-    log_warn("members", "this node remains in the cluster: %s", err->msg);
+    log_warn("cluster", "this node remains in the cluster: %s", err->msg);
     answer(l, err);
     end(l);
 }
@@ -69,9 +69,9 @@ static void note_left(struct leave *l)
 {
     struct err err = {0};
     cleanup_free char *path = left_path(l->daemon->data_dir);
-    log_info("members", "this node left the cluster; stopping its containers");
+    log_info("cluster", "this node left the cluster; stopping its containers");
     if (file_write(path, "", 0, 0600, &err) < 0)
-        log_warn("members", "%s", err.msg);
+        log_warn("cluster", "%s", err.msg);
     l->state = LEAVE_EMPTY;
     err.code = 0;
     answer(l, &err);
@@ -190,6 +190,6 @@ int leave_resume(const char *data_dir, struct err *err)
     cleanup_free char *going = str_printf("%s/identity.left", data_dir);
     if (!file_exists(path))
         return file_remove_tree(going, err);
-    log_info("members", "this node left its cluster: removing the remaining cluster data");
+    log_info("cluster", "this node left its cluster: removing the remaining cluster data");
     return leave_forget(data_dir, err);
 }

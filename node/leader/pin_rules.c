@@ -42,8 +42,10 @@ static char *warn(const char *image, const struct pin_found *found, bool of_memb
         return str_printf("%.200s; using the image that the nodes have under that name",
                           found->refusal->msg);
     if (found->refusal)
-        return str_printf("tag not resolved, replicas may differ: %.200s", found->refusal->msg);
-    return str_printf("tag not resolved, replicas may differ: no node has %.150s", image);
+        return str_printf("%.200s; the tag is not pinned, so nodes may run different images",
+                          found->refusal->msg);
+    return str_printf(
+        "no node has %.150s; the tag is not pinned, so nodes may run different images", image);
 }
 
 int pin_conclude(const char *image, enum pin_way way, const struct pin_found *found,

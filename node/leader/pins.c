@@ -435,9 +435,10 @@ static void begin_one(struct pins *p, size_t i, bool may_ask)
     if (way != PIN_STAYS && d->runtime)
         p->of_service[i] = ask(p, spec, way, may_ask);
     else if (way != PIN_STAYS)
-        add_warning(p, str_printf("%.120s: tag not resolved, replicas may differ: %s is a witness; "
-                                  "deploy through another node (-H ADDRESS)",
-                                  str_or_empty(spec->image), d->name));
+        add_warning(p,
+                    str_printf("%.120s: the tag is not pinned, so nodes may run different images: "
+                               "%s is a witness; deploy through another node (-H ADDRESS)",
+                               str_or_empty(spec->image), d->name));
 }
 
 void pins_resolve(struct daemon *d, struct deploy_request *deploy, bool may_ask, pins_cb cb,

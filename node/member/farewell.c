@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/plural.h"
 #include "node/common/daemon.h"
 #include "node/member/parts.h"
 #include "node/member/propose.h"
@@ -66,14 +67,14 @@ static void on_proposed(void *arg, const struct change_result *result)
     f->proposing = false;
     f->done = result->err.code == 0;
     if (!f->done)
-        log_warn("members", "cannot %s this node: %s", f->back ? "activate" : "drain",
+        log_warn("cluster", "cannot %s this node: %s", f->back ? "activate" : "drain",
                  result->err.msg);
     if (!f->done || !f->back)
         return;
     cleanup_free char *path = drained_path(d);
-    log_info("members", "this node accepts tasks again");
+    log_info("cluster", "this node accepts tasks again");
     if (unlink(path) < 0 && errno != ENOENT)
-        log_warn("members", "%s: %s", path, strerror(errno));
+        log_warn("cluster", "%s: %s", path, strerror(errno));
     farewell_end(d);
 }
 
@@ -102,9 +103,10 @@ static void on_timer(uv_timer_t *timer)
     if ((!f->done || left > 0) && !late)
         return;
     if (late && left > 0)
-        log_warn("members", "drain timed out: %lld tasks remaining", (long long)left);
+        log_warn("cluster", "drain timed out: %lld task%s remaining", (long long)left,
+                 plural(left));
     else
-        log_info("members", "drained");
+        log_info("cluster", "drained");
     daemon_stop(d, 0, NULL);
 }
 
@@ -150,11 +152,11 @@ bool farewell_begin(struct daemon *d)
     if (!active || !has_heirs(d))
         return false;
     if (file_write(path, "", 0, 0600, &err) < 0) {
-        log_warn("members", "drain failed: %s", err.msg);
+        log_warn("cluster", "drain failed: %s", err.msg);
         return false;
     }
     farewell_end(d);
-    log_info("members",
+    log_info("cluster",
              "draining for up to %lld s before shutdown; send a second signal to stop immediately",
              (long long)timeout_ms / 1000);
     begin(d, false, LOOK_MS)->deadline_ms = clock_boot_ms() + timeout_ms;

@@ -59,10 +59,10 @@ static void on_raised(void *arg, const struct change_result *result)
     struct daemon *d = arg;
     d->member->raising_level = false;
     if (result->err.code == 0)
-        log_info("members", "all nodes support feature level %d: it is now enabled",
+        log_info("cluster", "all nodes support feature level %d: it is now enabled",
                  store_level(d->store));
     else if (result->err.code != ERR_CANCELED && result->err.code != ERR_NOTLEADER)
-        log_warn("members", "cannot raise the feature level: %s", result->err.msg);
+        log_warn("cluster", "cannot raise the feature level: %s", result->err.msg);
 }
 
 void feature_level_step(struct daemon *d)

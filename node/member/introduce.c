@@ -54,11 +54,11 @@ static void on_answer(void *arg, const struct err *err, const struct reply *repl
         return;
     if (reply->body.len > PEERS_FILE_MAX ||
         record_decode(&peers_type, reply->body.data, reply->body.len, false, &peers, &bad) < 0) {
-        log_warn("members", "cannot read a node list: %s", bad.msg);
+        log_warn("cluster", "cannot read a node list: %s", bad.msg);
         return;
     }
     if (addresses_introduce(d->reach->addresses, &peers) > 0)
-        log_info("members", "nodes joined while this node was offline");
+        log_info("cluster", "nodes joined while this node was offline");
     record_release(&peers_type, &i->learned);
     i->learned = peers;
 }
@@ -98,7 +98,7 @@ void introduce_on_hello(struct daemon *d, int64_t id, const struct bytes *public
     *caller = (struct known_peer){.id = id};
     bytes_set(&caller->public_key, public_key->data, public_key->len);
     if (addresses_introduce(d->reach->addresses, all) > 0)
-        log_info("members", "n%lld joined while this node was offline", (long long)id);
+        log_info("cluster", "n%lld joined while this node was offline", (long long)id);
 }
 
 void introduce_step(struct introduce *i, int64_t now_ms)

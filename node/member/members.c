@@ -118,14 +118,14 @@ static void on_configured(void *arg, int code)
         }
     }
     if (code != 0 && code != ERR_CANCELED && code != ERR_NOTLEADER)
-        log_warn("members", "Raft configuration change%s failed: %s",
+        log_warn("cluster", "Raft configuration change%s failed: %s",
                  m->assigning ? " (a role)" : "", err_text(code));
     m->assigning = 0;
 }
 
 static void assign(struct members *m, int64_t id, enum consensus_role role)
 {
-    log_info("members", "making %s a %s", node_label(m->daemon, id).text,
+    log_info("cluster", "making %s a %s", node_label(m->daemon, id).text,
              role == ROLE_VOTER ? "voter" : "standby");
     m->changing = true;
     m->assigning = id;
@@ -165,10 +165,10 @@ static void steer(struct members *m)
         break;
     case SHAPE_REMOVE:
         if (next.id > 0)
-            log_info("members", "removing %s from the Raft configuration",
+            log_info("cluster", "removing %s from the Raft configuration",
                      node_label(d, next.id).text);
         else
-            log_info("members", "removing Raft server %lld: its log no longer exists",
+            log_info("cluster", "removing Raft server %lld: its log no longer exists",
                      (long long)-next.id);
         m->changing = true;
         consensus_remove(d->consensus, next.id, on_configured, m);
@@ -191,7 +191,7 @@ static void on_described(void *arg, const struct change_result *result)
     m->describe_again = false;
     m->describe_ms = clock_boot_ms() + DESCRIBE_RETRY_MS;
     if (result->err.code != 0 && result->err.code != ERR_CANCELED)
-        log_warn("members", "cannot update this node's record: %s", result->err.msg);
+        log_warn("cluster", "cannot update this node's record: %s", result->err.msg);
 }
 
 /* Which OCI runtimes work is found out in the first moments, and belongs into the row. */
@@ -219,7 +219,7 @@ static void describe(struct members *m)
     /* What is not ours to say. */
     merged.id = row.id;
     if (!str_equal(merged.name, row.name)) {
-        log_warn("members", "this node joined as '%s' and keeps that name; ignoring '%s'", row.name,
+        log_warn("cluster", "this node joined as '%s' and keeps that name; ignoring '%s'", row.name,
                  merged.name);
         free(merged.name);
         merged.name = str_copy(row.name);
@@ -299,7 +299,7 @@ struct members *members_new(struct daemon *d)
     m->expelled = removal_check_new(d);
     d->removed = file_exists(path);
     if (d->removed)
-        log_error("members", "this node was removed from the cluster; " REJOIN, d->data_dir);
+        log_error("cluster", "this node was removed from the cluster; " REJOIN, d->data_dir);
     uv_timer_init(&d->loop, &m->timer);
     m->timer.data = m;
     uv_timer_start(&m->timer, on_timer, STEER_MS, 0);
@@ -389,11 +389,11 @@ static void note_removed(struct daemon *d)
     d->removed = true;
     if (!d->leave)
         log_error(
-            "members",
+            "cluster",
             "this node was removed from the cluster: stopping its containers; afterwards, " REJOIN,
             d->data_dir);
     if (file_write(path, "", 0, 0600, &err) < 0)
-        log_warn("members", "%s", err.msg);
+        log_warn("cluster", "%s", err.msg);
 }
 
 void members_on_expelled(struct members *m)

@@ -13,11 +13,11 @@ static void on_noted(void *arg, const struct change_result *result)
     struct daemon *d = arg;
     d->member->noting_recovery = false;
     if (result->err.code == 0)
-        log_info("members",
+        log_info("cluster",
                  "the cluster was recovered from this node; the other nodes are cut off");
     else if (result->err.code != ERR_CANCELED && result->err.code != ERR_NOTLEADER &&
              result->err.code != ERR_UNAVAILABLE)
-        log_warn("members", "cannot record the recovery: %s", result->err.msg);
+        log_warn("cluster", "cannot record the recovery: %s", result->err.msg);
 }
 
 bool recovered_step(struct daemon *d)

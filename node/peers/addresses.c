@@ -52,7 +52,7 @@ static void write_done(void *arg)
         write_if_changed(a);
     } else {
         /* The next change of the table tries again. */
-        log_warn("members", "cannot write the node list: %s", job->err.msg);
+        log_warn("cluster", "cannot write the node list: %s", job->err.msg);
         record_release(&peers_type, &job->peers);
     }
     free(job->dir);
@@ -324,7 +324,7 @@ void addresses_on_message(struct addresses *a, int64_t from, const void *data, s
     int64_t now = clock_boot_ms();
     if (rv < 0 && now >= a->warn_ms) {
         a->warn_ms = now + WARN_EVERY_MS;
-        log_warn("members", "rejected addresses sent by %s: %s", node_label(a->daemon, from).text,
+        log_warn("cluster", "rejected addresses sent by %s: %s", node_label(a->daemon, from).text,
                  err.msg);
     }
     if (news.records_n > 0) {
@@ -350,11 +350,11 @@ struct addresses *addresses_new(struct daemon *d)
         record_copy(&peers_type, &a->stored, &a->dialled);
         give_to_bus(a, &a->dialled);
     } else if (rv != ERR_NOTFOUND) {
-        log_warn("members", "cannot load the node list: %s", err.msg);
+        log_warn("cluster", "cannot load the node list: %s", err.msg);
     }
     if (!is_own(a)) {
         if (a->peers.self.record.len > 0)
-            log_info("members", "this node has a new address: %s", d->address);
+            log_info("cluster", "this node has a new address: %s", d->address);
         sign_own(a, own_sequence(a));
     }
     return a;

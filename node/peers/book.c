@@ -88,7 +88,7 @@ int book_offer(struct known_peer *peer, const char *cluster, const struct signed
     if (rv < 0)
         return rv;
     if (w.node_id != peer->id || !str_equal(w.cluster, cluster))
-        rv = err_set(err, ERR_DENIED, "an address record belongs to another node or cluster");
+        rv = err_set(err, ERR_DENIED, "the announced address is that of another node or cluster");
     else if (!is_newer(peer, &w, &offered->record))
         rv = 0;
     else if (!signature_is_good(&peer->public_key, word, offered->record.data, offered->record.len,

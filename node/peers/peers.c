@@ -68,7 +68,7 @@ int peers_decode(const void *data, size_t len, struct peers *ret_peers, struct e
         return err_set(err, ERR_CORRUPT, "the file is truncated");
     digest_of(p + HEADER_BYTES, len - HEADER_BYTES, hash);
     if (memcmp(hash, p + 16, sizeof(hash)) != 0)
-        return err_set(err, ERR_CORRUPT, "checksum mismatch");
+        return err_set(err, ERR_CORRUPT, "the node list is corrupt: checksum mismatch");
     struct peers peers;
     int rv = record_decode(&peers_type, p + HEADER_BYTES, len - HEADER_BYTES, false, &peers, err);
     if (rv < 0)

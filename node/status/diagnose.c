@@ -183,7 +183,7 @@ static void judge_quorum(const struct diagnose_cluster *c, struct health_reply *
                      "%zu voters: another node will become a voter shortly", s->voters);
     else if (s->losable == 0 && s->voters > 1)
         diagnose_add(to, REASON_QUORUM_AT_RISK, FINDING_WARNING, "cluster", "", "",
-                     "%zu of %zu voters are up: losing one more would block all changes", s->up,
+                     "%zu of %zu voters are up: one more failure would block all changes", s->up,
                      s->voters);
 }
 
@@ -200,7 +200,7 @@ static void put_duration(int64_t ms, struct buf *out)
         buf_printf(out, "%" PRId64 " days", minutes / (24 * 60));
 }
 
-/* "; the content of shop_data, blog_db and 4 more volumes is there". */
+/* "; it holds volumes shop_data, blog_db and 4 more". */
 static void put_volumes(const struct diagnose_cluster *c, int64_t node_id, struct buf *out)
 {
     size_t n = 0, said = 0;
@@ -208,10 +208,13 @@ static void put_volumes(const struct diagnose_cluster *c, int64_t node_id, struc
         n += c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]);
     for (size_t i = 0; i < c->volumes_n && said < NAMED_MAX; i++)
         if (c->volumes[i].home_node_id == node_id && !volume_is_anywhere(&c->volumes[i]))
-            buf_printf(out, "%s%s", said++ == 0 ? "; it stores the data of " : ", ",
+            buf_printf(out, "%s%s",
+                       said++ > 0 ? ", "
+                       : n == 1   ? "; it holds volume "
+                                  : "; it holds volumes ",
                        c->volumes[i].name);
     if (n > said)
-        buf_printf(out, " and %zu more volume%s", n - said, n - said == 1 ? "" : "s");
+        buf_printf(out, " and %zu more", n - said);
 }
 
 static void judge_clock(const struct health_member *m, struct health_reply *to)
@@ -252,7 +255,7 @@ static void judge_member(const struct diagnose_cluster *c, size_t i, struct heal
     else if (*str_or_empty(m->silence) && c->now_ms - m->since_ms > DIAGNOSE_SETTLED_MS)
         diagnose_add(to, REASON_NODE_UNREACHABLE, FINDING_WARNING, "member", m->name,
                      "check its daemon, and that 7400/tcp is open between the nodes",
-                     "%s gets no response from it: %s", c->asked, m->silence);
+                     "it does not respond to %s: %s", c->asked, m->silence);
     else if (str_equal(m->role, "joining"))
         diagnose_add(to, REASON_NODE_JOINING, FINDING_NOTE, "member", m->name, "", "it is joining");
     if (str_equal(m->availability, "drain"))

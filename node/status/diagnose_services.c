@@ -3,6 +3,7 @@
 #include "node/status/diagnose.h"
 
 #include "base/base.h"
+#include "base/plural.h"
 #include "base/reason.h"
 
 /* One service, looked at. */
@@ -133,7 +134,7 @@ static void say_fails(const struct looked *l, struct health_reply *to)
     else if (t->state == TASK_FAILED)
         buf_puts(&text, "failed and will not be restarted");
     else
-        buf_printf(&text, "failed %" PRId64 " times", t->attempts);
+        buf_printf(&text, "failed %" PRId64 " time%s", t->attempts, plural(t->attempts));
     if (*message)
         buf_printf(&text, ": %s", message);
     diagnose_add(to, REASON_TASKS_FAILING, l->well == 0 ? FINDING_BROKEN : FINDING_WARNING,
@@ -213,7 +214,7 @@ static void judge(const struct view *view, const struct plan *plan, const struct
         say_waits(&l, to);
     else if (l.failing && !job_failed)
         say_fails(&l, to);
-    else if (l.after || l.well < l.wanted)
+    else if (l.after || (l.well < l.wanted && !job_failed))
         say_starts(&l, to);
     else
         to->services_well += !job_failed;

@@ -135,7 +135,7 @@ static void on_failed(struct agent *a, const struct check_job *job)
     if (health->on_unhealthy == UNHEALTHY_RESTART) {
         a->ailing = true;
         a->ailment_reason = REASON_UNHEALTHY;
-        snprintf(a->ailment, sizeof(a->ailment), "unhealthy, %.100s", message);
+        snprintf(a->ailment, sizeof(a->ailment), "%.119s", message);
     }
     agent_say(a, TASK_RUNNING, REASON_UNHEALTHY, message);
 }

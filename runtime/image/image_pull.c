@@ -74,7 +74,8 @@ static int gather(struct pull *p, struct err *err)
         if (rv < 0 || image_supply_missing(&p->supply) == 0)
             return rv;
     }
-    return err_set(err, ERR_UNAVAILABLE, "other nodes started fetching it but did not finish");
+    return err_set(err, ERR_UNAVAILABLE,
+                   "other nodes started pulling the image but did not finish; try again");
 }
 
 /* Find out what peers have for it, and get that. */

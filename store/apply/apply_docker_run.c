@@ -293,7 +293,7 @@ int apply_solo_act(struct apply *apply, const struct change_solo_act *change, st
     cleanup_of(service) struct service s = {0};
     cleanup_of(task) struct task task = {0};
     if (change->spec.solo.grace_ms > DURATION_MS_MAX)
-        return err_set(err, ERR_INVALID, "the stop timeout is too long");
+        return err_set(err, ERR_INVALID, "the stop timeout is too long (limit 366 days)");
     if (change->action != SOLO_CREATE) {
         if (store_get(apply->store, TABLE_SERVICE, change->service_id, &s) < 0 ||
             !spec_is_solo(&s.spec) || (s.removed && change->action != SOLO_REMOVE))

@@ -131,7 +131,7 @@ static int move_task(struct apply *apply, struct task *task, const struct change
         apply_event(apply, "task", title, "moving to %s%s%.150s", name,
                     *task->move_reason ? ": " : "", task->move_reason);
     else
-        apply_event(apply, "task", title, "stays%s%.150s", *task->move_reason ? ": " : "",
+        apply_event(apply, "task", title, "move canceled%s%.150s", *task->move_reason ? ": " : "",
                     task->move_reason);
     return 0;
 }

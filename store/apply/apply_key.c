@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/plural.h"
 
 enum {
     KEY_SEALED_MAX = 4096, /* bytes of a sealed key */
@@ -166,7 +167,8 @@ static int finish_ca(struct apply *apply, struct cluster *cluster,
     apply_put(apply, TABLE_CLUSTER, cluster);
     int64_t dropped = drop_tokens(apply, &change->ca_hash);
     apply_event(apply, "cluster", cluster->uuid,
-                "removed the previous CA and %" PRId64 " tokens that referenced it", dropped);
+                "removed the previous CA and %" PRId64 " token%s that referenced it", dropped,
+                plural(dropped));
     return 0;
 }
 

@@ -85,7 +85,8 @@ int apply_node_remove(struct apply *apply, const struct change_node_remove *chan
                               "%s is the last node in the cluster", node.name);
     if (node.status == NODE_UP && !change->force)
         return err_set(err, ERR_INVALID,
-                       "node %s is up; stop its daemon first, or remove it with --force",
+                       "node %s is up; run 'wherry leave' on it, or drain it and stop its daemon "
+                       "first, or remove it with --force",
                        node.name);
     take_out(apply, &node, 0);
     return 0;

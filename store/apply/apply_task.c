@@ -33,8 +33,8 @@ static int check_service(const struct service *service, const struct change_task
                     ? change->slot == change->node_id
                     : change->slot >= 1 && change->slot <= service->spec.replicas;
     if (!fits)
-        return err_set(err, ERR_INVALID, "service %s.%s has no slot %" PRId64, service->stack,
-                       service->name, change->slot);
+        return err_set(err, ERR_INVALID, "service %s.%s has no replica number %" PRId64,
+                       service->stack, service->name, change->slot);
     return 0;
 }
 

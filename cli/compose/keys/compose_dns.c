@@ -15,7 +15,7 @@ static void add_host(struct reader *r, const struct yaml *at, struct container_o
     cleanup_free char *text =
         str_printf("%s %.*s", name, (int)(brackets ? len - 2 : len), address + brackets);
     if (!option_ok(OPTION_EXTRA_HOST, text))
-        compose_error(r, at, "'%.64s' and '%.64s' must be %s", name, address,
+        compose_error(r, at, "invalid entry '%.64s:%.64s': expected %s", name, address,
                       option_meant(OPTION_EXTRA_HOST));
     else if (compose_has_room(r, at, o->extra_hosts_n, OPTIONS_HOSTS_MAX))
         compose_strings_add(&o->extra_hosts, &o->extra_hosts_n, steal(&text));

@@ -98,5 +98,6 @@ void compose_settle_job(struct reader *r, struct compose_draft *draft)
     if (draft->job && !*str_or_empty(job->schedule) &&
         (*str_or_empty(job->time_zone) || job->catch_up_ms != 0 ||
          job->concurrency != CONCURRENCY_FORBID))
-        compose_error(r, draft->job, "these settings require a schedule");
+        compose_error(r, draft->job,
+                      "a job's time zone, catch-up and concurrency settings require a schedule");
 }

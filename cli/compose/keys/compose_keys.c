@@ -46,7 +46,9 @@ void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
             meant = keys[i].name;
         }
     }
-    if (meant)
+    if (!meant && strcmp(name, "replicas") == 0)
+        compose_error(r, at, "unknown key 'replicas' (it belongs under a service's deploy:)");
+    else if (meant)
         compose_error(r, at, "unknown key '%.64s' (did you mean '%s'?)", name, meant);
     else
         compose_error(r, at, "unknown key '%.64s'", name);

@@ -399,8 +399,9 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
         volume->options_n = 0;
     }
     settle_bind(r, value, object);
-    if (volume_options_check(volume->options, volume->options_n, &err) < 0)
-        compose_error(r, value, "%s", err.msg);
+    if (volume_options_check(volume->options, volume->options_n, &err) <
+        0) /* the path has the key */
+        compose_error(r, value, "%s", err.msg + err.prefix_len);
 }
 
 static const struct compose_key volume_keys[] = {

@@ -191,9 +191,9 @@ int image_ref_parse(const char *text, struct image_ref *ret_ref, struct err *err
                        ref.registry);
     if (!repository_valid(ref.repository))
         return err_set(err, ERR_INVALID,
-                       "invalid image name '%s': '%.80s' must be lowercase letters and digits, "
-                       "separated by a single '.', '_', '-' or '/'",
-                       text, ref.repository);
+                       "invalid image name '%s': the repository must be lowercase letters and "
+                       "digits, separated by a single '.', '_', '-' or '/'",
+                       text);
     if (hex_decode(rest, raw, sizeof(raw)))
         return err_set(err, ERR_INVALID, "'%.80s' is a digest, not a name; use sha256:%.64s", text,
                        text);

@@ -354,7 +354,7 @@ static int transfer_err(struct exchange *x, CURLcode rc, struct err *err)
     if (rc == CURLE_COULDNT_CONNECT && number)
         return err_set(err, ERR_UNAVAILABLE, "%.100s: %s", host, strerror((int)number));
     if (rc == CURLE_COULDNT_RESOLVE_HOST)
-        return err_set(err, ERR_UNAVAILABLE, "cannot resolve host %.100s", host);
+        return err_set(err, ERR_UNAVAILABLE, "cannot resolve %.100s", host);
     if (rc == CURLE_PEER_FAILED_VERIFICATION)
         return err_set(err, ERR_FAILED,
                        "%.70s has an untrusted certificate (%.90s); add its CA with 'wherry "

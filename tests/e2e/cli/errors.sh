@@ -147,7 +147,7 @@ a manifest of Kubernetes         | a# wherry deploy -f manifest.yaml         | 2
 a name that is none              | a# wherry deploy -f app.yaml 'My App'     | 2 | invalid stack name 'My App'
 another machine without a token  | laptop$ wherry -H $PREFIX.1 ls            | 6 | requires a token*'wherry token create'
 a URL for an address             | laptop$ wherry -H http://$PREFIX.1 ls     | 2 | invalid node address*expected ADDRESS
-a context that is not there      | laptop$ wherry --context home ls          | 3 | context 'home' not found*create it with 'wherry login ADDRESS --name home'
+a context that is not there      | laptop$ wherry --context home ls          | 3 | no such context: home*create it with 'wherry login ADDRESS --name home'
 TABLE
 
 ip netns del "$LAB-1"
@@ -221,8 +221,8 @@ an image that is not there       | a# wherry image rm nginx                  | 3
 a registry that is not there     | a# wherry deploy -f registry.yaml registry --timeout 5s | 8 | 127.0.0.1:5999: Connection refused
 an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image shop:1; if it is private, run 'wherry registry login
 a program that the image has not | a# wherry deploy -f program.yaml program  | 1 | executable file `slep` not found
-a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | 0 of 1 nodes are suitable: 1 do* not meet the constraints*run 'wherry why'
-more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | 0 of 1 nodes are suitable: 1 with insufficient memory
+a constraint nobody meets        | a# wherry deploy -f moon.yaml moon --timeout 5s | 8 | the only node is not suitable: it does not meet the constraints*run 'wherry why'
+more memory than there is        | a# wherry deploy -f memory.yaml memory --timeout 5s | 8 | the only node is not suitable: it has insufficient memory
 a port that another program has  | a# wherry deploy -f taken.yaml taken      | 5 | port 9090/tcp is in use by socat*on n1: publish different ports, or stop what is using them
 a backup over a file             | a# wherry backup app.yaml                 | 4 | app.yaml already exists: choose another name, or use --force to overwrite it
 a backup into no folder          | a# wherry backup no/such.backup           | 3 | cannot create no/such.backup: no such directory
@@ -244,7 +244,7 @@ mistakes 4 <<'TABLE'
 a volume of another member       | a# wherry volume rm home_data             | 3 | volume 'home_data' not found on n1: it is on n2, so add --node n2
 an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this node: it is on n2; add --node n2
 exec into what is stopped        | a# wherry exec home.db sh                 | 3 | home.db has no running tasks: it is stopped
-a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; stop its daemon first, or remove it with --force
+a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry leave' on it, or drain it and stop its daemon first, or remove it with --force
 the only copy of a volume        | a# wherry node rm --force n2              | 12 | home_data
 TABLE
 test_case "garbage on the socket does no harm" garbage

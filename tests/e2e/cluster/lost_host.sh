@@ -62,7 +62,7 @@ test_case "a host is killed, its tasks run elsewhere" wait_for 30 "six" web_whol
 test_case "who asks the global service never meets the dead one" wait_for 10 "answers" every_answers "$l"
 test_case "it is shown as down" wait_for 10 "down" eval 'w "$l" node ls | grep down'
 test_case "the status has it on top, with what to do" unwell "^  n$f +down for" "$l"
-test_case "and what more may be lost" unwell '2 of 3 voters are up: losing one more would block all changes' "$l"
+test_case "and what more may be lost" unwell '2 of 3 voters are up: one more failure would block all changes' "$l"
 host_boot "$f"
 test_case "it comes back" wait_for 30 "up" members_up "$l" 3
 test_case "without duplicates" wait_for 30 "nine processes" really_in_all 9

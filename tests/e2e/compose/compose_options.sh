@@ -185,7 +185,7 @@ for ns in pid ipc uts; do
 done
 
 # --- the cluster ------------------------------------------------------------------------------------
-explained() { grep -q '1 are not linux/riscv64' <(w 1 ps opts.elsewhere); }
+explained() { grep -q 'is not linux/riscv64' <(w 1 ps opts.elsewhere); }
 test_case "no node is of that platform, and that is said" wait_for 5 "reason" explained
 spec() { w 1 inspect opts.full | jq -e "$1" >/dev/null; }
 test_case "inspect shows the options" spec '.[0].spec.options | .shm_bytes == 16777216 and .cap_add == ["CHOWN", "NET_RAW"]'

@@ -61,6 +61,6 @@ test_case "with --pull nobody answers, and what is here is used" says 'using the
 test_case "which on n2 is the other one" bits_are "2 2 2"
 test_case "with pull_policy never no registry is asked" not grep -q 'registry' <(w 1 deploy -f "$(app 3 'pull_policy: never')" 2>&1)
 unknown() { sed "s|demo/busybox:1|demo/nobody:1|" "$(app 3)" >"$LAB_RUN/projects/app/unknown.yaml"; echo "$LAB_RUN/projects/app/unknown.yaml"; }
-test_case "an image that nobody has is warned of" grep -q 'tag not resolved, replicas may differ' \
+test_case "an image that nobody has is warned of" grep -q 'the tag is not pinned' \
     <(w 1 deploy --detach -f "$(unknown)" 2>&1)
 finish

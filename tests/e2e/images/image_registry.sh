@@ -170,7 +170,7 @@ refuses "a missing tag is named" "registry $here has no image team/app:nope" pul
 refuses "a missing repository too" "registry $here has no image gone:latest" pull $here/gone
 refuses "a dead registry is said" "Connection refused" pull 127.0.0.1:5999/app
 refuses "a registry that says nonsense about credentials" "invalid token service URL" pull 127.0.0.1:5001/team/app:1
-refuses "a name that leads nowhere is said" "cannot resolve host" pull registry.test:5000/app
+refuses "a name that leads nowhere is said" "cannot resolve registry" pull registry.test:5000/app
 drive rm $here/redis:1
 cp "$stored" "$dir/stored"
 printf damage | dd of="$stored" bs=1 seek=5000 conv=notrunc 2>/dev/null

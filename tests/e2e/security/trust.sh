@@ -65,7 +65,7 @@ test_case "a token from standard input" c login "$PREFIX.1" --name eyes <<<"$vie
 test_case "and one for a stack" login ci 3 "$deployer"
 test_case "the last one is the current one" [ "$(c context ls --json | jq -r '.[] | select(.current) | .name')" = ci ]
 test_case "another is chosen" c context use root
-test_case "an unknown one is not" says "context 'nope' not found" c --context nope ls
+test_case "an unknown one is not" says "no such context: nope" c --context nope ls
 test_case "an option goes before the context" says 'token' c -H "$PREFIX.1" ls
 test_case "the token of one cluster is no good at who has another CA" says 'CA|certificate|cluster' \
     c -H "$PREFIX.1" --token "wherry1-c-$(printf '%064d' 0)-${admin##*-}" ls
@@ -154,6 +154,6 @@ chmod 666 "$socket"
 nobody() { setpriv --reuid=65534 --regid=65534 --clear-groups "$WHERRY" -H "unix://$socket" ls; }
 test_case "somebody else is refused whatever its mode" says 'only root and the .* group' nobody
 test_case "logout" c logout
-forgotten() { says "context 'root' not found" c --context root ls && c context ls --json | jq -e 'all(.[]; .current | not)'; }
+forgotten() { says "no such context: root" c --context root ls && c context ls --json | jq -e 'all(.[]; .current | not)'; }
 test_case "it is forgotten" forgotten
 finish

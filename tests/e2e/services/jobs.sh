@@ -73,7 +73,7 @@ YAML
 test_case "a failing job fails the deploy" says "of 3 services failed" deploy "$file"
 test_case "tried again it succeeds" wait_for 20 "success" is bad.twice state succeeded
 test_case "one that keeps failing fails" wait_for 20 "failure" is bad.never state failed
-test_case "with the reason" grep -q 'bad.never.1 failed: .*7' <(job bad.never message)
+test_case "with the reason" grep -q 'bad.never.1: .*7' <(job bad.never message)
 test_case "one that takes too long fails" wait_for 20 "its deadline" is bad.slow state failed
 test_case "with the reason, too" grep -q 'deadline of 2 s' <(job bad.slow message)
 none_left() { [ "$(w 1 ps --json bad.slow | jq '[.[] | select(.state == "running")] | length')" = 0 ]; }

@@ -160,7 +160,7 @@ static void what_is_wrong_is_said(void **state)
         {"* * * monday *", "expected a number"},
         {"1-2-3 * * * *", "expected a number"},
         {"99999999999 * * * *", "expected a number"},
-        {"@reboot", "has 1 fields"},
+        {"@reboot", "has 1 field:"},
         {"@every 5", "a duration such as"},
         {"@every 0s", "is out of range: expected 1s to"},
         {"@every 99999999h", "is out of range: expected 1s to"},

@@ -123,8 +123,9 @@ static void mistakes_are_still_refused(void **state)
         {"user: ${1}", "c.yaml:4:11: services.web.user: expected a variable name after '${'"},
         {"scale: 1.5", "c.yaml:4:12: services.web.scale: '1.5' must be an integer"},
         {"services: {a b: {image: i}}", "c.yaml:1:12: services: invalid name 'a b'"},
-        {"services:\n  a:\n    image:\u00a0i", "c.yaml:3:5: services.a: must be a mapping, but is "
-                                               "text; the value contains a no-break space"},
+        {"services:\n  a:\n    image:\u00a0i",
+         "c.yaml:3:5: services.a: must be a mapping, but is "
+         "a single value; the value contains a no-break space"},
     };
     check_faults(rows, ARRAY_SIZE(rows));
 }

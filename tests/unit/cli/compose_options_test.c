@@ -258,9 +258,9 @@ static void names_are_read(void **state)
          "c.yaml:4:15: services.web.dns_opt: 'a b' must be a resolv.conf option"},
         {"extra_hosts: [a]", "c.yaml:4:19: services.web.extra_hosts: 'a' must be NAME=ADDRESS"},
         {"extra_hosts: ['a:b']",
-         "c.yaml:4:19: services.web.extra_hosts: 'a' and 'b' must be NAME:ADDRESS"},
-        {"extra_hosts: {'a b': 1.1.1.1}",
-         "c.yaml:4:26: services.web.extra_hosts: 'a b' and '1.1.1.1' must be NAME:ADDRESS"},
+         "c.yaml:4:19: services.web.extra_hosts: invalid entry 'a:b': expected NAME:ADDRESS"},
+        {"extra_hosts: {'a b': 1.1.1.1}", "c.yaml:4:26: services.web.extra_hosts: invalid entry 'a "
+                                          "b:1.1.1.1': expected NAME:ADDRESS"},
         {"domainname: a..b", "c.yaml:4:17: services.web.domainname: 'a..b' must be a domain"},
         {"network_mode: host\n    networks: [default]",
          "c.yaml:4:19: services.web: networks and network_mode cannot be used together"},

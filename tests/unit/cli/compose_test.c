@@ -335,9 +335,9 @@ static void keys_are_checked(void **state)
         {"services: {w: {image: i, secrets: [a]}}\nsecrets: {a: {environment: NO_SUCH}}",
          "c.yaml:2:28: secrets.a: environment variable 'NO_SUCH' is not set"},
         {"services: {w: {image: i}}\nvolumes: {a: {driver_opts: {type: nfs}}}",
-         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: type nfs requires a device"},
+         "c.yaml:2:28: volumes.a.driver_opts: type nfs requires a device"},
         {"services: {w: {image: i}}\nvolumes: {a: {driver_opts: {color: red}}}",
-         "c.yaml:2:28: volumes.a.driver_opts: driver_opts: unknown option 'color'"},
+         "c.yaml:2:28: volumes.a.driver_opts: unknown option 'color'"},
         {"services: {w: {image: i}}\nnetworks: {a: {ipam: {config: [{ip_range: 10.0.0.0/24}]}}}",
          "c.yaml:2:12: networks.a: ip_range requires a subnet"},
         {"services: {w: {image: i}}\nnetworks: {a: {driver: ipvlan}}",
@@ -363,7 +363,7 @@ static void values_are_checked(void **state)
     (void)state;
     static const struct form faults[] = {
         {"services: {w: {image: }}",
-         "c.yaml:1:16: services.w.image: must be a string, but is nothing"},
+         "c.yaml:1:16: services.w.image: must be a string, but is empty"},
         {"services: {w: {image: 'r.example/A:1'}}",
          "c.yaml:1:23: services.w.image: invalid image name 'r.example/A:1': must be lowercase"},
         {"services: {}\napiVersion: v1\nkind: Pod", "c.yaml:1:1: this is a Kubernetes manifest"},
@@ -476,7 +476,8 @@ static void deploy_and_references_are_checked(void **state)
         {"x-wherry: {time-zone: ../x}\n    deploy: {mode: replicated-job}",
          "c.yaml:4:27: services.web.x-wherry.time-zone: invalid time zone '../x'"},
         {"x-wherry: {concurrency: allow}\n    deploy: {mode: global-job}",
-         "c.yaml:4:29: services.web: these settings require a schedule"},
+         "c.yaml:4:29: services.web: a job's time zone, catch-up and concurrency settings require "
+         "a schedule"},
         {"deploy: {update_config: {order: first}}",
          "c.yaml:4:37: services.web.deploy.update_config.order: 'first' must be"},
         {"deploy: {update_config: {max_failure_ratio: 1.5}}",
@@ -653,7 +654,7 @@ static void surroundings_of_the_file_count(void **state)
     assert_int_equal(chdir(inner), 0);
 
     assert_int_equal(compose_load(&(struct compose_options){0}, &project, &errors), ERR_NOTFOUND);
-    assert_true(str_starts(errors.items[0].text, "compose.yaml: not found, nor is"));
+    assert_true(str_starts(errors.items[0].text, "compose.yaml: not found in this directory"));
     compose_errors_release(&errors);
 
     write_text(".env",

@@ -120,7 +120,7 @@ static void test_voters(void **state)
     (void)state;
     assert_voters(1, 1, "n1", "1: no fault tolerance");
     assert_voters(3, 3, "n1", "3: survives the loss of any one");
-    assert_voters(3, 2, "n1", "2 of 3 up: losing one more loses quorum");
+    assert_voters(3, 2, "n1", "2 of 3 up: one more failure loses quorum");
     assert_voters(5, 5, "n1", "5: survives the loss of any two");
     assert_voters(5, 4, "n1", "4 of 5 up: survives the loss of one more");
     assert_voters(3, 1, "n1", "1 of 3 up: no quorum, 2 required");

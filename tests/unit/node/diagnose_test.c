@@ -175,12 +175,12 @@ static void test_cluster(void **state)
     f.members[2].since_ms = NOW - 12 * MINUTE;
     diagnose_cluster(&f.c, &reply);
     assert_found(&reply, "warning",
-                 "warning cluster : 2 of 3 voters are up: losing one more would block all "
+                 "warning cluster : 2 of 3 voters are up: one more failure would block all "
                  "changes\n"
                  "warning member n2: the clock of n2 is 3 days behind; until it is corrected, n2 "
                  "cannot be the leader -> correct its clock, preferably with NTP\n"
-                 "warning member n3: down for 12 minutes; it stores the data of a, c, d and 1 "
-                 "more volume -> start its daemon, or run 'wherry node rm n3' if it is "
+                 "warning member n3: down for 12 minutes; it holds volumes a, c, d and 1 "
+                 "more -> start its daemon, or run 'wherry node rm n3' if it is "
                  "permanently lost\n"
                  "warning volume f: its data is on old, which has not joined since the restore ->"
                  " join that node to the cluster, or restore the volume (see 'wherry help "
@@ -211,7 +211,7 @@ static void test_no_leader(void **state)
                  "not affected. n1 can reach 1 of 3 voters, and a quorum is 2 -> bring the other "
                  "nodes back; see 'wherry help connect' if addresses changed, or 'wherry help "
                  "recover' if voters are permanently lost\n"
-                 "warning member n2: n1 gets no response from it: it cannot be reached -> check "
+                 "warning member n2: it does not respond to n1: it cannot be reached -> check "
                  "its daemon, and that 7400/tcp is open between the nodes\n");
 
     f.c.strength = (struct shape_strength){.quorum = 1};

@@ -111,8 +111,8 @@ static void members_and_registry_are_weighed(void **state)
     concludes(PIN_REGISTRY_FIRST, only_loaded, ONE, "authentication required");
     concludes(PIN_MEMBERS, (struct pin_found){.members = ONE}, ONE, NULL);
     concludes(PIN_MEMBERS, neither, "none", "no node has");
-    concludes(PIN_MEMBERS_FIRST, unreachable, "none", "replicas may differ: connection refused");
-    concludes(PIN_REGISTRY_FIRST, unreachable, "none", "replicas may differ");
+    concludes(PIN_MEMBERS_FIRST, unreachable, "none", "connection refused; the tag is not pinned");
+    concludes(PIN_REGISTRY_FIRST, unreachable, "none", "nodes may run different images");
     concludes(PIN_MEMBERS_FIRST, refusing, "refused", NULL);
     concludes(PIN_REGISTRY_FIRST, refusing, "refused", NULL);
     err_set(&denied, ERR_NOTFOUND, "manifest unknown");

@@ -207,9 +207,9 @@ static void test_explanations(void **state)
                       [REFUSED_VOLUME] = 1,
                       [REFUSED_CPU] = 1,
                       [REFUSED_MAX_PER_NODE] = 1}},
-         "0 of 7 nodes are suitable: 1 witness only, 1 paused, 1 draining, 1 do not meet the "
+         "0 of 7 nodes are suitable: 1 witness only, 1 paused, 1 draining, 1 does not meet the "
          "constraints, 1 "
-         "do not have its volume, 1 with insufficient CPU, 1 at max replicas per node"},
+         "does not have its volume, 1 with insufficient CPU, 1 at max replicas per node"},
         {{.nodes = 2, .platform = "linux/arm64", .refused = {[REFUSED_PLATFORM] = 2}},
          "0 of 2 nodes are suitable: 2 are not linux/arm64"},
         {{.nodes = 3, .waits_for = "app.db to be healthy"}, "waits for app.db to be healthy"},

@@ -251,7 +251,7 @@ static void test_a_global_service_without_a_node_says_why(void **state)
     agent->spec.constraints_n = 1;
     w->nodes[0].status = NODE_DOWN;
     world_settle(w);
-    assert_waits(w, agent, 0, "0 of 2 nodes are suitable: 1 down, 1 do not meet the constraints");
+    assert_waits(w, agent, 0, "0 of 2 nodes are suitable: 1 down, 1 does not meet the constraints");
     struct pair label = {.key = (char *)(uintptr_t) "zone", .value = (char *)(uintptr_t) "a"};
     w->nodes[1].labels = &label;
     w->nodes[1].labels_n = 1;
@@ -359,7 +359,7 @@ static void test_absurd_numbers_do_no_harm(void **state)
     assert_int_equal(plan.steps_n, 0);
     assert_int_equal(plan.unplaced_n, 65536);
     plan_release(&plan);
-    assert_waits(w, web, 1, "0 of 1 nodes are suitable: 1 with insufficient CPU");
+    assert_waits(w, web, 1, "the only node is not suitable: it has insufficient CPU");
     world_free(w);
 }
 

@@ -187,7 +187,7 @@ static void test_global_tasks_are_updated_one_by_one(void **state)
     world_revise(w, agent);
     rounds(w, 50);
     assert_int_equal(count_healthy(w, 2), 2);
-    assert_waits(w, agent, 4, "0 of 1 nodes are suitable: 1 paused");
+    assert_waits(w, agent, 4, "the only node is not suitable: it is paused");
     w->nodes[2].status = NODE_UP;
     w->nodes[3].availability = AVAILABLE_ACTIVE;
     world_settle(w);

@@ -32,7 +32,7 @@ static void test_create_is_refused_when_late(void **state)
     must(w, CHANGE_TASK_CREATE, &create);
     refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "app.web.1 already has a task");
     create.slot = 4;
-    refused(w, CHANGE_TASK_CREATE, &create, ERR_INVALID, "no slot 4");
+    refused(w, CHANGE_TASK_CREATE, &create, ERR_INVALID, "no replica number 4");
     create.slot = 2;
     create.node_id = 9;
     refused(w, CHANGE_TASK_CREATE, &create, ERR_CONFLICT, "node 9 does not exist");
