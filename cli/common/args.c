@@ -215,6 +215,20 @@ static int store_value(const struct cursor *c, struct err *err)
     return 0;
 }
 
+/* What replaces a short option of 'docker stack deploy' or 'docker compose', in a command that
+ * deploys or plans a Compose file. @names are the command's options. */
+static const char *compose_hint(const struct cursor *c, const char *const *names)
+{
+    int matched = 0;
+    for (size_t i = 0; names[i]; i++)
+        matched += str_equal(names[i], "profile") || str_equal(names[i], "prune");
+    if (matched < 2)
+        return "";
+    if (str_equal(c->word, "-c"))
+        return "; use -f to specify the Compose file";
+    return str_equal(c->word, "-p") ? "; give the stack name as an argument" : "";
+}
+
 static int refuse(const struct cursor *c, enum found found, struct err *err)
 {
     const char *names[NAMES_MAX + 1] = {0};
@@ -239,7 +253,7 @@ static int refuse(const struct cursor *c, enum found found, struct err *err)
                               "unknown option %.60s (did you mean --%s?)",
                               c->letter ? c->word : shown(c, name), nearest);
     return err_set_reason(err, ERR_INVALID, REASON_UNKNOWN_OPTION, shown(c, name),
-                          "unknown option %s", shown(c, name));
+                          "unknown option %s%s", shown(c, name), compose_hint(c, names));
 }
 
 int args_parse(const struct arg_set *sets, size_t sets_n, int argc, char **argv, struct err *err)
