@@ -193,7 +193,8 @@ static int open_once(const char *address, const struct address *split,
         rv = dial(n->socket, url, ca_pem);
     if (rv != 0) {
         *ret_distrusted = rv == NNG_EPEERAUTH || rv == NNG_ECRYPTO;
-        err_set(err, ERR_UNAVAILABLE, "cannot connect to %s: %s%s", address, nng_strerror(rv),
+        err_set(err, ERR_UNAVAILABLE, "cannot connect to %s: %s%s", address,
+                rv == NNG_ECRYPTO ? "TLS handshake failed" : nng_strerror(rv),
                 *ret_distrusted
                     ? "; check that this is the API port (7401) and that the local clock is correct"
                     : "");

@@ -120,11 +120,11 @@ static void set_missing(struct work *w)
     const struct known *k = find_known(w, w->name);
     if (k && k->elsewhere)
         err_set_reason(&w->err, ERR_NOTFOUND, REASON_VOLUME_ON_OTHER_NODE, w->name,
-                       "volume '%.130s' not found on %.63s: it is on %.63s, so add --node %.63s",
-                       w->name, w->node, k->elsewhere, k->elsewhere);
+                       "no such volume: %.130s on %.63s: it is on %.63s; add --node %.63s", w->name,
+                       w->node, k->elsewhere, k->elsewhere);
     else
         err_set_reason(&w->err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, w->name,
-                       "volume '%.130s' not found on %.63s (see 'wherry volume ls')", w->name,
+                       "no such volume: %.130s on %.63s (see 'wherry volume ls')", w->name,
                        w->node);
 }
 

@@ -6,6 +6,7 @@
  */
 #include "base/base.h"
 #include "base/legacy_errors.h"
+#include "base/plural.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
@@ -116,8 +117,10 @@ static char *cause_of(const struct task *t, const struct node *node)
     if (t->desired == DESIRED_END)
         return str_printf("it is being stopped%s%s", *message ? ": " : "", message);
     if (t->run > 1)
-        return str_printf("%s; restarted %" PRId64 " times",
-                          *message ? message : "it keeps exiting", t->run - 1);
+        return str_printf("%s%srestarted %" PRId64 " time%s", message, *message ? "; " : "",
+                          t->run - 1, plural(t->run - 1));
+    if (!*message && t->state == TASK_FETCHING)
+        return str_copy("pulling its image");
     return str_copy(*message ? message : task_state_names[t->state]);
 }
 
@@ -206,7 +209,7 @@ void api_service_why(struct api_call *c, const void *request)
         api_reply(c, &a.reply);
     else
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, r->name,
-                        "'%.130s' not found (run 'wherry ls' to list services)", r->name);
+                        "no such stack or service: %.130s (see 'wherry ls')", r->name);
     record_release(&why_reply_type, &a.reply);
     plan_release(&a.plan);
     view_release(&a.view);

@@ -169,10 +169,10 @@ void join_resume_founding(struct daemon *d)
     if (!file_exists(path))
         return;
     if (file_read(path, 64, &pool, &err) < 0) {
-        log_warn("members", "cannot resume creating the cluster: %s", err.msg);
+        log_warn("cluster", "cannot resume creating the cluster: %s", err.msg);
         return;
     }
-    log_info("members", "resuming cluster creation");
+    log_info("cluster", "resuming cluster creation");
     struct founding *f = mem_alloc(1, sizeof(*f));
     f->daemon = d;
     propose_cluster(f, str_or_empty(pool.data));
@@ -385,7 +385,7 @@ static void log_refused(const struct bus_stranger *stranger)
         suppressed++;
         return;
     }
-    log_warn("members", "rejected a join request from %s: invalid token (and %d earlier requests)",
+    log_warn("cluster", "rejected a join request from %s: invalid token (and %d earlier requests)",
              bus_stranger_source(stranger), suppressed);
     logged_ms = now;
     suppressed = 0;

@@ -159,7 +159,7 @@ bool container_target_of(struct api_call *c, const char *id, struct container_ta
 static int not_here(struct api_call *c, const char *text, struct err *err)
 {
     return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_CONTAINER, text,
-                          "container '%.60s' not found on %.63s (see 'wherry container ls')", text,
+                          "no such container: %.60s on %.63s (see 'wherry container ls')", text,
                           c->daemon->name);
 }
 

@@ -207,8 +207,8 @@ int own_range_check(struct store *store, const char *name, const char *text, con
     struct prefix range, part;
     if (!prefix_parse(text, &range) || range.bits < 8 || range.bits > OWN_BITS_MAX)
         return err_set(err, ERR_INVALID,
-                       "invalid subnet \"%.40s\": expected an IPv4 range from /8 to /%d, such as "
-                       "172.28.0.0/16",
+                       "invalid subnet \"%.40s\": expected an IPv4 range from /8 to /%d with no "
+                       "host bits set, such as 172.28.0.0/16",
                        text, OWN_BITS_MAX);
     uint32_t top = range.first >> 24;
     if (top == 0 || top == 127 || top >= 224 || (range.first >> 16) == 0xa9fe)

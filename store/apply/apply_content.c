@@ -185,8 +185,9 @@ static int check_unused(struct apply *apply, const struct content *content, stru
     for (size_t i = 0; i < n && rv == 0; i++)
         if (spec_has_content(&services[i].spec, content->kind, source))
             rv = err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, content->base,
-                                "%s %s is in use by %s.%s", content_kind_names[content->kind],
-                                content->base, services[i].stack, services[i].name);
+                                "%s %s is in use by %s.%s; remove it from that service first",
+                                content_kind_names[content->kind], content->base, services[i].stack,
+                                services[i].name);
     record_free_list(&service_type, services, n);
     return rv;
 }

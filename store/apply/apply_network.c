@@ -312,15 +312,16 @@ static char *task_in(struct apply *apply, const struct network *network)
 static int remove_network(struct apply *apply, const struct network *network, struct err *err)
 {
     if (network->stack_id != 0)
-        return err_set_reason(err, ERR_DENIED, REASON_IN_USE, network->name,
-                              "network %s belongs to a stack and can only be removed with it",
-                              network->name);
+        return err_set_reason(
+            err, ERR_DENIED, REASON_IN_USE, network->name,
+            "network %s belongs to a stack and can only be removed with it, by 'wherry rm STACK'",
+            network->name);
     cleanup_free char *service = user_of(apply, network);
     cleanup_free char *task = service ? NULL : task_in(apply, network);
     if (service || task)
         return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, network->name,
-                              "network %s is in use by %s", network->name,
-                              service ? service : task);
+                              "network %s is in use by %s; remove or disconnect that first",
+                              network->name, service ? service : task);
     prefix_free(apply->store, network);
     apply_delete(apply, TABLE_NETWORK, network->id);
     apply_event(apply, "network", network->name, "removed");

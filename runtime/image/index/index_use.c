@@ -26,9 +26,10 @@ static int refuse_held(struct index *index, const char *name, struct err *err)
     if (strchr(index_text(st, 0), ' '))
         return err_set_reason(err, ERR_BUSY, REASON_IN_USE, name,
                               "image %s is being saved; try again later", name);
-    return err_set_reason(err, ERR_BUSY, REASON_IN_USE, name,
-                          "image %s is in use by container %s; remove the container first", name,
-                          index_text(st, 0));
+    return err_set_reason(
+        err, ERR_BUSY, REASON_IN_USE, name,
+        "image %s is in use by container %s; remove the container or its service first", name,
+        index_text(st, 0));
 }
 
 #define BY_DIGEST "LIKE '%@sha256:%'"

@@ -195,7 +195,7 @@ a slip in a field                | a# wherry ps --format '{nmae}'            | 2
 a slip in a service              | a# wherry ps app.wbe                      | 3 | no such service: app.wbe (did you mean 'app.web'?)
 a slip in a stack                | a# wherry rm ap                           | 3 | no such stack: ap (did you mean 'app'?)
 … in one of two                  | a# wherry rm ap sop                       | 3 | no such stack: ap (did you mean 'app'?)*no such stack: sop
-a volume and a file of several   | a# wherry volume rm no1 no2               | 3 | volume 'no1' not found on n1*volume 'no2' not found on n1
+a volume and a file of several   | a# wherry volume rm no1 no2               | 3 | no such volume: no1 on n1*no such volume: no2 on n1
 … to be loaded                   | a# wherry image load no1.tar no2.tar      | 3 | no1.tar*no2.tar
 a name with an underscore        | a# wherry container run -d --name my_DB demo/busybox:1 | 2 | at most 30 characters from a-z, 0-9 and -, such as 'my-db'
 a service for a stack            | a# wherry rm web                          | 3 | no such stack: web (did you mean 'app.web'?)
@@ -216,7 +216,7 @@ the last member leaves           | a# wherry leave                           | 2
 a secret that is not there       | a# wherry deploy -f external.yaml         | 3 | secret db not found: create it first with 'wherry secret create db FILE'
 a folder that is missing         | a# wherry deploy -f folder.yaml           | 3 | mounts ./nowhere, which does not exist; create it
 no filter                        | a# wherry ps --filter colour=red          | 2 | unknown field 'colour'; valid fields: id, name
-a volume that is not there       | a# wherry volume rm data                  | 3 | volume 'data' not found on n1 (see 'wherry volume ls')
+a volume that is not there       | a# wherry volume rm data                  | 3 | no such volume: data on n1 (see 'wherry volume ls')
 an image that is not there       | a# wherry image rm nginx                  | 3 | is not on this node (see 'wherry image ls')
 a registry that is not there     | a# wherry deploy -f registry.yaml registry --timeout 5s | 8 | 127.0.0.1:5999: Connection refused
 an image that it has not         | a# wherry deploy -f tag.yaml tag          | 3 | has no image shop:1; if it is private, run 'wherry registry login
@@ -241,7 +241,7 @@ test_case "a volume has its home there" w 1 deploy -f home.yaml home
 test_case "its service is stopped" w 1 stop home
 test_case "an image has a name there only" w 2 image tag demo/busybox:1 alone:1
 mistakes 4 <<'TABLE'
-a volume of another member       | a# wherry volume rm home_data             | 3 | volume 'home_data' not found on n1: it is on n2, so add --node n2
+a volume of another member       | a# wherry volume rm home_data             | 3 | no such volume: home_data on n1: it is on n2; add --node n2
 an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this node: it is on n2; add --node n2
 exec into what is stopped        | a# wherry exec home.db sh                 | 3 | home.db has no running tasks: it is stopped
 a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry leave' on it, or drain it and stop its daemon first, or remove it with --force

@@ -62,7 +62,7 @@ test_case "its pid is the first in its group" [ "$(listed --node n2 | jq '.[0].p
 test_case "a task's name leads to its machine" [ "$(info shop.web.1 .id)" = "$web" ]
 test_case "so does its service's, with one task" [ "$(info shop.web .id)" = "$web" ]
 test_case "so does an id" [ "$(info "$web" .name)" = shop.web.1 ]
-test_case "what is not there is not found" says "container 'x9' not found on n1" c inspect x9
+test_case "what is not there is not found" says "no such container: x9 on n1" c inspect x9
 test_case "nor a task" says "no such task: shop.nobody" c inspect shop.nobody
 test_case "a beginning that two have is refused" says "containers match 't'" c inspect t
 test_case "a node that is not there" says "no such node: n9" c ls --node n9

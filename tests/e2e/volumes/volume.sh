@@ -26,7 +26,7 @@ test_case "an anonymous one is the container's" is "$(v ls --json | jq -r '.[] |
 test_case "prune takes none in use" is "$(v prune --all -q)" ""
 test_case "rm of the container" c rm user
 test_case "takes the anonymous one" is "$(v ls -q)" data
-test_case "what is not there" says "volume 'nothing' not found" v rm nothing
+test_case "what is not there" says "no such volume: nothing" v rm nothing
 
 file=$(compose shop <<'YAML'
 name: shop
