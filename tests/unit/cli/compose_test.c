@@ -352,7 +352,7 @@ static void keys_are_checked(void **state)
         {"services: {}", "c.yaml:1:11: services: must define 1 to"},
         {"services: [a]", "c.yaml:1:11: services: must be a mapping of services, but is a list"},
         {"networks: {a: }\nservices:", "c.yaml:2:1: services: must be a mapping of services, but "
-                                       "is nothing"},
+                                       "is empty"},
         {"image: i", "c.yaml:4:5: duplicate key 'image' (first defined on line 3)"},
     };
     check_faults(faults, ARRAY_SIZE(faults));
