@@ -45,8 +45,8 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                    node->name, then.voters, plural(then.voters), then.up, then.quorum);
     else if (then.losable == 0 && (now.losable > 0 || node->status == NODE_UP))
         buf_printf(out,
-                   "Without %s the cluster has %zu voter%s, of which %zu must be up: losing one "
-                   "more would block all changes (it can currently lose %zu).\n",
+                   "Without %s the cluster has %zu voter%s, of which %zu must be up: one more "
+                   "failure would block all changes (it can currently lose %zu).\n",
                    node->name, then.voters, plural(then.voters), then.quorum, now.losable);
     struct volume *volumes;
     size_t n;
