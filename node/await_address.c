@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/join/parts.h"
+#include "node/join/daemon_parts.h"
 #include "node/peers/book.h"
 #include "node/peers/peers.h"
 #include "runtime/net/network.h"

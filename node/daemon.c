@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life of the daemon: it opens its parts from the bottom up and closes them top down. */
 #include "node/common/daemon.h"
-#include "node/api/parts.h"
-#include "node/backup/parts.h"
-#include "node/images/parts.h"
-#include "node/join/parts.h"
-#include "node/member/parts.h"
-#include "node/peers/parts.h"
+#include "node/api/daemon_parts.h"
+#include "node/backup/daemon_parts.h"
+#include "node/images/daemon_parts.h"
+#include "node/join/daemon_parts.h"
+#include "node/member/daemon_parts.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/portcheck.h"
-#include "node/session/parts.h"
-#include "node/task/parts.h"
-#include "node/trust/parts.h"
+#include "node/session/daemon_parts.h"
+#include "node/task/daemon_parts.h"
+#include "node/trust/daemon_parts.h"
 
 #include "base/base.h"
 #include "base/file.h"
@@ -70,9 +70,9 @@
 #include "node/trust/keys.h"
 #include "node/trust/registries.h"
 #include "node/ui/compose_upload.h"
+#include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
-#include "node/ui/parts.h"
-#include "node/ui/sampler.h"
+#include "node/ui/usage_sampler.h"
 #include "node/update/outdated.h"
 #include "node/update/updater.h"
 #include "node/watchdog.h"
@@ -370,7 +370,7 @@ static void stop_carriers(struct daemon *d)
     if (d->web)
         web_free(steal(&d->web));
     login_links_free(steal(&d->page->links));
-    sampler_free(steal(&d->page->sampler));
+    usage_sampler_free(steal(&d->page->sampler));
     compose_upload_stop(d);
     stalls_free(d->stalls);
     d->stalls = NULL;

@@ -94,7 +94,7 @@ char *joined(const char *first, char between, const char *second);
 /* Insert or replace @row. It must have its id; a name that another row has is a defect. */
 void row_put(struct store *store, enum table table, const void *row);
 
-/* The same, but what the row names (references.c) is known to be as before. */
+/* The same, but what the row names (reference_index.c) is known to be as before. */
 void row_put_only(struct store *store, enum table table, const void *row);
 
 /* Insert a row that is not there yet. */
@@ -123,7 +123,8 @@ void secret_key_fill(struct store *store, struct content *content);
 /* Delete the key of secret @id. It need not be there. */
 void secret_key_drop(struct store *store, int64_t id);
 
-/* --- references.c: which rows name a thing ---------------------------------------------------- */
+/* --- reference_index.c: which rows name a thing
+ * ---------------------------------------------------- */
 
 /* What a row may name; a thing of the state by the name of its row. */
 enum mention {
@@ -163,12 +164,12 @@ void rows_of_word(struct store *store, enum table table, int64_t word, void *ret
                   size_t *ret_n);
 
 /* Note what a new row says: it has no mentions yet. */
-void references_add(struct store *store, enum table table, const void *row);
+void reference_index_add(struct store *store, enum table table, const void *row);
 
 /* Note what a row says that was written, or deleted; after a restore, what all of them say. */
-void references_put(struct store *store, enum table table, int64_t id, const void *row);
-void references_drop(struct store *store, enum table table, int64_t id);
-void references_make(struct store *store);
+void reference_index_put(struct store *store, enum table table, int64_t id, const void *row);
+void reference_index_drop(struct store *store, enum table table, int64_t id);
+void reference_index_make(struct store *store);
 
 /* Read and write the meta table. */
 int meta_load(struct sql *sql, struct store_meta *ret_meta, struct err *err);

@@ -278,13 +278,13 @@ void row_put_only(struct store *store, enum table table, const void *row)
 void row_add(struct store *store, enum table table, const void *row)
 {
     put(store, table, row, true);
-    references_add(store, table, row);
+    reference_index_add(store, table, row);
 }
 
 void row_put(struct store *store, enum table table, const void *row)
 {
     row_put_only(store, table, row);
-    references_put(store, table, int_at(row, table_info(table)->id), row);
+    reference_index_put(store, table, int_at(row, table_info(table)->id), row);
 }
 
 void row_delete(struct store *store, enum table table, int64_t id)
@@ -292,7 +292,7 @@ void row_delete(struct store *store, enum table table, int64_t id)
     sqlite3_stmt *stmt = row_sql(&store->sql, table, ROW_DELETE);
     sql_int(stmt, 1, id);
     sql_run(stmt);
-    references_drop(store, table, id);
+    reference_index_drop(store, table, id);
     if (table == TABLE_CONTENT)
         secret_key_drop(store, id);
 }

@@ -286,7 +286,7 @@ static unsigned char *pages_of(const struct sql *sql, sqlite3_int64 *ret_len)
     return pages;
 }
 
-/* The tables of the connection (references.c) are not among the pages. They are small. */
+/* The tables of the connection (reference_index.c) are not among the pages. They are small. */
 static void copy_temp(sqlite3 *to, sqlite3 *from)
 {
     sqlite3_backup *backup = sqlite3_backup_init(to, "temp", from, "temp");

@@ -10,7 +10,7 @@ struct store *store_new(void)
 {
     struct store *store = mem_alloc(1, sizeof(*store));
     sql_open(&store->sql);
-    references_make(store);
+    reference_index_make(store);
     meta_save(&store->sql, &store->meta);
     return store;
 }

@@ -32,7 +32,7 @@ cli/text             | terminal input and output                                
 node                 | the daemon: wires the other directories together          | node cluster scheduler runtime store base
 node/docker          | Docker's Engine API, translated to our API methods        | node
 node/web             | the HTTP API, the metrics, and the files of the web UI    | node
-node/oci             | the registry protocol                                     | node
+node/oci_registry    | the registry protocol                                     | node
 node/http            | the HTTP server                                           | node/common
 node/api             | the API methods, one file for each noun                   | node
 node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common

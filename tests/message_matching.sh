@@ -27,9 +27,9 @@ store/sql.c                           | CREATE INDEX      | SQL
 cli/machine/cluster_file.c            | BEGIN CERTIFICATE | PEM
 cli/resource/registry.c               | BEGIN CERTIFICATE | PEM
 node/acme/settings.c                  | PRIVATE KEY       | PEM
-node/acme/site_cert_read.c            | BEGIN CERTIFICATE | PEM
+node/acme/site_cert_parse.c            | BEGIN CERTIFICATE | PEM
 node/notify/notification.c            | BEGIN CERTIFICATE | PEM
-node/oci/oci.c                        | POST PUT PATCH    | HTTP methods
+node/oci_registry/oci.c                        | POST PUT PATCH    | HTTP methods
 END
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* machine export: the definition of a cluster that exists. */
-#include "cli/machine/apply.h"
+#include "cli/machine/cluster_file_apply.h"
 
 #include "base/base.h"
 #include "cli/machine/node_flags.h"

@@ -30,7 +30,7 @@
 #include "cluster/api/api_push.h"
 #include "cluster/api/api_registry.h"
 #include "cluster/api/api_service.h"
-#include "cluster/api/api_site.h"
+#include "cluster/api/api_site_certs.h"
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_ui.h"
 #include "cluster/api/methods.h"

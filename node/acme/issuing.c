@@ -10,15 +10,15 @@
 #include "node/acme/sites.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/member/shape.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
 #include "node/peers/node_label.h"
-#include "node/peers/parts.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 #include <sys/param.h>
 #include <uthash.h>

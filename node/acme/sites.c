@@ -7,8 +7,8 @@
 #include "node/acme/issuing.h"
 #include "node/common/daemon.h"
 #include "node/trust/contents.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 struct sites {
     struct daemon *daemon;

@@ -12,7 +12,7 @@
 #include "node/leader/leader.h"
 #include "node/leader/pins.h"
 #include "node/leader/speccheck.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/standalone.h"
 
 enum {

@@ -9,8 +9,8 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "node/session/daemon_parts.h"
 #include "node/session/enter.h"
-#include "node/session/parts.h"
 #include "node/session/session.h"
 
 void api_exec(struct api_call *c, const void *request)

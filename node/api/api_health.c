@@ -16,8 +16,8 @@
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
 #include "node/disk/copy.h"
+#include "node/images/daemon_parts.h"
 #include "node/images/imagecare.h"
-#include "node/images/parts.h"
 #include "node/ingress/floating_ip.h"
 #include "node/ingress/route_report.h"
 #include "node/join/repair.h"
@@ -27,14 +27,14 @@
 #include "node/member/members.h"
 #include "node/member/space.h"
 #include "node/notify/notify.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "node/peers/portcheck.h"
 #include "node/status/diagnose.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 enum {
     ANSWER_MS = PORTCHECK_MS + 500,

@@ -6,9 +6,9 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/trust/certs.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keychange.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 /* --- the key and its lock --------------------------------------------------------------------- */
 

@@ -7,8 +7,8 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/dns/records.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 
 #include <arpa/inet.h>
 

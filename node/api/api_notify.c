@@ -8,9 +8,9 @@
 #include "node/notify/delivery.h"
 #include "node/notify/notification.h"
 #include "node/notify/notify.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 #include "node/trust/notifiers.h"
-#include "node/trust/parts.h"
 
 enum {
     AFTER_MIN_MS = 1000,

@@ -5,8 +5,8 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "node/session/daemon_parts.h"
 #include "node/session/enter.h"
-#include "node/session/parts.h"
 #include "node/session/tunnel.h"
 
 void api_port_connect(struct api_call *c, const void *request)

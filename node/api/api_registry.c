@@ -5,8 +5,8 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 #include "node/trust/registries.h"
 #include "runtime/common/registry.h"
 

@@ -2,7 +2,7 @@
 /* The verb about this member's own log. */
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/join/parts.h"
+#include "node/join/daemon_parts.h"
 #include "node/join/repair.h"
 
 static void on_repair(void *arg, const struct err *err)

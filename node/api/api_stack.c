@@ -15,7 +15,7 @@
 #include "node/leader/speccheck.h"
 #include "node/leader/stable_order.h"
 #include "node/leader/stackplan.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/trust/contents.h"
 #include "store/level.h"

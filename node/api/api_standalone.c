@@ -6,7 +6,7 @@
 #include "node/auth/isolation.h"
 #include "node/common/daemon.h"
 #include "node/session/container_target.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
 

@@ -13,7 +13,7 @@
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/member/space.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 
 static bool is_meant(const struct api_call *c, const struct halt_request *r, const struct task *t)

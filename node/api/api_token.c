@@ -5,7 +5,7 @@
 #include "cluster/pki/identity.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 #include <openssl/crypto.h>

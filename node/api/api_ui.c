@@ -7,9 +7,9 @@
 #include "node/common/daemon.h"
 #include "node/ui/assets.h"
 #include "node/ui/compose_upload.h"
+#include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
-#include "node/ui/parts.h"
-#include "node/ui/sampler.h"
+#include "node/ui/usage_sampler.h"
 
 static char *page_url(const struct daemon *d)
 {
@@ -83,7 +83,7 @@ void api_usage_list(struct api_call *c, const void *request)
     cleanup_of(usage_reply) struct usage_reply reply = {0};
     if (call_elsewhere(c, r->node, r, 0))
         return;
-    sampler_ask(c->daemon, &c->caller, r, &reply);
+    usage_sampler_ask(c->daemon, &c->caller, r, &reply);
     api_reply(c, &reply);
 }
 

@@ -16,8 +16,8 @@
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
-#include "node/member/parts.h"
 
 enum {
     TICK_MS = 100,     /* while refusals wait */

@@ -8,8 +8,8 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/leader/port_allocation.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "runtime/net/listeners.h"
 
 #include <netinet/in.h>

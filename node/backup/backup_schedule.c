@@ -7,12 +7,12 @@
 #include "cluster/pki/identity.h"
 #include "node/backup/backup.h"
 #include "node/backup/backup_folder.h"
-#include "node/backup/parts.h"
+#include "node/backup/daemon_parts.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/common/tick.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
 
 enum {
     LOOK_MS = 1000,

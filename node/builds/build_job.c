@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/images/blobs.h"
-#include "node/images/parts.h"
+#include "node/images/daemon_parts.h"
 #include "node/peers/exchange.h"
 #include "runtime/builder/builder.h"
 

@@ -5,8 +5,8 @@
 #include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 
 enum {
     EXTRA_MS = 10000, /* beside what the other may take */

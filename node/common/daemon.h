@@ -83,7 +83,7 @@ struct daemon {
     struct stalls *stalls;
     struct tidy *tidy;
 
-    /* What each folder runs, for itself and those above it: its parts.h. Never NULL. */
+    /* What each folder runs, for itself and those above it: its daemon_parts.h. Never NULL. */
     struct reach_parts *reach;
     struct member_parts *member;
     struct trust_parts *trust;

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/peers/addresses.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/node_label.h"
-#include "node/peers/parts.h"
 
 enum {
     FILE_MAX = 256,

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/dns/dns_internal.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 #include "runtime/net/network.h"
 
 #include <arpa/inet.h>

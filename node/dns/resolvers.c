@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "node/common/daemon.h"
 #include "node/task/agent.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/network.h"
 

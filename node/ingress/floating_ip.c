@@ -11,8 +11,8 @@
 #include "node/common/job.h"
 #include "node/ingress/ingress.h"
 #include "node/status/diagnose.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 #include "runtime/net/floating_address.h"
 
 #include <endian.h>

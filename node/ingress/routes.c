@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 #include "node/trust/contents.h"
 #include "store/route.h"
 

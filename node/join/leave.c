@@ -8,11 +8,11 @@
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/disk/log_state.h"
-#include "node/join/parts.h"
+#include "node/join/daemon_parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
-#include "node/member/parts.h"
 #include "node/member/propose.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 
 #include <errno.h>

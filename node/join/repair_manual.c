@@ -13,14 +13,14 @@
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/disk/log_state.h"
-#include "node/join/parts.h"
+#include "node/join/daemon_parts.h"
 #include "node/join/repair.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/handover.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 
 enum {
     POLL_MS = 50,

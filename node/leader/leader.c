@@ -8,7 +8,7 @@
 #include "node/leader/dues.h"
 #include "node/leader/outages.h"
 #include "node/leader/steps.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "store/level.h"
 

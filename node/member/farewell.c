@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/plural.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 #include <errno.h>

@@ -7,11 +7,11 @@
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
 #include "node/peers/addresses.h"
-#include "node/peers/parts.h"
+#include "node/peers/daemon_parts.h"
 
 #include <sys/param.h>
 

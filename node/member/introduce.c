@@ -5,11 +5,11 @@
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
-#include "node/member/parts.h"
 #include "node/peers/addresses.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "node/peers/peers.h"
 #include "store/store.h"
 

@@ -18,12 +18,12 @@
 #include "cluster/raft/consensus.h"
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/feature_level.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
 #include "node/member/space.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "store/level.h"
 
 enum proposal_state {

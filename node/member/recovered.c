@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 static void on_noted(void *arg, const struct change_result *result)

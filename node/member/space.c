@@ -8,9 +8,9 @@
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
 
 #include <errno.h>
 #include <fcntl.h>

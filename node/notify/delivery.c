@@ -8,7 +8,7 @@
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/notify/notification.h"
 #include "node/trust/notifiers.h"

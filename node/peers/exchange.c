@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
 #include "node/peers/node_label.h"
-#include "node/peers/parts.h"
 
 #include <pthread.h>
 #include <time.h>

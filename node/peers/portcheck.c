@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
-#include "node/peers/parts.h"
+#include "node/peers/daemon_parts.h"
 
 struct portcheck;
 

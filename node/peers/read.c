@@ -17,8 +17,8 @@
 #include "base/reason.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 
 enum {
     TICK_MS = 20,

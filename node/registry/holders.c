@@ -8,7 +8,7 @@
 #include "node/images/blob_plan.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blobs.h"
-#include "node/images/parts.h"
+#include "node/images/daemon_parts.h"
 #include "node/peers/exchange.h"
 #include "runtime/common/peers.h"
 #include "runtime/image/format/image_json.h"

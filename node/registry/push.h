@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * push - the handlers of cluster/api/api_push.h. The registry's protocol (node/oci/oci.h) and
- * `wherry push` both end here. Loop thread.
+ * push - the handlers of cluster/api/api_push.h. The registry's protocol (node/oci_registry/oci.h)
+ * and `wherry push` both end here. Loop thread.
  */
 #ifndef WHERRY_NODE_REGISTRY_PUSH_H
 #define WHERRY_NODE_REGISTRY_PUSH_H

@@ -7,7 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/common/waiters.h"
-#include "node/session/parts.h"
+#include "node/session/daemon_parts.h"
 
 #include <stdlib.h>
 

@@ -3,11 +3,11 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 
 enum {
     REMOVE_AGAIN_MS = 3000,

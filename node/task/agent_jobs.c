@@ -9,9 +9,9 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
-#include "node/task/image_check.h"
-#include "node/task/parts.h"
+#include "node/task/image_healthcheck.h"
 #include "node/task/reconcile.h"
 #include "node/task/stopped_logs.h"
 #include "node/task/task_container.h"
@@ -356,7 +356,7 @@ static void create_container(struct agent_job *job, char *const *paths)
     struct container_spec spec;
     char **files = file_paths(job);
     if (find_image(job) == 0)
-        image_check_fill(job->runtime, job->image, &job->spec.health);
+        image_healthcheck_fill(job->runtime, job->image, &job->spec.health);
     task_container(&(struct container_of){.spec = &job->spec,
                                           .id = job->id,
                                           .image = job->image,
@@ -463,7 +463,7 @@ static void work_start(void *arg)
         container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
     task_files_note(&job->beside);
-    image_check_fill_for(job->runtime, job->id, &job->spec.health);
+    image_healthcheck_fill_for(job->runtime, job->id, &job->spec.health);
     container_start(job->runtime, job->id, job->run, &job->err);
 }
 

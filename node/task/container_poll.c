@@ -5,7 +5,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 
 struct look {
     struct agent *agent;

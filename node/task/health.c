@@ -11,8 +11,8 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
-#include "node/task/image_check.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/image_healthcheck.h"
 #include "node/task/probe.h"
 #include "node/task/reconcile.h"
 #include "runtime/container/vm_guest.h"
@@ -56,7 +56,7 @@ void health_learn(struct agent *a, const struct health_spec *health)
 void health_begin(struct agent *a)
 {
     a->check_failures = 0;
-    if (!image_check_is_wanted(&a->spec.health))
+    if (!image_healthcheck_is_wanted(&a->spec.health))
         health_learn(a, &a->spec.health);
     if (!a->check_known) { /* adopted: what was reported holds until the image has been read */
         bool reported = a->task.state == TASK_RUNNING && a->task.run == a->run;
@@ -72,7 +72,7 @@ void health_begin(struct agent *a)
 static void work_learn(void *arg)
 {
     struct check_job *job = arg;
-    image_check_fill_for(job->runtime, job->id, &job->health);
+    image_healthcheck_fill_for(job->runtime, job->id, &job->health);
 }
 
 static void done_learn(void *arg)

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
-#include "node/task/parts.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/listeners.h"
 

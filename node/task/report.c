@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 enum {

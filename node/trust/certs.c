@@ -10,14 +10,14 @@
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
 #include "node/member/clocks.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
 #include "node/member/members.h"
-#include "node/member/parts.h"
 #include "node/member/propose.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 #include <openssl/crypto.h>
 

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 #include "store/route.h"
 
 #include <openssl/crypto.h>

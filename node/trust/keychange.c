@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/trust/keychange.h"
-#include "node/member/parts.h"
-#include "node/peers/parts.h"
+#include "node/member/daemon_parts.h"
+#include "node/peers/daemon_parts.h"
 #include "node/trust/contents.h"
-#include "node/trust/parts.h"
+#include "node/trust/daemon_parts.h"
 
 #include "base/base.h"
 #include "cluster/pki/identity.h"

@@ -11,10 +11,10 @@
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
 #include "node/member/heartbeat.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keychange.h"
-#include "node/trust/parts.h"
 #include "node/trust/registries.h"
 
 #include <unistd.h>

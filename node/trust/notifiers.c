@@ -3,8 +3,8 @@
 
 #include "base/base.h"
 #include "node/common/daemon.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 void notifier_seal(const struct seal_key *key, const char *name,
                    const struct notify_address *address, struct sealed *ret)

@@ -4,8 +4,8 @@
 #include "base/base.h"
 #include "cluster/pki/seal.h"
 #include "node/common/daemon.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 #include "runtime/common/registry.h"
 
 #include <pthread.h>

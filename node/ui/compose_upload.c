@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/common/waiters.h"
-#include "node/ui/parts.h"
+#include "node/ui/daemon_parts.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

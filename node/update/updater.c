@@ -8,7 +8,7 @@
 #include "node/common/daemon.h"
 #include "node/leader/pin_architectures.h"
 #include "node/leader/pin_rules.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/update/outdated.h"
 #include "runtime/image/image_newer.h"

@@ -15,7 +15,7 @@
 #include "node/ingress/traffic.h"
 #include "node/member/heartbeat.h"
 #include "node/task/agent.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
 #include "node/web/web.h"

@@ -9,8 +9,8 @@
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
 #include "node/http/http.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

@@ -4,8 +4,8 @@
 #include "node/common/daemon.h"
 #include "node/http/http.h"
 #include "node/ui/assets.h"
+#include "node/ui/daemon_parts.h"
 #include "node/ui/login_links.h"
-#include "node/ui/parts.h"
 #include "node/web/web.h"
 
 /* With trusted types required and none allowed, no script can turn text into markup. */

@@ -11,8 +11,8 @@
 #include "node/common/daemon.h"
 #include "node/http/http.h"
 #include "node/member/heartbeat.h"
-#include "node/oci/oci.h"
-#include "node/ui/parts.h"
+#include "node/oci_registry/oci.h"
+#include "node/ui/daemon_parts.h"
 #include "node/web/csrf.h"
 #include "node/web/server_name.h"
 

@@ -53,7 +53,8 @@ int keys_validate(const struct cluster_keys *keys, struct err *err);
 int registries_reseal(struct apply *apply, const struct resealed *registries, size_t n,
                       int64_t generation, struct err *err);
 
-/* --- apply_site.c -------------------------------------------------------------------------- */
+/* --- apply_site_certs.c --------------------------------------------------------------------------
+ */
 
 /* A new cluster key takes over: store the site key as it sealed it. ERR_CONFLICT. */
 int sites_reseal(struct apply *apply, const struct change_key_set *change, struct err *err);

@@ -75,7 +75,7 @@ struct store *store_copy(struct store *store)
     copy->meta = store->meta;
     meta_save(&copy->sql, &copy->meta);
     sql_run(sql(&copy->sql, SQL_COMMIT));
-    references_make(copy);
+    reference_index_make(copy);
     return copy;
 }
 
@@ -151,7 +151,7 @@ static int restore(struct store *store, const void *data, size_t len, bool trust
     sql_close(&store->sql);
     store->sql = sql;
     store->meta = meta;
-    references_make(store);
+    reference_index_make(store);
     store_notify(store, ALL_TABLES);
     return 0;
 }

@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "store/change.h"
 #include "store/level.h"
 #include "store/store.h"

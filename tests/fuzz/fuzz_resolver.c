@@ -15,7 +15,7 @@
 #define dns_forwards_free fuzz_forwards_free
 #include "node/dns/dns_forward.c"
 
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 
 #include <stdint.h>
 

@@ -20,7 +20,7 @@
 
 #include "cluster/sim.h"
 
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 
 #include <signal.h>

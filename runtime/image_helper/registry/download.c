@@ -8,7 +8,7 @@
 #include "runtime/image_helper/common/report.h"
 #include "runtime/image_helper/registry/document.h"
 #include "runtime/image_helper/registry/meter.h"
-#include "runtime/image_helper/registry/range_delta.h"
+#include "runtime/image_helper/registry/partial_pull.h"
 #include "runtime/image_helper/registry/registry.h"
 #include "runtime/image_helper/registry/retry.h"
 
@@ -184,15 +184,15 @@ static int fetch_anywhere(struct download *d, const char *name, bool resumed, st
  * is treated like what an earlier process left. */
 static void guess(struct download *d, const char *name, int old_fd)
 {
-    struct range_delta reuse = {.registry = d->registry,
-                                .blob = d->blob,
-                                .target = d->target,
-                                .old_fd = old_fd,
-                                .ingest = &d->ingest};
+    struct partial_pull reuse = {.registry = d->registry,
+                                 .blob = d->blob,
+                                 .target = d->target,
+                                 .old_fd = old_fd,
+                                 .ingest = &d->ingest};
     if (ingest_open(d->target->ingest_fd, name, &d->ingest, NULL) < 0)
         return;
     if (d->ingest.size == 0) {
-        range_delta_blob(&reuse);
+        partial_pull_blob(&reuse);
         d->counted = d->ingest.size;
     }
     ingest_close(&d->ingest, NULL);

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "node/member/heartbeat.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 

@@ -9,15 +9,15 @@
 #include "cluster/rpc/wire.h"
 #include "node/core.h"
 #include "node/member/clocks.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/expelled.h"
 #include "node/member/heartbeat.h"
 #include "node/member/introduce.h"
-#include "node/member/parts.h"
 #include "node/member/propose.h"
 #include "node/peers/addresses.h"
 #include "node/peers/admission.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "node/peers/read.h"
 
 enum {

@@ -7,9 +7,9 @@
 #include "node/member/propose.h"
 #include "node/task/agent.h"
 #include "node/task/container_poll.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 

@@ -4,8 +4,8 @@
 
 #include "node/dns/dns_internal.h"
 #include "node/dns/resolvers.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
-#include "node/task/parts.h"
 #include "runtime/net/network.h"
 
 #include <poll.h>

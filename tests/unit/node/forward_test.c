@@ -3,8 +3,8 @@
  * at link time. */
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
-#include "node/peers/parts.h"
 #include "node/peers/unresponsive.h"
 
 #include "base/buf.h"

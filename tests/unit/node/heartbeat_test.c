@@ -3,8 +3,8 @@
  * itself is part of this program, so that its judge can be called when the test says so. */
 #include "../store/world.h"
 
+#include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.c" /* NOLINT(bugprone-suspicious-include) */
-#include "node/member/parts.h"
 
 static int64_t boot_ms;
 static int64_t leader_id;

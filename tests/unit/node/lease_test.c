@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "node/common/daemon.h"
-#include "node/peers/parts.h"
+#include "node/peers/daemon_parts.h"
 #include "node/peers/read.h"
-#include "node/task/parts.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 
 #include <setjmp.h>

@@ -4,10 +4,10 @@
 #include "../store/world.h"
 
 #include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
 #include "node/task/netstate.h"
-#include "node/task/parts.h"
 #include "node/task/reconcile.h"
 
 #include <arpa/inet.h>

@@ -3,7 +3,7 @@
  * is part of this program, so that its timer ticks when the test says so. */
 #include "../store/world.h"
 
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/propose.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "base/digest.h"

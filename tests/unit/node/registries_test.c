@@ -6,9 +6,9 @@
 #include "base/file.h"
 #include "cluster/pki/keyring.h"
 #include "node/common/daemon.h"
-#include "node/member/parts.h"
+#include "node/member/daemon_parts.h"
+#include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
-#include "node/trust/parts.h"
 #include "node/trust/registries.h"
 #include "runtime/common/registry.h"
 

@@ -9,8 +9,8 @@
 
 #include "base/base.h"
 #include "node/ui/login_links.h"
-#include "node/ui/samples.h"
 #include "node/ui/usage_reading.h"
+#include "node/ui/usage_samples.h"
 
 static void a_ticket_is_good_once_and_not_for_long(void **state)
 {
@@ -36,7 +36,7 @@ static void a_ticket_is_good_once_and_not_for_long(void **state)
 static int64_t memory_at(const struct samples *samples, bool coarse, int64_t at_ms)
 {
     struct usage_point sum = {.at_ms = at_ms};
-    return samples_sum(samples, coarse, &sum) ? sum.memory_bytes : -1;
+    return usage_samples_sum(samples, coarse, &sum) ? sum.memory_bytes : -1;
 }
 
 static void rings_average_leave_gaps_and_wrap(void **state)
@@ -44,13 +44,13 @@ static void rings_average_leave_gaps_and_wrap(void **state)
     cleanup_free struct samples *samples = mem_alloc(1, sizeof(*samples));
     const int64_t begin = 1800000000000, hour = 3600000;
     (void)state;
-    samples_add(samples, &(struct usage_point){.at_ms = begin + 500, .memory_bytes = 100});
-    samples_add(samples, &(struct usage_point){.at_ms = begin + 20500, .memory_bytes = 300});
+    usage_samples_add(samples, &(struct usage_point){.at_ms = begin + 500, .memory_bytes = 100});
+    usage_samples_add(samples, &(struct usage_point){.at_ms = begin + 20500, .memory_bytes = 300});
     assert_int_equal(memory_at(samples, false, begin), 100);
     assert_int_equal(memory_at(samples, false, begin + 10000), -1);
     assert_int_equal(memory_at(samples, false, begin + hour), -1);
 
-    samples_add(samples, &(struct usage_point){.at_ms = begin + hour, .memory_bytes = 7});
+    usage_samples_add(samples, &(struct usage_point){.at_ms = begin + hour, .memory_bytes = 7});
     assert_int_equal(memory_at(samples, false, begin + hour), 7);
     assert_int_equal(memory_at(samples, false, begin), -1);
     assert_int_equal(memory_at(samples, true, begin), 200);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cluster_file_apply - make a cluster what a definition says.
+ *
+ * The same code runs twice: first it only lists what differs, then it acts. So the list is what is
+ * done, and a missing secret shows before anything changes.
+ */
+#ifndef WHERRY_CLI_MACHINE_CLUSTER_FILE_APPLY_H
+#define WHERRY_CLI_MACHINE_CLUSTER_FILE_APPLY_H
+
+#include "cli/machine/cluster_file.h"
+#include "cli/machine/enroll.h"
+
+struct apply_options {
+    struct enroll_options enroll;
+    bool prune, yes;
+};
+
+struct applying {
+    struct cluster_access *access;
+    const struct definition *definition;
+    const struct apply_options *options;
+    bool acting;
+    struct plan_reply plan;
+};
+
+/* Something differs. Lists it, and returns false, or returns true when it is time to act. */
+bool apply_step(struct applying *p, const char *action, const char *kind, const char *name,
+                const char *detail);
+
+/* The cluster has something that the file has not. True when it is to be removed now. */
+bool apply_surplus(struct applying *p, const char *kind, const char *name);
+
+/* One pass over settings, registries and notifiers (cluster_file_apply_settings.c). */
+int apply_settings(struct applying *p, struct err *err);
+
+/* Open the cluster that @d means: that of --context, else that of its name, else the usual one. */
+int apply_open(struct cluster_access *a, struct cli *cli, const struct definition *d,
+               const struct enroll_options *o, struct err *err);
+
+/* Print what differs and, unless it is a dry run, change it. Failures of machines are printed, and
+ * set the exit status. */
+int apply_definition(struct cluster_access *a, const struct definition *d,
+                     const struct apply_options *o, struct err *err);
+
+extern const struct command machine_apply, machine_export;
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - images from and to other members; nothing of it on a witness.
+ */
+#ifndef WHERRY_NODE_IMAGES_DAEMON_PARTS_H
+#define WHERRY_NODE_IMAGES_DAEMON_PARTS_H
+
+struct images_parts {
+    struct blobs *blobs;
+    struct imagecare *imagecare;
+    struct jobs *build_jobs;    /* one thread; NULL before the first build */
+    struct jobs *push_jobs;     /* for clients of the registry; NULL before the first */
+    struct replication *upkeep; /* of pushed images; NULL before the first */
+};
+
+#endif

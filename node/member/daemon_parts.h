@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - changes on their way, who is alive and who belongs.
+ */
+#ifndef WHERRY_NODE_MEMBER_DAEMON_PARTS_H
+#define WHERRY_NODE_MEMBER_DAEMON_PARTS_H
+
+#include <stdbool.h>
+
+struct member_parts {
+    struct propose *propose;
+    struct heartbeat *heartbeat;
+    struct clocks *clocks;
+    struct introduce *introduce;
+    struct members *members;
+    struct space *space;
+    struct farewell *farewell; /* while it is drained before it stops, or takes tasks again */
+    bool noting_recovery;      /* the state is being told that this member was recovered */
+    bool raising_level;        /* a change of the cluster's level is under way */
+};
+
+#endif

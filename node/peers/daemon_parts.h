@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - calls to other members, where they are, and whether they are reached.
+ */
+#ifndef WHERRY_NODE_PEERS_DAEMON_PARTS_H
+#define WHERRY_NODE_PEERS_DAEMON_PARTS_H
+
+struct reach_parts {
+    struct forward *forward;
+    struct addresses *addresses;
+    struct read_barrier *read;
+    struct portcheck *portchecks; /* that run */
+};
+
+#endif

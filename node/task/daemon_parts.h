@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - the tasks of this machine and its other containers; a witness has only reports.
+ */
+#ifndef WHERRY_NODE_TASK_DAEMON_PARTS_H
+#define WHERRY_NODE_TASK_DAEMON_PARTS_H
+
+struct task_parts {
+    struct reconcile *reconcile;
+    struct lease *lease;          /* to run tasks of single services */
+    struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
+    struct netsync *netsync;
+    struct report *report;
+    struct standalone *standalone; /* containers of no stack */
+    struct jobs *boot_jobs;        /* starts of virtual machines; NULL until the first */
+};
+
+#endif

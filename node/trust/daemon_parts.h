@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * daemon_parts - keys, certificates and passwords of registries.
+ */
+#ifndef WHERRY_NODE_TRUST_DAEMON_PARTS_H
+#define WHERRY_NODE_TRUST_DAEMON_PARTS_H
+
+struct trust_parts {
+    struct keys *keys;
+    struct keychange *keychange; /* NULL: none is under way */
+    struct certs *certs;
+    struct sites *sites; /* NULL of a witness, and while we stop */
+    struct registries *registries;
+};
+
+#endif
