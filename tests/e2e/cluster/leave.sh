@@ -54,7 +54,7 @@ three() { running_is "$f" app.web 3; }
 test_case "its task runs elsewhere" wait_for 20 "three" three
 test_case "its daemon is in no cluster" grep -q 'not in a cluster' <(w "$l" status)
 test_case "its keys and its log are gone" [ ! -e "$LAB_DATA/$l/raft" ]
-test_case "there is nothing to leave any more" says 'not in a cluster' w "$l" leave --yes
+test_case "there is nothing to leave any more" says 'not part of a cluster' w "$l" leave --yes
 rejoin() { w "$l" join "$PREFIX.$f" --token "$(w "$f" token -q)" && wait_for 20 "three" members_up "$f" 3; }
 test_case "it joins again, as a new member" rejoin
 test_case "with a new id" [ "$(w "$f" node inspect "n$l" | jq '.[0].id')" = 4 ]
