@@ -47,8 +47,9 @@ int archive_err(struct archive *archive, const char *what, struct err *err)
 {
     int code = archive_errno(archive);
     const char *text = archive_error_string(archive);
-    if (code == EFBIG) /* read_for_tar's */
-        return err_set(err, ERR_TOOBIG, "%s: %s", what, text ? text : "too large");
+    if (code == EFBIG || code == E2BIG) /* read_for_tar's: the size limit, or a bomb */
+        return err_set_reason(err, ERR_TOOBIG, code == EFBIG ? REASON_SIZE_LIMIT : REASON_NONE,
+                              NULL, "%s: %s", what, text ? text : "too large");
     if (code == ENOSPC || code == ENOMEM || code == EIO)
         return err_errno(err, code, "%s", what);
     return err_set(err, ERR_CORRUPT, "%s: %s", what, text ? text : "corrupt data");
@@ -219,7 +220,7 @@ static la_ssize_t read_for_tar(struct archive *a, void *arg, const void **ret)
     la_ssize_t n = read_unpacked(a, arg, ret);
     struct err why;
     if (n < 0 && stream_err(s, &why) < 0)
-        archive_set_error(a, s->too_big || s->bomb ? EFBIG : EINVAL, "%s", why.msg);
+        archive_set_error(a, s->too_big ? EFBIG : s->bomb ? E2BIG : EINVAL, "%s", why.msg);
     return n;
 }
 
