@@ -228,6 +228,42 @@ static inline enum linear_verdict linear_search(const struct linear_op *ops, siz
     return verdict;
 }
 
+/* The exact test of Gibbons and Korach (1997), for histories in which no value is written twice. A
+ * write and its reads must be adjacent, so no two such groups may each have to precede the other.
+ * LINEAR_UNDECIDED if a value is written twice, or is the initial @value. */
+static inline enum linear_verdict linear_check_groups(const struct linear_op *ops, size_t n,
+                                                      int64_t value)
+{
+    /* Of each group: its latest beginning and its earliest end. */
+    cleanup_free struct linear_op *groups = mem_alloc(n + 1, sizeof(*groups));
+    size_t groups_n = 1;
+    groups[0] = (struct linear_op){.value = value, .began = INT64_MIN, .ended = INT64_MIN};
+    for (size_t i = 0; i < n; i++) {
+        for (size_t g = 0; ops[i].is_write && g < groups_n; g++)
+            if (groups[g].value == ops[i].value)
+                return LINEAR_UNDECIDED;
+        if (ops[i].is_write)
+            groups[groups_n++] = ops[i];
+    }
+    for (size_t i = 0; i < n; i++) {
+        size_t g = 0;
+        while (g < groups_n && groups[g].value != ops[i].value)
+            g++;
+        if (g == groups_n)
+            return LINEAR_NO;
+        for (size_t w = 0; w < n; w++)
+            if (ops[w].is_write && ops[w].value == ops[i].value && ops[i].ended < ops[w].began)
+                return LINEAR_NO;
+        groups[g].began = ops[i].began > groups[g].began ? ops[i].began : groups[g].began;
+        groups[g].ended = ops[i].ended < groups[g].ended ? ops[i].ended : groups[g].ended;
+    }
+    for (size_t a = 0; a < groups_n; a++)
+        for (size_t b = 0; b < a; b++)
+            if (groups[a].ended < groups[b].began && groups[b].ended < groups[a].began)
+                return LINEAR_NO;
+    return LINEAR_YES;
+}
+
 /* Is what was done with one register, which held @value before, linearizable? */
 static inline enum linear_verdict linear_check_register(const struct linear_op *ops, size_t n,
                                                         int64_t value)
@@ -239,6 +275,8 @@ static inline enum linear_verdict linear_check_register(const struct linear_op *
         if (ops[i].ended != LINEAR_NEVER || linear_was_seen(ops, n, i))
             kept[kept_n++] = ops[i];
     enum linear_verdict verdict = linear_search(kept, kept_n, value);
+    if (verdict == LINEAR_UNDECIDED) /* too many writes at once for the search */
+        verdict = linear_check_groups(kept, kept_n, value);
     free(kept);
     return verdict;
 }

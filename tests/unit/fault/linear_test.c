@@ -195,9 +195,37 @@ static void test_sets(void **state)
     assert_true(SETS({both, 30, 31}, {both, 30, 31}));
 }
 
+static void the_test_by_groups_agrees_with_the_search(void **state)
+{
+    unsigned seed = 1;
+    size_t linearizable = 0;
+    enum {
+        HISTORIES = 20000,
+        OPS = 7
+    };
+    (void)state;
+    for (int history = 0; history < HISTORIES; history++) {
+        struct linear_op ops[OPS];
+        int64_t written = 0;
+        for (size_t i = 0; i < OPS; i++) {
+            ops[i].is_write = rand_r(&seed) % 2;
+            ops[i].value = ops[i].is_write ? ++written : rand_r(&seed) % (written + 2);
+            ops[i].began = (int64_t)i + rand_r(&seed) % 6;
+            ops[i].ended = ops[i].began + rand_r(&seed) % 8;
+            if (ops[i].is_write && rand_r(&seed) % 8 == 0)
+                ops[i].ended = LINEAR_NEVER;
+        }
+        enum linear_verdict verdict = linear_search(ops, OPS, 0);
+        assert_int_equal(linear_check_groups(ops, OPS, 0), verdict);
+        linearizable += verdict == LINEAR_YES;
+    }
+    assert_in_range(linearizable, HISTORIES / 10, HISTORIES - HISTORIES / 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_test_by_groups_agrees_with_the_search),
         cmocka_unit_test(test_what_is_linearizable),
         cmocka_unit_test(test_what_is_not),
         cmocka_unit_test(test_small_histories_against_all_orders),
