@@ -3,5 +3,6 @@
  * time. */
 #include "base/err.h"
 
-/* It returns the code, which is negative. */
-#define err_set(err, code, ...) ((err_set)(err, code, __VA_ARGS__), (code))
+/* They return the code, which is negative. */
+#define err_set(err, code, ...)        ((err_set)(err, code, __VA_ARGS__), (code))
+#define err_set_reason(err, code, ...) ((err_set_reason)(err, code, __VA_ARGS__), (code))
