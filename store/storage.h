@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * storage - the classes of storage that a task can mount.
+ *
+ * Placement, planned moves, plans and status all decide by a mount's class, so that they agree on
+ * what has to be kept. docs/storage.md describes the classes for users.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_STORAGE_H
+#define WHERRY_STORE_STORAGE_H
+
+#include "store/model.h"
+
+enum storage_class {
+    STORAGE_VOLUME, /* a named volume or a writable project directory: it has a home node */
+    STORAGE_HOST,   /* an absolute path on the task's node */
+    STORAGE_SLOT,   /* an anonymous volume: it belongs to the task's slot */
+    STORAGE_REMOTE, /* a volume on a file server, which every node can mount */
+    STORAGE_MEMORY, /* a tmpfs volume: each node has its own, and nothing in it lasts */
+    STORAGE_COPY,   /* files from the project, copied to every node that runs a task */
+};
+
+/* The class of the named volume @volume: STORAGE_VOLUME, STORAGE_REMOTE or STORAGE_MEMORY. */
+enum storage_class storage_of_volume(const struct volume *volume);
+
+/* The class of @mount. @volume is the named volume that it mounts; with NULL, a named volume counts
+ * as STORAGE_VOLUME. */
+enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
+
+#endif
