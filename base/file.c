@@ -185,7 +185,7 @@ bool file_exists(const char *path)
 int64_t file_born_ms(int dirfd, const char *name)
 {
     struct statx st;
-    if (statx(dirfd, name, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &st) < 0 ||
+    if (statx(dirfd, name, AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC, STATX_BTIME, &st) < 0 ||
         !(st.stx_mask & STATX_BTIME))
         return 0;
     return (int64_t)st.stx_btime.tv_sec * 1000 + st.stx_btime.tv_nsec / 1000000;

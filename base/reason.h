@@ -87,6 +87,7 @@ struct err;
     X(NO_SUCH_FILE, "no_such_file")                                                                \
     X(NOT_A_DIRECTORY, "not_a_directory")                                                          \
     X(DEVICE_BUSY, "device_busy")                                                                  \
+    X(MOUNT_NOT_RESPONDING, "mount_not_responding")                                                \
     X(CONNECTION_REFUSED, "connection_refused")                                                    \
     /* Commands in containers, and tasks */                                                        \
     X(COMMAND_NOT_FOUND, "command_not_found")                                                      \
@@ -138,11 +139,13 @@ struct err;
     X(QUORUM_AT_RISK, "quorum_at_risk")                                                            \
     X(VERSION_MISMATCH, "version_mismatch")                                                        \
     X(CA_EXPIRING, "ca_expiring")                                                                  \
+    X(SITE_CA_EXPIRING, "site_ca_expiring")                                                        \
     X(CA_ROTATING, "ca_rotating")                                                                  \
     X(NODE_CERTIFICATE_EXPIRING, "node_certificate_expiring")                                      \
     X(TOKEN_EXPIRING, "token_expiring")                                                            \
     X(STATE_FROM_FUTURE, "state_from_future")                                                      \
     X(CLOCK_SKEW, "clock_skew")                                                                    \
+    X(CLOCK_NOT_SET, "clock_not_set")                                                              \
     X(NODE_DOWN, "node_down")                                                                      \
     X(NODE_UNREACHABLE, "node_unreachable")                                                        \
     X(NODE_PORT_CLOSED, "node_port_closed")                                                        \
@@ -157,6 +160,7 @@ struct err;
     X(DISK_LOW, "disk_low")                                                                        \
     X(BACKUP_FAILED, "backup_failed")                                                              \
     X(NETWORK_ERROR, "network_error")                                                              \
+    X(DNS_UNAVAILABLE, "dns_unavailable")                                                          \
     X(CONTAINERS_UNREACHABLE, "containers_unreachable")                                            \
     X(PUBLISHED_PORTS_UNREACHABLE, "published_ports_unreachable")                                  \
     X(PACKET_LOSS, "packet_loss")                                                                  \

@@ -61,6 +61,7 @@
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
 #include "node/task/lease.h"
+#include "node/task/mount_watch.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
@@ -96,7 +97,14 @@ enum {
     CHECK_THREADS = 4,
     RESOLVE_THREADS = 4,
     BLOB_THREADS = 2,
+    PATIENCE_MS = 2000, /* with a job that should be short: it may hang on a user's file system */
+    COPY_PATIENCE_MS = 30000,
+    STOP_JOBS_MS = 15000,
 };
+
+/* Runs while the stop waits for jobs. */
+static uv_timer_t stop_timer;
+static bool jobs_abandoned;
 
 /* --- for others ------------------------------------------------------------------------------- */
 
@@ -419,14 +427,27 @@ static void stop_next(void *arg)
             jobs_stop(steal(kinds[i]), stop_next, d);
             return;
         }
+    uv_close((uv_handle_t *)&stop_timer, NULL);
     if (d->consensus)
         consensus_stop(d->consensus, on_consensus_stopped, d);
     else
         stop_carriers(d);
 }
 
+/* A thread cannot be canceled, but the process can end at any moment without losing anything. */
+static void on_stop_timeout(uv_timer_t *timer)
+{
+    log_warn("node", "some operations still hang after %d s: exiting without them",
+             STOP_JOBS_MS / 1000);
+    jobs_abandoned = true;
+    uv_stop(timer->loop);
+}
+
 static void stop_parts(struct daemon *d)
 {
+    uv_timer_init(&d->loop, &stop_timer);
+    uv_timer_start(&stop_timer, on_stop_timeout, STOP_JOBS_MS, 0);
+    mount_watch_free(steal(&d->task->mount_watch));
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     docker_free(steal(&d->docker));
@@ -546,10 +567,14 @@ static int open_parts(struct daemon *d, struct err *err)
     api_clean_uploads(d);
     d->jobs = jobs_new(&d->loop, JOB_THREADS);
     d->call_jobs = jobs_new(&d->loop, CALL_THREADS); /* plans are made on witnesses too */
+    jobs_set_patience(d->jobs, PATIENCE_MS);
+    jobs_set_patience(d->call_jobs, PATIENCE_MS);
     if (!d->witness) {
         d->image_jobs = jobs_new(&d->loop, IMAGE_THREADS);
         d->copy_jobs = jobs_new(&d->loop, COPY_THREADS);
         d->check_jobs = jobs_new(&d->loop, CHECK_THREADS);
+        jobs_set_patience(d->copy_jobs, COPY_PATIENCE_MS);
+        jobs_set_patience(d->check_jobs, PATIENCE_MS);
         d->resolve_jobs = jobs_new(&d->loop, RESOLVE_THREADS);
         d->blob_jobs = jobs_new(&d->loop, BLOB_THREADS);
         d->network_jobs = jobs_new(&d->loop, 1);
@@ -561,6 +586,7 @@ static int open_parts(struct daemon *d, struct err *err)
         d->session->tunnels = tunnels_new(d);
         d->session->asking = waiters_new(&d->loop);
         d->task->standalone = standalone_new(d);
+        d->task->mount_watch = mount_watch_new(d);
     }
     if (!identity_is_member(d->identity)) {
         restore_clean(d);
@@ -648,6 +674,12 @@ int node_run(const struct node_options *options, struct err *err)
     struct watchdog *pulse = watchdog_new(d);
     stalls_started(d->stalls);
     while (uv_run(&d->loop, UV_RUN_DEFAULT) != 0 && !d->stopping) {
+    }
+    if (jobs_abandoned && d->exit_code == 0)
+        return d->join->again || d->join->left ? again_run(err) : 0;
+    if (jobs_abandoned) {
+        *err = d->fatal;
+        return d->exit_code;
     }
     watchdog_free(pulse);
     int code = d->exit_code;

@@ -9,6 +9,7 @@
 #include "runtime/bundle/seccomp_bpf.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/container/oci.h"
 #include "runtime/container/state.h"
 #include "runtime/image/image.h"
@@ -157,6 +158,7 @@ int runtime_open(const struct runtime_config *config, struct runtime **ret_rt, s
     rt->userns_base =
         config->userns_base > 0 ? (uint32_t)config->userns_base : (uint32_t)IDMAP_BASE_DEFAULT;
     rt->seccomp_cache = seccomp_cache_new();
+    mount_probe_open(rt->program_dir);
     rv = open_parts(rt, config, err);
     if (rv < 0) {
         runtime_close(rt);
@@ -180,6 +182,7 @@ void runtime_close(struct runtime *rt)
 {
     if (!rt)
         return;
+    mount_probe_close();
     oci_close(rt);
     index_close(rt->index);
     drop_groups(rt);

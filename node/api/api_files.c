@@ -10,6 +10,7 @@
 #include "node/common/volume_files.h"
 #include "node/images/fileset_gc.h"
 #include "runtime/common/peers.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/files_sync.h"
 #include "store/level.h"
@@ -148,8 +149,9 @@ static void work_here(void *arg)
     const struct files_look_request *r = w->request;
     struct files_look_reply *reply = w->reply;
     struct stat st;
-    reply->here = stat(str_or_empty(r->folder), &st) == 0 && (int64_t)st.st_dev == r->device &&
-                  (int64_t)st.st_ino == r->inode && file_born_ms(AT_FDCWD, r->folder) == r->born_ms;
+    reply->here = mount_probe(r->folder, NULL) == 0 && stat(str_or_empty(r->folder), &st) == 0 &&
+                  (int64_t)st.st_dev == r->device && (int64_t)st.st_ino == r->inode &&
+                  file_born_ms(AT_FDCWD, r->folder) == r->born_ms;
 }
 
 void api_files_look(struct api_call *c, const void *request)
@@ -177,7 +179,8 @@ static void work_path(void *arg)
     const struct files_path_request *r = w->request;
     struct files_path_reply *reply = w->reply;
     struct stat st;
-    reply->missing = lstat(str_or_empty(r->path), &st) < 0 && errno == ENOENT;
+    reply->missing =
+        mount_probe(r->path, NULL) == 0 && lstat(str_or_empty(r->path), &st) < 0 && errno == ENOENT;
 }
 
 void api_files_path(struct api_call *c, const void *request)

@@ -35,9 +35,12 @@
 #include "node/task/netsync.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
+#include "runtime/container/mount_probe.h"
 
 enum {
     ANSWER_MS = PORTCHECK_MS + 500,
+    HUNG_MOUNT_MS = 5000, /* a NAS may just be spinning up its disks */
+    HUNG_MOUNTS_MAX = 16,
 };
 
 /* Whoever may see some stacks only is told nothing that could name others. */
@@ -94,6 +97,18 @@ static void explain_outside(const struct daemon *d, struct buf *out)
         buf_puts(out, "the cluster was recovered without this node: it must join again");
 }
 
+static void judge_mounts(const struct daemon *d, struct health_reply *reply)
+{
+    struct hung_mount hung[HUNG_MOUNTS_MAX];
+    size_t n = mount_probe_list_hung(HUNG_MOUNT_MS, hung, ARRAY_SIZE(hung));
+    for (size_t i = 0; i < n; i++)
+        diagnose_add(reply, REASON_MOUNT_NOT_RESPONDING, FINDING_BROKEN, "member", d->name,
+                     "bring its server back, or unmount it with 'umount -f -l' on that node",
+                     "the file system at %s (%s) is not responding: tasks that use it hang or "
+                     "wait",
+                     hung[i].path, hung[i].source);
+}
+
 static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
 {
     struct network_status_reply net = {0};
@@ -122,6 +137,8 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.ways_n = net.ways_n;
         route_report_health(d, caller, reply);
     }
+    if (!is_scoped(caller))
+        judge_mounts(d, reply);
     floating_ip_diagnose(d->floating, reply);
     if (sites_zone_problem(d->trust->sites))
         diagnose_add(reply, REASON_DNS_ZONE_FAILED, FINDING_WARNING, "member", d->name,

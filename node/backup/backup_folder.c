@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "runtime/container/mount_probe.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -23,6 +24,8 @@ int backup_folder_list(const char *folder, const char *node, struct backup_file 
 {
     struct backup_file *files = NULL;
     size_t n = 0;
+    if (mount_probe(folder, err) < 0)
+        return ERR_UNAVAILABLE;
     DIR *dir = opendir(folder);
     if (!dir && errno != ENOENT)
         return err_errno(err, errno, "open directory %s", folder);
@@ -67,6 +70,8 @@ static void remove_torn(const char *folder, const struct backup_file *own)
 static int check_folder(const char *folder, bool make, struct err *err)
 {
     struct stat st;
+    if (mount_probe(folder, err) < 0)
+        return ERR_UNAVAILABLE;
     if (make)
         return file_mkdirs(folder, 0700, err) < 0 ? err->code : file_sync_parent(folder, err);
     if (stat(folder, &st) < 0 && errno == ENOENT)

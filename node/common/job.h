@@ -33,6 +33,10 @@ struct jobs *jobs_new(struct uv_loop_s *loop, size_t threads);
 /* Before the first job: @idle_ms in place of JOBS_IDLE_MS. */
 void jobs_set_idle(struct jobs *jobs, int64_t idle_ms);
 
+/* Before the first job: a job that has run for @patience_ms no longer counts against the number of
+ * threads, so that jobs which hang do not block the others. Not for jobs that must run in order. */
+void jobs_set_patience(struct jobs *jobs, int64_t patience_ms);
+
 /* Queue a job. Loop thread only. */
 void jobs_run(struct jobs *jobs, job_work_cb work, job_done_cb done, void *arg);
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/volume/files_sync.h"
 #include "runtime/volume/volume.h"
 
@@ -27,7 +28,7 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
                                     .users_folder = *str_or_empty(volume->folder),
                                     .progress = progress,
                                     .arg = arg};
-    if (file_exists(folder) && files_sync(rt, &sync, err) < 0)
+    if (mount_probe(folder, err) < 0 || (file_exists(folder) && files_sync(rt, &sync, err) < 0))
         return err_wrap(err, "volume %.100s", volume->name);
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "node/common/job.h"
 
 #include "base/base.h"
+#include "base/clock.h"
 #include "base/thread.h"
 
 #include <pthread.h>
@@ -16,11 +17,13 @@
 #include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <utlist.h>
 #include <uv.h>
 
 enum {
-    RETRY_MS = 100, /* when the system has no thread or descriptor to give */
-    ENDING_MS = 1,  /* between looks at whether the last worker is gone */
+    RETRY_MS = 100,    /* when the system has no thread or descriptor to give, or jobs queue */
+    ENDING_MS = 1,     /* between looks at whether the last worker is gone */
+    OVERDUE_MAX = 512, /* threads beyond workers_max */
 };
 
 struct job {
@@ -28,6 +31,8 @@ struct job {
     job_work_cb work; /* NULL: the worker that takes it is to end */
     job_done_cb done;
     void *arg;
+    _Atomic int64_t began_ms;  /* 0: it waits */
+    struct job *older, *newer; /* in jobs.pending */
 };
 
 struct jobs {
@@ -49,6 +54,8 @@ struct jobs {
     size_t needed;  /* the most of them in this period */
     size_t workers_max;
     int64_t idle_ms;
+    int64_t patience_ms; /* 0: endless */
+    struct job *pending; /* all that are not handed back yet, the oldest first */
     void (*on_stopped)(void *arg);
     void *stop_arg;
 };
@@ -100,7 +107,9 @@ static void *worker(void *arg)
     setpriority(PRIO_PROCESS, 0, plain_nice); /* of this thread, and of what it starts */
     struct job *job;
     while ((job = wait_for_job(jobs))->work) {
+        job->began_ms = clock_boot_ms();
         job->work(job->arg);
+        job->began_ms = INT64_MAX;
         atomic_fetch_sub(&jobs->unfinished, 1);
         push(&jobs->finished, job);
         check(eventfd_write(jobs->event_fd, 1) == 0);
@@ -130,20 +139,31 @@ static bool listen_to_workers(struct jobs *jobs)
     return true;
 }
 
+static size_t count_overdue(const struct jobs *jobs)
+{
+    int64_t limit_ms = clock_boot_ms() - jobs->patience_ms;
+    size_t n = 0;
+    for (const struct job *job = jobs->pending; job && job->began_ms; job = job->newer)
+        n += job->began_ms <= limit_ms && n < OVERDUE_MAX;
+    return n;
+}
+
 /* One worker for each job, as far as they are allowed. */
 static void hire(uv_timer_t *timer)
 {
     struct jobs *jobs = timer->data;
     size_t wanted = atomic_load(&jobs->unfinished);
-    if (wanted > jobs->workers_max)
-        wanted = jobs->workers_max;
+    size_t allowed = jobs->workers_max + (jobs->patience_ms ? count_overdue(jobs) : 0);
+    bool queueing = wanted > allowed;
+    if (queueing)
+        wanted = allowed;
     if (wanted > jobs->needed)
         jobs->needed = wanted;
     while (jobs->workers < wanted && listen_to_workers(jobs) && thread_start(worker, jobs)) {
         atomic_fetch_add(&jobs->alive, 1);
         jobs->workers++;
     }
-    if (jobs->workers < wanted)
+    if (jobs->workers < wanted || (queueing && jobs->patience_ms))
         uv_timer_start(timer, hire, RETRY_MS, 0);
     else if (jobs->workers > 0 && !uv_is_active((uv_handle_t *)timer))
         uv_timer_start(timer, on_period, (uint64_t)jobs->idle_ms, 0);
@@ -217,6 +237,7 @@ static void on_finished(uv_poll_t *poll, int status, int events)
         next = job->next;
         check(jobs->busy > 0);
         jobs->busy--;
+        DL_DELETE2(jobs->pending, job, older, newer);
         job->done(job->arg);
         free(job);
     }
@@ -243,12 +264,18 @@ void jobs_set_idle(struct jobs *jobs, int64_t idle_ms)
     jobs->idle_ms = idle_ms;
 }
 
+void jobs_set_patience(struct jobs *jobs, int64_t patience_ms)
+{
+    jobs->patience_ms = patience_ms;
+}
+
 void jobs_run(struct jobs *jobs, job_work_cb work, job_done_cb done, void *arg)
 {
     check(!jobs->on_stopped);
     struct job *job = mem_alloc(1, sizeof(*job));
     *job = (struct job){.work = work, .done = done, .arg = arg};
     jobs->busy++;
+    DL_APPEND2(jobs->pending, job, older, newer);
     atomic_fetch_add(&jobs->unfinished, 1);
     push(&jobs->queued, job);
     hire(&jobs->timer);

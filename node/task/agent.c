@@ -332,6 +332,8 @@ void agent_on_started(struct agent *a, const struct err *err)
         retry_later(a, err);
         if (a->failures == 1)
             a->due_ms = clock_boot_ms();
+    } else if (err->code != 0 && err->reason == REASON_MOUNT_NOT_RESPONDING) {
+        retry_later(a, err); /* it did not run, so its restart policy is not used up */
     } else if (err->code != 0) {
         on_run_ended(a, EXIT_NOT_STARTED, false, reason_of_failed_start(err), err->msg);
     } else {

@@ -20,6 +20,7 @@
 #include "runtime/container/inspect.h"
 #include "runtime/container/log.h"
 #include "runtime/container/memfile.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/container/update.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
@@ -196,6 +197,18 @@ static void name_image(struct agent_job *job)
         log_info("image", "%.100s: %s", job->spec.image, err.msg);
 }
 
+/* Call this before anything touches a host path of the task. volume_ensure() probes volumes. */
+static int probe_mounts(struct agent_job *job)
+{
+    for (size_t i = 0; i < job->spec.mounts_n; i++) {
+        const struct mount_spec *m = &job->spec.mounts[i];
+        bool on_host = m->kind == MOUNT_BIND && !mount_travels(m);
+        if (mount_probe(on_host ? m->source : job->volumes[i].folder, &job->err) < 0)
+            return job->err.code;
+    }
+    return 0;
+}
+
 static void work_fetch(void *arg)
 {
     struct agent_job *job = arg;
@@ -203,7 +216,7 @@ static void work_fetch(void *arg)
         err_set(&job->err, ERR_CANCELED, "the image is no longer needed");
         return;
     }
-    if (task_files_prepare(&job->beside, &job->err) < 0)
+    if (probe_mounts(job) < 0 || task_files_prepare(&job->beside, &job->err) < 0)
         return;
     int rv = find_image(job);
     if (rv != ERR_NOTFOUND)
@@ -280,7 +293,8 @@ static int prepare_volume(struct agent_job *job, size_t i, const char *name, cha
     if (rv == 0 && *str_or_empty(type)) {
         rv = volume_mount(*ret_path, &mount, &job->err);
         if (rv < 0)
-            rv = err_set(&job->err, ERR_UNAVAILABLE, "volume %.100s: %.150s", name, job->err.msg);
+            rv = err_set_from(&job->err, &job->err, ERR_UNAVAILABLE, "volume %.100s: %.150s", name,
+                              job->err.msg);
     }
     if (rv == 0 && *subpath) {
         cleanup_free char *whole = *ret_path;
@@ -293,7 +307,7 @@ static int prepare_volume(struct agent_job *job, size_t i, const char *name, cha
 /* Fill @paths, of each mount, with the folders of its volumes. */
 static int prepare_mounts(struct agent_job *job, char **paths)
 {
-    int rv = 0;
+    int rv = probe_mounts(job);
     for (size_t i = 0; i < job->spec.mounts_n && rv == 0; i++) {
         const struct mount_spec *m = &job->spec.mounts[i];
         if (task_files_has(&job->beside, i)) {
@@ -424,8 +438,8 @@ static void work_files(void *arg)
     struct err err;
     if (docker_socket_remount(job->runtime, job->run_dir, job->id, &job->spec, &err) < 0)
         log_warn("node", "%s must be restarted to reach the Docker API: %s", job->id, err.msg);
-    if (task_files_prepare(&job->beside, &job->err) == 0 && place_files(job, &changed) == 0 &&
-        (task_files_note(&job->beside) || changed) && number > 0)
+    if (probe_mounts(job) == 0 && task_files_prepare(&job->beside, &job->err) == 0 &&
+        place_files(job, &changed) == 0 && (task_files_note(&job->beside) || changed) && number > 0)
         container_signal(job->runtime, job->id, number, &job->err);
 }
 

@@ -12,7 +12,8 @@ struct task_parts {
     struct netsync *netsync;
     struct report *report;
     struct standalone *standalone; /* containers of no stack */
-    struct jobs *boot_jobs;        /* starts of virtual machines; NULL until the first */
+    struct mount_watch *mount_watch;
+    struct jobs *boot_jobs; /* starts of virtual machines; NULL until the first */
 };
 
 #endif

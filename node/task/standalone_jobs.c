@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/task/standalone.h"
 #include "node/task/task_container.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
@@ -51,7 +52,8 @@ static int make_volumes(struct standalone_job *job, char **paths)
         int rv = 0;
         if (m->kind == MOUNT_BIND) {
             /* As docker's -v: a folder is made where nothing is. */
-            if (stat(m->source, &st) < 0)
+            rv = mount_probe(m->source, &job->err);
+            if (rv == 0 && stat(m->source, &st) < 0)
                 rv = file_mkdirs(m->source, 0755, &job->err);
         } else if (*str_or_empty(m->source)) {
             rv = volume_ensure(job->runtime, m->source, &paths[i], &job->err);

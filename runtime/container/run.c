@@ -28,6 +28,7 @@
 #include "runtime/container/container.h"
 #include "runtime/container/exec.h"
 #include "runtime/container/mount_points.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/container/oci.h"
 #include "runtime/container/root.h"
 #include "runtime/container/shared_mounts.h"
@@ -101,6 +102,8 @@ static int check_startable(struct start *s, struct err *err)
     if (!container_wait_shim(s->rt, s->id, LEFTOVERS_MS))
         return err_set(err, ERR_BUSY, "the shim of container %s has not exited yet", s->id);
     for (size_t i = 0; i < s->record.spec.mounts_n; i++) {
+        if ((rv = mount_probe(s->record.spec.mounts[i].source, err)) < 0)
+            return rv;
         if (access(s->record.spec.mounts[i].source, F_OK) < 0)
             return err_errno(err, errno, "mount source %s", s->record.spec.mounts[i].source);
     }

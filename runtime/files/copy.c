@@ -8,6 +8,7 @@
 #include "runtime/bundle/idmap.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/container/root.h"
 #include "runtime/container/snapshot.h"
 #include "runtime/image/image_helper.h"
@@ -306,6 +307,8 @@ int volume_copy_out(struct runtime *rt, const char *name, const char *snapshot, 
     int rv = *str_or_empty(snapshot) ? volume_snapshot_path(rt, name, snapshot, &path, err)
                                      : volume_path(rt, name, &path, err);
     if (rv == 0)
+        rv = mount_probe(path, err);
+    if (rv == 0)
         rv = clone_tree(path, &place, err);
     if (rv == 0)
         rv = run(rt, &job, &place, "tar-out", max_bytes, "/", "0", err);
@@ -325,6 +328,8 @@ static int check_target(struct runtime *rt, const char *name, bool replace, stru
         rv =
             err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, name,
                            "volume %.130s is in use by container %.40s", name, volumes[0].users[0]);
+    else if (n > 0 && mount_probe(volumes[0].path, err) < 0)
+        rv = ERR_UNAVAILABLE;
     else if (n > 0 && !replace && !folder_is_empty(volumes[0].path))
         rv = err_set(err, ERR_EXISTS,
                      "volume %.130s is not empty; use --force to replace its contents", name);

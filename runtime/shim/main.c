@@ -24,6 +24,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/statfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -236,6 +237,8 @@ int main(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], SHIM_PROBE) == 0)
         return 0;
+    if (is_mode(argc, argv, SHIM_MODE_STATFS))
+        return statfs(argv[3], &(struct statfs){0}) < 0;
     if (is_mode(argc, argv, SHIM_MODE_INIT))
         return shim_init_main(argv + 3);
     if (is_mode(argc, argv, SHIM_MODE_CHECK) && argc > 4)

@@ -73,6 +73,8 @@ enum shim_flag {
 #define SHIM_MODE_EXEC  "exec"
 #define SHIM_MODE_INIT  "init"
 #define SHIM_MODE_CHECK "check"
+/* "statfs -- PATH" exits once the file system of PATH has answered. */
+#define SHIM_MODE_STATFS "statfs"
 
 enum shim_exec_arg {
     SHIM_EXEC_PROGRAM,

@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/volume/files_sync.h"
 
 #include <errno.h>
@@ -37,6 +38,8 @@ int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct 
         return rv;
     cleanup_free char *parent = str_printf("%s/volumes", rt->data_dir);
     cleanup_free char *path = str_printf("%s/%s", parent, name);
+    if ((rv = mount_probe(path, err)) < 0)
+        return rv;
     if (mkdir(path, 0755) == 0) {
         if ((rv = file_sync_dir(parent, err)) < 0)
             return rv;
@@ -73,6 +76,8 @@ int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
         return rv;
     cleanup_free char *parent = str_printf("%s/volumes", rt->data_dir);
     cleanup_free char *path = str_printf("%s/%s", parent, name);
+    if ((rv = mount_probe(path, err)) < 0)
+        return rv;
     if (!file_exists(path))
         return 0;
     /* What is mounted there is not its content. */

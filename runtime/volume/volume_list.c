@@ -8,12 +8,14 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/container.h"
+#include "runtime/container/mount_probe.h"
 #include "runtime/image/image.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum {
@@ -93,9 +95,11 @@ int volume_list(struct runtime *rt, const char *name, bool tolerant, struct volu
     if (!dir && errno != ENOENT)
         return err_errno(err, errno, "list %s", parent);
     for (struct dirent *e; dir && (e = readdir(dir)) && n < VOLUMES_MAX;) {
-        struct stat st;
+        /* From the cache: the server of what is mounted there may be gone. */
+        const int flags = AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC;
+        struct statx st;
         if (!volume_name_ok(e->d_name) || (name && strcmp(name, e->d_name) != 0) ||
-            fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISDIR(st.st_mode))
+            statx(dirfd(dir), e->d_name, flags, STATX_TYPE, &st) < 0 || !S_ISDIR(st.stx_mode))
             continue;
         ARRAY_ADD(volumes, n) =
             (struct volume_state){.name = str_copy(e->d_name),
@@ -128,17 +132,19 @@ static void measure(struct volume_state *v, int fd, dev_t device, int depth, int
         return;
     }
     for (struct dirent *e; (e = readdir(dir));) {
-        struct stat st;
+        struct statx st;
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
             continue;
         if (--*entries < 0) {
             v->size_cut = true;
             break;
         }
-        if (fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 || st.st_dev != device)
+        const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
+        if (statx(dirfd(dir), e->d_name, flags, STATX_TYPE | STATX_BLOCKS, &st) < 0 ||
+            makedev(st.stx_dev_major, st.stx_dev_minor) != device)
             continue;
-        v->size_bytes += (int64_t)st.st_blocks * 512;
-        if (!S_ISDIR(st.st_mode))
+        v->size_bytes += (int64_t)st.stx_blocks * 512;
+        if (!S_ISDIR(st.stx_mode))
             continue;
         int sub = depth < DEPTH_MAX ? openat(dirfd(dir), e->d_name,
                                              O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
@@ -154,9 +160,11 @@ static void measure(struct volume_state *v, int fd, dev_t device, int depth, int
 void volume_measure(struct volume_state *volume, int64_t *entries)
 {
     struct stat st;
-    int fd = open(volume->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     volume->size_bytes = 0;
-    volume->size_cut = false;
+    volume->size_cut = mount_probe(volume->path, NULL) < 0;
+    if (volume->size_cut)
+        return;
+    int fd = open(volume->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     volume->limit_bytes = disk_quota_of(volume->path);
     if (fd < 0 || fstat(fd, &st) < 0) {
         if (fd >= 0)

@@ -3,6 +3,7 @@
 #include "runtime/volume/volume.h"
 
 #include "base/base.h"
+#include "runtime/container/mount_probe.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -92,7 +93,7 @@ bool volume_is_mounted(const char *path)
            statx(AT_FDCWD, parent, 0, mask, &above) == 0 && here.stx_mnt_id != above.stx_mnt_id;
 }
 
-int volume_mount(const char *path, const struct volume_mount *m, struct err *err)
+static int mount_once(const char *path, const struct volume_mount *m, struct err *err)
 {
     cleanup_buf struct buf data = BUF_INIT;
     unsigned long bits = MS_NODEV | MS_NOSUID;
@@ -112,6 +113,16 @@ int volume_mount(const char *path, const struct volume_mount *m, struct err *err
         mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | bits, NULL) < 0)
         return err_errno(err, errno, "remount %.100s read-only", device);
     return 0;
+}
+
+int volume_mount(const char *path, const struct volume_mount *m, struct err *err)
+{
+    int rv = mount_probe(m->device, err);
+    if (rv < 0 || (rv = mount_probe_begin_mount(path, str_or_empty(m->device), err)) < 0)
+        return rv;
+    rv = mount_once(path, m, err);
+    mount_probe_end_mount(path);
+    return rv;
 }
 
 int volume_subpath(const char *path, const char *subpath, char **ret_path, struct err *err)

@@ -193,6 +193,21 @@ static void test_workers_do_not_inherit_the_priority_of_the_loop(void **state)
     assert_int_equal(lab.nice, plain);
 }
 
+static void test_jobs_that_hang_do_not_block_the_others(void **state)
+{
+    (void)state;
+    struct lab lab = {0};
+    begin_with(&lab, 1);
+    jobs_set_patience(lab.jobs, 1);
+    queue(&lab, 1); /* each hangs until the last has begun */
+    for (int i = 0; i < TRIES && lab.done < WORKERS; i++) {
+        usleep(10000);
+        uv_run(&lab.loop, UV_RUN_NOWAIT);
+    }
+    assert_int_equal(lab.done, WORKERS);
+    end(&lab);
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     (void)timer;
@@ -221,6 +236,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_workers_come_with_work_and_go_without),
         cmocka_unit_test(test_one_worker_takes_jobs_one_after_the_other),
+        cmocka_unit_test(test_jobs_that_hang_do_not_block_the_others),
         cmocka_unit_test(test_jobs_wait_for_a_descriptor),
         cmocka_unit_test(test_a_stop_finishes_what_waits),
         cmocka_unit_test(test_workers_do_not_inherit_the_priority_of_the_loop),
