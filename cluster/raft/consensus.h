@@ -96,7 +96,7 @@ struct consensus_config {
     unsigned election_ms;  /* 0: 300 */
     unsigned heartbeat_ms; /* 0: 60 */
     unsigned snapshot_threshold; /* entries between snapshots at most, 0: 8192 */
-    unsigned snapshot_trailing;  /* entries kept behind one, 0: 2048 */
+    unsigned snapshot_trailing;  /* entries kept behind one at most, 0: 2048 */
 
     /* Take a copy of the message and send it to member @to. @bulk: large and not urgent
      * (snapshots, and an entry of more than CONSENSUS_CONTROL_MAX). 0 or a code: it is lost then,

@@ -288,6 +288,7 @@ struct consensus {
     struct buf snapshot; /* the copy of the store that is being written */
     int64_t snapshot_index;
     size_t changes_since_snapshot;
+    raft_time snapshot_at; /* when the last one began, or when we started */
     unsigned char snapshot_header[64];
     struct raft_buffer snapshot_bufs[2];
 

@@ -16,16 +16,54 @@
 enum {
     SNAPSHOT_CHANGES = 32768,
     SNAPSHOT_ENTRIES = 8192, /* at the latest, when the configuration says nothing else */
+    SNAPSHOT_TRAILING = 2048,
     BUSY_ENTRY_BYTES = 1024,
 };
 
+/* libraft keeps its whole log in memory, where those limits come to several megabytes. They are
+ * meant for bursts. When changes come slowly, a snapshot is taken earlier and keeps fewer entries.
+ */
+enum {
+    SLOW_MS = 60 * 1000, /* since the last snapshot */
+    SLOW_ENTRIES = 1024,
+    SLOW_TRAILING = 256,
+    SLOW_BYTES_PER_ENTRY = 2048, /* of snapshot, so that a large state is not written more often */
+};
+
+static bool is_slow(struct consensus *c)
+{
+    return !c->config.snapshot_threshold && c->io.time(&c->io) - c->snapshot_at >= SLOW_MS;
+}
+
+static unsigned snapshot_threshold(struct consensus *c)
+{
+    if (c->changes_since_snapshot > SNAPSHOT_CHANGES)
+        return 1;
+    if (c->config.snapshot_threshold)
+        return c->config.snapshot_threshold;
+    int64_t entries = c->snapshot_bytes / SLOW_BYTES_PER_ENTRY;
+    if (!is_slow(c) || entries > SNAPSHOT_ENTRIES)
+        return SNAPSHOT_ENTRIES;
+    return entries > SLOW_ENTRIES ? (unsigned)entries : SLOW_ENTRIES;
+}
+
+/* libraft reads the number again when the snapshot is written, so it is set only as one begins. */
+static void set_trailing(struct consensus *c)
+{
+    unsigned trailing = c->config.snapshot_trailing;
+    if (!trailing)
+        trailing = is_slow(c) ? SLOW_TRAILING : SNAPSHOT_TRAILING;
+    raft_set_snapshot_trailing(&c->raft, trailing);
+}
+
 void fsm_count_changes(struct consensus *c, size_t n)
 {
-    unsigned entries = c->config.snapshot_threshold;
+    if (n == 0) {
+        set_trailing(c);
+        c->snapshot_at = c->io.time(&c->io);
+    }
     c->changes_since_snapshot = n == 0 ? 0 : c->changes_since_snapshot + n;
-    if (c->changes_since_snapshot > SNAPSHOT_CHANGES)
-        entries = 1;
-    raft_set_snapshot_threshold(&c->raft, entries ? entries : SNAPSHOT_ENTRIES);
+    raft_set_snapshot_threshold(&c->raft, snapshot_threshold(c));
 }
 
 void fsm_forget_results(struct consensus *c)

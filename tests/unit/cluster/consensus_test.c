@@ -206,6 +206,30 @@ static void test_membership_errors(void **state)
     assert_int_equal(consensus_members(c, NULL, 0), 3);
 }
 
+static void test_slow_changes_keep_a_short_log_in_memory(void **state)
+{
+    struct world *w = *state;
+    struct member *m = &w->members[1];
+    member_found(m);
+    struct consensus *c = m->consensus;
+    for (int i = 0; i < 1100; i++) {
+        c->snapshot_at = c->io.time(&c->io); /* a burst, however slow this machine is */
+        member_write(m, 1);
+    }
+    assert_int_equal(c->mirror.snapshot_index, 0);
+
+    c->snapshot_at -= 60 * 1000;
+    member_write(m, 1);
+    WORLD_UNTIL(w, c->mirror.snapshot_index > 0);
+    assert_int_equal(c->mirror.snapshot_index - c->mirror.offset, 256);
+
+    int64_t tokens = member_tokens(m);
+    member_stop(m);
+    member_start(m, false);
+    WORLD_UNTIL(w, m->ready);
+    assert_int_equal(member_tokens(m), tokens);
+}
+
 static void test_a_fourth_member_catches_up_by_snapshot(void **state)
 {
     struct world *w = *state;
@@ -360,6 +384,7 @@ int main(void)
         TEST(test_a_cut_leader_steps_down_and_its_proposal_is_unknown),
         TEST(test_membership_errors),
         TEST(test_a_fourth_member_catches_up_by_snapshot),
+        TEST(test_slow_changes_keep_a_short_log_in_memory),
         TEST(test_a_stop_answers_all),
         TEST(test_a_stop_waits_for_a_slow_entry),
         TEST(test_without_descriptors_a_slow_entry_is_applied_on_the_loop),
