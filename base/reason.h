@@ -102,6 +102,9 @@ struct err;
     X(STOP_SIGNAL_IGNORED, "stop_signal_ignored")                                                  \
     X(NODE_RESTARTED, "node_restarted")                                                            \
     X(UNHEALTHY, "unhealthy")                                                                      \
+    X(HEALTH_CHECK_PENDING, "health_check_pending")                                                \
+    X(PORT_NOT_LISTENING, "port_not_listening")                                                    \
+    X(NETWORK_DISABLED, "network_disabled")                                                        \
     X(POST_START_RUNNING, "post_start_running")                                                    \
     X(POST_START_FAILED, "post_start_failed")                                                      \
     X(PRE_STOP_FAILED, "pre_stop_failed")                                                          \

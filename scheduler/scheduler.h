@@ -53,6 +53,8 @@ struct view {
     size_t revisions_n;
     const struct volume *volumes; /* for their homes */
     size_t volumes_n;
+    const struct network *networks; /* no plan depends on them: for node/status */
+    size_t networks_n;
     const struct job_run *runs; /* of jobs, under way and over */
     size_t runs_n;
     const struct due *dues; /* by service id; a job that has none is not begun by its schedule */

@@ -285,6 +285,7 @@ struct task_observation {
     int64_t attempts;
     bool ready;
     char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
+    struct task_problem problem FIELD(.since = 10);
 } RECORD_AS(task_observation, "observation");
 
 /* A batch of observations by one node. Those of tasks that are gone, are not its own, or do not
@@ -453,6 +454,7 @@ struct change_job_end {
     int64_t job_id;
     enum job_state state;
     char *message;
+    bool seen FIELD(.since = 10); /* instead: only set job_run.seen */
 } RECORD(change_job_end);
 
 /* A version of a config or secret. Refused (ERR_CONFLICT) unless it is the one after the newest of

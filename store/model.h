@@ -463,6 +463,9 @@ struct task_address {
  * also in released nodes: it must not be reworded. */
 #define CAUSE_MANUAL "by hand"
 
+/* The cause of a revision that a deploy made. Stored and compared too. */
+#define CAUSE_DEPLOYED "deployed"
+
 struct service {
     int64_t id;
     int64_t stack_id;
@@ -532,6 +535,7 @@ struct job_run {
     char *message; /* why it ended as it did */
     int64_t created_index;
     int64_t modified_index;
+    bool seen FIELD(.since = 10); /* its user watched it end, so a failure needs no report */
 } RECORD(job_run);
 
 enum {
@@ -573,6 +577,17 @@ enum task_health {
     HEALTH_UNHEALTHY,
 } WORDS(task_health);
 
+/* What is wrong with a task although it may be running. Its node sets and clears it, by its own
+ * clock (node/task/agent_problem.c). */
+struct task_problem {
+    char *reason;        /* base/reason.h; "": there is no problem */
+    char *message;       /* of a crash loop: how the last run ended */
+    int64_t crashes;     /* in the crash loop; 0: it is another problem */
+    int64_t interval_ms; /* the longest time that it ran between two of them */
+    int64_t port;        /* that nothing listens on */
+    bool partial;        /* it still serves: on its other ports, or with its other processes */
+} RECORD(task_problem);
+
 /* One placement of one slot of a service on one node. */
 struct task {
     int64_t id;
@@ -603,6 +618,7 @@ struct task {
     int64_t created_index;
     int64_t modified_index;
     char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
+    struct task_problem problem FIELD(.since = 10);
 } RECORD(task);
 
 enum availability {

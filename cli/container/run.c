@@ -205,6 +205,16 @@ static int remove_job(struct one_off *r, struct err *err)
     return cli_call(r->cli, "service.act", &request, &reply, err);
 }
 
+/* The user has its exit status, so `wherry status` need not report it. Older releases cannot note
+ * that, which is no reason to fail. */
+static void mark_seen(struct one_off *r)
+{
+    struct service_act_request request = {.name = r->title, .action = (char *)(uintptr_t) "seen"};
+    struct empty reply;
+    struct err ignored;
+    cli_call(r->cli, "service.act", &request, &reply, &ignored);
+}
+
 /* ERR_EXISTS when there is one of that name. */
 static int check_name(struct cli *cli, char *title, struct err *err)
 {
@@ -252,6 +262,8 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
     rv = attend(&r, &detached, err);
     if (rv == 0 && (o->remove || r.withdrawn) && !detached)
         rv = remove_job(&r, err);
+    else if (rv == 0 && !detached && cli->exit_status != 0)
+        mark_seen(&r);
     return rv;
 }
 

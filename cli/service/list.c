@@ -26,7 +26,7 @@ static void add_service(struct table *table, const struct service_info *s)
     table_add(table, s->image);
     table_add(table, ports.data);
     table_add(table, units_ago(s->updated_ms, clock_wall_ms(), updated));
-    table_add(table, s->message);
+    table_add(table, *str_or_empty(s->problem) ? s->problem : s->message);
 }
 
 static void print_services(const struct cli *cli, const struct service_list_reply *reply)
@@ -105,6 +105,8 @@ static void add_task(struct table *table, const struct task_info *t)
         table_add(table, "stopping");
     else if (str_equal(t->state, "running") && !healthy)
         table_addf(table, "running (%s)", t->health);
+    else if (t->failing)
+        table_addf(table, "%s (failing)", t->state);
     else
         table_add(table, t->state);
     table_add(table, units_ago(t->state_ms ? t->state_ms : t->created_ms, clock_wall_ms(), age));

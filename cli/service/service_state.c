@@ -21,5 +21,7 @@ bool service_state_is_complete(const struct service_info *s)
 
 const char *service_state_text(const struct service_info *s)
 {
+    if (*str_or_empty(s->condition) && !str_equal(s->condition, s->state))
+        return s->condition;
     return service_state_is_complete(s) ? "complete" : s->state;
 }

@@ -18,7 +18,7 @@ int64_t service_state_is_healthy(const struct service_info *service);
 /* True when all there is to do is done: of a job, and of a service that is not restarted. */
 bool service_state_is_complete(const struct service_info *service);
 
-/* Its state, "running", "updating", "complete" … Borrowed. */
+/* Its condition, "running", "failing", "complete" … Borrowed. */
 const char *service_state_text(const struct service_info *service);
 
 #endif

@@ -371,7 +371,7 @@ struct service_info {
     int64_t revision;
     bool removed;
     char *state; /* "running", "starting", "updating", "waiting", "failed", "complete", "removing",
-                    "stopped", "paused", "rolling back" */
+                    "stopped", "paused", "rolling back", "failing" */
     char *message; /* why not running */
     char **ports;  /* "8080->80/tcp" */
     size_t ports_n;
@@ -382,6 +382,11 @@ struct service_info {
     struct spec spec;
     int64_t created_ms;
     int64_t updated_ms;
+    /* As in the worst finding of `wherry status` about it. Without one, only @condition is set. */
+    char *condition; /* the word to show: @state, or "failing", "degraded", "rolled back" */
+    char *problem;
+    char *advice;
+    char *reason;
 } RECORD(service_info);
 
 /* In a brief answer (struct call) specs have only `job` and `health`. A caller of release 0.8.0,
@@ -420,6 +425,7 @@ struct task_info {
     char *move_reason; /* why it moves, or why it did not */
     bool away;         /* its node is down: all this is what that last said */
     char *reason;      /* of @message (base/reason.h) */
+    bool failing;      /* `wherry status` reports it, even if it is running right now */
 } RECORD(task_info);
 
 struct task_list_reply {

@@ -9,14 +9,15 @@
 
 /* One thing that is not as it should be. */
 struct health_finding {
-    char *level;  /* "broken": something does not work; "warning": it will, or could be lost;
-                     "note": meant so, or under way */
-    char *kind;   /* "cluster", "member", "network", "volume", "token", "service" */
-    char *about;  /* "n3", "shop.web"; "": the cluster */
-    char *text;   /* what is, and why */
-    char *advice; /* what to do; "": nothing, or @text says it */
-    char *stack;  /* of a certificate: whose host it is for */
-    char *reason; /* base/reason.h; its object is @about */
+    char *level;     /* "broken": something does not work; "warning": it will, or could be lost;
+                        "note": meant so, or under way */
+    char *kind;      /* "cluster", "member", "network", "volume", "token", "service" */
+    char *about;     /* "n3", "shop.web"; "": the cluster */
+    char *text;      /* what is, and why */
+    char *advice;    /* what to do; "": nothing, or @text says it */
+    char *stack;     /* of a certificate: whose host it is for */
+    char *reason;    /* base/reason.h; its object is @about */
+    char *condition; /* of a service, in a word: "failing", "waiting"; "": as its state says */
 } RECORD(health_finding);
 
 struct health_member {

@@ -22,6 +22,7 @@ struct route_info {
     int64_t certificate_until_ms;
     char *certificate_state; /* "until 2027-03-01", or what is missing */
     char *problem;           /* why the called member does not serve it as asked; "": it does */
+    bool dns_unchecked;      /* a certificate is to be ordered, and the host was not resolved yet */
 } RECORD(route_info);
 
 /* Of the stack that the request names, or of all. */

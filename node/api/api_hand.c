@@ -77,6 +77,20 @@ static void cancel_run(struct api_call *c, const struct service *s, int64_t numb
             s->stack, s->name, s->stack, s->name);
 }
 
+static void mark_run_seen(struct api_call *c, const struct service *s)
+{
+    struct job_run *runs;
+    size_t n;
+    store_list(c->daemon->store, TABLE_JOB_RUN, BY_SERVICE_ID, s->id, &runs, &n);
+    struct change_job_end change = {
+        .job_id = n > 0 ? runs[n - 1].id : 0, .state = JOB_FAILED, .seen = true};
+    record_free_list(&job_run_type, runs, n);
+    if (n > 0)
+        api_propose(c, CHANGE_JOB_END, &change);
+    else
+        api_fail_with(c, ERR_NOTFOUND, "job %s.%s has not run yet", s->stack, s->name);
+}
+
 static void act(struct api_call *c, const struct service_act_request *r, const struct service *s)
 {
     const char *action = str_or_empty(r->action);
@@ -103,6 +117,8 @@ static void act(struct api_call *c, const struct service_act_request *r, const s
         api_propose(c, CHANGE_JOB_START, &start);
     } else if (strcmp(action, "cancel") == 0) {
         cancel_run(c, s, r->revision);
+    } else if (strcmp(action, "seen") == 0) {
+        mark_run_seen(c, s);
     } else if (strcmp(action, "pause") == 0 || strcmp(action, "resume") == 0) {
         set_rollout(c, s, strcmp(action, "resume") == 0);
     } else {

@@ -25,6 +25,21 @@ static char *problem_of(struct daemon *d, const struct route *route)
     return str_copy(route->problem.msg);
 }
 
+/* Why no task of @share answers on its port; NULL if one may. */
+static char *port_problem_of(struct daemon *d, const struct route_share *share)
+{
+    cleanup_free char *message = NULL;
+    for (size_t i = 0; i < share->tasks_n; i++) {
+        cleanup_of(task) struct task task = {0};
+        if (store_get(d->store, TABLE_TASK, share->tasks[i].id, &task) < 0 ||
+            task.problem.port == 0 || task.problem.port != share->spec->port)
+            return NULL;
+        free(message);
+        message = steal(&task.problem.message);
+    }
+    return steal(&message);
+}
+
 static void describe(struct daemon *d, const struct route *route, const struct route_share *share,
                      struct route_info *info)
 {
@@ -42,11 +57,17 @@ static void describe(struct daemon *d, const struct route *route, const struct r
         .paused = route->paused != NULL,
         .certificate = spec->tls,
         .problem = problem_of(d, route)};
+    if (!*str_or_empty(info->problem)) {
+        free(info->problem);
+        info->problem = port_problem_of(d, share);
+    }
     if (spec->tls == ROUTE_TLS_NONE)
         return;
     info->certificate_state = sites_state(d, spec->host);
     if (store_find(d->store, TABLE_CERTIFICATE, spec->host, &row) == 0)
         info->certificate_until_ms = row.until_ms;
+    info->dns_unchecked = spec->tls == ROUTE_TLS_ACME && row.origin == ORIGIN_STAND_IN &&
+                          !row.problem && row.next_key.data.len == 0;
 }
 
 void api_ingress_list(struct api_call *c, const void *request)

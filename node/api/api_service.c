@@ -6,6 +6,8 @@
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
+#include "node/status/diagnose.h"
+#include "node/status/task_condition.h"
 #include "scheduler/filter.h"
 
 /* The whole picture: rows, and what the scheduler says of the slots that have no task. Any member
@@ -189,6 +191,29 @@ static void describe_ports(const struct spec *spec, struct service_info *info)
     }
 }
 
+static void describe_condition(const struct picture *p, const struct service *s,
+                               struct service_info *info)
+{
+    cleanup_of(health_reply) struct health_reply findings = {0};
+    diagnose_service(&p->view, &p->plan, s, &findings);
+    const struct health_finding *f = diagnose_worst(&findings);
+    info->condition = str_copy(f && f->condition ? f->condition : info->state);
+    if (!f)
+        return;
+    info->problem = str_copy(f->text);
+    info->advice = str_copy(f->advice);
+    info->reason = str_copy(f->reason);
+    if (!*info->message) {
+        free(info->message);
+        info->message = str_copy(f->text);
+    }
+    /* "running" stays, since released clients wait for it. */
+    if (str_equal(info->state, "starting") && str_equal(f->condition, "failing")) {
+        free(info->state);
+        info->state = str_copy("failing");
+    }
+}
+
 static void describe_service(const struct picture *p, const struct service *s, bool brief,
                              struct service_info *info)
 {
@@ -234,6 +259,7 @@ static void describe_service(const struct picture *p, const struct service *s, b
     info->message = str_copy(paused    ? s->rollout_message
                              : waiting ? why.data
                                        : str_or_empty(message));
+    describe_condition(p, s, info);
     describe_ports(&s->spec, info);
     struct spec some = {.job = s->spec.job, .health = s->spec.health};
     record_copy(&spec_type, brief ? &some : &s->spec, &info->spec);
@@ -345,6 +371,22 @@ static const char *target_of(const struct picture *p, const struct task *t)
     return t->move_to < 0 ? "another member" : to ? str_or_empty(to->name) : "a removed node";
 }
 
+/* A task that keeps crashing has no message of its own while it runs. */
+static void describe_failure(const struct picture *p, const struct task *t, struct task_info *info)
+{
+    enum task_condition condition = task_condition(&p->view, t);
+    if (t->desired != DESIRED_RUN || condition < CONDITION_DEGRADED)
+        return;
+    info->failing = condition == CONDITION_FAILING;
+    if (*str_or_empty(info->message) || condition == CONDITION_FAILED)
+        return;
+    struct buf cause = BUF_INIT;
+    free(info->message);
+    free(info->reason);
+    info->reason = str_copy(reason_name(task_condition_cause(&p->view, t, &cause)));
+    info->message = buf_take(&cause);
+}
+
 static void describe_task(const struct picture *p, const struct task *t, const struct service *s,
                           struct task_info *info)
 {
@@ -371,6 +413,7 @@ static void describe_task(const struct picture *p, const struct task *t, const s
         .move_reason = str_copy(str_or_empty(t->move_reason)),
         .away = is_down(p, t->node_id),
     };
+    describe_failure(p, t, info);
     if (s && t->network_task)
         info->network_of =
             str_printf("%s.%s.%lld", t->stack, str_or_empty(spec_of(p, s, t->revision)->network_of),

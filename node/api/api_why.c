@@ -10,7 +10,10 @@
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
+#include "node/ingress/route_report.h"
 #include "node/leader/leader.h"
+#include "node/status/diagnose.h"
+#include "node/status/task_condition.h"
 #include "scheduler/why.h"
 
 enum {
@@ -23,6 +26,7 @@ struct asking {
     struct plan plan;
     const struct caller *caller;
     struct object_name name;
+    struct health_reply sites; /* findings about routes */
     struct why_reply reply;
 };
 
@@ -59,25 +63,32 @@ static char *title_of(const struct service *s, int64_t slot)
 
 /* --- services and slots ----------------------------------------------------------------------- */
 
+/* What `wherry status` reports about @s, word for word. */
+static void add_findings(struct asking *a, const struct service *s,
+                         const struct health_reply *findings)
+{
+    cleanup_free char *title = title_of(s, 0);
+    for (size_t i = 0; i < findings->findings_n; i++) {
+        const struct health_finding *f = &findings->findings[i];
+        if (str_equal(f->kind, "service") && str_equal(f->about, title) &&
+            (f->condition || !str_equal(f->level, FINDING_NOTE)))
+            add(a, str_copy(title), "", f->condition ? f->condition : f->level,
+                reason_parse(f->reason), str_copy(f->text), f->advice);
+    }
+}
+
 static void look_at_service(struct asking *a, const struct service *s)
 {
-    cleanup_free char *go_on = str_printf(
-        "run 'wherry rollout resume %s.%s' to continue, or 'wherry rollback %s.%s' to roll back",
-        s->stack, s->name, s->stack, s->name);
     cleanup_free char *start = str_printf("run 'wherry start %s.%s'", s->stack, s->name);
-    bool paused = s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
+    cleanup_of(health_reply) struct health_reply findings = {0};
     if (s->removed)
         add(a, title_of(s, 0), "", "removing", REASON_REMOVING,
             str_copy("its tasks are being stopped"), "");
     else if (s->stopped)
         add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
-    else if (paused)
-        add(a, title_of(s, 0), "", "paused", REASON_ROLLOUT_PAUSED,
-            str_printf("rollout: %s", str_or_empty(s->rollout_message)), go_on);
-    else if (s->rollout == ROLLOUT_ROLLED_BACK && *str_or_empty(s->rollout_message) &&
-             strcmp(s->rollout_message, CAUSE_MANUAL) != 0)
-        add(a, title_of(s, 0), "", "rolled back", REASON_ROLLED_BACK, str_copy(s->rollout_message),
-            "");
+    diagnose_service(&a->view, &a->plan, s, &findings);
+    add_findings(a, s, &findings);
+    add_findings(a, s, &a->sites);
 }
 
 /* Node by node. */
@@ -139,6 +150,16 @@ static int reason_of(const struct task *t, const struct node *node)
     return t->state == TASK_FAILED || t->attempts > 0 ? REASON_FAILED : REASON_STARTING;
 }
 
+static void add_failing_task(struct asking *a, const struct service *s, const struct task *t,
+                             const struct node *node, enum task_condition condition)
+{
+    struct buf cause = BUF_INIT;
+    int reason = task_condition_cause(&a->view, t, &cause);
+    cleanup_free char *advice = task_condition_advice(t, reason);
+    add(a, title_of(s, t->slot), node->name, task_condition_word(condition), reason,
+        buf_take(&cause), advice);
+}
+
 static void look_at_tasks(struct asking *a, const struct service *s)
 {
     for (size_t i = 0; i < a->view.tasks_n; i++) {
@@ -147,7 +168,17 @@ static void look_at_tasks(struct asking *a, const struct service *s)
         bool down = !node || node->status == NODE_DOWN;
         bool well = task_is_healthy(t) || t->state == TASK_COMPLETE || t->state == TASK_ENDED;
         if (t->service_id != s->id || (a->name.slot && t->slot != a->name.slot) ||
-            (well && !down && t->desired == DESIRED_RUN) || t->state == TASK_ENDED)
+            t->state == TASK_ENDED)
+            continue;
+        enum task_condition condition = task_condition(&a->view, t);
+        /* Between two runs, and when it is unhealthy, its state says that it is not well. */
+        bool hidden = t->state != TASK_WAITING && t->health != HEALTH_UNHEALTHY &&
+                      (condition == CONDITION_FAILING || condition == CONDITION_DEGRADED);
+        if (hidden && !down && t->desired == DESIRED_RUN) {
+            add_failing_task(a, s, t, node, condition);
+            continue;
+        }
+        if (well && !down && t->desired == DESIRED_RUN)
             continue;
         bool ran = t->run > 0 && t->desired == DESIRED_RUN && !down;
         cleanup_free char *advice =
@@ -192,6 +223,7 @@ void api_service_why(struct api_call *c, const void *request)
     }
     view_read(c->daemon->store, daemon_now_ms(c->daemon), &a.view);
     scheduler_plan(&a.view, &a.plan);
+    route_report_health(c->daemon, &c->caller, &a.sites);
     for (size_t i = 0; i < a.view.services_n; i++) {
         const struct service *s = &a.view.services[i];
         if (!matches(&a, s))
@@ -211,6 +243,7 @@ void api_service_why(struct api_call *c, const void *request)
         api_fail_reason(c, ERR_NOTFOUND, REASON_NO_SUCH_STACK_OR_SERVICE, r->name,
                         "no such stack or service: %.130s (see 'wherry ls')", r->name);
     record_release(&why_reply_type, &a.reply);
+    record_release(&health_reply_type, &a.sites);
     plan_release(&a.plan);
     view_release(&a.view);
     object_name_release(&a.name);

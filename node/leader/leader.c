@@ -52,12 +52,15 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     struct revision *revisions;
     struct volume *volumes;
     struct job_run *runs;
+    struct network *networks;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &view.nodes_n);
     store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &view.services_n);
     store_list(store, TABLE_TASK, BY_NONE, 0, &tasks, &view.tasks_n);
     store_list(store, TABLE_REVISION, BY_NONE, 0, &revisions, &view.revisions_n);
     store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &view.volumes_n);
     store_list(store, TABLE_JOB_RUN, BY_NONE, 0, &runs, &view.runs_n);
+    store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &view.networks_n);
+    view.networks = networks;
     view.runs = runs;
     view.nodes = nodes;
     view.services = services;
@@ -79,6 +82,7 @@ void view_release(struct view *view)
     free_rows(&task_type, view->tasks, view->tasks_n);
     free_rows(&revision_type, view->revisions, view->revisions_n);
     free_rows(&volume_type, view->volumes, view->volumes_n);
+    free_rows(&network_type, view->networks, view->networks_n);
     free_rows(&job_run_type, view->runs, view->runs_n);
     memset(view, 0, sizeof(*view));
 }

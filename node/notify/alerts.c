@@ -28,13 +28,19 @@ static char *legacy_key_of(const struct alert *a)
                       str_or_empty(a->about), (int)legacy_alert_key_length(text), text);
 }
 
+/* Tasks that go from one of these to another have one outage. */
+static bool is_outage(int reason)
+{
+    return reason == REASON_UNSCHEDULABLE || reason == REASON_VOLUME_UNAVAILABLE ||
+           reason == REASON_PORT_NOT_LISTENING || reason == REASON_NETWORK_DISABLED ||
+           reason == REASON_WAITING_FOR_DEPENDENCY;
+}
+
 /* Tells two problems of one object apart. */
 static char *key_of(const struct alert *a)
 {
     int reason = legacy_finding_reason(a->reason, a->kind, a->text);
-    /* Tasks that move between failing and finding no node are one outage. */
-    if (str_equal(a->kind, "service") &&
-        (reason == REASON_UNSCHEDULABLE || reason == REASON_VOLUME_UNAVAILABLE))
+    if (str_equal(a->kind, "service") && is_outage(reason))
         reason = REASON_TASKS_FAILING;
     const char *name = reason != REASON_NONE ? reason_name(reason) : str_or_empty(a->reason);
     if (!*name)

@@ -84,8 +84,16 @@ struct diagnose_cluster {
 };
 void diagnose_cluster(const struct diagnose_cluster *c, struct health_reply *to);
 
-/* How the services of @view are, of which @plan was made, a finding at most for each but for its
- * rollout. Those for which @sees says false are left out. Counts them in @to. */
+/* Add the findings about @service of @view, of which @plan was made, and count it in @to. This is
+ * the one place that decides a service's condition: `wherry ls`, `status` and `why`, the web UI
+ * and notifications all show these findings. */
+void diagnose_service(const struct view *view, const struct plan *plan,
+                      const struct service *service, struct health_reply *to);
+
+/* Of the @findings about one service the one that sums it up; NULL if all are notes. */
+const struct health_finding *diagnose_worst(const struct health_reply *findings);
+
+/* diagnose_service() for each service whose stack @sees accepts. */
 typedef bool (*diagnose_sees_cb)(const void *arg, const char *stack);
 void diagnose_services(const struct view *view, const struct plan *plan, diagnose_sees_cb sees,
                        const void *arg, struct health_reply *to);

@@ -3,18 +3,20 @@
 #include "node/status/diagnose.h"
 
 #include "base/base.h"
-#include "base/plural.h"
 #include "base/reason.h"
+#include "node/status/task_condition.h"
 
 /* One service, looked at. */
 struct looked {
     const struct view *view;
     const struct service *service;
-    const char *name;             /* "shop.web" */
-    int64_t wanted;               /* tasks that are to run */
-    int64_t well;                 /* … and do, or are done */
-    int64_t starting;             /* … or are on their way */
-    const struct task *failing;   /* one that fails, the first */
+    const char *name;           /* "shop.web" */
+    int64_t wanted;             /* tasks that are to run */
+    int64_t running;            /* … and do, or are done */
+    int64_t well;               /* … and are not failing either */
+    int64_t away;               /* … or are on nodes that are down */
+    const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
+    enum task_condition worst;
     const struct unplaced *waits; /* a slot that no member takes, the first */
     const struct unplaced *after; /* one that waits for another service */
 };
@@ -33,10 +35,25 @@ static bool is_up(const struct view *view, int64_t node_id)
     return node && node->status == NODE_UP;
 }
 
-/* Since it last ran for long enough it failed more than once, or it has given up. */
-static bool fails(const struct task *t)
+/* Returns true if @t is one of the tasks that are to run. */
+static bool count_task(struct looked *l, const struct task *t)
 {
-    return t->state == TASK_FAILED || t->health == HEALTH_UNHEALTHY || t->attempts > 1;
+    /* A crash loop goes on while its slot moves to another node. */
+    bool heir = t->desired == DESIRED_READY && t->problem.crashes > 0;
+    if (t->desired != DESIRED_RUN && !heir)
+        return false;
+    enum task_condition condition = task_condition(l->view, t);
+    if (condition >= CONDITION_DEGRADED && condition > l->worst) {
+        l->failing = t;
+        l->worst = condition;
+    }
+    if (heir || (condition == CONDITION_AWAY && l->service->spec.mode == MODE_GLOBAL))
+        return false;
+    l->away += condition == CONDITION_AWAY;
+    l->well += condition == CONDITION_WELL || condition == CONDITION_DEGRADED;
+    l->running +=
+        condition == CONDITION_WELL || (condition != CONDITION_AWAY && t->state == TASK_RUNNING);
+    return true;
 }
 
 static void look(const struct plan *plan, struct looked *l)
@@ -44,20 +61,8 @@ static void look(const struct plan *plan, struct looked *l)
     const struct view *view = l->view;
     const struct service *s = l->service;
     int64_t tasks = 0;
-    for (size_t i = 0; i < view->tasks_n; i++) {
-        const struct task *t = &view->tasks[i];
-        if (t->service_id != s->id || t->desired != DESIRED_RUN)
-            continue;
-        tasks++;
-        if (t->state == TASK_COMPLETE || (task_is_healthy(t) && is_up(view, t->node_id)))
-            l->well++;
-        else if (!is_up(view, t->node_id))
-            ; /* another takes its place, or waits */
-        else if (!fails(t))
-            l->starting++;
-        else if (!l->failing)
-            l->failing = t;
-    }
+    for (size_t i = 0; i < view->tasks_n; i++)
+        tasks += view->tasks[i].service_id == s->id && count_task(l, &view->tasks[i]);
     for (size_t i = 0; i < plan->unplaced_n; i++) {
         const struct unplaced *u = &plan->unplaced[i];
         if (u->service_id != s->id)
@@ -71,13 +76,26 @@ static void look(const struct plan *plan, struct looked *l)
 
 /* --- saying ----------------------------------------------------------------------------------- */
 
-/* "1 of 3 tasks runs: ", "no task runs: ". */
+/* Give the finding that was added last the word that `wherry ls` and the web UI show. */
+static void set_condition(const struct looked *l, const char *word, struct health_reply *to)
+{
+    struct health_finding *f = to->findings_n > 0 ? &to->findings[to->findings_n - 1] : NULL;
+    if (f && !f->condition && str_equal(f->about, l->name))
+        f->condition = str_copy(word);
+}
+
+static const char *level_of_outage(const struct looked *l)
+{
+    return l->well == 0 ? FINDING_BROKEN : FINDING_WARNING;
+}
+
+/* "1 of 3 tasks running: ", "no tasks running: "; nothing if all are. */
 static void put_count(const struct looked *l, struct buf *out)
 {
-    if (l->well == 0)
+    if (l->running == 0)
         buf_puts(out, "no tasks running: ");
-    else
-        buf_printf(out, "%" PRId64 " of %" PRId64 " tasks running: ", l->well, l->wanted);
+    else if (l->running < l->wanted)
+        buf_printf(out, "%" PRId64 " of %" PRId64 " tasks running: ", l->running, l->wanted);
 }
 
 /* The volume that keeps the service on a member that is down, and that one's name; NULL: none. */
@@ -109,36 +127,97 @@ static void say_waits(const struct looked *l, struct health_reply *to)
                           home)
              : str_printf("run 'wherry why %s' to see the reason for each node", l->name);
     put_count(l, &text);
-    if (lost)
+    if (lost) {
         buf_printf(&text, "its volume %s is on %s, which is down", lost->name, home);
-    else
+    } else {
+        buf_puts(&text, "waiting for a node: ");
         unplaced_explain(l->waits, &text);
-    diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE,
-                 l->well == 0 ? FINDING_BROKEN : FINDING_WARNING, "service", l->name, advice, "%s",
-                 text.data);
+    }
+    diagnose_add(to, lost ? REASON_VOLUME_UNAVAILABLE : REASON_UNSCHEDULABLE, level_of_outage(l),
+                 "service", l->name, advice, "%s", text.data);
+    set_condition(l, "waiting", to);
+}
+
+static bool is_paused(const struct service *s)
+{
+    return s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED;
+}
+
+/* Failing tasks and the rollout that they have paused are one problem. */
+static bool has_paused_rollout(const struct looked *l)
+{
+    const struct service *s = l->service;
+    return l->failing && !l->waits && l->failing->revision == s->revision &&
+           s->rollout == ROLLOUT_PAUSED && !str_equal(s->rollout_message, CAUSE_MANUAL);
+}
+
+/* Causes that have a remedy of their own keep their reason. */
+static int finding_reason(int cause)
+{
+    return cause == REASON_PORT_NOT_LISTENING || cause == REASON_NETWORK_DISABLED
+               ? cause
+               : REASON_TASKS_FAILING;
 }
 
 static void say_fails(const struct looked *l, struct health_reply *to)
 {
     const struct task *t = l->failing;
     const struct node *node = node_of(l->view, t->node_id);
-    const char *message = str_or_empty(t->message);
+    const char *word = task_condition_word(l->worst);
+    bool paused = has_paused_rollout(l);
     cleanup_buf struct buf text = BUF_INIT;
-    cleanup_free char *advice =
-        t->run > 0 ? str_printf("see 'wherry logs %s.%" PRId64 "'", l->name, t->slot)
-                   : str_printf("run 'wherry why %s' for details", l->name);
     put_count(l, &text);
     buf_printf(&text, "%s.%" PRId64 " on %s ", l->name, t->slot, node ? node->name : "?");
-    if (t->health == HEALTH_UNHEALTHY)
-        buf_puts(&text, "is unhealthy");
-    else if (t->state == TASK_FAILED)
-        buf_puts(&text, "failed and will not be restarted");
+    if (l->worst == CONDITION_FAILED)
+        buf_puts(&text, "failed and will not be restarted: ");
     else
-        buf_printf(&text, "failed %" PRId64 " time%s", t->attempts, plural(t->attempts));
-    if (*message)
-        buf_printf(&text, ": %s", message);
-    diagnose_add(to, REASON_TASKS_FAILING, l->well == 0 ? FINDING_BROKEN : FINDING_WARNING,
-                 "service", l->name, advice, "%s", text.data);
+        buf_printf(&text, "is %s: ", word);
+    int cause = task_condition_cause(l->view, t, &text);
+    cleanup_free char *remedy = task_condition_advice(t, cause);
+    cleanup_free char *advice =
+        paused ? str_printf("%s; deploy a fix, or run 'wherry rollback %s'", remedy, l->name)
+               : str_copy(remedy);
+    diagnose_add(to, paused ? REASON_ROLLOUT_PAUSED : finding_reason(cause), level_of_outage(l),
+                 "service", l->name, advice, "%s%s", text.data,
+                 paused ? "; its rollout is paused" : "");
+    set_condition(l, paused ? "paused" : word, to);
+}
+
+/* A service that the first start of @l waits for and that is stopped; NULL: none. */
+static const struct service *stopped_dependency(const struct looked *l)
+{
+    const struct spec *spec = &l->service->spec;
+    for (size_t i = 0; l->after && l->running == 0 && i < spec->depends_on_n; i++)
+        for (size_t k = 0; k < l->view->services_n; k++) {
+            const struct service *other = &l->view->services[k];
+            if (other->stopped && !spec->depends_on[i].optional &&
+                spec->depends_on[i].condition != DEPENDS_COMPLETED &&
+                str_equal(other->stack, l->service->stack) &&
+                str_equal(other->name, spec->depends_on[i].service))
+                return other;
+        }
+    return NULL;
+}
+
+/* Waiting is a note only while its end is on the way. Returns true if it is more than that. */
+static bool say_blocked(const struct looked *l, struct health_reply *to)
+{
+    const struct service *stopped = stopped_dependency(l);
+    if (!stopped && !(l->after && l->away > 0 && !l->after->waits_for_successor))
+        return false;
+    cleanup_buf struct buf text = BUF_INIT;
+    cleanup_free char *advice =
+        stopped ? str_printf("run 'wherry start %s.%s'", stopped->stack, stopped->name)
+                : str_copy("bring its node back, or remove that with 'wherry node rm'");
+    put_count(l, &text);
+    if (stopped)
+        buf_printf(&text, "waiting for %s.%s, which is stopped", stopped->stack, stopped->name);
+    else
+        unplaced_explain(l->after, &text);
+    diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name, advice,
+                 "%s", text.data);
+    set_condition(l, "waiting", to);
+    return true;
 }
 
 static void say_starts(const struct looked *l, struct health_reply *to)
@@ -155,26 +234,33 @@ static void say_starts(const struct looked *l, struct health_reply *to)
 }
 
 /* What became of the newest revision, beside how its tasks are. */
-static void say_rollout(const struct service *s, const char *name, struct health_reply *to)
+static void say_rollout(const struct looked *l, struct health_reply *to)
 {
+    const struct service *s = l->service;
+    const char *name = l->name;
     const char *message = str_or_empty(s->rollout_message);
     bool by_hand = strcmp(message, CAUSE_MANUAL) == 0;
     cleanup_free char *advice = str_printf(
         "run 'wherry rollout resume %s' to continue, or 'wherry rollback %s' to roll back", name,
         name);
-    if (s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED)
+    if (is_paused(s)) {
         diagnose_add(to, REASON_ROLLOUT_PAUSED, by_hand ? FINDING_NOTE : FINDING_WARNING, "service",
                      name, advice, "its rollout is paused: %s", message);
-    else if (s->rollout == ROLLOUT_ROLLED_BACK && *message && !by_hand)
+        set_condition(l, "paused", to);
+    } else if (s->rollout == ROLLOUT_ROLLED_BACK && *message && !by_hand) {
         diagnose_add(to, REASON_ROLLED_BACK, FINDING_WARNING, "service", name,
                      "fix the problem and deploy again", "its last rollout was rolled back: %s",
                      message);
+        set_condition(l, "rolled back", to);
+    }
 }
 
 /* The run of a job that ended last. */
-static bool say_job(const struct view *view, const struct service *s, const char *name,
-                    struct health_reply *to)
+static bool say_job(const struct looked *l, struct health_reply *to)
 {
+    const struct view *view = l->view;
+    const struct service *s = l->service;
+    const char *name = l->name;
     const struct job_run *last = NULL;
     for (size_t i = 0; i < view->runs_n; i++) {
         const struct job_run *run = &view->runs[i];
@@ -187,33 +273,47 @@ static bool say_job(const struct view *view, const struct service *s, const char
     cleanup_free char *advice = str_printf("see 'wherry logs %s'", name);
     diagnose_add(to, REASON_JOB_FAILED, FINDING_WARNING, "service", name, advice,
                  "its last run failed: %s", str_or_empty(last->message));
+    set_condition(l, "failed", to);
     return true;
 }
 
-static void judge(const struct view *view, const struct plan *plan, const struct service *s,
-                  struct health_reply *to)
+/* A one-off command whose exit status went to the user who ran it. */
+static bool was_watched(const struct view *view, const struct service *s)
+{
+    const struct job_run *last = NULL;
+    for (size_t i = 0; i < view->runs_n; i++)
+        if (view->runs[i].service_id == s->id)
+            last = &view->runs[i];
+    return last && last->seen;
+}
+
+void diagnose_service(const struct view *view, const struct plan *plan, const struct service *s,
+                      struct health_reply *to)
 {
     cleanup_free char *name = str_printf("%s.%s", s->stack, s->name);
     cleanup_free char *start = str_printf("run 'wherry start %s'", name);
     struct looked l = {.view = view, .service = s, .name = name};
-    if (s->removed || (s->stopped && spec_is_solo(&s->spec)))
+    if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
         return;
     if (s->stopped) {
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
         return;
     }
     to->services_wanted++;
-    say_rollout(s, name, to);
+    look(plan, &l);
+    if (!has_paused_rollout(&l))
+        say_rollout(&l, to);
     if (*str_or_empty(s->spec.auto_update.schedule) && *str_or_empty(s->auto_update.problem))
         diagnose_add(to, REASON_UPDATE_CHECK_FAILED, FINDING_WARNING, "service", name,
                      "it will retry within 15 minutes; run 'wherry image outdated' to check now",
                      "cannot check for a newer image: %s", s->auto_update.problem);
-    look(plan, &l);
-    bool job_failed = mode_is_job(s->spec.mode) && say_job(view, s, name, to);
+    bool job_failed = mode_is_job(s->spec.mode) && say_job(&l, to);
     if (l.waits)
         say_waits(&l, to);
     else if (l.failing && !job_failed)
         say_fails(&l, to);
+    else if (say_blocked(&l, to))
+        return;
     else if (l.after || (l.well < l.wanted && !job_failed))
         say_starts(&l, to);
     else
@@ -225,5 +325,23 @@ void diagnose_services(const struct view *view, const struct plan *plan, diagnos
 {
     for (size_t i = 0; i < view->services_n; i++)
         if (sees(arg, view->services[i].stack))
-            judge(view, plan, &view->services[i], to);
+            diagnose_service(view, plan, &view->services[i], to);
+}
+
+const struct health_finding *diagnose_worst(const struct health_reply *findings)
+{
+    const struct health_finding *worst = NULL;
+    int worst_rank = 0;
+    for (size_t i = 0; i < findings->findings_n; i++) {
+        const struct health_finding *f = &findings->findings[i];
+        int rank = str_equal(f->level, FINDING_NOTE)     ? 0
+                   : str_equal(f->level, FINDING_BROKEN) ? 3
+                   : f->condition                        ? 2
+                                                         : 1;
+        if (rank > worst_rank) {
+            worst = f;
+            worst_rank = rank;
+        }
+    }
+    return worst;
 }

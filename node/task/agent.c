@@ -59,6 +59,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->said_health = task->health;
     a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
     str_fill(a->message, sizeof(a->message), str_or_empty(task->message));
+    agent_problem_init(&a->problem, &task->problem, clock_boot_ms());
     return a;
 }
 
@@ -68,6 +69,7 @@ void agent_free(struct agent *a)
     record_release(&task_type, &a->task);
     record_release(&spec_type, &a->spec);
     record_release(&health_spec_type, &a->check);
+    agent_problem_release(&a->problem);
     hooks_release(a);
     free(a->netns);
     free(a);
@@ -152,6 +154,8 @@ void agent_set_task(struct agent *a, const struct task *task)
         if (task->revision != a->task.revision ||
             (spec_is_solo(&a->spec) && task->modified_index != a->task.modified_index))
             take_spec(a, task);
+        if (task->revision != a->task.revision)
+            agent_problem_on_new_spec(&a->problem, clock_boot_ms());
         record_release(&task_type, &a->task);
         record_copy(&task_type, task, &a->task);
     }
@@ -184,7 +188,23 @@ void agent_report(struct agent *a)
                                            .reason = (char *)(uintptr_t)reason_name(a->reason),
                                            .state_ms = a->state_ms,
                                            .attempts = a->attempts + a->failures,
-                                           .ready = a->ready});
+                                           .ready = a->ready,
+                                           .problem = a->problem.reported});
+}
+
+/* Returns true if the task's problem has changed. */
+static bool update_problem(struct agent *a)
+{
+    return agent_problem_update(&a->problem, a->phase == AGENT_RUN, clock_boot_ms());
+}
+
+/* A problem that comes or goes is no change of state: state_ms stays, which rollouts go by. */
+static void report_problem(struct agent *a)
+{
+    if (task_is_terminal(a->state) || !update_problem(a))
+        return;
+    next_sequence(a);
+    agent_report(a);
 }
 
 /* A task keeps the reason of its last failure until it runs again. A container of 'docker run' does
@@ -213,6 +233,7 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
     memcpy(a->message, message, sizeof(message));
     next_sequence(a);
     a->state_ms = clock_wall_ms();
+    update_problem(a);
     agent_report(a);
 }
 
@@ -292,6 +313,15 @@ static bool may_restart(const struct agent *a, int64_t exit_code)
     return false;
 }
 
+/* Workers and periodic scripts exit with 0 on purpose, to be restarted. */
+static bool is_crash(const struct agent *a, int64_t exit_code, int reason)
+{
+    if (reason == REASON_NODE_RESTARTED || reason == REASON_LEASE_EXPIRED ||
+        reason == REASON_STOPPING)
+        return false;
+    return exit_code != 0 || clock_boot_ms() - a->started_ms < WINDOW_DEFAULT_MS;
+}
+
 /* A run ended, or could not begin: the policy says what comes next. One that its machine took down
  * (@rebooted) did nothing wrong: it begins again at once, each time. */
 static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int reason,
@@ -313,6 +343,9 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int 
         agent_say(a, exit_code == 0 ? TASK_COMPLETE : TASK_FAILED, reason, message);
         return;
     }
+    if (!rebooted && is_crash(a, exit_code, reason))
+        agent_problem_on_crash(&a->problem, reason, *message ? message : "exited with code 0",
+                               false, clock_boot_ms());
     a->phase = AGENT_DELAY;
     a->due_ms = clock_boot_ms();
     if (!rebooted)
@@ -335,6 +368,7 @@ void agent_on_started(struct agent *a, const struct err *err)
     } else if (err->code != 0 && err->reason == REASON_MOUNT_NOT_RESPONDING) {
         retry_later(a, err); /* it did not run, so its restart policy is not used up */
     } else if (err->code != 0) {
+        agent_problem_on_start(&a->problem, clock_boot_ms());
         on_run_ended(a, EXIT_NOT_STARTED, false, reason_of_failed_start(err), err->msg);
     } else {
         a->phase = AGENT_RUN;
@@ -344,6 +378,7 @@ void agent_on_started(struct agent *a, const struct err *err)
         a->oom_kills = 0;
         a->note[0] = '\0';
         a->ailing = false;
+        agent_problem_on_start(&a->problem, a->started_ms);
         health_begin(a);
         hooks_begin(a);
         agent_say(a, TASK_RUNNING, REASON_NONE, "");
@@ -364,6 +399,7 @@ static void note_oom_kills(struct agent *a, int64_t kills)
              "out of memory: %lld of its processes killed (deploy.resources.limits.memory)",
              (long long)kills);
     log_warn("node", "%s: %s", a->id, a->note);
+    agent_problem_on_crash(&a->problem, a->note_reason, a->note, true, clock_boot_ms());
     agent_say(a, TASK_RUNNING, a->note_reason, a->note);
 }
 
@@ -654,7 +690,11 @@ void agent_adopt(struct agent *a, const struct container_state *state)
                 a->health = HEALTH_HEALTHY; /* until a check says otherwise */
             if (a->task.state != TASK_RUNNING || a->task.health == HEALTH_STARTING)
                 hooks_begin(a);
-            agent_say(a, TASK_RUNNING, REASON_NONE, "");
+            bool unhealthy = a->task.health == HEALTH_UNHEALTHY && a->task.run == a->run;
+            if (unhealthy)
+                a->health = HEALTH_UNHEALTHY;
+            agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
+                      unhealthy ? str_or_empty(a->task.message) : "");
             wake_companions(a);
         }
     }
@@ -818,6 +858,7 @@ void agent_step(struct agent *a)
     step_work(a, now);
     if (a->phase == AGENT_RUN && hooks_post_start(a))
         health_step(a);
+    report_problem(a);
     reconcile_arm(a->daemon->task->reconcile);
 }
 

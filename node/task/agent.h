@@ -21,6 +21,7 @@
 #define WHERRY_NODE_TASK_AGENT_H
 
 #include "base/err.h"
+#include "node/task/agent_problem.h"
 #include "runtime/container/container.h"
 #include "store/model.h"
 
@@ -80,12 +81,14 @@ struct agent {
     bool check_known;         /* the image was looked at, or need not be */
     int64_t check_due_ms;
     int64_t check_failures;
+    int64_t check_tries; /* failures in this run, also those that do not count */
     bool checking;
     int64_t deadline_ms; /* of a single service's run, as its shim has it */
     bool ailing;         /* the run is to be ended and begun anew */
     char ailment[120];   /* … for that reason */
 
     /* What we say of it. */
+    struct agent_problem problem;
     enum task_state state;
     enum task_health health;
     int64_t exit_code;

@@ -2,15 +2,18 @@
 #include "node/task/container_poll.h"
 
 #include "base/base.h"
+#include "base/clock.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/port_check.h"
 
 struct look {
     struct agent *agent;
     char id[sizeof(((struct agent *)0)->id)];
     struct container_state state;
+    struct port_check *ports; /* NULL: none is due */
     struct err err;
 };
 
@@ -48,7 +51,21 @@ static void work(void *arg)
         /* What a killed shim left behind must not run on unseen. */
         if (rv == 0 && look->state.status == CONTAINER_SHIM_LOST)
             container_kill(round->runtime, look->id, &look->err);
+        if (rv == 0 && look->state.status == CONTAINER_RUNNING && look->ports)
+            port_check_run(look->ports, round->runtime, look->id);
     }
+}
+
+/* While a health check has not passed, that says more than the ports do. */
+static struct port_check *due_port_check(struct agent *a)
+{
+    int64_t now = clock_boot_ms();
+    bool serves = a->health == HEALTH_NONE || a->health == HEALTH_HEALTHY;
+    if (a->phase != AGENT_RUN || !serves || now < a->problem.ports_due_ms ||
+        (a->task.addresses_n == 0 && a->task.network_task == 0))
+        return NULL;
+    a->problem.ports_due_ms = now + PORTS_AGAIN_MS;
+    return port_check_new(&a->spec, a->netns);
 }
 
 static void answer(struct look *look)
@@ -57,6 +74,9 @@ static void answer(struct look *look)
     a->busy = false;
     if (a->daemon->stopping)
         return;
+    if (look->ports && look->ports->done)
+        agent_problem_on_ports(&a->problem, &look->ports->problem, look->ports->listens,
+                               clock_boot_ms());
     agent_on_looked(a, &look->err, &look->state);
     agent_step(a);
 }
@@ -67,6 +87,8 @@ static void done(void *arg)
     struct container_poll *looks = round->looks;
     for (size_t i = 0; i < round->n && !looks->ended; i++)
         answer(&round->list[i]);
+    for (size_t i = 0; i < round->n; i++)
+        port_check_free(round->list[i].ports);
     struct round **link = &looks->under_way;
     while (*link != round)
         link = &(*link)->next;
@@ -104,7 +126,7 @@ void agent_run_look(struct agent *a)
     }
     struct round *round = looks->waiting;
     struct look *look = &ARRAY_ADD(round->list, round->n);
-    *look = (struct look){.agent = a};
+    *look = (struct look){.agent = a, .ports = due_port_check(a)};
     memcpy(look->id, a->id, sizeof(look->id));
     if (!looks->gathering)
         container_poll_run(looks);

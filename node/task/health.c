@@ -2,8 +2,9 @@
 /*
  * Health checks (Compose specification, "healthcheck"): a command in the container, or a probe from
  * outside, every interval; `retries` failures in a row make the task unhealthy, one success
- * healthy. Failures within the start period do not count. An unhealthy run is ended and begun anew,
- * unless the service says otherwise.
+ * healthy. Failures within the start period do not count. A run that was healthy and becomes
+ * unhealthy is restarted, unless the service says otherwise. One that has never been healthy may
+ * just be slow, so it is only reported.
  */
 #include "base/base.h"
 #include "base/clock.h"
@@ -22,6 +23,9 @@ enum {
     TIMEOUT_DEFAULT_MS = 30000,
     RETRIES_DEFAULT = 3,
     STARTING_INTERVAL_MS = 1000, /* default of start_interval, so that a rollout need not wait */
+    OVERDUE_MS = 45000,          /* after the start period: reported, even if retries are left */
+    EXIT_CANNOT_RUN = 126,
+    EXIT_NOT_FOUND = 127,
 };
 
 struct check_job {
@@ -56,6 +60,7 @@ void health_learn(struct agent *a, const struct health_spec *health)
 void health_begin(struct agent *a)
 {
     a->check_failures = 0;
+    a->check_tries = 0;
     if (!image_healthcheck_is_wanted(&a->spec.health))
         health_learn(a, &a->spec.health);
     if (!a->check_known) { /* adopted: what was reported holds until the image has been read */
@@ -111,32 +116,73 @@ static void work(void *arg)
         probe_run(&job->probe, job->timeout_ms, &job->err);
 }
 
+/* Tools print progress and stack traces first, and the error last. */
+static char *last_line(const struct buf *output)
+{
+    const char *text = str_or_empty(output->data);
+    size_t end = strlen(text);
+    while (end > 0 && (unsigned char)text[end - 1] <= ' ')
+        end--;
+    size_t start = end;
+    while (start > 0 && text[start - 1] != '\n' && text[start - 1] != '\r')
+        start--;
+    return str_printf("%.*s", (int)(end - start), text + start);
+}
+
+static char *describe_failure(const struct agent *a, const struct check_job *job)
+{
+    cleanup_free char *line = last_line(&job->output);
+    cleanup_free char *text = job->err.code != 0
+                                  ? str_printf("health check: %.150s", job->err.msg)
+                                  : str_printf("health check exited with code %d%s%.120s",
+                                               job->exit_code, *line ? ": " : "", line);
+    text[strcspn(text, "\n")] = '\0';
+    if (a->check.image_check != IMAGE_CHECK_ON)
+        return steal(&text);
+    return str_printf("the image's %.120s (disable it with 'healthcheck: {disable: true}')", text);
+}
+
+/* The check of a starting task has failed with @message, and will be tried again. */
+static void on_pending(struct agent *a, const struct check_job *job, const char *message)
+{
+    int64_t ran_ms = clock_boot_ms() - a->started_ms;
+    bool missing = job->exit_code == EXIT_CANNOT_RUN || job->exit_code == EXIT_NOT_FOUND;
+    /* No start period brings a program that the image lacks. */
+    if (missing && (ran_ms >= a->check.start_period_ms || ran_ms >= OVERDUE_MS) &&
+        !a->problem.health.reason)
+        agent_problem_on_health(&a->problem, message);
+    /* Output may differ every time, and each report is a write to all disks. */
+    a->check_tries++;
+    if ((a->check_tries & (a->check_tries - 1)) == 0)
+        agent_say(a, TASK_RUNNING, REASON_HEALTH_CHECK_PENDING, message);
+}
+
+/* By the clock, since a check that hangs may fail only twice a minute. */
+static void note_overdue(struct agent *a)
+{
+    if (a->health == HEALTH_STARTING && a->reason == REASON_HEALTH_CHECK_PENDING &&
+        clock_boot_ms() - a->started_ms - a->check.start_period_ms >= OVERDUE_MS)
+        agent_problem_on_health(&a->problem, a->message);
+}
+
 static void on_failed(struct agent *a, const struct check_job *job)
 {
     const struct health_spec *health = &a->check;
     int64_t retries = health->retries ? health->retries : RETRIES_DEFAULT;
-    if (a->health == HEALTH_STARTING && clock_boot_ms() - a->started_ms < health->start_period_ms)
+    bool starting = a->health == HEALTH_STARTING;
+    bool counts = !starting || clock_boot_ms() - a->started_ms >= health->start_period_ms;
+    cleanup_free char *message = describe_failure(a, job);
+    if (!counts || ++a->check_failures < retries || has_time_left(a, retries)) {
+        if (starting)
+            on_pending(a, job, message);
         return;
-    if (++a->check_failures < retries || has_time_left(a, retries))
-        return;
-    a->health = HEALTH_UNHEALTHY;
-    char message[200];
-    if (job->err.code != 0)
-        snprintf(message, sizeof(message), "health check: %.150s", job->err.msg);
-    else
-        snprintf(message, sizeof(message), "health check exited with code %d%s%.120s",
-                 job->exit_code, job->output.len > 0 ? ": " : "", str_or_empty(job->output.data));
-    message[strcspn(message, "\n")] = '\0';
-    if (health->image_check == IMAGE_CHECK_ON) {
-        cleanup_free char *whose = str_printf(
-            "the image's %.120s (disable it with 'healthcheck: {disable: true}')", message);
-        str_fill(message, sizeof(message), whose);
     }
-    if (health->on_unhealthy == UNHEALTHY_RESTART) {
+    if (a->health == HEALTH_HEALTHY && health->on_unhealthy == UNHEALTHY_RESTART) {
         a->ailing = true;
         a->ailment_reason = REASON_UNHEALTHY;
         snprintf(a->ailment, sizeof(a->ailment), "%.119s", message);
     }
+    a->health = HEALTH_UNHEALTHY;
     agent_say(a, TASK_RUNNING, REASON_UNHEALTHY, message);
 }
 
@@ -150,6 +196,7 @@ static void done(void *arg)
         if (job->err.code == 0 && job->exit_code == 0) {
             a->check_failures = 0;
             a->health = HEALTH_HEALTHY;
+            agent_problem_on_health(&a->problem, NULL);
             agent_say(a, TASK_RUNNING, a->note_reason, a->note);
         } else if (job->err.code != ERR_BUSY) { /* paused: that says nothing of its health */
             on_failed(a, job);
@@ -185,6 +232,7 @@ static void aim(const struct agent *a, struct probe *probe)
 
 void health_step(struct agent *a)
 {
+    note_overdue(a);
     if (a->checking || a->check_due_ms == 0 || clock_boot_ms() < a->check_due_ms)
         return;
     const struct health_spec *health = &a->check;

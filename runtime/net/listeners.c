@@ -40,6 +40,7 @@ struct found {
     struct listener *list;
     size_t n;
     unsigned first, last; /* ports that the kernel gives out */
+    bool any_address;
 };
 
 /* @address of 4 or 16 bytes; *@ret_six: it stands for IPv6 alone. */
@@ -66,7 +67,7 @@ static void add(struct found *found, const struct table *table, const void *addr
                 uint64_t inode)
 {
     bool six;
-    if (port == 0 || !is_ours(table->family, address, &six) ||
+    if (port == 0 || (!is_ours(table->family, address, &six) && !found->any_address) ||
         (table->protocol == IPPROTO_UDP && port >= found->first && port <= found->last))
         return;
     if ((found->n & (found->n - 1)) == 0)
@@ -182,6 +183,20 @@ int listeners_read(struct listener **ret, size_t *ret_n, struct err *err)
         free(found.list);
         return rc;
     }
+    *ret = found.list;
+    *ret_n = found.n;
+    return 0;
+}
+
+int listeners_read_tcp(struct listener **ret, size_t *ret_n, struct err *err)
+{
+    struct found found = {.any_address = true};
+    for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
+        if (tables[i].protocol == IPPROTO_TCP && !ask_kernel(&found, &tables[i]) &&
+            read_table(&found, &tables[i], err) < 0) {
+            free(found.list);
+            return err->code;
+        }
     *ret = found.list;
     *ret_n = found.n;
     return 0;

@@ -33,6 +33,9 @@ struct listener {
  * *@ret. */
 int listeners_read(struct listener **ret, size_t *ret_n, struct err *err);
 
+/* The same for TCP alone, but on any address. */
+int listeners_read_tcp(struct listener **ret, size_t *ret_n, struct err *err);
+
 /* The one that holds the port, or NULL; with @six one that holds it for clients of IPv6 alone, on
  * an address of that other than ::1. */
 const struct listener *listeners_find(const struct listener *list, size_t n, uint8_t protocol,

@@ -162,7 +162,11 @@ int apply_job_end(struct apply *apply, const struct change_job_end *change, stru
     if (change->state == JOB_RUNNING)
         return err_set(err, ERR_INVALID, "run %" PRId64 " cannot be set back to running",
                        run.number);
-    if (run.state == JOB_RUNNING)
+    if (change->seen) {
+        run.seen = true;
+        apply_put(apply, TABLE_JOB_RUN, &run);
+    } else if (run.state == JOB_RUNNING) {
         end(apply, &run, change);
+    }
     return 0;
 }

@@ -14,6 +14,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/level.h"
 
 enum {
     MESSAGE_BYTES_MAX = 512,
@@ -44,6 +45,13 @@ static void report_end(struct apply *apply, const char *title, const char *messa
     str_fill(words->text, sizeof(words->text), message);
 }
 
+/* The row says how a run ended only until the next one starts. */
+static bool has_exited(const struct task *before, const struct task *task)
+{
+    bool ran = task->run != before->run || before->state == TASK_RUNNING;
+    return ran && task->state == TASK_WAITING && task->run > 0 && !task->ready;
+}
+
 static void report_event(struct apply *apply, const struct node *node, const struct task *before,
                          const struct task *task)
 {
@@ -61,6 +69,9 @@ static void report_event(struct apply *apply, const struct node *node, const str
                         task->exit_code, colon, message);
         else if (task->state == TASK_ENDED)
             report_end(apply, title, message);
+        else if (has_exited(before, task) && store_level(apply->store) >= 10)
+            apply_event(apply, "task", title, "%.150s; will be restarted",
+                        *message ? message : "exited with code 0");
     }
     if (task->health == before->health)
         return;
@@ -68,6 +79,18 @@ static void report_event(struct apply *apply, const struct node *node, const str
         apply_event(apply, "task", title, "is healthy");
     else if (task->health == HEALTH_UNHEALTHY)
         apply_event(apply, "task", title, "is unhealthy%s%.150s", colon, message);
+}
+
+/* Problems that end no run. Of @before only the numbers are valid. */
+static void report_problem(struct apply *apply, const struct task_problem *before,
+                           const struct task *task)
+{
+    const struct task_problem *now = &task->problem;
+    if ((now->port == 0 || now->port == before->port) &&
+        (!now->partial || now->crashes <= before->crashes))
+        return;
+    cleanup_free char *title = task_title(task);
+    apply_event(apply, "task", title, "%.150s", str_or_empty(now->message));
 }
 
 /* A node's clock may be off; nothing happened before the epoch or after the state's time. */
@@ -83,6 +106,14 @@ static int place_in_run(enum task_state state)
     return state == TASK_WAITING ? 2 * TASK_RUNNING + 1 : 2 * (int)state;
 }
 
+static void take_problem(struct task_problem *problem, const struct task_problem *seen)
+{
+    record_release(&task_problem_type, problem);
+    *problem = *seen;
+    problem->reason = seen->reason ? cut_message(seen->reason) : NULL;
+    problem->message = seen->message ? cut_message(seen->message) : NULL;
+}
+
 static void take_observation(struct task *task, const struct task_observation *seen, int64_t now_ms)
 {
     bool back = seen->run == task->run && place_in_run(seen->state) < place_in_run(task->state);
@@ -90,6 +121,7 @@ static void take_observation(struct task *task, const struct task_observation *s
     task->health = seen->health;
     task->attempts = seen->attempts;
     task->ready = seen->ready;
+    take_problem(&task->problem, &seen->problem);
     if (back)
         return;
     task->run = seen->run;
@@ -121,6 +153,7 @@ static void observe(struct apply *apply, const struct node *node,
         take_observation(&task, seen, apply->now_ms);
         apply_put(apply, TABLE_TASK, &task);
         report_event(apply, node, &before, &task);
+        report_problem(apply, &before.problem, &task);
         if (task.ready && task.desired == DESIRED_RUN)
             docker_run_on_ready(apply, &task);
     }

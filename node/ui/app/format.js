@@ -33,7 +33,7 @@ export function matches(filter, ...texts) {
 
 // The worst first. Any other state is on its way somewhere.
 const TONES = {
-  bad: ["failed", "unhealthy", "down", "broken", "damaged", "unreachable", "remove"],
+  bad: ["failed", "failing", "unhealthy", "down", "broken", "damaged", "unreachable", "remove"],
   warn: [
     "waiting",
     "waits",
@@ -43,6 +43,7 @@ const TONES = {
     "pause",
     "drain",
     "warning",
+    "degraded",
     "no",
     "rollback paused",
     "rolled back",
@@ -71,5 +72,6 @@ export function taskState(task) {
   if (["complete", "failed", "ended"].includes(task.state)) return task.state;
   if (task.away) return "unreachable";
   if (task.desired === "end") return "stopping";
+  if (task.failing && task.health !== "unhealthy") return "failing";
   return task.state === "running" && task.health !== "none" ? task.health : task.state;
 }

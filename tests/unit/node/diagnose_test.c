@@ -302,6 +302,8 @@ static void test_services(void **state)
     struct task tasks[] = {task_of(1, 1, 1, TASK_RUNNING), task_of(1, 2, 1, TASK_COMPLETE),
                            task_of(2, 1, 1, TASK_RUNNING), task_of(2, 2, 1, TASK_WAITING),
                            task_of(3, 1, 2, TASK_RUNNING), task_of(4, 1, 1, TASK_FETCHING)};
+    tasks[3].stack = "app";
+    tasks[3].service = "fails";
     tasks[3].attempts = 5;
     tasks[3].message = "exited with 3";
     struct job_run runs[] = {
@@ -328,8 +330,8 @@ static void test_services(void **state)
                  "broken service app.waits: no tasks running: its volume app_data is on n2, which"
                  " is down -> it resumes when n2 is back; if that node is permanently lost, "
                  "restore the volume from a backup\n"
-                 "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 failed 5 "
-                 "times: exited with 3 -> see 'wherry logs app.fails.2'\n"
+                 "warning service app.fails: 1 of 2 tasks running: app.fails.2 on n1 is failing: "
+                 "exited with 3 (tried 5 times) -> see 'wherry logs app.fails.2'\n"
                  "warning service app.job: its last run failed: it took too long -> see 'wherry "
                  "logs app.job'\n"
                  "warning service app.stuck: its rollout is paused: app.stuck.1 failed -> run "
@@ -343,12 +345,110 @@ static void test_services(void **state)
     assert_found(&reply, "well", "");
 }
 
+/* One service with one task on n1; n2 is down. */
+struct one {
+    struct node nodes[2];
+    struct service service;
+    struct task tasks[2];
+    struct view view;
+};
+
+static void one_init(struct one *o)
+{
+    *o = (struct one){.nodes = {{.id = 1, .name = "n1", .address = "10.0.0.1:7400"},
+                                {.id = 2, .name = "n2", .status = NODE_DOWN}},
+                      .service = {.id = 1, .stack = "app", .name = "web", .spec.replicas = 1},
+                      .tasks = {task_of(1, 1, 1, TASK_RUNNING), task_of(1, 2, 2, TASK_RUNNING)}};
+    o->tasks[0].stack = "app";
+    o->tasks[0].service = "web";
+    o->view = (struct view){.now_ms = NOW,
+                            .nodes = o->nodes,
+                            .nodes_n = 2,
+                            .services = &o->service,
+                            .services_n = 1,
+                            .tasks = o->tasks,
+                            .tasks_n = 1};
+}
+
+static void assert_one(const struct one *o, const char *health, const char *expected)
+{
+    struct health_reply reply = {0};
+    diagnose_service(&o->view, &(struct plan){0}, &o->service, &reply);
+    assert_found(&reply, health, expected);
+}
+
+static void a_global_service_expects_no_task_on_a_node_that_is_down(void **state)
+{
+    struct one o;
+    (void)state;
+    one_init(&o);
+    o.service.spec.mode = MODE_GLOBAL;
+    o.view.tasks_n = 2;
+    assert_one(&o, "well", "");
+}
+
+static void a_crash_loop_is_reported_while_its_task_runs(void **state)
+{
+    struct one o;
+    (void)state;
+    one_init(&o);
+    o.tasks[0].problem =
+        (struct task_problem){.reason = "exited", .message = "exited with code 1", .crashes = 3};
+    assert_one(&o, "broken",
+               "broken service app.web: app.web.1 on n1 is failing: exited with code 1 (3 times "
+               "recently) -> see 'wherry logs app.web.1'\n");
+}
+
+static void a_task_whose_only_network_is_disabled_is_failing(void **state)
+{
+    struct network networks[] = {
+        {.id = 5, .name = "app_lan", .prefix = "10.0.0.0/24", .own_range = true},
+        {.id = 6, .name = "app_default", .prefix = "10.192.0.0/20"}};
+    struct task_address addresses[] = {{.network_id = 5}, {.network_id = 6}};
+    struct one o;
+    (void)state;
+    one_init(&o);
+    o.view.networks = networks;
+    o.view.networks_n = 2;
+    o.tasks[0].addresses = addresses;
+    o.tasks[0].addresses_n = 2;
+    assert_one(&o, "well", "");
+    o.tasks[0].addresses_n = 1;
+    assert_one(&o, "broken",
+               "broken service app.web: app.web.1 on n1 is failing: its network app_lan is "
+               "disabled: subnet 10.0.0.0/24 contains the address of node n1 -> remove the "
+               "network, or its stack, and choose another subnet\n");
+}
+
+static void a_start_without_progress_is_reported_after_ten_minutes(void **state)
+{
+    struct one o;
+    (void)state;
+    one_init(&o);
+    o.tasks[0].state = TASK_FETCHING;
+    o.tasks[0].run = 0;
+    o.tasks[0].state_ms = NOW - 9LL * MINUTE;
+    assert_one(&o, "well", "note service app.web: starting\n");
+    o.tasks[0].state_ms = NOW - 10LL * MINUTE;
+    assert_one(
+        &o, "broken",
+        "broken service app.web: no tasks running: app.web.1 on n1 is failing: no progress "
+        "for over 10 minutes: pulling its image -> it is retried until the cause is fixed\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_member),      cmocka_unit_test(test_ways),
-        cmocka_unit_test(test_cluster),     cmocka_unit_test(test_no_leader),
-        cmocka_unit_test(test_credentials), cmocka_unit_test(test_services),
+        cmocka_unit_test(test_member),
+        cmocka_unit_test(test_ways),
+        cmocka_unit_test(test_cluster),
+        cmocka_unit_test(test_no_leader),
+        cmocka_unit_test(test_credentials),
+        cmocka_unit_test(test_services),
+        cmocka_unit_test(a_global_service_expects_no_task_on_a_node_that_is_down),
+        cmocka_unit_test(a_crash_loop_is_reported_while_its_task_runs),
+        cmocka_unit_test(a_task_whose_only_network_is_disabled_is_failing),
+        cmocka_unit_test(a_start_without_progress_is_reported_after_ten_minutes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -107,11 +107,11 @@ export const Rollout = ({ stack }) => (
           (s) => (
             <>
               <Name of={s.name} />
-              <small>{s.message}</small>
+              <small>{s.problem || s.message}</small>
             </>
           ),
         ],
-        ["State", (s) => <State is={s.state} />],
+        ["State", (s) => <State is={s.condition} />],
         ["Tasks", (s) => <Ready services={[s]} />],
       ]}
     />

@@ -12,7 +12,7 @@ import { Ago, Card, Check, Diff, Loaded, Name, State, Table, Words } from "../wi
 /** The end of the log of a task that has failed. */
 async function lastWords(name) {
   const { tasks } = await call("task.list", { name });
-  const task = tasks.find((t) => !t.away && ((t.exit_code && t.state !== "running") || t.health === "unhealthy"));
+  const task = tasks.find((t) => !t.away && ((t.exit_code && t.state !== "running") || t.health === "unhealthy" || t.failing));
   if (!task) return null;
   const { lines } = await call("logs.read", { task_id: task.id, has_tail: true, tail: 5 });
   return {

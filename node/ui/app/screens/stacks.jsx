@@ -15,9 +15,9 @@ import { OneTask, Tasks } from "./tasks.jsx";
 /** Stacks have the state of their worst service, and the worst come first. */
 export function stacksOf(services) {
   const stacks = new Map();
-  const worst = (a, b) => rank(a.state) - rank(b.state) || byName(a.name, b.name);
+  const worst = (a, b) => rank(a.condition) - rank(b.condition) || byName(a.name, b.name);
   for (const s of [...services].sort(worst)) {
-    if (!stacks.has(s.stack)) stacks.set(s.stack, { name: s.stack, state: s.state, services: [] });
+    if (!stacks.has(s.stack)) stacks.set(s.stack, { name: s.stack, state: s.condition, services: [] });
     stacks.get(s.stack).services.push(s);
   }
   return [...stacks.values()];
@@ -102,11 +102,11 @@ const ServiceTable = ({ services, routes }) => (
         (s) => (
           <>
             <Name of={s.name}>{s.name.slice(s.stack.length + 1)}</Name> <Newer services={[s]} />
-            <small>{s.message}</small>
+            <small>{s.problem || s.message}</small>
           </>
         ),
       ],
-      ["State", (s) => <State is={s.state} />],
+      ["State", (s) => <State is={s.condition} />],
       ["Tasks", (s) => <Ready services={[s]} />],
       ["Image", (s) => s.image, "wide"],
       ["Endpoints", (s) => addresses(s, routes), "wide"],
@@ -116,7 +116,7 @@ const ServiceTable = ({ services, routes }) => (
 
 function AllStacks({ routes }) {
   const [filter, setFilter] = useState("");
-  const stacks = stacksOf(cluster.services.filter((s) => matches(filter, s.name, s.image, s.state)));
+  const stacks = stacksOf(cluster.services.filter((s) => matches(filter, s.name, s.image, s.condition)));
   return (
     <>
       <Head title="Stacks">

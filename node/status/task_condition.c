@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/task_condition.h"
+
+#include "base/base.h"
+#include "base/legacy_errors.h"
+#include "base/netip.h"
+#include "base/plural.h"
+#include "base/reason.h"
+
+static bool is_up(const struct view *view, int64_t node_id)
+{
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (view->nodes[i].id == node_id)
+            return view->nodes[i].status == NODE_UP;
+    return false;
+}
+
+/* Nodes do not route a subnet that contains one of them (node/task/netstate.c). */
+static const struct node *node_inside(const struct view *view, const struct network *network)
+{
+    struct network_prefix subnet;
+    if (!network->own_range || !netprefix_parse(str_or_empty(network->prefix), &subnet))
+        return NULL;
+    for (size_t i = 0; i < view->nodes_n; i++) {
+        char text[INET6_ADDRSTRLEN];
+        struct in6_addr address;
+        str_fill(text, sizeof(text), str_or_empty(view->nodes[i].address));
+        text[strcspn(text, ":")] = '\0';
+        if (netip_parse(text, &address) && netprefix_contains(&subnet, &address))
+            return &view->nodes[i];
+    }
+    return NULL;
+}
+
+/* One of the task's networks if all of them are disabled, else NULL. */
+static const struct network *disabled_network(const struct view *view, const struct task *task)
+{
+    const struct network *found = NULL;
+    for (size_t i = 0; i < task->addresses_n; i++) {
+        found = NULL;
+        for (size_t k = 0; k < view->networks_n && !found; k++)
+            if (view->networks[k].id == task->addresses[i].network_id)
+                found = &view->networks[k];
+        if (!found || found->lan.on || !node_inside(view, found))
+            return NULL;
+    }
+    return found;
+}
+
+static bool has_problem(const struct task *task)
+{
+    return *str_or_empty(task->problem.reason) != '\0';
+}
+
+/* A failing health check has its own limit, and a held task waits for its turn. */
+static bool is_stuck(const struct view *view, const struct task *task)
+{
+    int64_t since_ms = task->state_ms > task->created_ms ? task->state_ms : task->created_ms;
+    return task->desired == DESIRED_RUN && !task->ready && since_ms > 0 &&
+           view->now_ms - since_ms >= STUCK_STARTING_MS &&
+           reason_parse(task->reason) != REASON_HEALTH_CHECK_PENDING &&
+           (task->state != TASK_WAITING || task->attempts == 0);
+}
+
+enum task_condition task_condition(const struct view *view, const struct task *task)
+{
+    if (task->state == TASK_COMPLETE)
+        return CONDITION_WELL;
+    if (!is_up(view, task->node_id))
+        return CONDITION_AWAY;
+    if (task->state == TASK_FAILED)
+        return CONDITION_FAILED;
+    if (task->health == HEALTH_UNHEALTHY || disabled_network(view, task))
+        return CONDITION_FAILING;
+    if (has_problem(task))
+        return task->problem.partial ? CONDITION_DEGRADED : CONDITION_FAILING;
+    if (task_is_healthy(task))
+        return CONDITION_WELL;
+    /* Attempts of a task that runs are those of a crash loop that is over. */
+    bool retries = task->attempts > 1 && task->state != TASK_RUNNING;
+    return retries || is_stuck(view, task) ? CONDITION_FAILING : CONDITION_STARTING;
+}
+
+const char *task_condition_word(enum task_condition condition)
+{
+    static const char *const words[] = {
+        [CONDITION_WELL] = "running",    [CONDITION_STARTING] = "starting",
+        [CONDITION_AWAY] = "waiting",    [CONDITION_DEGRADED] = "degraded",
+        [CONDITION_FAILING] = "failing", [CONDITION_FAILED] = "failed"};
+    return words[condition];
+}
+
+static int put_problem(const struct task_problem *problem, struct buf *out)
+{
+    buf_puts(out, str_or_empty(problem->message));
+    if (problem->crashes > 0)
+        buf_printf(out, " (%" PRId64 " times recently)", problem->crashes);
+    return reason_parse(problem->reason);
+}
+
+static int put_stuck(const struct task *task, struct buf *out)
+{
+    const char *message = str_or_empty(task->message);
+    buf_printf(out, "no progress for over %d minutes: %s", STUCK_STARTING_MS / 60000,
+               *message                       ? message
+               : task->state == TASK_FETCHING ? "pulling its image"
+                                              : "starting");
+    return REASON_TIMEOUT;
+}
+
+int task_condition_cause(const struct view *view, const struct task *task, struct buf *out)
+{
+    const char *message = str_or_empty(task->message);
+    const struct network *network = disabled_network(view, task);
+    int reason = legacy_task_reason(task->reason, task->message);
+    bool over = task->state == TASK_FAILED;
+    bool unhealthy = task->health == HEALTH_UNHEALTHY;
+    if (network && !over) {
+        buf_printf(out, "its network %s is disabled: subnet %s contains the address of node %s",
+                   network->name, network->prefix, node_inside(view, network)->name);
+        return REASON_NETWORK_DISABLED;
+    }
+    /* What keeps it from starting now matters more than how it crashed before. */
+    bool blocked = task->state == TASK_WAITING && *message && !task->ready &&
+                   reason != reason_parse(task->problem.reason);
+    if (has_problem(task) && !over && !unhealthy && !blocked)
+        return put_problem(&task->problem, out);
+    if (!over && !unhealthy && !blocked && task->attempts <= 1)
+        return put_stuck(task, out);
+    buf_puts(out, *message ? message : unhealthy ? "its health check fails" : "it keeps exiting");
+    if (!over && !unhealthy && task->attempts > 0)
+        buf_printf(out, " (tried %" PRId64 " time%s)", task->attempts, plural(task->attempts));
+    return reason != REASON_NONE ? reason : unhealthy ? REASON_UNHEALTHY : REASON_FAILED;
+}
+
+char *task_condition_advice(const struct task *task, int reason)
+{
+    cleanup_free char *service =
+        str_printf("%s.%s", str_or_empty(task->stack), str_or_empty(task->service));
+    cleanup_free char *logs = str_printf("see 'wherry logs %s.%" PRId64 "'", service, task->slot);
+    if (reason == REASON_NETWORK_DISABLED)
+        return str_copy("remove the network, or its stack, and choose another subnet");
+    if (reason == REASON_PORT_NOT_LISTENING)
+        return str_printf("make it listen on 0.0.0.0:%" PRId64
+                          ", or correct the port in 'ports' or 'ingress'",
+                          task->problem.port);
+    if (reason == REASON_OUT_OF_MEMORY)
+        return str_printf("raise its memory limit, or %s", logs);
+    if (reason == REASON_UNHEALTHY && task->run > 1)
+        return str_printf("%s; 'x-wherry: {on-unhealthy: keep}' lets an unhealthy task run", logs);
+    if (reason == REASON_UNHEALTHY)
+        return str_printf("%s and check its healthcheck; a slow start needs a 'start_period'",
+                          logs);
+    if (reason == REASON_PULL_FAILED || reason == REASON_NO_SUCH_IMAGE)
+        return str_copy("check the image's name; a private image needs 'wherry registry login'");
+    if (reason_is_failed_start(reason))
+        return str_copy("check its 'command', 'entrypoint', 'user' and mounts, then deploy again");
+    if (task->state == TASK_FAILED && task->run > 0 && task->job_id == 0)
+        return str_printf("%s; run 'wherry restart %s' to try again", logs, service);
+    if (task->run > 0 || task->problem.crashes > 0)
+        return steal(&logs);
+    return str_copy("it is retried until the cause is fixed");
+}
