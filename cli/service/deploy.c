@@ -17,6 +17,8 @@ enum {
     TIMEOUT_DEFAULT_MS = 300000,
     CONFLICTS_MAX = 5, /* deploys of others that came between are no reason to give up */
     CONFLICT_PAUSE_NS = 200000000,
+    DNS_POLL_NS = 250000000,
+    DNS_POLLS_MAX = 60,
 };
 
 /* --- plan --------------------------------------------------------------------------------------
@@ -128,8 +130,8 @@ struct deploy_options {
 };
 
 /* Say what is about to change. A plan that cannot be had is no reason not to deploy: what is wrong
- * with the deploy, the deploy itself says. */
-static void announce(struct cli *cli, const struct deploy_request *request)
+ * with the deploy, the deploy itself says. Returns false if nothing will change. */
+static bool announce(struct cli *cli, const struct deploy_request *request)
 {
     cleanup_buf struct buf out = BUF_INIT;
     struct plan_reply plan;
@@ -138,7 +140,7 @@ static void announce(struct cli *cli, const struct deploy_request *request)
     struct deploy_request brief = *request;
     brief.brief = true;
     if (project_call(cli, "stack.plan", &brief, &plan, &err) < 0)
-        return;
+        return true;
     table_init(&table, (const char *[]){"", "", "", NULL});
     for (size_t i = 0; i < plan.items_n; i++) {
         const struct plan_item *item = &plan.items[i];
@@ -156,7 +158,9 @@ static void announce(struct cli *cli, const struct deploy_request *request)
                    request->adopt ? "No changes" : "Nothing to do", request->name);
     fputs(str_or_empty(out.data), stdout);
     fflush(stdout);
+    bool changes = plan.changes;
     record_release(&plan_reply_type, &plan);
+    return changes;
 }
 
 static int send(struct cli *cli, const struct deploy_request *request, struct deploy_reply *ret,
@@ -179,16 +183,41 @@ static void print_left(const char *stack, const struct deploy_reply *reply)
     fflush(stdout);
 }
 
+static bool awaits_dns(const struct ingress_list_reply *list)
+{
+    for (size_t i = 0; i < list->routes_n; i++)
+        if (list->routes[i].dns_unchecked && !*str_or_empty(list->routes[i].problem))
+            return true;
+    return false;
+}
+
+/* The leader resolves a new host before it orders a certificate. With @wait, wait for the result:
+ * a missing record is the most common mistake. */
+static int list_sites(struct cli *cli, char *stack, bool wait, struct ingress_list_reply *ret,
+                      struct err *err)
+{
+    for (int i = 0;; i++) {
+        struct ingress_list_reply list;
+        if (cli_call(cli, "ingress.list", &(struct name_request){stack}, &list, err) < 0)
+            return err->code;
+        if (!wait || i == DNS_POLLS_MAX || !awaits_dns(&list)) {
+            *ret = list;
+            return 0;
+        }
+        record_release(&ingress_list_reply_type, &list);
+        nanosleep(&(struct timespec){.tv_nsec = DNS_POLL_NS}, NULL);
+    }
+}
+
 /* Say where the stack's sites are, or what keeps them from being served. */
-static void print_sites(struct cli *cli, const struct deploy_request *request)
+static void print_sites(struct cli *cli, const struct deploy_request *request, bool wait)
 {
     cleanup_of(ingress_list_reply) struct ingress_list_reply list = {0};
     struct err err;
     size_t routes = 0;
     for (size_t i = 0; i < request->services_n; i++)
         routes += request->services[i].spec.routes_n;
-    if (routes == 0 ||
-        cli_call(cli, "ingress.list", &(struct name_request){request->name}, &list, &err) < 0)
+    if (routes == 0 || list_sites(cli, request->name, wait, &list, &err) < 0)
         return;
     for (size_t i = 0; i < list.routes_n; i++) {
         const struct route_info *route = &list.routes[i];
@@ -203,7 +232,8 @@ static void print_sites(struct cli *cli, const struct deploy_request *request)
 }
 
 static int wait_deployed(struct cli *cli, const struct deploy_options *o,
-                         const struct deploy_request *request, int64_t index, struct err *err)
+                         const struct deploy_request *request, int64_t index, bool changed,
+                         struct err *err)
 {
     cleanup_free char **names = mem_alloc(request->services_n, sizeof(char *));
     for (size_t i = 0; i < request->services_n; i++)
@@ -215,6 +245,7 @@ static int wait_deployed(struct cli *cli, const struct deploy_options *o,
                                   .names_n = request->services_n,
                                   .removed = o->prune,
                                   .index = index,
+                                  .changed = changed,
                                   .timeout_ms = o->timeout_ms ? o->timeout_ms : TIMEOUT_DEFAULT_MS,
                                   .what = "The deploy"},
         err);
@@ -237,16 +268,16 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
     request.adopt = o->adopt;
     request.pull = o->pull;
     request.source = cli->program->source;
-    announce(cli, &request);
+    bool changes = announce(cli, &request);
     int rv = send(cli, &request, &reply, err);
     if (rv == 0) {
         if (o->project.services.n == 0)
             print_left(request.name, &reply);
         print_warnings(reply.warnings, reply.warnings_n);
         if (!o->detach)
-            rv = wait_deployed(cli, o, &request, reply.index, err);
+            rv = wait_deployed(cli, o, &request, reply.index, changes, err);
         if (rv == 0)
-            print_sites(cli, &request);
+            print_sites(cli, &request, !o->detach);
         record_release(&deploy_reply_type, &reply);
     }
     project_request_release(&request);

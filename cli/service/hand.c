@@ -3,6 +3,7 @@
  */
 #include "cli/service/hand.h"
 #include "base/base.h"
+#include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/compose/compose_reader.h"
@@ -170,6 +171,65 @@ HAND_COMMAND(restart, "replace all tasks of services, a few at a time",
 
 /* --- rollback --------------------------------------------------------------------------------- */
 
+/* When a deploy last changed service @name. */
+static int read_deploy_time(struct cli *cli, char *name, int64_t *ret_ms, bool *ret_current,
+                            struct err *err)
+{
+    cleanup_of(history_reply) struct history_reply history = {0};
+    if (cli_call(cli, "service.history", &(struct name_request){.name = name}, &history, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < history.revisions_n; i++)
+        if (str_equal(history.revisions[i].cause, CAUSE_DEPLOYED)) {
+            *ret_ms = history.revisions[i].made_ms;
+            *ret_current = history.revisions[i].current;
+        }
+    return 0;
+}
+
+/* The services that the last deploy of @stack has updated and that are still at that revision.
+ * Jobs are left out: they would run again. */
+static int add_last_deployed(struct cli *cli, char *stack, struct names *names, struct err *err)
+{
+    cleanup_of(service_list_reply) struct service_list_reply list = {0};
+    int64_t last_ms = 0;
+    if (cli_brief(cli, "service.list", &(struct filter_request){.name = stack}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.services_n; i++) {
+        const struct service_info *s = &list.services[i];
+        int64_t at_ms = 0;
+        bool current = false;
+        if (!s->removed && read_deploy_time(cli, s->name, &at_ms, &current, err) < 0)
+            return err->code;
+        if (at_ms > last_ms) {
+            names_release(names);
+            last_ms = at_ms;
+        }
+        if (at_ms == last_ms && current && s->revision > 1 && !str_ends(s->mode, "-job"))
+            add_name(names, s->name);
+    }
+    if (names->n == 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_REVISION, stack,
+                              "nothing to roll back: no service of stack %.63s is at an update "
+                              "from its last deploy; name a service instead",
+                              stack);
+    return 0;
+}
+
+/* A name that is both a service's and a stack's means the service. */
+static int choose_rollback(struct cli *cli, const char *word, int64_t revision, struct names *names,
+                           struct err *err)
+{
+    cleanup_free char *name = NULL;
+    struct err ignored;
+    if (cli_resolve(cli, word, false, &name, revision ? err : &ignored) < 0 &&
+        (revision || cli_resolve(cli, word, true, &name, err) < 0))
+        return err->code;
+    if (!strchr(name, '.'))
+        return add_last_deployed(cli, name, names, err);
+    add_name(names, name);
+    return 0;
+}
+
 static int run_rollback(struct cli *cli, const void *options, int words_n, char **words,
                         struct err *err)
 {
@@ -178,29 +238,31 @@ static int run_rollback(struct cli *cli, const void *options, int words_n, char 
     if (words_n > 1 && !compose_number(words[1], 1, INT64_MAX, &revision))
         return err_set(err, ERR_INVALID, "invalid revision number '%.40s'; see 'wherry history %s'",
                        words[1], words[0]);
-    char *name = NULL;
-    if (cli_resolve(cli, words[0], false, &name, err) < 0)
-        return err->code;
-    struct names names = {.items = &name, .n = 1};
-    struct service_act_request request = {
-        .name = name, .action = (char *)(uintptr_t) "back", .revision = revision};
-    int rv = cli_call(cli, "service.act", &request, &reply, err);
+    struct names names = {0};
+    int rv = choose_rollback(cli, words[0], revision, &names, err);
+    for (size_t i = 0; i < names.n && rv == 0; i++) {
+        struct service_act_request request = {
+            .name = names.items[i], .action = (char *)(uintptr_t) "back", .revision = revision};
+        rv = cli_call(cli, "service.act", &request, &reply, err);
+    }
     if (rv == 0)
         rv = wait_for_all(cli, options, &names, "The rollback", err);
-    free(name);
+    names_release(&names);
     return rv;
 }
 
 const struct command command_rollback = {
     .name = "rollback",
-    .usage = "[--detach] [--timeout DURATION] SERVICE [REVISION]",
-    .summary = "roll back a service to an earlier revision",
+    .usage = "[--detach] [--timeout DURATION] SERVICE [REVISION] | STACK",
+    .summary = "roll back a service, or the last deploy of a stack",
     .details = "Restore the whole spec of an earlier revision (image, environment, mounts,\n"
                "limits) as a new revision. Only the replica count is kept. REVISION defaults\n"
                "to the latest earlier revision that was fully rolled out. Tasks are replaced\n"
-               "according to rollback_config; tasks that need no change keep running.",
+               "according to rollback_config; tasks that need no change keep running.\n\n"
+               "A stack name selects the services that its last deploy updated, except jobs.",
     .examples = "  wherry rollback app.web\n"
-                "  wherry rollback app.web 3\n",
+                "  wherry rollback app.web 3\n"
+                "  wherry rollback app\n",
     .options = hand_options,
     .options_size = sizeof(struct hand_options),
     .words_min = 1,

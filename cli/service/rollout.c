@@ -13,19 +13,20 @@ enum {
 
 /* What its tasks say of a service. */
 struct evidence {
-    const struct task_info *failed;  /* ended for good */
-    const struct task_info *looping; /* ended too often */
-    const struct task_info *waiting; /* said why it does not run */
-    const struct task_info *unready; /* cannot be prepared */
-    const struct task_info *tried;   /* the one that could not, trying again */
-    const struct task_info *unfit;   /* has no node */
-    const struct task_info *depends; /* waits for another service */
-    int64_t old;                     /* of an older revision, still wanted */
-    int64_t ending;                  /* tasks that are to end and have not */
-    int64_t steady;                  /* that serve, and have not ended since the first look */
-    int64_t fresh;                   /* … of the newest revision */
-    bool again;                      /* one has started anew since then */
-    const struct task_info *ended;   /* one that has ended, and waits for its next run */
+    const struct task_info *failed;    /* ended for good */
+    const struct task_info *looping;   /* ended too often */
+    const struct task_info *waiting;   /* said why it does not run */
+    const struct task_info *unready;   /* cannot be prepared */
+    const struct task_info *tried;     /* the one that could not, trying again */
+    const struct task_info *unfit;     /* has no node */
+    const struct task_info *depends;   /* waits for another service */
+    int64_t old;                       /* of an older revision, still wanted */
+    int64_t ending;                    /* tasks that are to end and have not */
+    int64_t steady;                    /* that serve, and have not ended since the first look */
+    int64_t fresh;                     /* … of the newest revision */
+    bool again;                        /* one has started anew since then */
+    const struct task_info *ended;     /* one that has ended, and waits for its next run */
+    const struct task_info *unhealthy; /* of the newest revision */
 };
 
 static bool is_state(const struct task_info *task, const char *state)
@@ -92,6 +93,8 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
         count_steady(r, t, revision, e);
     if (t->revision == revision && is_state(t, "waiting") && t->run > 0)
         note(&e->ended, t);
+    if (t->revision == revision && is_state(t, "running") && str_equal(t->health, "unhealthy"))
+        note(&e->unhealthy, t);
     if (t->revision != revision)
         e->old++;
     else if (is_state(t, "failed"))
@@ -212,6 +215,36 @@ static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, i
     }
 }
 
+/* With 'on-unhealthy: keep', and with an image's check, only the timeout ends the wait. */
+static void judge_unhealthy(struct rollout *r, const struct service_info *s,
+                            const struct task_info *t, int64_t now_ms)
+{
+    const struct health_spec *health = &s->spec.health;
+    if (!t || !health_is_checked(health) || health->on_unhealthy != UNHEALTHY_RESTART) {
+        r->unhealthy_since_ms = 0;
+        return;
+    }
+    if (r->unhealthy_since_ms == 0)
+        r->unhealthy_since_ms = now_ms;
+    if (r->verdict != VERDICT_GOING || now_ms - r->unhealthy_since_ms < ROLLOUT_UNHEALTHY_MS)
+        return;
+    r->verdict = VERDICT_FAILED;
+    snprintf(r->reason, sizeof(r->reason),
+             "%s on %s: is unhealthy: %.160s; it keeps running, and a slow start needs a "
+             "'start_period'",
+             t->name, t->node, str_or_empty(t->message));
+}
+
+static void note_culprit(struct rollout *r, const struct evidence *e)
+{
+    const struct task_info *suspects[] = {e->failed, e->looping, e->ended, e->unhealthy};
+    for (size_t i = 0; i < ARRAY_SIZE(suspects); i++)
+        if (suspects[i]) {
+            r->culprit = suspects[i]->id;
+            return;
+        }
+}
+
 static bool is_good(const struct rollout *r, const struct service_info *s, const struct evidence *e,
                     int64_t now_ms)
 {
@@ -230,40 +263,6 @@ static bool is_good(const struct rollout *r, const struct service_info *s, const
     return s->running <= s->replicas;
 }
 
-static bool is_wanted(const struct service_info *s, const struct task_info *t)
-{
-    return str_equal(t->service, s->name) && t->id != 0 && !t->away && str_equal(t->desired, "run");
-}
-
-/* True when all replicas of @s are placed, and one runs on each member that has any. */
-static bool runs_on_each(const struct service_info *s, const struct task_info *tasks, size_t n)
-{
-    int64_t placed = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (!is_wanted(s, &tasks[i]))
-            continue;
-        bool runs = is_state(&tasks[i], "running");
-        for (size_t k = 0; k < n && !runs; k++)
-            runs = str_equal(tasks[k].node, tasks[i].node) && is_wanted(s, &tasks[k]) &&
-                   is_state(&tasks[k], "running");
-        if (!runs)
-            return false;
-        placed++;
-    }
-    return placed >= s->replicas;
-}
-
-static void judge_first(struct rollout *r, const struct service_info *s,
-                        const struct task_info *tasks, size_t n, int64_t now_ms)
-{
-    r->many =
-        s->replicas >= ROLLOUT_MANY && str_equal(s->mode, "replicated") && !r->updating && !r->ends;
-    if (!r->many || !runs_on_each(s, tasks, n))
-        r->first_since_ms = 0;
-    else if (r->first_since_ms == 0)
-        r->first_since_ms = now_ms;
-}
-
 static bool is_done(struct rollout *r, const struct service_info *s, bool good, int64_t now_ms)
 {
     bool sure = health_is_checked(&s->spec.health) || str_equal(s->state, "stopped") ||
@@ -276,9 +275,7 @@ static bool is_done(struct rollout *r, const struct service_info *s, bool good, 
     }
     if (r->good_since_ms == 0)
         r->good_since_ms = now_ms;
-    if (r->first_since_ms != 0 && now_ms - r->first_since_ms >= ROLLOUT_FIRST_MS)
-        steady_ms = ROLLOUT_LAST_MS;
-    return sure || !r->moved || now_ms - r->good_since_ms >= steady_ms;
+    return sure || (!r->moved && !r->changed) || now_ms - r->good_since_ms >= steady_ms;
 }
 
 /* A task that ends again and again has a reason only between its runs, and other tasks have the
@@ -363,8 +360,9 @@ void rollout_judge(struct rollout *r, const struct service_info *s, const struct
     judge_ended(r, &e);
     r->updating |= e.old > 0;
     judge_tasks(r, str_ends(s->mode, "-job"), &e, now_ms);
+    judge_unhealthy(r, s, e.unhealthy, now_ms);
     judge_state(r, s);
-    judge_first(r, s, tasks, tasks_n, now_ms);
+    note_culprit(r, &e);
     bool good = r->verdict == VERDICT_GOING && is_good(r, s, &e, now_ms);
     if (is_done(r, s, good, now_ms))
         r->verdict = VERDICT_DONE;

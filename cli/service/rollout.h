@@ -13,8 +13,8 @@
  * that a task needs (its image) cannot be had. What waits for another service is not judged by its
  * waiting.
  *
- * Many replicas that replace none take a while to start, and the first on each member speak for the
- * rest: the moment counts from their start, and the last has to run only for ROLLOUT_LAST_MS.
+ * A task that has never been healthy is not restarted, so that has failed after
+ * ROLLOUT_UNHEALTHY_MS of being unhealthy.
  */
 #ifndef WHERRY_CLI_SERVICE_ROLLOUT_H
 #define WHERRY_CLI_SERVICE_ROLLOUT_H
@@ -31,9 +31,7 @@ enum {
     ROLLOUT_SETTLE_MS = 2000,       /* a global service gets its first task within this */
     ROLLOUT_STEADY_MS = 700,        /* without a health check */
     ROLLOUT_STEADY_AGAIN_MS = 3000, /* … when it has ended before */
-    ROLLOUT_MANY = 10,              /* replicas */
-    ROLLOUT_FIRST_MS = 300,         /* of many, the first on each member has to run so long */
-    ROLLOUT_LAST_MS = 50,           /* … and all of them so long */
+    ROLLOUT_UNHEALTHY_MS = 30000,
 };
 
 enum rollout_verdict {
@@ -43,23 +41,24 @@ enum rollout_verdict {
 };
 
 struct rollout {
-    char *name;             /* "app.web" */
-    int64_t since_ms;       /* of the first look */
-    int64_t good_since_ms;  /* all has run since then; 0: it does not */
-    bool many;              /* the first replicas speak for the rest */
-    int64_t first_since_ms; /* … and one runs on each of its members since then; 0: not so */
-    bool moved;             /* not all ran at the first look */
-    bool updating;          /* there were tasks of an older revision */
-    bool ends;              /* a task has ended since then that was to run on */
-    int64_t ended_task;     /* the first that has; 0: none */
-    int64_t ended_slot;     /* … and its slot */
-    bool alone;             /* set by the caller: no other service is on its way up */
-    int64_t restarts;       /* of a task, at most, at the first look */
-    int64_t revision;       /* at the first look */
-    int64_t stuck_since_ms; /* 0: it is not */
-    int64_t stuck_task;     /* the task that cannot be prepared, 0: no node fits */
+    char *name;                 /* "app.web" */
+    int64_t since_ms;           /* of the first look */
+    int64_t good_since_ms;      /* all has run since then; 0: it does not */
+    bool changed;               /* set by the caller: its tasks may have just started */
+    int64_t unhealthy_since_ms; /* a new task is unhealthy since then; 0: none is */
+    bool moved;                 /* not all ran at the first look */
+    bool updating;              /* there were tasks of an older revision */
+    bool ends;                  /* a task has ended since then that was to run on */
+    int64_t ended_task;         /* the first that has; 0: none */
+    int64_t ended_slot;         /* … and its slot */
+    bool alone;                 /* set by the caller: no other service is on its way up */
+    int64_t restarts;           /* of a task, at most, at the first look */
+    int64_t revision;           /* at the first look */
+    int64_t stuck_since_ms;     /* 0: it is not */
+    int64_t stuck_task;         /* the task that cannot be prepared, 0: no node fits */
     enum rollout_verdict verdict;
     bool back;        /* VERDICT_FAILED: the revision before has come back */
+    int64_t culprit;  /* VERDICT_FAILED: the task whose log may say why; 0: none */
     char reason[400]; /* why it is not done; "" for no special reason */
     char cause[400];  /* the reason of the line, which stays when a task starts anew */
     char line[600];   /* "app.web  2/3 running (starting)  reason" without the name */
@@ -77,6 +76,7 @@ struct rollout_request {
     bool removed;  /* also until services that are being removed are gone */
     bool gone;     /* instead: until filter names nothing any more */
     int64_t index; /* of the change waited for, or 0 */
+    bool changed;  /* that change may have started tasks */
     int64_t timeout_ms;
     const char *what; /* for messages: "the deploy" */
     bool *ret_away;   /* of what was removed, tasks are left on members that are down; or NULL */

@@ -2,6 +2,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "cli/common/cli.h"
+#include "cli/service/log_tail.h"
 #include "cli/service/rollout.h"
 #include "cli/text/progress.h"
 #include "cli/text/units.h"
@@ -11,9 +12,8 @@
 enum {
     TURN_MS = 1000, /* judged again after this even when nothing changed */
     STEADY_TURN_MS = 150,
-    PAUSE_MS = 100,     /* at least, between two looks at a busy cluster */
-    PAUSE_MANY_MS = 10, /* … while many replicas start, and twice what a look takes more */
-    AWAY_MS = 20000,    /* so long may the member be away */
+    PAUSE_MS = 100,  /* at least, between two looks at a busy cluster */
+    AWAY_MS = 20000, /* so long may the member be away */
 };
 
 struct waiting {
@@ -25,8 +25,6 @@ struct waiting {
     int64_t index;
     int64_t away_since_ms; /* 0: the member answers */
     bool steadying;        /* something runs and may soon count as done */
-    bool many;             /* what is left to wait for are services of many replicas */
-    int64_t look_ms;       /* that the last look took */
     bool away;             /* what is removed has tasks on members that are down */
     int width;             /* of the longest name so far */
 };
@@ -191,7 +189,6 @@ static struct tally judge(struct waiting *w, const struct look *look)
     int64_t now = clock_boot_ms();
     fit_width(w, look);
     w->steadying = false;
-    size_t many = 0;
     for (size_t i = 0; i < w->request->names_n; i++) {
         struct rollout *r = &w->rollouts[i];
         r->alone = is_alone(w, r);
@@ -200,26 +197,45 @@ static struct tally judge(struct waiting *w, const struct look *look)
         tally.failed += r->verdict == VERDICT_FAILED;
         tally.going += r->verdict == VERDICT_GOING;
         w->steadying |= r->verdict == VERDICT_GOING && r->good_since_ms != 0;
-        many += r->verdict == VERDICT_GOING && r->many;
     }
     w->away = false;
     if (w->request->removed || w->request->gone)
         tally.going += add_removed(w, look, &lines);
     if (w->request->gone && look->services.services_n > 0 && tally.going == 0 && !w->away)
         tally.going = 1; /* somebody deployed it anew meanwhile */
-    w->many = many > 0 && many == tally.going;
     progress_show(&w->progress, lines.items, lines.n);
     lines_release(&lines);
     return tally;
 }
 
-static int say_failed(struct waiting *w, const struct tally *tally, struct err *err)
+static void explain_failure(struct waiting *w, const struct look *look, const struct rollout *r)
+{
+    const struct service_info *s = find_service(look, r->name);
+    cli_warn("%s", r->reason);
+    if (r->culprit != 0)
+        log_tail_print(w->cli, r->culprit, r->name);
+    if (s && (str_equal(s->rollout, "paused") || str_equal(s->rollout, "updating")))
+        cli_warn("run 'wherry rollback %s' to return to the previous revision", r->name);
+}
+
+/* Services that run may still have a problem that `wherry status` reports. */
+static void warn_of_problems(const struct waiting *w, const struct look *look)
+{
+    for (size_t i = 0; i < w->request->names_n; i++) {
+        const struct service_info *s = find_service(look, w->request->names[i]);
+        if (s && (str_equal(s->condition, "failing") || str_equal(s->condition, "degraded")))
+            cli_warn("%s: %s", s->name, str_or_empty(s->problem));
+    }
+}
+
+static int say_failed(struct waiting *w, const struct look *look, const struct tally *tally,
+                      struct err *err)
 {
     size_t back = 0;
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
         if (r->verdict == VERDICT_FAILED)
-            cli_warn("%s", r->reason);
+            explain_failure(w, look, r);
         back += r->verdict == VERDICT_FAILED && r->back;
     }
     if (back == tally->failed)
@@ -270,13 +286,10 @@ static int64_t left_ms(const struct waiting *w)
 static int pause_turn(struct waiting *w, struct err *err)
 {
     int64_t left = left_ms(w);
-    int64_t turn = !w->steadying ? TURN_MS : w->many ? 0 : STEADY_TURN_MS;
-    int64_t pause = PAUSE_MANY_MS + 2 * w->look_ms;
-    if (!w->many || pause > PAUSE_MS)
-        pause = PAUSE_MS;
+    int64_t turn = w->steadying ? STEADY_TURN_MS : TURN_MS;
     struct wait_request request = {.after = w->index, .wait_ms = left < turn ? left : turn};
     struct wait_reply reply;
-    sleep_ms(left < pause ? left : pause);
+    sleep_ms(left < PAUSE_MS ? left : PAUSE_MS);
     if (cli_call(w->cli, "cluster.wait", &request, &reply, err) < 0)
         return on_call_failed(w, err);
     w->index = reply.index;
@@ -286,9 +299,7 @@ static int pause_turn(struct waiting *w, struct err *err)
 static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
 {
     struct look look;
-    int64_t start_ms = clock_boot_ms();
     int rv = look_take(w->cli, w->request->filter, &look, err);
-    w->look_ms = clock_boot_ms() - start_ms;
     if (rv == ERR_NOTFOUND && w->request->gone) {
         *ret_done = true;
         return 0;
@@ -297,11 +308,12 @@ static int wait_turn(struct waiting *w, bool *ret_done, struct err *err)
         return on_call_failed(w, err);
     w->away_since_ms = 0;
     struct tally tally = judge(w, &look);
-    look_release(&look);
     *ret_done = tally.going + tally.failed == 0;
-    if (tally.failed > 0)
-        return say_failed(w, &tally, err);
-    return 0;
+    if (*ret_done)
+        warn_of_problems(w, &look);
+    rv = tally.failed > 0 ? say_failed(w, &look, &tally, err) : 0;
+    look_release(&look);
+    return rv;
 }
 
 int rollout_wait(struct cli *cli, const struct rollout_request *request, struct err *err)
@@ -314,7 +326,8 @@ int rollout_wait(struct cli *cli, const struct rollout_request *request, struct 
     bool done = false;
     int rv = 0;
     for (size_t i = 0; i < request->names_n; i++)
-        w.rollouts[i].name = (char *)(uintptr_t)request->names[i];
+        w.rollouts[i] = (struct rollout){.name = (char *)(uintptr_t)request->names[i],
+                                         .changed = request->changed};
     progress_init(&w.progress, stdout);
     while (rv == 0 && !done) {
         rv = wait_turn(&w, &done, err);

@@ -83,7 +83,7 @@ void cert_work_note_problem(struct order *order, enum chore chore, const struct 
 {
     struct certificate *row = &order->row;
     bool brief = row->retry_ms <= order_now_ms(order) && order->retry_after_ms == 0;
-    if (chore == CHORE_ORDER && brief && order->misses < QUIET_MISSES)
+    if (chore == CHORE_ORDER && brief && !order->dns_is_wrong && order->misses < QUIET_MISSES)
         return;
     char *problem = str_copy(err->msg);
     for (unsigned char *at = (unsigned char *)problem; *at; at++)

@@ -84,10 +84,11 @@ static bool has_public(const struct lookup *addresses)
     return false;
 }
 
-static int check_addresses(const struct order *o, const struct lookup *addresses, struct err *err)
+static int check_addresses(struct order *o, const struct lookup *addresses, struct err *err)
 {
     const char *silent = NULL;
     bool reached = false;
+    o->dns_is_wrong = addresses->n == 0 || (!has_public(addresses) && !o->keys.issuer.acme.url);
     if (addresses->n == 0)
         return err_set(
             err, ERR_UNAVAILABLE,
@@ -110,13 +111,21 @@ static int check_addresses(const struct order *o, const struct lookup *addresses
         reached |= sight == SIGHT_RIGHT;
         silent = sight == SIGHT_NONE ? address : silent;
     }
-    if (silent && (!reached || o->misses < STRICT_MISSES))
+    if (!silent || (reached && o->misses >= STRICT_MISSES))
+        return 0;
+    if (dns_lookup_has(&o->members, silent))
         return err_set(
             err, ERR_UNAVAILABLE,
             "the name resolves to %s, where port 80 is not responding: open the port; if it is "
             "only reachable from outside, run 'wherry ingress set --dns-check off'",
             silent);
-    return 0;
+    /* It may be a router in front, whose node had no route yet at the first try. */
+    o->dns_is_wrong = o->misses > 0;
+    return err_set(err, ERR_UNAVAILABLE,
+                   "the name resolves to %s, which is not the address of a running node and does "
+                   "not respond on port 80: change that record; if it is your router, forward the "
+                   "port or run 'wherry ingress set --dns-check off'",
+                   silent);
 }
 
 /* ERR_NOTFOUND: this name does not use the zone. */

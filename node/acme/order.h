@@ -25,6 +25,7 @@ struct order {
     struct site_keys keys;
     struct certificate row;
     char cluster[17];      /* what members answer at /.well-known/wherry */
+    bool dns_is_wrong;     /* this try failed for the host's DNS records, which no retry fixes */
     struct lookup members; /* addresses of those that are up */
     int64_t misses;        /* steps that failed since the last certificate */
     int64_t boot_ms;       /* the cluster's time when this machine booted */

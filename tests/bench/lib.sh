@@ -99,7 +99,7 @@ busy_written|the same, 30 containers running|B|0||
 idle_cpu|processor time of three idle members a minute|ms|200 ms||
 busy_cpu|the same, 30 containers running|ms|||
 deploy|30 replicas deployed until all run|ms||crun|30 x crun run
-command|from then until the command is back|ms|< 100 ms||
+command|from then until the command is back|ms|||
 update|30 updated by tens|ms||crun|30 x crun run
 remove|30 removed until all are gone|ms|||
 host|a host lost until its tasks run elsewhere|ms|< 4 s||

@@ -27,7 +27,7 @@ dns_first() {
         roots=$world/site.crt served shop.test 1 && says "FAIL +dns" check shop.test &&
         dns shop.test A "$PREFIX.9" && says "port 80 .*connection refused" check shop.test &&
         says "port 443 .*another server" check shop.test &&
-        w 1 ingress renew shop.test && complains "$PREFIX.9, where port 80 is not responding" && [ "$(orders)" = 0 ]
+        w 1 ingress renew shop.test && complains "$PREFIX.9, which is not the address of a running node" && [ "$(orders)" = 0 ]
 }
 test_case "nothing is ordered while DNS is wrong, and the status says what is missing" dns_first
 

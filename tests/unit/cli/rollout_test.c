@@ -397,54 +397,46 @@ static void a_service_that_is_gone_fails(void **state)
     assert_int_equal(r.verdict, VERDICT_FAILED);
 }
 
-/* Tasks of a service of ROLLOUT_MANY, by turns on two members; the first @running run. */
-static enum rollout_verdict judge_many(struct rollout *r, const char *mode, int running,
-                                       int64_t now)
+static void any_number_of_replicas_is_watched_equally_long(void **state)
 {
-    struct task_info t[ROLLOUT_MANY];
-    for (int i = 0; i < ROLLOUT_MANY; i++) {
-        t[i] = task(i + 1, i < running ? "running" : "starting", "");
-        t[i].node = i % 2 ? "n2" : "n1";
+    struct task_info t[30];
+    (void)state;
+    for (int n = 1; n <= 30; n++) {
+        struct rollout r = {.name = "app.web"};
+        struct service_info all = service("replicated", "running", n, n);
+        t[n - 1] = task(n, "starting", "");
+        judge(&r, service("replicated", "starting", n - 1, n), t, (size_t)n, 1);
+        t[n - 1].state = "running";
+        judge(&r, all, t, (size_t)n, 5000);
+        assert_int_equal(judge(&r, all, t, (size_t)n, 5000 + ROLLOUT_STEADY_MS - 1), VERDICT_GOING);
+        assert_int_equal(judge(&r, all, t, (size_t)n, 5000 + ROLLOUT_STEADY_MS), VERDICT_DONE);
     }
-    const char *state = running == ROLLOUT_MANY ? "running" : "starting";
-    return judge(r, service(mode, state, running, ROLLOUT_MANY), t, ROLLOUT_MANY, now);
 }
 
-static void the_first_of_many_speak_for_the_rest(void **state)
+static void tasks_that_started_before_the_first_poll_are_watched_too(void **state)
+{
+    struct rollout r = {.name = "app.web", .changed = true};
+    struct service_info s = service("replicated", "running", 1, 1);
+    struct task_info t = task(1, "running", "");
+    (void)state;
+    assert_int_equal(judge(&r, s, &t, 1, 1), VERDICT_GOING);
+    assert_int_equal(judge(&r, s, &t, 1, 1 + ROLLOUT_STEADY_MS), VERDICT_DONE);
+}
+
+static void a_new_task_that_stays_unhealthy_fails_the_deploy(void **state)
 {
     struct rollout r = {.name = "app.web"};
+    struct service_info s = service("replicated", "failing", 0, 1);
+    struct task_info t = task(7, "running", "health check exited with code 1");
     (void)state;
-    judge_many(&r, "replicated", 2, 1);
-    assert_int_equal(judge_many(&r, "replicated", ROLLOUT_MANY, 5000), VERDICT_GOING);
-    assert_int_equal(judge_many(&r, "replicated", ROLLOUT_MANY, 5000 + ROLLOUT_LAST_MS),
-                     VERDICT_DONE);
-}
-
-static void but_only_for_those_on_their_member(void **state)
-{
-    struct rollout r = {.name = "app.web"};
-    (void)state;
-    judge_many(&r, "replicated", 1, 1);
-    judge_many(&r, "replicated", ROLLOUT_MANY, 5000);
-    assert_int_equal(judge_many(&r, "replicated", ROLLOUT_MANY, 5000 + ROLLOUT_FIRST_MS - 1),
-                     VERDICT_GOING);
-    assert_int_equal(judge_many(&r, "replicated", ROLLOUT_MANY, 5000 + ROLLOUT_FIRST_MS),
-                     VERDICT_DONE);
-}
-
-static void and_not_of_a_global_service_an_update_or_after_an_end(void **state)
-{
-    struct rollout all[] = {{.name = "app.web"},
-                            {.name = "app.web", .updating = true},
-                            {.name = "app.web", .ends = true}};
-    (void)state;
-    for (size_t i = 0; i < 3; i++) {
-        const char *mode = i == 0 ? "global" : "replicated";
-        judge_many(&all[i], mode, 2, 1);
-        judge_many(&all[i], mode, ROLLOUT_MANY, 5000);
-        assert_int_equal(judge_many(&all[i], mode, ROLLOUT_MANY, 5000 + ROLLOUT_STEADY_MS - 1),
-                         VERDICT_GOING);
-    }
+    s.spec.health.probe = PROBE_TCP;
+    t.health = "unhealthy";
+    assert_int_equal(judge(&r, s, &t, 1, 1), VERDICT_GOING);
+    assert_int_equal(judge(&r, s, &t, 1, ROLLOUT_UNHEALTHY_MS), VERDICT_GOING);
+    assert_int_equal(judge(&r, s, &t, 1, 1 + ROLLOUT_UNHEALTHY_MS), VERDICT_FAILED);
+    assert_non_null(strstr(r.reason, "health check exited with code 1"));
+    assert_non_null(strstr(r.reason, "start_period"));
+    assert_int_equal(r.culprit, 7);
 }
 
 int main(void)
@@ -453,9 +445,9 @@ int main(void)
         cmocka_unit_test(all_replicas_of_the_new_revision_are_done),
         cmocka_unit_test(what_runs_already_is_done_at_once),
         cmocka_unit_test(what_ends_at_once_never_counts),
-        cmocka_unit_test(the_first_of_many_speak_for_the_rest),
-        cmocka_unit_test(but_only_for_those_on_their_member),
-        cmocka_unit_test(and_not_of_a_global_service_an_update_or_after_an_end),
+        cmocka_unit_test(any_number_of_replicas_is_watched_equally_long),
+        cmocka_unit_test(tasks_that_started_before_the_first_poll_are_watched_too),
+        cmocka_unit_test(a_new_task_that_stays_unhealthy_fails_the_deploy),
         cmocka_unit_test(a_health_check_says_it_at_once),
         cmocka_unit_test(a_job_is_done_when_complete),
         cmocka_unit_test(only_tasks_of_this_revision_fail_it),

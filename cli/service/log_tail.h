@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * log_tail - the last lines of a failed task's log, shown with the error.
+ */
+#ifndef WHERRY_CLI_SERVICE_LOG_TAIL_H
+#define WHERRY_CLI_SERVICE_LOG_TAIL_H
+
+#include <stdint.h>
+
+struct cli;
+
+/* Print the last few lines of task @task_id of @service to stderr. Prints nothing if the log is
+ * empty or cannot be read. */
+void log_tail_print(struct cli *cli, int64_t task_id, const char *service);
+
+#endif
