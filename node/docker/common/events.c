@@ -191,6 +191,13 @@ static void events(struct docker_request *q)
     const struct journal *j = journal_of(q);
     struct reader *r = docker_state(q, sizeof(*r), release_reader);
     check(j);
+    struct err err;
+    if (docker_filters_check(
+            q->filters,
+            "config container daemon event image label network node plugin scope secret "
+            "service type volume",
+            &err) < 0)
+        return docker_fail(q, &err);
     r->filters = json_incref(q->filters);
     if (!docker_read_period(q, &r->since_ns, &r->until_ns))
         return;

@@ -2,11 +2,15 @@
 #include "node/docker/common/filters.h"
 
 #include "base/base.h"
+#include "base/regex.h"
 
+#include <ctype.h>
+#include <sys/param.h>
 #include <time.h>
 
 enum {
-    MATCHED_MAX = 512, /* bytes of a name that a pattern sees */
+    ID_PREFIX_MIN = 6,
+    PATTERNS_SIZE_MAX = 2 * REGEX_SIZE_MAX, /* of one key: each row is searched on the loop */
 };
 
 /* NULL: @given has neither form. */
@@ -26,8 +30,9 @@ static json_t *values_of(json_t *given)
 
 int docker_filters_parse(const char *text, json_t **ret_filters, struct err *err)
 {
-    json_auto_t *all =
-        *text && !str_equal(text, "null") ? json_loads(text, 0, NULL) : json_object();
+    json_auto_t *all = *text && !str_equal(text, "null")
+                           ? json_loads(text, JSON_REJECT_DUPLICATES, NULL)
+                           : json_object();
     if (!json_is_object(all))
         return err_set(err, ERR_INVALID, "invalid filter: expected a JSON object");
     for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at))
@@ -38,51 +43,93 @@ int docker_filters_parse(const char *text, json_t **ret_filters, struct err *err
     return 0;
 }
 
-int docker_filters_check(const json_t *filters, const char *known, struct err *err)
+static int check_patterns(const json_t *values, struct err *err)
 {
-    json_t *all = docker_get(filters, "");
-    cleanup_free char *words = str_printf(" %s ", known);
-    for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at)) {
-        const char *key = json_object_iter_key(at);
-        cleanup_free char *word = str_printf(" %s ", key);
-        if (strchr(key, ' ') || !strstr(words, word))
-            return err_set(err, ERR_INVALID, "invalid filter '%.60s'", key);
+    size_t size = 0;
+    for (size_t i = 0; i < json_array_size(values); i++) {
+        const char *pattern = json_string_value(json_array_get(values, i));
+        struct regex *regex;
+        if (regex_compile(pattern, &regex, err) < 0)
+            return ERR_INVALID;
+        size += MAX(regex_size(regex), strlen(pattern) + 1);
+        regex_free(regex);
+        if (size > PATTERNS_SIZE_MAX)
+            return err_set(err, ERR_INVALID, "its regular expressions are too large");
     }
     return 0;
 }
 
-/* Not regcomp(): a viewer's pattern could keep it, and so the loop, busy for hours. @ends has the
- * places in @text up to which the pattern so far can match. */
-static bool branch_matches(const char *p, const char *text)
+bool docker_port_range(const char *text, int *ret_first, int *ret_last, const char **ret_protocol)
 {
-    size_t n = strnlen(text, MATCHED_MAX);
-    bool ends[MATCHED_MAX + 1];
-    memset(ends, *p != '^', sizeof(ends));
-    ends[0] = true;
-    for (p += *p == '^'; *p; p++) {
-        if (str_equal(p, "$"))
-            return ends[n];
-        bool any = *p == '.', before = false;
-        p += *p == '\\' && p[1];
-        char wanted = *p;
-        bool optional = p[1] == '*' || p[1] == '?', repeats = p[1] == '*' || p[1] == '+';
-        p += optional || repeats;
-        for (size_t i = 0; i <= n; i++) {
-            bool was = ends[i];
-            ends[i] = (optional && was) || (before && (any || text[i - 1] == wanted));
-            before = was || (repeats && ends[i]);
+    char *end;
+    long first = strtol(text, &end, 10), last = first;
+    if (*end == '-' && isdigit((unsigned char)end[1]))
+        last = strtol(end + 1, &end, 10);
+    if (!isdigit((unsigned char)*text) || last < first || last > UINT16_MAX ||
+        (*end && !str_equal(end, "/tcp") && !str_equal(end, "/udp") && !str_equal(end, "/sctp")))
+        return false;
+    *ret_first = (int)first;
+    *ret_last = (int)last;
+    *ret_protocol = *end ? end + 1 : "tcp";
+    return true;
+}
+
+static int check_value(const char *form, const char *value, struct err *err)
+{
+    const char *choices = str_equal(form, "BOOL") ? "true|false|1|0" : form, *protocol;
+    cleanup_free char *all = str_printf("|%s|", choices);
+    cleanup_free char *one = str_printf("|%s|", value);
+    int first, last;
+    bool valid = !strchr(value, '|') && strstr(all, one);
+    if (str_equal(form, "NUMBER"))
+        valid = *value && !value[strspn(value, "0123456789")];
+    else if (str_equal(form, "PORTS"))
+        valid = docker_port_range(value, &first, &last, &protocol);
+    else if (str_equal(form, "ONE") || !*form)
+        valid = *value || !*form;
+    return valid ? 0 : err_set(err, ERR_INVALID, "invalid value '%.60s'", value);
+}
+
+static int check_values(const char *form, const json_t *values, struct err *err)
+{
+    if (str_equal(form, "REGEX"))
+        return check_patterns(values, err);
+    if ((str_equal(form, "ONE") || str_equal(form, "BOOL")) && json_array_size(values) != 1)
+        return err_set(err, ERR_INVALID, "expected one value");
+    for (size_t i = 0; i < json_array_size(values); i++)
+        if (check_value(form, json_string_value(json_array_get(values, i)), err) < 0)
+            return ERR_INVALID;
+    return 0;
+}
+
+int docker_filters_check(const json_t *filters, const char *known, struct err *err)
+{
+    json_t *all = docker_get(filters, "");
+    for (void *at = json_object_iter(all); at; at = json_object_iter_next(all, at)) {
+        const char *key = json_object_iter_key(at);
+        cleanup_free char *words = str_copy(known);
+        char *rest = words, *form = NULL;
+        bool found = false;
+        while (!found && rest) {
+            form = strsep(&rest, " ");
+            found = str_equal(strsep(&form, "="), key);
+        }
+        if (!found)
+            return err_set(err, ERR_INVALID, "invalid filter '%.60s'", key);
+        if (check_values(str_or_empty(form), json_object_iter_value(at), err) < 0) {
+            err_wrap(err, "invalid filter '%.60s'", key);
+            return ERR_INVALID;
         }
     }
-    return memchr(ends, true, n + 1);
+    return 0;
 }
 
 static bool pattern_matches(const char *pattern, const char *text)
 {
-    cleanup_free char *copy = str_copy(pattern);
-    for (char *rest = copy; rest;)
-        if (branch_matches(strsep(&rest, "|"), text))
-            return true;
-    return false;
+    struct regex *regex = NULL;
+    bool matches = regex_compile(pattern, &regex, NULL) == 0 && regex_search(regex, text);
+    regex_free(regex);
+    return matches;
 }
 
 bool docker_filter(const json_t *filters, const char *key, enum docker_match how, const char *text)
@@ -92,6 +139,7 @@ bool docker_filter(const json_t *filters, const char *key, enum docker_match how
     for (size_t i = 0; i < json_array_size(values); i++) {
         const char *value = json_string_value(json_array_get(values, i));
         if (str_equal(text, value) || (how == DOCKER_PREFIX && str_starts(text, value)) ||
+            (how == DOCKER_ID && strlen(value) >= ID_PREFIX_MIN && str_starts(text, value)) ||
             (how == DOCKER_PATTERN && pattern_matches(value, text)))
             return true;
     }
@@ -131,7 +179,7 @@ static double parse_moment(const char *text, double now)
     for (const char *at = text;;) {
         char *unit;
         double number = strtod(at, &unit);
-        if (unit == at || !strchr("hms", *unit))
+        if (unit == at || unit != at + strspn(at, "0123456789.") || !strchr("hms", *unit))
             return -1;
         if (!*unit)
             return at == text ? number : -1;

@@ -10,14 +10,20 @@
 enum docker_match {
     DOCKER_EXACT,
     DOCKER_PREFIX,
-    DOCKER_PATTERN, /* a regular expression of ^ $ . * + ? | and \, found anywhere */
+    DOCKER_ID,      /* a prefix that is too long to be a name by chance, as "db" would be */
+    DOCKER_PATTERN, /* a regular expression (base/regex.h), found anywhere */
 };
 
 /* Read "", {"label": ["a"]} or {"label": {"a": true}} as an object of lists of strings. */
 int docker_filters_parse(const char *text, json_t **ret_filters, struct err *err);
 
-/* ERR_INVALID names a key that is not among @known, "id name label". */
+/* ERR_INVALID names a key that is not among @known, or a value that is not understood. @known is
+ * "label name=REGEX type=custom|builtin". The other forms of values are NUMBER, PORTS, BOOL (one
+ * value) and ONE (one value that is not empty). */
 int docker_filters_check(const json_t *filters, const char *known, struct err *err);
+
+/* Read "80", "8000-8080" or "53/udp". *@ret_protocol is borrowed. False: @text is none of them. */
+bool docker_port_range(const char *text, int *ret_first, int *ret_last, const char **ret_protocol);
 
 /* True when one of the values of @key matches @text. */
 bool docker_filter(const json_t *filters, const char *key, enum docker_match how, const char *text);

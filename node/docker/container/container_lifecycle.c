@@ -309,7 +309,7 @@ static void prune(struct docker_request *q)
     struct pruning *p = docker_state(q, sizeof(*p), release_pruning);
     struct err err;
     p->deleted = json_array();
-    if (docker_filters_check(q->filters, "label label! until", &err) < 0 ||
+    if (docker_filters_check(q->filters, "label label! until=ONE", &err) < 0 ||
         docker_filter_until(q->filters, daemon_now_ms(q->daemon), &p->until_ms, &err) < 0)
         docker_fail(q, &err);
     else

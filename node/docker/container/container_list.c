@@ -92,10 +92,16 @@ static bool has_port(const json_t *filters, const char *key, const json_t *row, 
 {
     const json_t *item;
     bool found = !json_object_get(filters, key);
-    JSON_EACH (item, docker_get(row, "Ports")) {
-        cleanup_free char *number = str_printf("%" PRId64, docker_int(item, field));
-        cleanup_free char *whole = str_printf("%s/%s", number, docker_string(item, "Type"));
-        found |= is(filters, key, number) || is(filters, key, whole);
+    const json_t *value;
+    JSON_EACH (value, json_object_get(filters, key)) {
+        const char *protocol;
+        int first, last;
+        if (!docker_port_range(docker_string(value, ""), &first, &last, &protocol))
+            continue;
+        for (size_t i = 0; (item = json_array_get(docker_get(row, "Ports"), i)); i++)
+            found |= docker_get(item, field) && docker_int(item, field) >= first &&
+                     docker_int(item, field) <= last &&
+                     str_equal(docker_string(item, "Type"), protocol);
     }
     return found;
 }
@@ -107,7 +113,7 @@ static bool has_parts(const json_t *f, const json_t *row)
     const json_t *item;
     for (void *at = json_object_iter(networks); at; at = json_object_iter_next(networks, at))
         network |= is(f, "network", json_object_iter_key(at)) ||
-                   docker_filter(f, "network", DOCKER_PREFIX,
+                   docker_filter(f, "network", DOCKER_ID,
                                  docker_string(json_object_iter_value(at), "NetworkID"));
     JSON_EACH (item, docker_get(row, "Mounts"))
         volume |= is(f, "volume", docker_string(item, "Source")) ||
@@ -124,7 +130,7 @@ static bool has_image(const json_t *f, const json_t *row)
             ? str_printf("%.*s", (int)(strlen(name) - strlen(":latest")), name)
             : str_printf("%s:latest", name);
     return is(f, "ancestor", name) || is(f, "ancestor", other) || is(f, "ancestor", id) ||
-           (*id && docker_filter(f, "ancestor", DOCKER_PREFIX, id + strlen("sha256:")));
+           (*id && docker_filter(f, "ancestor", DOCKER_ID, id + strlen("sha256:")));
 }
 
 static bool passes(const json_t *f, const struct docker_container *c, const json_t *all,
@@ -133,13 +139,14 @@ static bool passes(const json_t *f, const struct docker_container *c, const json
     const char *status = docker_string(row, "State"),
                *health = docker_string(all, "State.Health.Status");
     cleanup_free char *code = str_printf("%" PRId64, docker_int(all, "State.ExitCode"));
+    bool task = c->task.id && !spec_is_solo(&c->spec);
     return docker_filter(f, "id", DOCKER_PREFIX, c->id) &&
            (docker_filter(f, "name", DOCKER_PATTERN, c->name) ||
             docker_filter(f, "name", DOCKER_PATTERN, docker_string(all, "Name"))) &&
            docker_filter_labels(f, docker_get(row, "Labels")) && is(f, "status", status) &&
            is(f, "health", *health ? health : "none") &&
            is(f, "exited", str_equal(status, "exited") ? code : "-") &&
-           is(f, "is-task", c->task.id && !spec_is_solo(&c->spec) ? "true" : "false") &&
+           (is(f, "is-task", task ? "true" : "false") || is(f, "is-task", task ? "1" : "0")) &&
            has_image(f, row) && has_parts(f, row);
 }
 
@@ -155,9 +162,15 @@ static size_t place_of(const json_t *f, const char *key, const struct docker_con
                        size_t n)
 {
     for (size_t i = 0; i < n && json_object_get(f, key); i++)
-        if (is(f, key, all[i]->name) || docker_filter(f, key, DOCKER_PREFIX, all[i]->id))
+        if (is(f, key, all[i]->name))
             return i;
-    return n;
+    size_t found = n, matches = 0;
+    for (size_t i = 0; i < n && json_object_get(f, key); i++)
+        if (docker_filter(f, key, DOCKER_PREFIX, all[i]->id)) {
+            found = i;
+            matches++;
+        }
+    return matches == 1 ? found : n;
 }
 
 static void on_listed(struct docker_request *q, const struct docker_container *found, size_t n)
@@ -191,8 +204,10 @@ static void list(struct docker_request *q)
 {
     struct err err;
     if (docker_filters_check(q->filters,
-                             "ancestor before exited expose health id is-task label name network "
-                             "publish since status volume",
+                             "ancestor before=ONE exited=NUMBER expose=PORTS id is-task=BOOL label "
+                             "name=REGEX network publish=PORTS since=ONE volume "
+                             "health=starting|healthy|unhealthy|none "
+                             "status=created|restarting|running|removing|paused|exited|dead",
                              &err) < 0)
         docker_fail(q, &err);
     else

@@ -213,11 +213,16 @@ static void prune_next(struct docker_request *q, const struct err *err,
     docker_catalog_job(q, request.node, "image.prune", &request, prune_next);
 }
 
-/* A member's cache goes whole or not at all, so it matches no filter. */
+/* A node's cache goes whole or not at all, so it stays when some of it is to be kept. */
 static void prune(struct docker_request *q)
 {
+    static const char *const limits[] = {"keep-storage", "reserved-space", "max-used-space",
+                                         "min-free-space"};
+    bool keeps = json_object_size(q->filters) > 0;
+    for (size_t i = 0; i < ARRAY_SIZE(limits); i++)
+        keeps |= *docker_query(q, limits[i]) && !str_equal(docker_query(q, limits[i]), "0");
     struct docker_catalog *c = docker_catalog_new(q);
-    c->at = json_object_size(q->filters) > 0 ? c->nodes_n : 0;
+    c->at = keeps ? c->nodes_n : 0;
     prune_next(q, NULL, NULL);
 }
 

@@ -249,7 +249,7 @@ static void prune(struct docker_request *q)
     const char *dangling =
         json_string_value(json_array_get(json_object_get(q->filters, "dangling"), 0));
     struct err err;
-    if (docker_filters_check(q->filters, "dangling label label! until", &err) < 0)
+    if (docker_filters_check(q->filters, "dangling=BOOL label label! until=ONE", &err) < 0)
         return docker_fail(q, &err);
     if (str_equal(dangling, "false") || str_equal(dangling, "0")) /* here it means: not only */
         json_object_del(q->filters, "dangling");

@@ -137,7 +137,8 @@ static void list(struct docker_request *q)
 {
     const char *old = docker_query(q, "filter");
     struct err err;
-    if (docker_filters_check(q->filters, "before dangling label reference since until", &err) < 0)
+    if (docker_filters_check(
+            q->filters, "before=ONE dangling=BOOL label reference since=ONE until=ONE", &err) < 0)
         return docker_fail(q, &err);
     if (*old)
         json_object_set_new(q->filters, "reference", json_pack("[o]", docker_text(old)));

@@ -170,7 +170,7 @@ static void prune(struct docker_request *q)
 {
     int64_t until_ms = INT64_MAX;
     struct err err;
-    if (!swarm_filters_known(q, "label label! until"))
+    if (!swarm_filters_known(q, "label label! until=ONE"))
         return;
     if (docker_filter_until(q->filters, daemon_now_ms(q->daemon), &until_ms, &err) < 0) {
         docker_fail(q, &err);

@@ -138,7 +138,8 @@ static void list_one(struct docker_request *q, const struct network *network, co
 
 static void list(struct docker_request *q)
 {
-    if (!swarm_filters_known(q, "name id driver scope type dangling label"))
+    if (!swarm_filters_known(
+            q, "name=REGEX id=REGEX driver scope type=custom|builtin dangling=BOOL label"))
         return;
     json_auto_t *uses = json_object_get(q->filters, "dangling") ? swarm_uses(q->daemon) : NULL;
     json_t *all = json_array();

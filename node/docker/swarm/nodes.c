@@ -40,7 +40,8 @@ static json_t *describe(struct daemon *d, const struct node *n)
 
 static void list(struct docker_request *q)
 {
-    if (!swarm_filters_known(q, "id name label node.label membership role"))
+    if (!swarm_filters_known(
+            q, "id name label node.label membership=accepted|pending role=manager|worker"))
         return;
     const json_t *f = q->filters;
     json_auto_t *by_label = json_pack("{sO*}", "label", json_object_get(f, "node.label"));

@@ -127,7 +127,8 @@ static void on_counts(struct docker_request *q, const struct err *err, const voi
 
 static void list(struct docker_request *q)
 {
-    if (!swarm_filters_known(q, "id name label mode runtime"))
+    if (!swarm_filters_known(
+            q, "id name label runtime mode=replicated|global|replicated-job|global-job"))
         return;
     if (docker_flag(q, "status"))
         docker_call(q, "service.list", NULL, on_counts, NULL);

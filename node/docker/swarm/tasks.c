@@ -222,7 +222,10 @@ static json_t *collect(struct docker_request *q)
 
 static void list(struct docker_request *q)
 {
-    if (swarm_filters_known(q, "id name service node label desired-state runtime _up-to-date"))
+    if (swarm_filters_known(q,
+                            "id name service node label runtime _up-to-date "
+                            "desired-state=new|pending|assigned|accepted|preparing|ready|starting|"
+                            "running|complete|shutdown|failed|rejected|remove|orphaned"))
         docker_answer(q, 200, collect(q));
 }
 

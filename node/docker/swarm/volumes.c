@@ -52,7 +52,7 @@ json_t *docker_volumes(struct docker_request *q)
 
 static void list(struct docker_request *q)
 {
-    if (swarm_filters_known(q, "name driver dangling label"))
+    if (swarm_filters_known(q, "name=REGEX driver dangling=BOOL label"))
         docker_answer(q, 200, json_pack("{so s[]}", "Volumes", docker_volumes(q), "Warnings"));
 }
 
@@ -209,7 +209,7 @@ static bool may_prune(struct daemon *d, const char *name, bool named)
 
 static void prune(struct docker_request *q)
 {
-    if (!swarm_filters_known(q, "label label! all"))
+    if (!swarm_filters_known(q, "label label! all=BOOL"))
         return;
     /* Named volumes are spared since API 1.42. */
     const bool named = q->version < 42 ||
