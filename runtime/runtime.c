@@ -9,6 +9,7 @@
 #include "runtime/bundle/seccomp_bpf.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/trash.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/container/oci.h"
 #include "runtime/container/state.h"
@@ -118,6 +119,7 @@ static int open_parts(struct runtime *rt, const struct runtime_config *config, s
     cleanup_free char *index = str_printf("%s/images/index.db", rt->data_dir);
     if ((rv = index_open(index, &rt->index, err)) < 0)
         return rv;
+    rt->trash = trash_open(rt->data_dir);
     container_sweep(rt);
     volume_snapshot_recover(rt);
     image_forget_lost(rt);
@@ -183,6 +185,7 @@ void runtime_close(struct runtime *rt)
     if (!rt)
         return;
     mount_probe_close();
+    trash_close(rt->trash);
     oci_close(rt);
     index_close(rt->index);
     drop_groups(rt);

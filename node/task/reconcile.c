@@ -14,6 +14,7 @@
 #include "node/task/stopped_logs.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
+#include "runtime/volume/files_copy.h"
 
 enum {
     ALONE_MS = 4000,       /* without a leader for so long after the start, act alone */
@@ -119,8 +120,10 @@ static void work_stray(void *arg)
 {
     struct stray *s = arg;
     struct runtime *rt = s->reconcile->daemon->runtime;
-    if (container_remove(rt, s->id, &s->err) == 0)
-        network_netns_remove(s->netns, &s->err);
+    if (container_remove(rt, s->id, &s->err) < 0)
+        return;
+    network_netns_remove(s->netns, &s->err);
+    files_copy_release(rt, s->id);
 }
 
 static void done_stray(void *arg)

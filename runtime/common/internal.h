@@ -17,6 +17,7 @@ struct index;
 struct oci_list;
 struct seccomp_cache;
 struct seccomp_profile;
+struct trash;
 
 enum cgroup_mode {
     CGROUP_V1,     /* controllers on v1 hierarchies, no cgroup2 mount */
@@ -43,6 +44,7 @@ struct runtime {
     uint32_t userns_base;            /* first id of the ranges for user namespaces (idmap.h) */
     char boot_id[40];                /* /proc/sys/kernel/random/boot_id */
     struct index *index;             /* images/index.db, thread-safe by its own lock */
+    struct trash *trash;
     int lock_fd;
     struct runtime_peers peers; /* zero: none */
 };

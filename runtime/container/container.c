@@ -13,6 +13,7 @@
 #include "runtime/common/cgroup_warm.h"
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
+#include "runtime/common/trash.h"
 #include "runtime/container/oci.h"
 #include "runtime/container/snapshot.h"
 #include "runtime/container/state.h"
@@ -218,7 +219,7 @@ void container_sweep(struct runtime *rt)
         cleanup_free char *dir = container_data_dir(rt, id);
         if (!file_exists(dir))
             image_unhold(rt, id, NULL);
-        file_remove_tree(path, NULL);
+        trash_remove(rt->trash, path, NULL);
     }
     image_strings_free(names);
 }
@@ -240,8 +241,11 @@ static int remove_dir(struct runtime *rt, const char *id, struct err *err)
         rv = err_errno(err, errno, "remove container %s", id);
     if (rv < 0)
         return rv;
+    /* Files in the trash would count against the next container that gets their quota's number. */
+    cleanup_free char *upper = str_printf("%s/upper", old);
+    bool has_quota = disk_quota_of(upper) > 0;
     disk_quota_clear(old);
-    if ((rv = file_remove_tree(old, err)) < 0)
+    if ((rv = has_quota ? file_remove_tree(old, err) : trash_remove(rt->trash, old, err)) < 0)
         return rv;
     return image_unhold(rt, id, err);
 }

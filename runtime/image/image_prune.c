@@ -174,7 +174,7 @@ static int delete_image(struct runtime *rt, const struct index_image *image,
     int rv = index_drop(rt->index, image->digest, &gone, err);
     if (rv < 0 || !gone)
         return rv;
-    pruned->bytes += image_sweep_garbage(rt);
+    pruned->bytes += image_sweep_garbage(rt, true);
     add(pruned, image);
     return 0;
 }

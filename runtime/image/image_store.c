@@ -173,7 +173,7 @@ void image_store_end(struct runtime *rt)
 {
     struct index_content *content = index_content(rt->index);
     if (atomic_exchange(&content->garbage, false))
-        image_sweep_garbage(rt);
+        image_sweep_garbage(rt, false);
     check(pthread_mutex_unlock(&content->lock) == 0);
     /* Garbage made after the look above is for the next one, unless there is none. */
     if (atomic_load(&content->garbage))

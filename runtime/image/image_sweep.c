@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/trash.h"
 #include "runtime/image/image_store.h"
 #include "runtime/image/image_upload.h"
 #include "runtime/image/index/index.h"
@@ -160,11 +161,11 @@ static int64_t disk_bytes(const char *path)
     return disk_bytes_at(AT_FDCWD, path);
 }
 
-static int64_t delete_layer(struct runtime *rt, int64_t number, int64_t bytes)
+static int64_t delete_layer(struct runtime *rt, int64_t number, int64_t bytes, bool wait)
 {
     struct err err;
     cleanup_free char *path = image_store_layer_path(rt, number);
-    if (file_remove_tree(path, &err) == 0)
+    if ((wait ? file_remove_tree(path, &err) : trash_remove(rt->trash, path, &err)) == 0)
         return bytes;
     log_warn("image", "cannot remove an unused layer yet: %s", err.msg);
     return 0;
@@ -202,7 +203,7 @@ int64_t image_sweep_bytes(struct runtime *rt, const struct index_garbage *garbag
     return bytes;
 }
 
-int64_t image_sweep_garbage(struct runtime *rt)
+int64_t image_sweep_garbage(struct runtime *rt, bool wait)
 {
     struct index_garbage garbage;
     struct err err;
@@ -212,7 +213,7 @@ int64_t image_sweep_garbage(struct runtime *rt)
         return 0;
     }
     for (size_t i = 0; i < garbage.layers_n; i++)
-        bytes += delete_layer(rt, garbage.layers[i], garbage.layer_bytes[i]);
+        bytes += delete_layer(rt, garbage.layers[i], garbage.layer_bytes[i], wait);
     for (size_t i = 0; i < garbage.blobs_n; i++)
         bytes += delete_blob(rt, garbage.blobs[i]);
     index_garbage_release(&garbage);

@@ -23,8 +23,8 @@ int image_sweep(struct runtime *rt, struct err *err);
 int image_sweep_leftovers(struct runtime *rt, bool dry_run, int64_t *bytes, struct err *err);
 
 /* Delete what index_collect finds. Returns the bytes that gave. Troubles are logged: what stays is
- * swept at the next start. */
-int64_t image_sweep_garbage(struct runtime *rt);
+ * swept at the next start. Without @wait, large layers are deleted in the background. */
+int64_t image_sweep_garbage(struct runtime *rt, bool wait);
 
 /* The bytes that deleting @garbage would give. */
 int64_t image_sweep_bytes(struct runtime *rt, const struct index_garbage *garbage);

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "runtime/common/internal.h"
+#include "runtime/common/trash.h"
 #include "runtime/volume/files_sync.h"
 
 #include <dirent.h>
@@ -150,7 +151,7 @@ void files_copy_release(struct runtime *rt, const char *user)
         cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
         cleanup_free char *gone = str_printf("%s/" GONE "%s-%s", top, user, e->d_name);
         if (str_starts(e->d_name, GONE))
-            file_remove_tree(dir, NULL);
+            trash_remove(rt->trash, dir, NULL);
         if (e->d_name[0] == '.' || str_starts(e->d_name, GONE))
             continue;
         pthread_mutex_lock(&users_lock);
@@ -161,7 +162,7 @@ void files_copy_release(struct runtime *rt, const char *user)
         if (written)
             log_info("volume", "keeping %s/data because a program wrote to it", dir);
         if (taken && file_sync_dir(top, NULL) == 0)
-            file_remove_tree(gone, NULL);
+            trash_remove(rt->trash, gone, NULL);
     }
     closedir(all);
 }
