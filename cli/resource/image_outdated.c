@@ -90,8 +90,9 @@ const struct command command_image_outdated = {
     .summary = "show which services could run a newer image",
     .details = "Check the registries for tags that now point to a different image, and for newer\n"
                "versions of the same form: 1.27.4-alpine is an update for 1.27.3-alpine, but\n"
-               "1.28 and 1.28.0-rc1 are not. No layers are downloaded. -q prints only the names\n"
-               "of outdated services.\n\n"
+               "1.28 and 1.28.0-rc1 are not. An image that is older than the running one is\n"
+               "never offered. No layers are downloaded. -q prints only the names of outdated\n"
+               "services.\n\n"
                "The names of loaded images stay private: unless the deploy found an image in a\n"
                "registry, it is looked up only when you specify its stack or service.\n\n"
                "Run 'wherry deploy --pull' to pick up a changed tag. For a newer version, edit\n"

@@ -155,7 +155,8 @@ struct outdated_image {
     char *patch; /* the newest tag of each kind; "": there is none */
     char *minor;
     char *major;
-    char *reason; /* why something is not known */
+    char *reason;        /* why something is not known */
+    bool not_comparable; /* its tag cannot be compared with the others */
 } RECORD(outdated_image);
 
 struct outdated_reply {

@@ -21,6 +21,7 @@ struct survey {
     int64_t until_ms;
     bool pending;
     char digest[IMAGE_DIGEST_SIZE];
+    bool moved_back; /* @digest is an older image */
     struct image_versions versions;
     struct err err;
 };
@@ -63,20 +64,38 @@ int outdated_ref(const struct spec *spec, struct image_ref *ret, struct err *err
     return 0;
 }
 
+/* Such as a commit hash: it neither moves nor has successors that we could tell. */
+static bool is_opaque(const char *tag)
+{
+    return !image_tag_is_version(tag) && !image_tag_is_channel(tag);
+}
+
+/* Why "current" would say more than is known; NULL: it would not. */
+static const char *doubt_of(const struct survey *s)
+{
+    if (s->err.code)
+        return s->err.msg;
+    if (is_opaque(s->ref.tag))
+        return "cannot compare its tag with others: it is not a version";
+    if (s->versions.undecided)
+        return "cannot compare its tag with others: the highest ones are older images";
+    return *s->ref.digest ? NULL : "its tag was not resolved when it was deployed";
+}
+
 static void describe(const struct survey *s, struct outdated_image *image)
 {
     const struct image_versions *v = &s->versions;
-    const char *reason = s->err.code      ? s->err.msg
-                         : *s->ref.digest ? NULL
-                                          : "its tag was not resolved when it was deployed";
+    const char *reason = doubt_of(s);
     image->moved = *s->digest && *s->ref.digest && !str_equal(s->digest, s->ref.digest);
     image->patch = str_copy(v->patch);
     image->minor = str_copy(v->minor);
     image->major = str_copy(v->major);
     image->reason = str_copy(reason);
-    image->state = image->moved || *v->patch || *v->minor || *v->major ? FRESHNESS_OUTDATED
-                   : reason                                            ? FRESHNESS_UNKNOWN
-                                                                       : FRESHNESS_CURRENT;
+    image->not_comparable = s->moved_back || v->undecided || is_opaque(s->ref.tag);
+    image->state = (image->moved && !s->moved_back) || *v->patch || *v->minor || *v->major
+                       ? FRESHNESS_OUTDATED
+                   : reason ? FRESHNESS_UNKNOWN
+                            : FRESHNESS_CURRENT;
 }
 
 static void answer(struct inquiry *q)
@@ -116,15 +135,18 @@ static void work(void *arg)
     struct err ignored;
     int rv = image_newer_digest(d->runtime, &s->ref, &d->giving_up, s->digest, &s->err);
     if (rv == 0 || rv == ERR_NOTFOUND)
-        image_newer_versions(d->runtime, &s->ref, &d->giving_up, &s->versions,
+        image_newer_versions(d->runtime, &s->ref, IMAGE_STEP_MAJOR, &d->giving_up, &s->versions,
                              rv == 0 ? &s->err : &ignored);
+    if (s->err.code == 0 && !str_equal(s->digest, s->ref.digest))
+        s->moved_back = image_newer_check_moved(d->runtime, &s->ref, s->digest, &d->giving_up,
+                                                &s->err) == ERR_CONFLICT;
 }
 
 static void on_surveyed(void *arg)
 {
     struct survey *s = arg;
     s->pending = false;
-    s->until_ms = clock_boot_ms() + (s->err.code ? KEEP_FAILURE_MS : KEEP_MS);
+    s->until_ms = clock_boot_ms() + (s->err.code && !s->moved_back ? KEEP_FAILURE_MS : KEEP_MS);
     for (struct inquiry *q = s->daemon->outdated->inquiries, *next; q; q = next) {
         next = q->next;
         collect(q);

@@ -50,8 +50,11 @@ static int look(struct updater *u, struct err *err)
         zone_load(str_or_empty(spec->auto_update.time_zone), &zone, err) < 0)
         return err->code;
     zone_release(&zone);
+    enum image_step largest = spec->auto_update.only == VERSION_MAJOR   ? IMAGE_STEP_MAJOR
+                              : spec->auto_update.only == VERSION_MINOR ? IMAGE_STEP_MINOR
+                                                                        : IMAGE_STEP_PATCH;
     if (spec->auto_update.only != VERSION_DIGEST &&
-        image_newer_versions(d->runtime, &ref, &d->giving_up, &versions, err) < 0)
+        image_newer_versions(d->runtime, &ref, largest, &d->giving_up, &versions, err) < 0)
         return err->code;
     const char *tag = choose(&versions, spec->auto_update.only);
     size_t kept = strlen(spec->image) - (*tag ? strlen(ref.tag) : 0);
@@ -63,6 +66,8 @@ static int look(struct updater *u, struct err *err)
         return err->code;
     if (str_equal(digest, ref.digest))
         return 0;
+    if (!*tag && image_newer_check_moved(d->runtime, &ref, digest, &d->giving_up, err) < 0)
+        return err->code;
     if (pin_name(spec->image, digest, &u->change.image_digest, err) < 0)
         return err->code;
     u->change.image = str_printf("%.*s%s", (int)kept, spec->image, tag);

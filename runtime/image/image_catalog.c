@@ -75,14 +75,14 @@ bool image_catalog_lookup(struct runtime *rt, const char *name, struct image_lis
 }
 
 void image_catalog_versions(struct runtime *rt, const struct image_listing *listed,
-                            struct image_versions *versions)
+                            struct image_candidates *candidates)
 {
     struct index_content *c = index_content(rt->index);
     cleanup_free char *prefix = str_printf("%s/%s:", listed->ref.registry, listed->ref.repository);
     pthread_mutex_lock(&c->catalog_lock);
     for (size_t i = 0; i < c->catalog_n; i++)
         if (str_starts(c->catalog[i].name, prefix))
-            image_versions_add(versions, listed->ref.tag, c->catalog[i].name + strlen(prefix));
+            image_candidates_add(candidates, listed->ref.tag, c->catalog[i].name + strlen(prefix));
     pthread_mutex_unlock(&c->catalog_lock);
 }
 

@@ -12,7 +12,7 @@
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
 
-struct image_versions;
+struct image_candidates;
 
 struct image_catalog_entry {
     char *name; /* normalized, with a tag or a digest */
@@ -42,7 +42,7 @@ bool image_catalog_lookup(struct runtime *rt, const char *name, struct image_lis
 
 /* Note the pushed tags that are newer than that of @listed. */
 void image_catalog_versions(struct runtime *rt, const struct image_listing *listed,
-                            struct image_versions *versions);
+                            struct image_candidates *candidates);
 
 /* True when this machine gave the tag of @listed to another image after the push. Blocks. */
 bool image_catalog_hides(struct runtime *rt, const struct image_listing *listed);

@@ -9,65 +9,55 @@
 #include "runtime/image/image_helper.h"
 #include "runtime/image/registry_settings.h"
 
-#include <ctype.h>
+#include <pthread.h>
+#include <time.h>
 
 enum {
-    NUMBERS_MAX = 4,
-    DIGITS_MAX = 14,
     ASK_MS = 120000,
+    REMEMBERED = 128,
+    DATED_FROM_S = 11 * 365 * 86400, /* reproducible builds say 1970 or 1980 */
 };
 
-struct version {
-    bool v;
-    int64_t numbers[NUMBERS_MAX];
-    int n;
-    const char *variant;
-};
+/* Registries count the reading of a manifest as a pull, so each is read once. */
+static struct {
+    char digest[IMAGE_DIGEST_SIZE];
+    int64_t created_s;
+} dates[REMEMBERED];
+static size_t dates_next;
+static pthread_mutex_t dates_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static bool parse(const char *tag, struct version *ret)
+void image_candidates_add(struct image_candidates *candidates, const char *current, const char *tag)
 {
-    *ret = (struct version){.v = *tag == 'v'};
-    for (tag += ret->v;; tag++) {
-        size_t digits = strspn(tag, "0123456789");
-        if (digits == 0 || digits > DIGITS_MAX || ret->n == NUMBERS_MAX)
-            return false;
-        ret->numbers[ret->n++] = strtoll(tag, NULL, 10);
-        tag += digits;
-        if (*tag != '.' || !isdigit((unsigned char)tag[1]))
-            break;
-    }
-    ret->variant = tag;
-    return !isalpha((unsigned char)*tag) || ret->n > 1; /* "3f2a91c" is a commit */
+    enum image_step step = image_tag_step(current, tag);
+    if (step == IMAGE_STEP_NONE)
+        return;
+    char(*tags)[IMAGE_TAG_MAX + 1] = candidates->tags[step];
+    size_t at = 0;
+    while (at < IMAGE_CANDIDATES_MAX && *tags[at] && image_tag_compare(tags[at], tag) > 0)
+        at++;
+    if (at == IMAGE_CANDIDATES_MAX || str_equal(tags[at], tag))
+        return;
+    memmove(tags + at + 1, tags + at, (IMAGE_CANDIDATES_MAX - 1 - at) * sizeof(*tags));
+    str_fill(tags[at], sizeof(*tags), tag);
 }
 
-/* The place of the number that makes @tag newer than @current; -1: it is not. */
-static int newer_at(const char *current, const char *tag)
+/* Seconds since 1970 of an RFC 3339 time; 0: it is none, or not a real date. */
+static int64_t parse_created(const char *text)
 {
-    struct version a, b;
-    if (!parse(current, &a) || !parse(tag, &b) || a.v != b.v || a.n != b.n ||
-        !str_equal(a.variant, b.variant))
-        return -1;
-    if (b.numbers[0] > 100 + 10 * a.numbers[0]) /* a date beside versions: 3 and 20240606 */
-        return -1;
-    for (int i = 0; i < a.n; i++)
-        if (a.numbers[i] != b.numbers[i])
-            return b.numbers[i] > a.numbers[i] ? i : -1;
-    return -1;
-}
-
-void image_versions_add(struct image_versions *versions, const char *current, const char *tag)
-{
-    int at = strlen(tag) <= IMAGE_TAG_MAX ? newer_at(current, tag) : -1;
-    char *best = at == 0 ? versions->major : at == 1 ? versions->minor : versions->patch;
-    if (at >= 0 && (!*best || newer_at(best, tag) >= 0))
-        str_fill(best, IMAGE_TAG_MAX + 1, tag);
+    struct tm tm = {0}, zone = {0};
+    const char *rest = strptime(str_or_empty(text), "%Y-%m-%dT%H:%M:%S", &tm);
+    if (!rest || !strptime(rest + strspn(rest, ".0123456789"), "%z", &zone))
+        return 0;
+    int64_t seconds = timegm(&tm) - zone.tm_gmtoff;
+    return seconds >= DATED_FROM_S ? seconds : 0;
 }
 
 struct question {
     const struct image_ref *ref;
     const atomic_bool *cancel;
     int64_t until_ms;
-    struct image_versions versions;
+    struct image_candidates *candidates;
+    int64_t created_s;
     char digest[IMAGE_DIGEST_SIZE];
 };
 
@@ -76,8 +66,10 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
 {
     struct question *q = arg;
     *ret_answer = IMAGE_ANSWER_NONE;
-    if (n == 2 && str_equal(words[0], "tag") && image_helper_decode(words[1]))
-        image_versions_add(&q->versions, q->ref->tag, words[1]);
+    if (n == 2 && str_equal(words[0], "tag") && q->candidates && image_helper_decode(words[1]))
+        image_candidates_add(q->candidates, q->ref->tag, words[1]);
+    else if (n == 2 && str_equal(words[0], "created") && image_helper_decode(words[1]))
+        q->created_s = parse_created(words[1]);
     else if (n == 2 && str_equal(words[0], "digest") && image_digest_valid(words[1]))
         str_fill(q->digest, sizeof(q->digest), words[1]);
     else
@@ -124,17 +116,153 @@ static bool was_pushed(struct runtime *rt, const struct image_ref *ref, struct i
     return image_catalog_find(rt, &tag, ret) || image_catalog_find(rt, ref, ret);
 }
 
-int image_newer_versions(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
-                         struct image_versions *ret, struct err *err)
+static bool recall_date(const char *digest, int64_t *ret_s)
+{
+    size_t i = 0;
+    pthread_mutex_lock(&dates_lock);
+    while (i < REMEMBERED && !str_equal(dates[i].digest, digest))
+        i++;
+    if (i < REMEMBERED)
+        *ret_s = dates[i].created_s;
+    pthread_mutex_unlock(&dates_lock);
+    return i < REMEMBERED;
+}
+
+static void remember_date(const char *digest, int64_t created_s)
+{
+    pthread_mutex_lock(&dates_lock);
+    str_fill(dates[dates_next].digest, IMAGE_DIGEST_SIZE, digest);
+    dates[dates_next].created_s = created_s;
+    dates_next = (dates_next + 1) % REMEMBERED;
+    pthread_mutex_unlock(&dates_lock);
+}
+
+static bool local_date(struct runtime *rt, const struct image_ref *ref, int64_t *ret_s)
+{
+    cleanup_free char *name = image_ref_key(ref);
+    struct image_details details = {0};
+    struct err ignored;
+    if (image_details(rt, name, &details, &ignored) < 0 &&
+        image_details(rt, ref->digest, &details, &ignored) < 0)
+        return false;
+    *ret_s = parse_created(details.created);
+    image_details_release(&details);
+    return true;
+}
+
+/* When the image with the digest of @ref was created; 0: it does not say, or it was pushed to
+ * other nodes only. */
+static int date_of(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
+                   int64_t *ret_s, struct err *err)
 {
     struct question q = {.ref = ref, .cancel = cancel};
-    struct version version;
     struct image_listing listed;
+    *ret_s = 0;
+    if (recall_date(ref->digest, ret_s) || local_date(rt, ref, ret_s) ||
+        was_pushed(rt, ref, &listed))
+        return 0;
+    int rv = ask(rt, "created", &q, err);
+    if (rv < 0)
+        return rv;
+    remember_date(ref->digest, q.created_s);
+    *ret_s = q.created_s;
+    return 0;
+}
+
+static int date_of_tag(struct runtime *rt, const struct image_ref *repository, const char *tag,
+                       const atomic_bool *cancel, int64_t *ret_s, struct err *err)
+{
+    struct image_ref ref = *repository;
+    char digest[IMAGE_DIGEST_SIZE];
+    str_fill(ref.tag, sizeof(ref.tag), tag);
+    ref.digest[0] = '\0';
+    int rv = image_newer_digest(rt, &ref, cancel, digest, err);
+    if (rv < 0)
+        return rv;
+    str_fill(ref.digest, sizeof(ref.digest), digest);
+    return date_of(rt, &ref, cancel, ret_s, err);
+}
+
+/* Of the image that runs or, if that is not to be had, of its tag. */
+static int running_date(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
+                        int64_t *ret_s, struct err *err)
+{
+    struct err why = {0};
+    int rv = *ref->digest ? date_of(rt, ref, cancel, ret_s, &why) : ERR_NOTFOUND;
+    if (rv == ERR_NOTFOUND)
+        rv = date_of_tag(rt, ref, ref->tag, cancel, ret_s, &why);
+    return rv < 0 ? err_set_from(err, &why, rv, "cannot tell the age of its image: %s", why.msg)
+                  : 0;
+}
+
+/* The first of @tags whose image is not older than @running_s. */
+static int choose(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
+                  char (*tags)[IMAGE_TAG_MAX + 1], int64_t running_s, char *ret_tag,
+                  bool *ret_undecided, struct err *err)
+{
+    for (size_t i = 0; i < IMAGE_CANDIDATES_MAX; i++) {
+        struct err why = {0};
+        int64_t created_s = 0;
+        int rv =
+            *tags[i] && running_s ? date_of_tag(rt, ref, tags[i], cancel, &created_s, &why) : 0;
+        if (rv < 0 && rv != ERR_NOTFOUND)
+            return err_set_from(err, &why, rv, "cannot tell the age of %.60s: %s", tags[i],
+                                why.msg);
+        if (rv == 0 && (created_s == 0 || created_s >= running_s)) {
+            str_fill(ret_tag, IMAGE_TAG_MAX + 1, tags[i]);
+            return 0;
+        }
+    }
+    *ret_undecided = true;
+    return 0;
+}
+
+int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
+                         const atomic_bool *cancel, struct image_versions *ret, struct err *err)
+{
+    cleanup_free struct image_candidates *candidates = mem_alloc(1, sizeof(*candidates));
+    struct question q = {.ref = ref, .cancel = cancel, .candidates = candidates};
+    struct image_versions versions = {0};
+    char *chosen[] = {[IMAGE_STEP_MAJOR] = versions.major,
+                      [IMAGE_STEP_MINOR] = versions.minor,
+                      [IMAGE_STEP_PATCH] = versions.patch};
+    struct image_listing listed;
+    int64_t running_s = -1;
     if (was_pushed(rt, ref, &listed))
-        image_catalog_versions(rt, &listed, &q.versions);
-    else if (parse(ref->tag, &version) && ask(rt, "tags", &q, err) < 0)
+        image_catalog_versions(rt, &listed, candidates);
+    else if (image_tag_is_version(ref->tag) && ask(rt, "tags", &q, err) < 0)
         return err->code;
-    *ret = q.versions;
+    for (size_t step = largest; step < ARRAY_SIZE(chosen); step++) {
+        if (!*candidates->tags[step][0])
+            continue;
+        if ((running_s < 0 && running_date(rt, ref, cancel, &running_s, err) < 0) ||
+            choose(rt, ref, cancel, candidates->tags[step], running_s, chosen[step],
+                   &versions.undecided, err) < 0)
+            return err->code;
+    }
+    *ret = versions;
+    return 0;
+}
+
+int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, const char *digest,
+                            const atomic_bool *cancel, struct err *err)
+{
+    struct image_ref moved = *ref;
+    int64_t running_s = 0, moved_s = 0;
+    struct err why = {0};
+    str_fill(moved.digest, sizeof(moved.digest), digest);
+    int rv = *ref->digest ? date_of(rt, ref, cancel, &running_s, &why) : 0;
+    if (rv == ERR_NOTFOUND) /* many registries delete what has lost its tag */
+        return 0;
+    if (rv == 0 && running_s > 0)
+        rv = date_of(rt, &moved, cancel, &moved_s, &why);
+    if (rv < 0)
+        return err_set_from(err, &why, rv, "cannot tell the age of its image: %s", why.msg);
+    if (moved_s > 0 && moved_s < running_s)
+        return err_set(
+            err, ERR_CONFLICT,
+            "tag %.60s now points to an older image; 'wherry deploy --pull' goes back to it",
+            ref->tag);
     return 0;
 }
 

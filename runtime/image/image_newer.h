@@ -2,33 +2,49 @@
 /*
  * image_newer - has a tag moved, and are there newer versions beside it? Any thread.
  *
- * A version is one to four numbers with dots, perhaps after a "v" and before a variant:
- * "1.27.3-alpine". Only tags of the same form are compared, so that one is followed by
- * "1.27.4-alpine", but not by "1.28", "1.27.4" or "1.28.0-rc1".
+ * Tags are compared as format/image_version.h says. An image that was created before the running
+ * one is never newer, whatever its tag. Images that give no real date are compared by their tags
+ * alone.
  */
 #ifndef WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 
 #include "runtime/image/format/image_name.h"
+#include "runtime/image/format/image_version.h"
 
 #include <stdatomic.h>
 
 struct runtime;
 
-/* The newest tags whose first, second, or a later number is the first to differ; "": none. */
+enum {
+    IMAGE_CANDIDATES_MAX = 8, /* for each step: reading a date counts against a registry's limit */
+};
+
+/* For each enum image_step the highest tags, in descending order and ended by "". */
+struct image_candidates {
+    char tags[IMAGE_STEP_NONE][IMAGE_CANDIDATES_MAX][IMAGE_TAG_MAX + 1];
+};
+
+/* The newest tag for each step; "": none. */
 struct image_versions {
     char major[IMAGE_TAG_MAX + 1];
     char minor[IMAGE_TAG_MAX + 1];
     char patch[IMAGE_TAG_MAX + 1];
+    bool undecided; /* all candidates of a step were older images, and there may be more */
 };
 
-/* Note @tag in @versions if it is a newer version of @current. Pure. */
-void image_versions_add(struct image_versions *versions, const char *current, const char *tag);
+/* Note @tag in @candidates if it is a higher version than @current. Pure. */
+void image_candidates_add(struct image_candidates *candidates, const char *current,
+                          const char *tag);
 
-/* Ask the registry for newer versions of the tag of @ref; a tag that is no version has none.
- * Blocks, for two minutes at most or until @cancel is set. */
-int image_newer_versions(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
-                         struct image_versions *ret, struct err *err);
+/* Ask the registry for newer versions of the tag of @ref, up to a step of @largest. A tag that is
+ * not a version has none. Blocks, for two minutes a request at most or until @cancel is set. */
+int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
+                         const atomic_bool *cancel, struct image_versions *ret, struct err *err);
+
+/* The tag of @ref has moved to @digest. ERR_CONFLICT when that image is older. Blocks likewise. */
+int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, const char *digest,
+                            const atomic_bool *cancel, struct err *err);
 
 /* Ask what the tag of @ref stands for. That is the digest of @ref if it is still the tag's, or that
  * of one of the tag's platforms. Blocks likewise. */

@@ -138,6 +138,11 @@ static int run_moved(char **argv, int64_t max_bytes, struct err *err)
     return run_online(argv, max_bytes, true, newer_digest, err);
 }
 
+static int run_created(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, newer_created, err);
+}
+
 static int run_tags(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, newer_tags, err);
@@ -300,7 +305,7 @@ static const struct mode {
     {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
     {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
     {"moved", 5, run_moved},      {"tags", 5, run_tags},         {"archs", 5, run_archs},
-    {"unfold", 5, run_tokens},    {"fold", 4, run_tokens},
+    {"unfold", 5, run_tokens},    {"fold", 4, run_tokens},       {"created", 5, run_created},
 };
 
 enum {

@@ -98,7 +98,68 @@ static int list(struct registry *registry, struct err *err)
     return rv;
 }
 
-static int ask(const struct settings *settings, const char *name, bool tags, struct err *err)
+/* The image for this machine, or else any: those of one index are built together. */
+static int choose_image(const struct buf *content, char digest[IMAGE_DIGEST_SIZE], struct err *err)
+{
+    struct image_index index;
+    int rv = image_index_parse(str_or_empty(content->data), content->len, &index, err);
+    if (rv < 0)
+        return rv;
+    const struct image_index_entry *entry = image_index_choose(&index);
+    for (size_t i = 0; i < index.n && !entry; i++)
+        entry = index.entries[i].attestation ? NULL : &index.entries[i];
+    if (entry)
+        str_fill(digest, IMAGE_DIGEST_SIZE, entry->blob.digest);
+    image_index_release(&index);
+    return entry ? 0 : err_set(err, ERR_NOTFOUND, "the index lists no image");
+}
+
+static int report_config(struct registry *registry, const struct buf *content, struct err *err)
+{
+    enum {
+        TIME_MAX = 64,
+    };
+    struct image_manifest manifest;
+    cleanup_buf struct buf config = BUF_INIT;
+    json_auto_t *root = NULL;
+    if (image_manifest_parse(str_or_empty(content->data), content->len, &manifest, err) < 0 ||
+        document_get_config(registry, manifest.config.digest, &config, err) < 0 ||
+        image_json_load("image config", str_or_empty(config.data), config.len, &root, err) < 0)
+        return err->code;
+    const char *created = str_or_empty(json_string_value(json_object_get(root, "created")));
+    if (*created && strlen(created) <= TIME_MAX)
+        report_path("created", created);
+    return 0;
+}
+
+static int report_created(struct registry *registry, const char *image, struct err *err)
+{
+    char digest[IMAGE_DIGEST_SIZE], read[IMAGE_DIGEST_SIZE];
+    str_fill(digest, sizeof(digest), image);
+    for (int depth = 0; depth <= DOCUMENT_DEPTH_MAX; depth++) {
+        cleanup_buf struct buf content = BUF_INIT;
+        enum image_document kind;
+        if (document_get(registry, digest, digest, &content, read, err) < 0)
+            return err->code;
+        int rv = image_document_kind(str_or_empty(content.data), content.len, &kind, err);
+        if (rv == ERR_UNSUPPORTED) /* schema 1, which nothing can run */
+            return err_set(err, ERR_NOTFOUND, "the image has an obsolete format");
+        if (rv == 0 && kind == IMAGE_DOCUMENT_MANIFEST)
+            return report_config(registry, &content, err);
+        if (rv < 0 || (rv = choose_image(&content, digest, err)) < 0)
+            return rv;
+    }
+    return err_set(err, ERR_UNSUPPORTED, "image indexes are nested too deeply");
+}
+
+enum question {
+    QUESTION_DIGEST,
+    QUESTION_TAGS,
+    QUESTION_CREATED,
+};
+
+static int ask(const struct settings *settings, const char *name, enum question question,
+               struct err *err)
 {
     struct image_ref ref;
     struct registry *registry = NULL;
@@ -109,7 +170,9 @@ static int ask(const struct settings *settings, const char *name, bool tags, str
     struct registries *set = registries_new(settings, &ref, "pull");
     int rv = registry_new(set, &registry, err);
     if (rv == 0)
-        rv = tags ? list(registry, err) : compare(registry, &ref, running, err);
+        rv = question == QUESTION_TAGS      ? list(registry, err)
+             : question == QUESTION_CREATED ? report_created(registry, running, err)
+                                            : compare(registry, &ref, running, err);
     registry_free(registry);
     registries_free(set);
     return rv;
@@ -119,12 +182,19 @@ int newer_digest(const struct settings *settings, const char *name, int folder_f
                  int64_t max_bytes, struct err *err)
 {
     (void)folder_fd, (void)max_bytes;
-    return ask(settings, name, false, err);
+    return ask(settings, name, QUESTION_DIGEST, err);
 }
 
 int newer_tags(const struct settings *settings, const char *name, int folder_fd, int64_t max_bytes,
                struct err *err)
 {
     (void)folder_fd, (void)max_bytes;
-    return ask(settings, name, true, err);
+    return ask(settings, name, QUESTION_TAGS, err);
+}
+
+int newer_created(const struct settings *settings, const char *name, int folder_fd,
+                  int64_t max_bytes, struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return ask(settings, name, QUESTION_CREATED, err);
 }

@@ -19,4 +19,8 @@ int newer_digest(const struct settings *settings, const char *name, int folder_f
 int newer_tags(const struct settings *settings, const char *name, int folder_fd, int64_t max_bytes,
                struct err *err);
 
+/* Report when the image NAME@DIGEST was created, as "created TIME"; nothing if it does not say. */
+int newer_created(const struct settings *settings, const char *name, int folder_fd,
+                  int64_t max_bytes, struct err *err);
+
 #endif

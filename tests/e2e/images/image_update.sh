@@ -96,6 +96,38 @@ test_case "without updates the file counts again" eval 'w 1 deploy -f "$(stack f
 w 1 deploy -d -f "$(stack '{schedule: "@every 1s", only: minor}' false)" >/dev/null 2>&1
 test_case "minor versions, if they are asked for" wait_for 30 "it" runs 1.3.0 "done"
 
+dated() { # dated YEAR TAG...: an image that was created then
+    local config hex location
+    config=$(curl -fs "http://$registry/v2/app/blobs/$(jq -r .config.digest "$LAB_RUN/old")" | jq -c ".created = \"$1-01-01T00:00:00.5Z\"")
+    hex=$(printf %s "$config" | sha256sum | cut -c1-64)
+    location=$(curl -fsS -X POST -D - -o /dev/null "http://$registry/v2/app/blobs/uploads/" | tr -d '\r' | awk 'tolower($1) == "location:" {print $2}')
+    curl -fsS -X PUT -H 'Content-Type: application/octet-stream' --data-binary "$config" "$location&digest=sha256:$hex"
+    jq -c ".config += {digest: \"sha256:$hex\", size: ${#config}}" "$LAB_RUN/old" >"$LAB_RUN/dated"
+    tag dated "${@:2}"
+}
+dated 2021 20.04.1-ls100
+dated 2024 5.1.2-ls7 edge sha-3f2a91c
+dated 2025 5.1.3-ls9 6.0.0-ls10
+ages() { # ages UPDATE
+    compose ages <<YAML
+name: ages
+services:
+  seed: {image: "$registry/app:5.1.2-ls7", deploy: {replicas: 0}, x-wherry: {update: $1}}
+  edge: {image: "$registry/app:edge", deploy: {replicas: 0}, x-wherry: {update: ${1/major/digest}}}
+  commit: {image: "$registry/app:sha-3f2a91c", deploy: {replicas: 0}, x-wherry: {update: $1}}
+YAML
+}
+w 1 deploy -d -f "$(ages false)" >/dev/null 2>&1
+dated 2022 edge
+age_of() { w 1 image outdated --json "ages.$1" | tee /dev/stderr | jq -e ".[0] | $2"; }
+test_case "a higher tag of an older image is not offered" age_of seed '[.patch, .major] == ["5.1.3-ls9", "6.0.0-ls10"]'
+test_case "a tag that moved to an older image is not an update" age_of edge '.state == "unknown" and (.reason | test("older image"))'
+test_case "a commit hash is not reported as current" age_of commit '.state == "unknown" and .not_comparable'
+w 1 deploy -d -f "$(ages '{schedule: "@every 1s", only: major}')" >/dev/null 2>&1
+test_case "the updater skips the older image" wait_for 30 "it" eval 'w 1 inspect ages.seed | jq -e ".[0].image | endswith(\":6.0.0-ls10\")"'
+test_case "the updater does not follow a tag back to an older image" wait_for 30 "it" unwell "points to an older image" 1
+w 1 rm ages >/dev/null
+
 registry_stop
 test_case "a registry that is gone shows in status" wait_for 30 "it" unwell "cannot check for a newer" 1
 test_case "and in the list" outdated same '.state == "unknown" and (.reason | test("5000"))'
