@@ -128,6 +128,7 @@ struct err;
     X(ROLLOUT_PAUSED, "rollout_paused")                                                            \
     X(ROLLED_BACK, "rolled_back")                                                                  \
     X(JOB_FAILED, "job_failed")                                                                    \
+    X(TAG_NOT_COMPARABLE, "tag_not_comparable")                                                    \
     X(UPDATE_CHECK_FAILED, "update_check_failed")                                                  \
     X(SITE_BLOCKED, "site_blocked")                                                                \
     X(SITE_ERROR, "site_error")                                                                    \

@@ -70,6 +70,7 @@
     X(INGRESS_WEIGHT, 78, ingress_weight)                                                          \
     X(AUTO_UPDATE, 93, auto_update)                                                                \
     X(ROLLOUT_SET, 46, rollout_set)                                                                \
+    X(TASK_STOP, 115, task_stop)                                                                   \
     X(TASK_MOVE, 47, task_move)                                                                    \
     X(SOLO_ACT, 60, solo_act)                                                                      \
     X(TASK_RELEASE, 48, task_release)                                                              \
@@ -428,6 +429,14 @@ struct change_task_move {
     int64_t node_id;
     char *reason;
 } RECORD(change_task_move);
+
+/* Stop a task and keep its slot stopped, or start it again. ERR_CONFLICT: the task has ended, or is
+ * about to. ERR_INVALID: it belongs to a job or is a single container. */
+struct change_task_stop {
+    int64_t task_id;
+    bool start;
+    int64_t grace_ms; /* as task.stop_grace_ms */
+} RECORD(change_task_stop);
 
 /* The leader: a task that was held (DESIRED_READY) starts. Refused (ERR_CONFLICT) while another of
  * its slot is meant to run. */

@@ -466,6 +466,17 @@ struct task_address {
 /* The cause of a revision that a deploy made. Stored and compared too. */
 #define CAUSE_DEPLOYED "deployed"
 
+/* A slot whose task was stopped with `docker stop`. */
+struct stopped_slot {
+    int64_t slot;
+} RECORD(stopped_slot);
+
+/* The modification time of all files in the copies of a file set (base/fileset.h). */
+struct files_time {
+    char *digest;
+    int64_t modified_ms; /* a whole second */
+} RECORD(files_time);
+
 struct service {
     int64_t id;
     int64_t stack_id;
@@ -495,6 +506,11 @@ struct service {
     int64_t updated_ms;
     int64_t created_index;
     int64_t modified_index;
+    /* Tasks in these slots stay stopped until they are started, or a revision replaces them. */
+    struct stopped_slot *stopped_slots FIELD(.since = 10);
+    size_t stopped_slots_n;
+    struct files_time *files_times FIELD(.since = 10); /* of this revision and the one before */
+    size_t files_times_n;
 } RECORD(service);
 
 enum {
@@ -619,6 +635,8 @@ struct task {
     int64_t modified_index;
     char *reason FIELD(.since = 10); /* of @message (base/reason.h) */
     struct task_problem problem FIELD(.since = 10);
+    bool stopped FIELD(.since = 10); /* keep the container, but do not run it (stopped_slot) */
+    int64_t stop_grace_ms FIELD(.since = 10); /* of that stop; 0: the spec's; -1: kill at once */
 } RECORD(task);
 
 enum availability {
@@ -712,6 +730,8 @@ struct volume {
     int64_t files_ms FIELD(.since = 9);
     int64_t created_index;
     int64_t modified_index;
+    char *checkout FIELD(.since = 10); /* that sent @files (runtime/volume/files_checkout.h) */
+    char *source FIELD(.since = 10);   /* "HOST:PATH" of the directory that it was deployed from */
 } RECORD(volume);
 
 enum token_kind {
@@ -800,7 +820,9 @@ struct deploy_volume {
     size_t labels_n;
     char *folder FIELD(.since = 9); /* these two as in struct volume; "": unchanged */
     char *files FIELD(.since = 9);
-    char *home FIELD(.since = 9); /* name of the member that has @folder */
+    char *home FIELD(.since = 9);      /* name of the member that has @folder */
+    char *checkout FIELD(.since = 10); /* these two as in struct volume */
+    char *source FIELD(.since = 10);
 } RECORD(deploy_volume);
 
 enum content_kind {

@@ -45,6 +45,16 @@ struct files_service {
     size_t mounts_n;
 } RECORD(files_service);
 
+/* A directory or file that a service of any stack mounts. */
+struct files_use {
+    char *service; /* "stack.service" */
+    char *node;    /* that has @path; "": the service has a copy, or a volume that was filled */
+    char *host;    /* without @node: the machine that has @path, and that deployed it */
+    char *path;    /* absolute */
+    char *project; /* of a copy: the directory of its Compose file on @host */
+    bool writes;   /* false: it has a read-only copy */
+} RECORD(files_use);
+
 struct files_look_reply {
     char *node;     /* the member that answers */
     bool here;      /* the caller is on its machine, and both see the same folder */
@@ -55,6 +65,9 @@ struct files_look_reply {
     size_t volumes_n;
     struct files_service *services;
     size_t services_n;
+    int64_t level; /* the cluster's feature level; 0: below 10 */
+    struct files_use *uses;
+    size_t uses_n;
 } RECORD(files_look_reply);
 
 struct files_path_request {
@@ -97,6 +110,7 @@ struct files_compare_request {
     struct bytes list; /* of the set; without it the member fetches the set */
     char **parts;      /* paths in the volume that services mount */
     size_t parts_n;
+    char *checkout; /* as in struct volume */
 } RECORD(files_compare_request);
 
 struct files_paths {
@@ -109,7 +123,8 @@ struct files_compare_reply {
     struct files_paths written;
     struct files_paths deleted;
     struct files_paths conflicts;
-    char **parts; /* in which something changes */
+    struct files_paths kept; /* the set lacks them, but its checkout never sent them */
+    char **parts;            /* in which something changes */
     size_t parts_n;
 } RECORD(files_compare_reply);
 

@@ -71,6 +71,7 @@ enum verb_flags {
     X("service.foresee", dry_run_request, plan_reply, api_service_foresee, VERB_READ | VERB_SEE)   \
     X("job.list", filter_request, job_list_reply, api_job_list, VERB_READ | VERB_SEE)              \
     X("task.move", task_move_request, empty, api_task_move, VERB_FRESH | VERB_DEPLOY)              \
+    X("task.stop", change_task_stop, empty, api_task_stop, VERB_FRESH)                             \
     X("task.list", filter_request, task_list_reply, api_task_list, VERB_READ | VERB_SEE)           \
     X("notify.add", notify_add_request, empty, api_notify_add, VERB_FRESH)                         \
     X("notify.list", empty, notify_list_reply, api_notify_list, VERB_READ)                         \

@@ -86,6 +86,24 @@ int auto_update_validate(const struct spec *spec, const char *object, struct err
 
 /* --- apply_revision.c ---------------------------------------------------------------------- */
 
+/* True when the tasks in @slot of @service are to stay stopped. */
+bool slot_is_stopped(const struct service *service, int64_t slot);
+
+/* @service has a new spec: forget the stopped slots that it lacks, or all if it @replaces_tasks. */
+void stopped_slots_revise(struct service *service, bool replaces_tasks);
+
+/* Start the stopped tasks of @service, and write it if that changes it. */
+void stopped_slots_start(struct apply *apply, struct service *service);
+
+/* @service is about to get @spec: choose a time for each file set that is new to it. Services of a
+ * stack share copies, so the time of one of the @siblings is taken over. */
+void files_times_revise(struct apply *apply, struct service *service, const struct spec *spec,
+                        const struct service *siblings, size_t siblings_n);
+
+/* As service_revise(), where the services of the stack are at hand. */
+bool service_revise_among(struct apply *apply, struct service *service, const struct spec *spec,
+                          const char *cause, const struct service *siblings, size_t siblings_n);
+
 /* Give @service the spec @spec (copied) as a new revision, or as the same one when only its number
  * of replicas or the like differs, and write it; tasks that need not be replaced belong to it then.
  * @cause: see struct service. Returns false when there was nothing to do. */

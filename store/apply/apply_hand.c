@@ -26,6 +26,8 @@ int apply_service_stop(struct apply *apply, const struct change_service_stop *ch
     if (find_service(apply, change->stack, change->service, &service, err) < 0 ||
         docker_run_refuse(&service, err) < 0)
         return err->code;
+    if (change->start)
+        stopped_slots_start(apply, &service);
     if (service.stopped == change->start) {
         cleanup_free char *title = service_title(&service);
         service.stopped = !change->start;

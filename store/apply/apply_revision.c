@@ -144,6 +144,12 @@ static void set_spec(struct service *service, const struct spec *spec)
 bool service_revise(struct apply *apply, struct service *service, const struct spec *spec,
                     const char *cause)
 {
+    return service_revise_among(apply, service, spec, cause, NULL, 0);
+}
+
+bool service_revise_among(struct apply *apply, struct service *service, const struct spec *spec,
+                          const char *cause, const struct service *siblings, size_t siblings_n)
+{
     cleanup_free char *title = service_title(service);
     enum spec_change change = spec_change_at(store_level(apply->store), &service->spec, spec);
     if (!service->removed && change == SPEC_SAME)
@@ -154,6 +160,7 @@ bool service_revise(struct apply *apply, struct service *service, const struct s
         set_spec(service, spec);
     } else {
         keep_revision(apply, service);
+        files_times_revise(apply, service, spec, siblings, siblings_n);
         service->revision++;
         service->removed = false;
         set_spec(service, spec);
@@ -162,6 +169,7 @@ bool service_revise(struct apply *apply, struct service *service, const struct s
         if (change < SPEC_REPLACE)
             runs_take_over(apply, service);
     }
+    stopped_slots_revise(service, change == SPEC_REPLACE);
     service->updated_ms = apply->now_ms;
     apply_put(apply, TABLE_SERVICE, service);
     revisions_trim(apply, service->id);

@@ -276,6 +276,7 @@ static void service_create(struct deploy *deploy, const struct deploy_service *g
                                 .updated_ms = apply->now_ms,
                                 .cause = str_copy("deployed"),
                                 .revision_ms = apply->now_ms};
+    files_times_revise(apply, service, &given->spec, deploy->services, deploy->services_n);
     record_copy(&spec_type, &given->spec, &service->spec);
     if (!deploy->write_late)
         apply_put(apply, TABLE_SERVICE, service);
@@ -312,7 +313,8 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
                                                &spec) == SPEC_REPLACE;
         if (!str_equal(spec.image, service->spec.image))
             record_release(&auto_update_state_type, &service->auto_update);
-        if (service_revise(deploy->apply, service, &spec, "deployed"))
+        if (service_revise_among(deploy->apply, service, &spec, "deployed", deploy->services,
+                                 deploy->services_n))
             deploy->touched[service - deploy->services] = true;
     }
     if (!deploy->fixed_first)

@@ -197,6 +197,7 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .node_id = node->id,
                         .revision = service->revision,
                         .desired = change->hold ? DESIRED_READY : DESIRED_RUN,
+                        .stopped = slot_is_stopped(service, change->slot),
                         .job_id = change->job_id,
                         .network_task = change->network_task,
                         .hops = change->beside ? hops_before(apply, service, change->slot) : 0,

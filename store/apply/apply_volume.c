@@ -66,7 +66,16 @@ static void set_source(struct apply *apply, struct volume *volume,
         volume->home_node_id = home.id;
         volume->files_ms = 0;
     }
-    if (*str_or_empty(given->files) && !str_equal(volume->files, given->files)) {
+    if (*str_or_empty(given->source)) {
+        free(volume->source);
+        volume->source = str_copy(given->source);
+    }
+    /* Restored content (no files_ms) is newer than this set, whoever sends it again. */
+    bool resent = volume->files_ms != 0 &&
+                  !str_equal(str_or_empty(volume->checkout), str_or_empty(given->checkout));
+    if (*str_or_empty(given->files) && (resent || !str_equal(volume->files, given->files))) {
+        free(volume->checkout);
+        volume->checkout = str_copy(given->checkout);
         free(volume->files);
         volume->files = str_copy(given->files);
         volume->files_ms = apply->now_ms;
