@@ -91,7 +91,6 @@ static const struct {
     {"service.history", "yyyy"},
     {"service.why", "yyyy"},
     {"task.move", "yynn"},
-    {"task.stop", "ynnn"},
     {"job.list", "yyyy"},
     {"service.foresee", "yyyy"},
     {"cluster.inspect", "yyyy"},
