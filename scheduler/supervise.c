@@ -33,6 +33,9 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
     if (task->desired == DESIRED_READY && !task->ready && now_ms < patience_ms &&
         (tally->patience_ms == 0 || patience_ms < tally->patience_ms))
         tally->patience_ms = patience_ms;
+    if (task->stopped &&
+        task->desired == DESIRED_RUN) /* it has not failed, and is not on its way */
+        return;
     if (!task_is_healthy(task) && task->state != TASK_COMPLETE)
         tally->unsettled++;
     if (has_failed(task, now_ms)) {

@@ -240,6 +240,20 @@ static void check_shared_networks(struct reader *r)
             check_network_of(r, i);
 }
 
+/* Watchtower would stop a task and then fail to create its replacement. */
+static void warn_of_watchtower(struct reader *r, size_t i)
+{
+    const struct spec *spec = &r->project.services[i].spec;
+    const char *image = basename(str_or_empty(spec->image));
+    const char *wanted =
+        pair_get(spec->labels, spec->labels_n, "com.centurylinklabs.watchtower.enable");
+    if ((str_starts(image, "watchtower") && strchr(":@", image[strlen("watchtower")])) ||
+        str_equal(wanted, "true"))
+        compose_warn(
+            r, r->drafts[i].key,
+            "Watchtower cannot update services; add 'x-wherry: {update: true}' to them instead");
+}
+
 void compose_check(struct reader *r)
 {
     struct compose_project *p = &r->project;
@@ -255,6 +269,8 @@ void compose_check(struct reader *r)
     for (size_t i = 0; i < p->services_n; i++)
         for (size_t k = 0; k < p->services[i].spec.depends_on_n; k++)
             check_condition(r, i, k);
+    for (size_t i = 0; i < p->services_n; i++)
+        warn_of_watchtower(r, i);
     compose_settle_resources(r);
     compose_settle_names(r);
 }

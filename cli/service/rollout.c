@@ -76,6 +76,9 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
         note(reason == REASON_WAITING_FOR_DEPENDENCY ? &e->depends : &e->unfit, t);
         return;
     }
+    if (t->revision == revision && legacy_task_reason(t->reason, t->message) == REASON_STOPPED &&
+        str_equal(t->desired, "run"))
+        return;
     if (t->away) /* another takes its place, or nothing is asked for there now */
         return;
     bool held = str_equal(t->desired, "ready");

@@ -133,7 +133,7 @@ static void count_tasks(const struct picture *p, const struct service *s, struct
         info->running += !down && t->state == TASK_RUNNING;
         info->healthy += healthy;
         info->complete += t->state == TASK_COMPLETE && current;
-        info->updated += current && (healthy || t->state == TASK_COMPLETE);
+        info->updated += current && (healthy || t->state == TASK_COMPLETE || t->stopped);
         *ret_old |= !current;
         *ret_failed |= t->state == TASK_FAILED;
         if (!*ret_message && *str_or_empty(t->message) && !task_is_healthy(t))
@@ -161,7 +161,8 @@ static const char *state_of(const struct service *s, const struct service_info *
 {
     if (s->removed)
         return "removing";
-    if (s->stopped)
+    if (s->stopped || (!old && info->running == 0 && s->stopped_slots_n > 0 &&
+                       (int64_t)s->stopped_slots_n >= info->replicas))
         return "stopped";
     if (s->rollout == ROLLOUT_PAUSED || s->rollout == ROLLOUT_ROLLBACK_PAUSED)
         return "paused";
@@ -375,7 +376,7 @@ static const char *target_of(const struct picture *p, const struct task *t)
 static void describe_failure(const struct picture *p, const struct task *t, struct task_info *info)
 {
     enum task_condition condition = task_condition(&p->view, t);
-    if (t->desired != DESIRED_RUN || condition < CONDITION_DEGRADED)
+    if (t->desired != DESIRED_RUN || t->stopped || condition < CONDITION_DEGRADED)
         return;
     info->failing = condition == CONDITION_FAILING;
     if (*str_or_empty(info->message) || condition == CONDITION_FAILED)

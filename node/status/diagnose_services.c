@@ -5,6 +5,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/status/task_condition.h"
+#include "runtime/image/format/image_name.h"
+#include "runtime/image/format/image_version.h"
 
 /* One service, looked at. */
 struct looked {
@@ -15,6 +17,7 @@ struct looked {
     int64_t running;            /* … and do, or are done */
     int64_t well;               /* … and are not failing either */
     int64_t away;               /* … or are on nodes that are down */
+    int64_t stopped;            /* … or were stopped one by one */
     const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
     enum task_condition worst;
     const struct unplaced *waits; /* a slot that no member takes, the first */
@@ -42,6 +45,10 @@ static bool count_task(struct looked *l, const struct task *t)
     bool heir = t->desired == DESIRED_READY && t->problem.crashes > 0;
     if (t->desired != DESIRED_RUN && !heir)
         return false;
+    if (t->stopped) {
+        l->stopped += !heir;
+        return !heir;
+    }
     enum task_condition condition = task_condition(l->view, t);
     if (condition >= CONDITION_DEGRADED && condition > l->worst) {
         l->failing = t;
@@ -287,6 +294,29 @@ static bool was_watched(const struct view *view, const struct service *s)
     return last && last->seen;
 }
 
+static void say_stopped_tasks(const struct looked *l, struct health_reply *to)
+{
+    if (l->stopped == 0)
+        return;
+    cleanup_free char *advice = str_printf("run 'docker start', or 'wherry start %s'", l->name);
+    diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, advice,
+                 "%" PRId64 " of %" PRId64 " tasks stopped through Docker's API", l->stopped,
+                 l->wanted);
+}
+
+static void say_tag(const struct looked *l, struct health_reply *to)
+{
+    const struct spec *spec = &l->service->spec;
+    struct image_ref ref;
+    if (!*str_or_empty(spec->auto_update.schedule) || spec->auto_update.only == VERSION_DIGEST ||
+        image_ref_parse(str_or_empty(spec->image), &ref, NULL) < 0 || image_tag_is_version(ref.tag))
+        return;
+    diagnose_add(to, REASON_TAG_NOT_COMPARABLE, FINDING_WARNING, "service", l->name,
+                 "use a tag with a version, or 'only: digest' to follow this tag",
+                 "cannot compare its image tag %s with others, so 'update' finds no newer versions",
+                 ref.tag);
+}
+
 void diagnose_service(const struct view *view, const struct plan *plan, const struct service *s,
                       struct health_reply *to)
 {
@@ -307,6 +337,8 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         diagnose_add(to, REASON_UPDATE_CHECK_FAILED, FINDING_WARNING, "service", name,
                      "it will retry within 15 minutes; run 'wherry image outdated' to check now",
                      "cannot check for a newer image: %s", s->auto_update.problem);
+    say_tag(&l, to);
+    say_stopped_tasks(&l, to);
     bool job_failed = mode_is_job(s->spec.mode) && say_job(&l, to);
     if (l.waits)
         say_waits(&l, to);
@@ -314,10 +346,10 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
         say_fails(&l, to);
     else if (say_blocked(&l, to))
         return;
-    else if (l.after || (l.well < l.wanted && !job_failed))
+    else if (l.after || (l.well + l.stopped < l.wanted && !job_failed))
         say_starts(&l, to);
     else
-        to->services_well += !job_failed;
+        to->services_well += !job_failed && l.stopped == 0;
 }
 
 void diagnose_services(const struct view *view, const struct plan *plan, diagnose_sees_cb sees,

@@ -54,7 +54,7 @@ struct agent *agent_new(struct daemon *d, const struct task *task, const struct 
     a->sequence = task->sequence;
     a->exit_code = task->exit_code;
     a->state_ms = task->state_ms;
-    a->ready = a->said_ready = spec_is_solo(spec) && task->ready;
+    a->ready = a->said_ready = (spec_is_solo(spec) || task->desired == DESIRED_RUN) && task->ready;
     a->said_run = task->run;
     a->said_health = task->health;
     a->reason = (unsigned short)legacy_task_reason(task->reason, task->message);
@@ -101,6 +101,8 @@ static int64_t grace_ms(const struct agent *a)
 {
     if (spec_is_solo(&a->spec) && a->spec.solo.grace_ms > 0)
         return a->spec.solo.grace_ms;
+    if (a->task.stop_grace_ms > 0)
+        return a->task.stop_grace_ms;
     return a->spec.stop_grace_ms ? a->spec.stop_grace_ms : GRACE_DEFAULT_MS;
 }
 
@@ -333,6 +335,8 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int 
     a->exit_code = exit_code;
     if (rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window))
         a->attempts = 0;
+    if (agent_stop_on_run_ended(a))
+        return;
     if (agent_docker_run_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
         agent_docker_run_rest(a, reason, message);
         return;
@@ -460,7 +464,8 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     if (rebooted) {
         reason = REASON_NODE_RESTARTED;
         str_fill(message, sizeof(message), "its node was rebooted");
-    } else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0) {
+    } else if ((ending || anew) && a->killed && a->spec.solo.grace_ms >= 0 &&
+               a->task.stop_grace_ms >= 0) {
         reason = REASON_STOP_TIMEOUT;
         say_killed(a, message, sizeof(message));
     } else if (err->code != 0 || state->status != CONTAINER_EXITED) {
@@ -486,7 +491,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
         }
         a->phase = AGENT_REMOVE;
         a->due_ms = 0; /* the rest of its grace is not needed */
-    } else if (anew && !spec_is_solo(&a->spec)) {
+    } else if (anew && !spec_is_solo(&a->spec) && !a->task.stopped) {
         on_run_ended(a, code ? code : EXIT_UNHEALTHY, rebooted, a->ailment_reason, a->ailment);
     } else {
         on_run_ended(a, code, rebooted, reason, message);
@@ -775,6 +780,8 @@ static void step_work(struct agent *a, int64_t now)
     case AGENT_START:
         if (spec_is_solo(&a->spec) && agent_docker_run_waits(a, now))
             break;
+        if (a->task.desired != DESIRED_READY && agent_stop_waits(a))
+            break;
         if (a->ready && a->task.desired != DESIRED_READY && has_own_address(&a->spec)) {
             /* The task before had it until now. */
             a->ready = false;
@@ -850,6 +857,7 @@ void agent_step(struct agent *a)
         agent_report(a);
     }
     agent_docker_run_step(a, now);
+    agent_stop_step(a, now);
     if (should_end(a) && a->phase < AGENT_DRAIN)
         begin_end(a);
     if (a->busy)

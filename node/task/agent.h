@@ -84,6 +84,7 @@ struct agent {
     int64_t check_tries; /* failures in this run, also those that do not count */
     bool checking;
     int64_t deadline_ms; /* of a single service's run, as its shim has it */
+    bool stopping;       /* the run is being ended for task.stopped */
     bool ailing;         /* the run is to be ended and begun anew */
     char ailment[120];   /* … for that reason */
 
@@ -201,6 +202,18 @@ void agent_docker_run_rest(struct agent *a, int reason, const char *message);
 
 /* In START: true when its next run does not begin now. */
 bool agent_docker_run_waits(struct agent *a, int64_t now);
+
+/* --- agent_stop.c: a task of a service that was stopped by itself (task.stopped) ---------------
+ */
+
+/* End its run. */
+void agent_stop_step(struct agent *a, int64_t now);
+
+/* Its run has ended. True when that was a stop, to which the restart policy does not apply. */
+bool agent_stop_on_run_ended(struct agent *a);
+
+/* In START: true when its next run does not begin now. */
+bool agent_stop_waits(struct agent *a);
 
 /* --- health.c --------------------------------------------------------------------------------- */
 

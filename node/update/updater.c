@@ -114,8 +114,8 @@ static int64_t due_ms(const struct service *s, int64_t now_ms)
     struct cron cron;
     struct zone zone = {0};
     struct err err;
-    if (!*str_or_empty(update->schedule) || s->removed || s->stopped || !settled ||
-        cron_parse(update->schedule, &cron, &err) < 0)
+    if (!*str_or_empty(update->schedule) || s->removed || s->stopped || s->stopped_slots_n > 0 ||
+        !settled || cron_parse(update->schedule, &cron, &err) < 0)
         return INT64_MAX;
     /* The state's time may be ahead, if a clock was wrong once. */
     int64_t last_ms = s->auto_update.looked_ms;

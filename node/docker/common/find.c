@@ -8,6 +8,8 @@
 #include "node/docker/common/swarm_id.h"
 #include "node/task/standalone.h"
 
+#define WATCHTOWER_LABEL "com.centurylinklabs.watchtower.enable"
+
 enum {
     ANSWER_MS = 5000, /* then the state alone speaks for a member */
 };
@@ -77,6 +79,9 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
         json_object_set_new(labels, SWARM_STACK_LABEL, docker_text(t->stack));
     json_object_set_new(labels, "com.docker.swarm.service.name", docker_text(service));
     json_object_set_new(labels, "com.docker.swarm.task.name", docker_text(c->name));
+    if (!json_object_get(labels,
+                         WATCHTOWER_LABEL)) /* it would stop a task, and cannot replace it */
+        json_object_set_new(labels, WATCHTOWER_LABEL, json_string("false"));
     label_id(d, labels, "service", t->service_id);
     label_id(d, labels, "task", t->id);
     label_id(d, labels, "node", t->node_id);

@@ -166,6 +166,30 @@ int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, 
                                      &spec->restart, err);
 }
 
+/* As `docker run -v` and `-p` would have given them. */
+static void show_bindings(const struct spec *spec, json_t *host)
+{
+    json_t *ports = json_object_get(host, "PortBindings");
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *m = &spec->mounts[i];
+        if (!*str_or_empty(m->source))
+            continue;
+        cleanup_free char *bind =
+            str_printf("%s:%s:%s", m->source, m->target, m->read_only ? "ro" : "rw");
+        json_array_append_new(json_object_get(host, "Binds"), docker_text(bind));
+    }
+    for (size_t i = 0; i < spec->ports_n; i++) {
+        const struct port_spec *p = &spec->ports[i];
+        cleanup_free char *key =
+            str_printf("%" PRId64 "/%s", p->target, protocol_names[p->protocol]);
+        if (!json_object_get(ports, key))
+            json_object_set_new(ports, key, json_array());
+        json_array_append_new(json_object_get(ports, key),
+                              json_pack("{so so}", "HostIp", docker_text(p->host_ip), "HostPort",
+                                        json_sprintf("%" PRId64, p->published)));
+    }
+}
+
 json_t *docker_config_show(const struct spec *spec)
 {
     static const char *const policies[] = {
@@ -189,6 +213,8 @@ json_t *docker_config_show(const struct spec *spec)
         json_object_set_new(dot ? host : config, dot ? dot + 1 : keys[i].path,
                             show_key(&keys[i], spec));
     }
+    if (!spec_is_solo(spec))
+        show_bindings(spec, host);
     json_object_update_recursive(config, given);
     if (*str_or_empty(spec->options.runtime)) /* an isolation rule may have changed it */
         json_object_set_new(host, "Runtime", json_string(spec->options.runtime));

@@ -193,7 +193,12 @@ static void create(struct docker_request *q)
             return;
         }
     }
-    if (*docker_string(q->body, "Image"))
+    if (json_object_get(docker_get(q->body, "Labels"), "com.docker.swarm.task.id"))
+        docker_refuse(
+            q, 400,
+            "this would be a copy of a service's task (label com.docker.swarm.task.id); to "
+            "update the service's image automatically, add 'x-wherry: {update: true}' to it");
+    else if (*docker_string(q->body, "Image"))
         ask(q, NULL);
     else
         docker_refuse(q, 400, "the container configuration requires an Image");

@@ -5,6 +5,7 @@
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
+#include "node/docker/container/task_lifecycle.h"
 
 #include <signal.h>
 
@@ -59,7 +60,9 @@ static void on_first_start(struct docker_request *q, const struct err *err, cons
 static void start(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    if (spec_is_solo(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
+    if (c->task.stopped)
+        docker_task_start(q);
+    else if (spec_is_solo(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
         docker_answer(q, 304, NULL);
     else if (is_task(c))
         refuse_task(q, "restart");
@@ -76,25 +79,34 @@ static void send_signal(struct docker_request *q, docker_reply_cb cb)
                 cb, NULL);
 }
 
-static void end_run(struct docker_request *q, bool again)
+/* The parameter t; -1: it is not given. False: @q was refused. */
+static bool read_grace(struct docker_request *q, int64_t *ret_ms)
 {
-    struct docker_container *c = q->container;
     const char *text = docker_query(q, "t");
     char *end;
     int64_t seconds = strtol(text, &end, 10);
     if (*end) {
         docker_refuse(q, 400, "invalid value for t: %s", text);
-        return;
+        return false;
     }
+    *ret_ms = !*text ? -1 : (seconds < 0 || seconds > STOP_MAX_S ? STOP_MAX_S : seconds) * 1000;
+    return true;
+}
+
+static void end_run(struct docker_request *q, bool again)
+{
+    struct docker_container *c = q->container;
+    int64_t grace_ms;
+    if (!read_grace(q, &grace_ms))
+        return;
     if (*docker_query(q, "signal"))
         send_signal(q, NULL);
     docker_call(q, "container.stop",
-                &(struct container_stop_request){
-                    .node = c->node,
-                    .container = c->local,
-                    .has_grace = *text,
-                    .grace_ms = (seconds < 0 || seconds > STOP_MAX_S ? STOP_MAX_S : seconds) * 1000,
-                    .restart = again},
+                &(struct container_stop_request){.node = c->node,
+                                                 .container = c->local,
+                                                 .has_grace = grace_ms >= 0,
+                                                 .grace_ms = grace_ms > 0 ? grace_ms : 0,
+                                                 .restart = again},
                 on_started, NULL);
 }
 
@@ -112,17 +124,12 @@ static void give_up(struct docker_request *q)
                   q->container->node, q->container->name);
 }
 
-static bool is_removal(const struct docker_request *q)
-{
-    return str_equal(q->route->method, "DELETE");
-}
-
 /* A restart keeps the container, and so its id, if the restart policy is sure to bring it back. */
 static bool keeps_container(const struct docker_request *q)
 {
     const struct docker_container *c = q->container;
-    return str_ends(q->route->path, "/restart") && c->task.state == TASK_RUNNING &&
-           c->spec.restart.condition == RESTART_ANY && c->spec.restart.max_attempts == 0;
+    return c->task.state == TASK_RUNNING && c->spec.restart.condition == RESTART_ANY &&
+           c->spec.restart.max_attempts == 0;
 }
 
 static void await_end(struct docker_request *q)
@@ -138,7 +145,7 @@ static void await_end(struct docker_request *q)
 
 static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
-    const char *text = is_removal(q) ? "0" : docker_query(q, "t");
+    const char *text = docker_query(q, "t");
     int64_t given_s = strtol(text, NULL, 10), own_ms = q->container->spec.stop_grace_ms;
     bool given = *text && given_s >= 0 && given_s < STOP_MAX_S;
     int64_t grace_ms = given ? given_s * 1000 : own_ms ? own_ms : GRACE_MS;
@@ -152,13 +159,14 @@ static void on_ending(struct docker_request *q, const struct err *err, const voi
     await_end(q);
 }
 
-/* As in Swarm, its service makes up for it. */
-static void end_task(struct docker_request *q)
+static void restart_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
     if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
-        refuse_task(q, is_removal(q) ? "rm" : basename(q->route->path));
+        refuse_task(q, "restart");
+    else if (c->task.stopped)
+        docker_task_start(q);
     else if (keeps_container(q))
         docker_call(q, "container.signal",
                     &(struct container_signal_request){c->node, c->local, name}, on_ending, NULL);
@@ -169,12 +177,25 @@ static void end_task(struct docker_request *q)
                     on_ending, NULL);
 }
 
+static void stop_task(struct docker_request *q)
+{
+    int64_t grace_ms;
+    if (mode_is_job(q->container->spec.mode))
+        refuse_task(q, "stop");
+    else if (read_grace(q, &grace_ms))
+        docker_task_stop(q, grace_ms < 0 ? 0 : grace_ms == 0 ? -1 : grace_ms);
+}
+
+/* A task that has not begun yet is about to. */
 static void stop(struct docker_request *q)
 {
-    if (rests(q))
+    const struct task *task = &q->container->task;
+    bool waits =
+        is_task(q->container) && !task_is_terminal(task->state) && !(task->stopped && task->ready);
+    if (rests(q) && !waits)
         docker_answer(q, 304, NULL);
     else if (is_task(q->container))
-        end_task(q);
+        stop_task(q);
     else
         end_run(q, false);
 }
@@ -182,7 +203,7 @@ static void stop(struct docker_request *q)
 static void restart(struct docker_request *q)
 {
     if (is_task(q->container))
-        end_task(q);
+        restart_task(q);
     else
         end_run(q, true);
 }
@@ -201,8 +222,11 @@ static void kill_it(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     const char *name = docker_query(q, "signal");
-    if (is_task(c) || rests(q) || (*name && container_signal_number(name) != SIGKILL))
+    if (mode_is_job(c->spec.mode) || rests(q) ||
+        (*name && container_signal_number(name) != SIGKILL))
         send_signal(q, on_needs_run);
+    else if (is_task(c))
+        docker_task_stop(q, -1);
     else
         docker_call(q, "container.stop",
                     &(struct container_stop_request){
@@ -246,10 +270,11 @@ static void remove_it(struct docker_request *q)
     if (docker_flag(q, "link"))
         docker_refuse(q, 501,
                       "removing a link is not supported: recreate the container without it");
-    else if (is_task(c) && docker_flag(q, "force"))
-        end_task(q);
-    else if (is_task(c))
-        refuse_task(q, "rm");
+    else if (is_task(c)) /* its service would start another on the same data at once */
+        docker_refuse(q, 409,
+                      "%s is a task of a service: use 'docker stop', 'wherry restart %s.%s' or "
+                      "'wherry rm %s.%s'",
+                      c->name, c->task.stack, c->task.service, c->task.stack, c->task.service);
     else
         docker_call(q, "container.remove",
                     &(struct container_remove_request){c->node, c->local, docker_flag(q, "force")},

@@ -117,14 +117,7 @@ link=$LAB_RUN/link.sock
 test_case "it has the rights of the daemon's socket" [ "$(stat -c '%a %g' "$LAB_RUN/1/docker.sock")" = "$(stat -c '%a %g' "$LAB_RUN/1/wherry.sock")" ]
 test_case "a service mounts the socket" w 1 deploy -f "$file"
 test_case "and sees the cluster" soon '"/tools_agent.1' mounted
-replaced() { # by this command
-    local old
-    old=$(d inspect -f '{{.Id}}' tools.agent.1) && d "$@" "$old" && says "No such" d container inspect "$old" &&
-        soon '^running' state tools.agent.1 && soon "^x$" inside tools.agent wget -qO- http://127.0.0.1/starts
-}
 test_case "a task is restarted in place" eval 'soon "^x$" inside tools.agent cat /www/starts && d restart tools.agent.1 && soon "^xx$" inside tools.agent cat /www/starts'
-test_case "a stopped one is replaced" replaced stop
-test_case "so is a removed one" replaced rm -f
 test_case "enable spares another socket" says "may belong to Docker" w 1 docker enable --path "$LAB_RUN/2/docker.sock"
 test_case "enable" w 1 docker enable --path "$link"
 test_case "a certificate" w 1 docker cert --role viewer --out "$LAB_RUN/viewer" laptop

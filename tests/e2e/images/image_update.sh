@@ -126,6 +126,7 @@ test_case "a commit hash is not reported as current" age_of commit '.state == "u
 w 1 deploy -d -f "$(ages '{schedule: "@every 1s", only: major}')" >/dev/null 2>&1
 test_case "the updater skips the older image" wait_for 30 "it" eval 'w 1 inspect ages.seed | jq -e ".[0].image | endswith(\":6.0.0-ls10\")"'
 test_case "the updater does not follow a tag back to an older image" wait_for 30 "it" unwell "points to an older image" 1
+test_case "status reports a tag that update cannot compare" unwell "cannot compare its image tag sha-3f2a91c" 1
 w 1 rm ages >/dev/null
 
 registry_stop

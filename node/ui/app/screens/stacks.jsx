@@ -52,9 +52,17 @@ export function Ready({ services }) {
 }
 
 export function Newer({ services }) {
-  const found = cluster.outdated.filter(
-    (o) => o.state === "outdated" && services.some((s) => s.name === `${o.stack}.${o.service}` && s.image === o.image),
+  const own = cluster.outdated.filter((o) =>
+    services.some((s) => s.name === `${o.stack}.${o.service}` && s.image === o.image),
   );
+  const found = own.filter((o) => o.state === "outdated");
+  const unknown = own.find((o) => o.state === "unknown" && o.not_comparable);
+  if (!found.length && unknown)
+    return (
+      <span class="mark" title={unknown.reason}>
+        cannot compare image tag
+      </span>
+    );
   if (!found.length) return null;
   const tags = [found[0].patch, found[0].minor, found[0].major].filter(Boolean).join(", ");
   return (

@@ -1,0 +1,64 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What Docker's clients do to the tasks of services: filter, stop, start, remove and copy them.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+begin dtasks 1
+export DOCKER_HOST=unix://$LAB_RUN/1/docker.sock DOCKER_CONFIG=$LAB_RUN/docker-config
+load busybox 1
+d() { timeout -k 5 120 "${DOCKER:-/usr/bin/docker}" "$@"; }
+is() { # is TEXT COMMAND...
+    local out
+    out=$("${@:2}" 2>&1)
+    [ "$out" = "$1" ] || { echo "it is '$out', not '$1'"; return 1; }
+}
+file=$(compose shop <<'YAML'
+services:
+  db:
+    image: demo/busybox:1
+    pull_policy: never
+    restart: "no"
+    command: [sh, -c, 'trap "exit 7" TERM; printf x >>/data/starts; sleep 9999 & wait']
+    volumes: [data:/data]
+    ports: ["8080:80"]
+    deploy: {update_config: {monitor: 1ms}}
+volumes: {data: {}}
+YAML
+)
+w 1 deploy -f "$file" >/dev/null
+id=$(d ps -q)
+state() { d inspect -f '{{.State.Status}} {{.State.ExitCode}}' "$id"; }
+started() { wait_for 30 "the start" is "$1" cat "$LAB_DATA/1/volumes/shop_data/starts"; }
+after() { d "${@:2}" "$id" && is "$1" state; } # after STATE COMMAND...
+
+test_case "a name filter is a regular expression" is "$id" d ps -q -f 'name=^/(blog|shop)_db\.\d'
+test_case "a group in a name filter does not match half a name" is "" d ps -q -f 'name=(tmp|shop|db)-old'
+test_case "an invalid name filter is refused" says "missing )" d ps -q -f 'name=(shop'
+test_case "a port filter takes a range" is "$id" d ps -q -f publish=8000-8100/tcp
+test_case "prune refuses a value that it does not understand" says "invalid filter 'dangling'" d image prune -f --filter dangling=maybe
+test_case "a task shows its binds and ports" is '["shop_data:/data:rw"] {"80/tcp":[{"HostIp":"","HostPort":"8080"}]}' \
+    d inspect -f '{{json .HostConfig.Binds}} {{json .HostConfig.PortBindings}}' "$id"
+test_case "a copy of a task is refused" says "x-wherry" d create -l com.docker.swarm.task.id=1 demo/busybox:1 true
+test_case "Watchtower is told to skip tasks" is "$id" d ps -q -f label=com.centurylinklabs.watchtower.enable=false
+test_case "a plan warns of Watchtower" grep "Watchtower cannot" <(w 1 plan -f "$(compose up <<<'services: {up: {image: nickfedor/watchtower, pull_policy: never}}')" 2>&1)
+test_case "a task cannot be removed" says "is a task of a service" d rm -f "$id"
+
+test_case "docker stop returns when the task has stopped" after "exited 7" stop
+test_case "ps says that the task is stopped" jq -e '.[0].reason == "stopped"' <(tasks 1 shop.db)
+test_case "status says that the task is stopped" grep "stopped through Docker" <(w 1 status)
+test_case "a deploy without changes leaves it stopped" w 1 deploy -f "$file"
+daemon_stop 1
+daemon_start 1
+test_case "docker start runs the same container again" after "running 0" start
+test_case "it did not run in between, though the daemon restarted" started xx
+test_case "docker kill keeps a task stopped" after "exited 137" kill
+test_case "wherry start starts a stopped task" w 1 start shop.db
+test_case "wherry start runs it once" started xxx
+d stop "$id" >/dev/null
+test_case "docker restart starts a stopped task" after "running 0" restart
+started xxxx
+d stop "$id" >/dev/null
+test_case "a forced update replaces a stopped task" d service update -d --force --no-resolve-image shop_db
+test_case "the task that replaces it runs" started xxxxx
+finish
