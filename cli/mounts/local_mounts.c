@@ -9,10 +9,13 @@
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
+#include "runtime/volume/files_checkout.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define cleanup_beside __attribute__((cleanup(local_mounts_release)))
 
@@ -47,6 +50,14 @@ static int look(struct local_mounts *b, bool sends, struct err *err)
         return err_set(err, rv,
                        "mounts with a relative path require all nodes to be upgraded; see 'wherry "
                        "node ls' for their versions");
+    char host[HOST_NAME_MAX + 1] = "";
+    gethostname(host, sizeof(host) - 1);
+    b->host = str_copy(host);
+    /* A new clone at the same path is another checkout, and a renamed one is the same. */
+    if (rv == 0 && b->look.level >= FILES_CHECKOUT_LEVEL)
+        b->checkout = b->options.mirror ? str_copy(FILES_ANY_CHECKOUT)
+                                        : str_printf("%s %" PRId64 " %" PRId64, host, request.inode,
+                                                     request.born_ms);
     return rv;
 }
 
@@ -64,8 +75,10 @@ static int survey(struct local_mounts *b, struct err *err)
     if (rv < 0)
         return rv;
     local_mounts_claim(b);
-    if ((rv = local_mounts_find(b, err)) == 0)
-        rv = local_mounts_scan(b, err);
+    if ((rv = local_mounts_find(b, err)) < 0)
+        return rv;
+    local_mounts_keep_live(b);
+    rv = local_mounts_scan(b, err);
     for (size_t i = 0; i < b->n && rv == 0; i++)
         rv = local_mounts_compare(b, &b->sources[i], err);
     return rv;
@@ -73,6 +86,8 @@ static int survey(struct local_mounts *b, struct err *err)
 
 static const char *home_of(const struct local_mounts *b, const struct source *s)
 {
+    if (s->live_node)
+        return s->live_node;
     if (s->root && s->root->in_place)
         return b->look.node;
     return s->root && s->root->known ? str_or_empty(s->root->known->home) : "";
@@ -81,7 +96,10 @@ static const char *home_of(const struct local_mounts *b, const struct source *s)
 static void describe(const struct local_mounts *b, const struct source *s, struct buf *out)
 {
     char size[UNITS_TEXT];
-    if (s->fate == FATE_MACHINE)
+    if (s->live_node)
+        buf_printf(out, "%s on %s itself, because another service writes to it", s->path,
+                   s->live_node);
+    else if (s->fate == FATE_MACHINE)
         buf_printf(out, "%s on the task's node", s->path);
     else if (s->fate == FATE_TRAVELS)
         buf_puts(out, "uploaded with the deploy");
@@ -127,7 +145,8 @@ static int send_source(struct local_mounts *b, struct source *s, struct err *err
         spread(b, s);
     }
     s->sent_bytes += bytes;
-    if (s->sent_bytes == 0 && s->updated == 0 && (s->fate != FATE_VOLUME || s->known))
+    if (s->sent_bytes == 0 && s->updated == 0 && (s->fate != FATE_VOLUME || s->known) &&
+        !s->live_node)
         return 0;
     buf_printf(&line, "%s: ", s->name);
     describe(b, s, &line);

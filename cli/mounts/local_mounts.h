@@ -17,6 +17,7 @@ struct cli;
 struct local_mounts_options {
     bool yes;       /* replace and delete without asking */
     bool keep_data; /* send nothing into volumes that exist */
+    bool mirror;    /* also delete files that other checkouts sent */
 };
 
 /* Send what @project mounts, asking first if that costs data, and make it ready to deploy. Prints a

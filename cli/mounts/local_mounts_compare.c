@@ -2,6 +2,7 @@
 /* What a source would change in the cluster, and what of that the user has to agree to. */
 #include "base/base.h"
 #include "base/file.h"
+#include "base/plural.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"
 #include "cli/mounts/local_mounts_internal.h"
@@ -52,6 +53,12 @@ static void take_answer(struct local_mounts *b, struct source *s, const char *no
     for (size_t i = 0; i < b->n; i++)
         for (size_t k = 0; k < reply->parts_n && b->sources[i].root == s; k++)
             b->sources[i].changed |= str_equal(b->sources[i].part, str_or_empty(reply->parts[k]));
+    if (reply->kept.first_n > 0)
+        buf_printf(&b->warnings,
+                   "%s: keeping %lld file%s on %s that another checkout deployed, such as %s; "
+                   "--mirror deletes such files\n",
+                   s->name, (long long)reply->kept.count, plural(reply->kept.count), node,
+                   str_or_empty(reply->kept.first[0]));
     if (reply->conflicts.count > 0)
         buf_printf(
             &b->questions,
@@ -74,6 +81,7 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
     struct files_compare_request request = {.node = (char *)(uintptr_t)node,
                                             .volume = s->volume,
                                             .digest = s->scan.digest,
+                                            .checkout = b->checkout,
                                             .parts = parts};
     struct err why = {0};
     if (list->len <= LIST_INLINE_MAX)
@@ -96,7 +104,7 @@ static int compare_on(struct local_mounts *b, struct source *s, const char *node
 static int compare_volume(struct local_mounts *b, struct source *s, struct err *err)
 {
     bool long_list = s->scan.documents[FILES_BLOB_LIST].len > LIST_INLINE_MAX;
-    if (!*s->scan.digest || str_equal(s->scan.digest, s->known->files))
+    if (!*s->scan.digest || (str_equal(s->scan.digest, s->known->files) && !b->options.mirror))
         return 0;
     if (long_list && b->dry_run) {
         buf_printf(&b->warnings,
@@ -174,6 +182,12 @@ int local_mounts_compare(struct local_mounts *b, struct source *s, struct err *e
     if (changed && s->kind == SOURCE_MISSING)
         buf_printf(&b->questions,
                    "%s no longer exists locally; its services would get an empty directory.\n",
+                   s->name);
+    else if (changed && s->fate == FATE_TRAVELS && s->kind == SOURCE_FOLDER &&
+             local_mounts_is_placeholder(s))
+        buf_printf(&b->warnings,
+                   "%s has only placeholder files here, and its services get nothing else; "
+                   "'wherry rollback' brings the earlier files back\n",
                    s->name);
     else if (old && !old->read_only)
         compare_copies(b, s, old, changed);

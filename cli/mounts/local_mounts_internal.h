@@ -40,7 +40,8 @@ struct source {
     char *volume;                     /* the name that a volume of it has */
     const struct files_volume *known; /* that volume, if the cluster has it */
     bool in_place;                    /* it is the volume, on this very machine */
-    struct files_scan scan;           /* without a digest if there is nothing to send */
+    const char *live_node;  /* FATE_MACHINE: another service writes to it there; or NULL */
+    struct files_scan scan; /* without a digest if there is nothing to send */
     int64_t sent_bytes;
     int64_t updated; /* files that change in its volume */
     bool changed;    /* the services that mount it must be updated */
@@ -51,7 +52,9 @@ struct local_mounts {
     struct compose_project *project;
     struct local_mounts_options options;
     bool dry_run;
-    char *folder; /* of the Compose file */
+    char *folder;   /* of the Compose file */
+    char *host;     /* the name of this machine */
+    char *checkout; /* as in struct volume; NULL: the cluster is too old */
     struct files_look_reply look;
     struct source *sources; /* sorted by path */
     size_t n;
@@ -89,6 +92,16 @@ const char *local_mounts_inside(const struct source *inner, const struct source 
 
 /* Free what @b holds. */
 void local_mounts_release(struct local_mounts *b);
+
+/* @path with links resolved, as far as it exists. The caller frees it. */
+char *local_mounts_resolve(const char *path);
+
+/* local_mounts_live.c: have read-only sources that another service writes to mounted live instead
+ * of copied, or warn where that cannot be done. */
+void local_mounts_keep_live(struct local_mounts *b);
+
+/* True when a directory has nothing but empty files, and files such as .gitkeep or README. */
+bool local_mounts_is_placeholder(const struct source *s);
 
 /* local_mounts_scan.c: read the sources that have something to send. One that is too large to
  * travel may become a volume. */

@@ -57,6 +57,8 @@ static void rewrite(const struct local_mounts *b, const char *service, struct mo
         m->kind = MOUNT_BIND;
         m->source = str_copy(s->path);
         m->no_copy = false;
+        m->create_source =
+            s->live_node && s->kind == SOURCE_MISSING && !local_mounts_is_like_file(s->path);
         return;
     }
     m->subpath = *s->part ? str_copy(s->part) : NULL;
@@ -106,6 +108,19 @@ static void add_inner_volumes(const struct local_mounts *b, struct spec *spec, s
     }
 }
 
+static void stay_with_writer(const struct local_mounts *b, struct spec *spec, size_t index)
+{
+    const struct source *s = local_mounts_source(b, spec->mounts[index].source);
+    if (!s || !s->live_node)
+        return;
+    for (size_t i = 0; i < spec->constraints_n; i++)
+        if (str_equal(spec->constraints[i].key, "node.hostname") && !spec->constraints[i].negated &&
+            str_equal(spec->constraints[i].value, s->live_node))
+            return;
+    LIST_ADD(spec->constraints) =
+        (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(s->live_node)};
+}
+
 static int add_volume(struct local_mounts *b, const struct source *s, struct err *err)
 {
     struct compose_project *p = b->project;
@@ -115,10 +130,15 @@ static int add_volume(struct local_mounts *b, const struct source *s, struct err
             return err_set(err, ERR_INVALID,
                            "%.80s conflicts with the name of volume %.100s: rename one of them",
                            s->name, s->volume);
+    char *source = b->checkout && !s->in_place && *s->name != '/'
+                       ? str_printf("%s:%s", b->host, s->real)
+                       : NULL;
     LIST_ADD(p->own_volumes) =
         (struct deploy_volume){.name = str_copy(s->volume),
                                .folder = s->in_place ? local_mounts_place(s) : NULL,
                                .home = s->in_place ? str_copy(b->look.node) : NULL,
+                               .checkout = *s->scan.digest ? str_copy(b->checkout) : NULL,
+                               .source = source,
                                .files = str_copy(s->scan.digest)};
     return 0;
 }
@@ -131,6 +151,7 @@ int local_mounts_rewrite(struct local_mounts *b, struct err *err)
         for (size_t k = 0; k < service->spec.mounts_n; k++) {
             if (service->spec.mounts[k].kind != MOUNT_FILES)
                 continue;
+            stay_with_writer(b, &service->spec, k);
             add_inner_volumes(b, &service->spec, k);
             rewrite(b, service->name, &service->spec.mounts[k]);
             /* What it writes to its copy of a file would stay behind. */

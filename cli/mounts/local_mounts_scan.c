@@ -3,6 +3,8 @@
 #include "base/base.h"
 #include "cli/mounts/local_mounts_internal.h"
 
+#include <fnmatch.h>
+
 enum {
     TRAVELS_MAX = 1 << 30, /* bytes; on a member, a larger source is used where it is */
 };
@@ -53,7 +55,24 @@ static int scan(const struct local_mounts *b, struct source *s, int64_t max_byte
     return files_scan(s->kind == SOURCE_MISSING ? NULL : s->path, &options, &s->scan, err);
 }
 
-static int scan_volume(const struct local_mounts *b, struct source *s, struct err *err)
+bool local_mounts_is_placeholder(const struct source *s)
+{
+    static const char *const patterns[] = {".git*",     ".hg*",         ".keep*",
+                                           ".empty",    ".placeholder", ".dockerignore",
+                                           ".DS_Store", "README",       "README.*"};
+    for (size_t i = 0; i < s->scan.set.n; i++) {
+        const struct fileset_entry *e = &s->scan.set.entries[i];
+        const char *slash = strrchr(e->path, '/');
+        bool known = e->size == 0;
+        for (size_t k = 0; k < ARRAY_SIZE(patterns) && s->kind == SOURCE_FOLDER; k++)
+            known |= fnmatch(patterns[k], slash ? slash + 1 : e->path, FNM_CASEFOLD) == 0;
+        if (!known)
+            return false;
+    }
+    return true;
+}
+
+static int scan_volume(struct local_mounts *b, struct source *s, struct err *err)
 {
     /* A volume of one file is that file's folder, in which a link would lead nowhere. */
     s->in_place = may_stay(b, s) && (!*s->part || str_equal(strrchr(s->real, '/') + 1, s->part));
@@ -61,17 +80,22 @@ static int scan_volume(const struct local_mounts *b, struct source *s, struct er
         return 0;
     int rv = scan(b, s, 0, err);
     /* A fresh checkout has no data, which is no wish to empty the volume. */
-    if (rv == 0 && s->known && s->scan.bytes == 0)
-        files_scan_release(&s->scan);
-    return rv;
+    if (rv < 0 || !s->known || !local_mounts_is_placeholder(s))
+        return rv;
+    if (s->scan.bytes > 0 && !str_equal(s->scan.digest, s->known->files))
+        buf_printf(&b->warnings, "%s has only placeholder files: its volume is left unchanged\n",
+                   s->name);
+    files_scan_release(&s->scan);
+    return 0;
 }
 
-static int scan_traveller(const struct local_mounts *b, struct source *s, struct err *err)
+static int scan_traveller(struct local_mounts *b, struct source *s, struct err *err)
 {
     bool stays = may_stay(b, s);
     struct err why = {0};
     int rv = scan(b, s, stays ? TRAVELS_MAX : 0, &why);
-    if ((rv == ERR_TOOBIG && (stays || s->known)) || (rv == 0 && s->known && s->scan.bytes == 0)) {
+    if ((rv == ERR_TOOBIG && (stays || s->known)) ||
+        (rv == 0 && s->known && local_mounts_is_placeholder(s))) {
         files_scan_release(&s->scan);
         s->fate = FATE_VOLUME;
         s->root = s;

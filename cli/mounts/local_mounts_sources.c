@@ -94,14 +94,14 @@ bool local_mounts_is_like_file(const char *path)
     return (*name && strchr(name + 1, '.') && !str_ends(name, ".d")) || str_ends(name, "file");
 }
 
-static char *resolve(const char *path)
+char *local_mounts_resolve(const char *path)
 {
     char *real = realpath(path, NULL);
     const char *slash = strrchr(path, '/');
     if (real || !slash || slash == path)
         return real ? real : str_copy(path);
     cleanup_free char *parent = str_printf("%.*s", (int)(slash - path), path);
-    cleanup_free char *above = resolve(parent);
+    cleanup_free char *above = local_mounts_resolve(parent);
     return str_printf("%s%s", above, slash);
 }
 
@@ -125,8 +125,9 @@ static int add_source(struct local_mounts *b, const char *name, struct err *err)
         return err_set(err, ERR_INVALID, "%.150s: the HOME variable is not set", name);
     struct source *s = &ARRAY_ADD(b->sources, b->n);
     bool ours = *name != '/';
-    *s = (struct source){
-        .name = str_copy(name), .path = path, .real = ours ? resolve(path) : str_copy(path)};
+    *s = (struct source){.name = str_copy(name),
+                         .path = path,
+                         .real = ours ? local_mounts_resolve(path) : str_copy(path)};
     if (ours && stat(path, &st) == 0)
         s->kind = S_ISDIR(st.st_mode)   ? SOURCE_FOLDER
                   : S_ISREG(st.st_mode) ? SOURCE_FILE
@@ -257,6 +258,8 @@ void local_mounts_release(struct local_mounts *b)
     }
     free(b->sources);
     free(b->folder);
+    free(b->host);
+    free(b->checkout);
     record_release(&files_look_reply_type, &b->look);
     buf_release(&b->questions);
     buf_release(&b->warnings);

@@ -103,6 +103,8 @@ const struct command command_plan = {
             BUILD_OPTIONS(struct plan_options),
             ARG_OPTION(struct plan_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
                        "plan a deploy with --keep-data"),
+            ARG_OPTION(struct plan_options, ARG_FLAG, beside.mirror, 0, "mirror", NULL,
+                       "plan a deploy with --mirror"),
             ARG_OPTION(struct plan_options, ARG_FLAG, exit_code, 0, "exit-code", NULL,
                        "exit with status 2 if there are changes"),
             ARG_END,
@@ -355,6 +357,8 @@ const struct command command_deploy = {
             BUILD_OPTIONS(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
                        "do not sync changes in writable directories (./data) to their volumes"),
+            ARG_OPTION(struct deploy_options, ARG_FLAG, beside.mirror, 0, "mirror", NULL,
+                       "also delete files from those volumes that another checkout deployed"),
             ARG_OPTION(
                 struct deploy_options, ARG_FLAG, beside.yes, 'y', "yes", NULL,
                 "overwrite files that a container also changed, and delete files, without asking"),

@@ -19,7 +19,9 @@ enum {
     FILES_KEEPERS = 3,    /* so many members keep every set, whether they run its tasks or not */
     FILES_NAMED_MAX = 10, /* paths in a reply; the rest is counted */
     FILES_PARTS_MAX = 1024,
-    FILES_CALL_MS = 60000,    /* for a call about a small set */
+    FILES_CHECKOUT_LEVEL =
+        10,                /* from this feature level on, nodes know checkouts and follow links */
+    FILES_CALL_MS = 60000, /* for a call about a small set */
     FILES_BYTES_PER_MS = 500, /* the slowest link or disk that a call waits for */
 };
 

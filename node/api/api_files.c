@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "node/api/api.h"
+#include "node/api/files_uses.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -167,6 +168,9 @@ void api_files_look(struct api_call *c, const void *request)
     reply->members_all = (int64_t)fileset_gc_members(d->store, &reply->members, &reply->members_n);
     list_volumes(d->store, stack, reply);
     list_services(d->store, stack, reply);
+    reply->level = store_level(d->store);
+    if (r->sends)
+        files_uses_list(c, reply);
     if (c->local && c->caller.trusted)
         jobs_run(d->call_jobs, work_here, on_done, w);
     else
@@ -284,6 +288,14 @@ static void on_change(void *arg, const char *path, enum files_change change)
     }
 }
 
+static void list_kept(int root_fd, const struct fileset *kept, struct files_paths *paths)
+{
+    for (size_t i = 0; i < kept->n; i++)
+        if (kept->entries[i].kind != FILESET_FOLDER && files_has(root_fd, &kept->entries[i]) &&
+            paths->count++ < FILES_NAMED_MAX)
+            LIST_ADD(paths->first) = str_copy(kept->entries[i].path);
+}
+
 static void work_compare_volume(void *arg)
 {
     struct work *w = arg;
@@ -303,9 +315,12 @@ static void work_compare_volume(void *arg)
         fileset_parse((const char *)r->list.data, r->list.len, &files->set, &w->err);
     else if (image_files_fetch(rt, r->digest, on_progress, w, &w->err) == 0)
         image_files_open(rt, r->digest, files, &w->err);
-    files_stamp_read(stamp, &old);
-    if (w->err.code == 0)
+    if (w->err.code == 0) {
+        cleanup_fileset struct fileset kept = {0};
+        files_stamp_read_for(stamp, r->checkout, &files->set, &old, &kept);
         files_foresee(fd, &old, &files->set, on_change, w);
+        list_kept(fd, &kept, &((struct files_compare_reply *)w->reply)->kept);
+    }
     fileset_release(&files->set);
 }
 

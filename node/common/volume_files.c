@@ -22,6 +22,7 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
     cleanup_free char *stamp = files_volume_stamp(rt, volume->name);
     const struct files_sync sync = {.digest = volume->files,
                                     .sent_ms = volume->files_ms,
+                                    .checkout = volume->checkout,
                                     .folder = folder,
                                     .stamp = stamp,
                                     .only_empty = volume->files_ms == 0,

@@ -55,6 +55,7 @@ struct agent_job {
     bool keeps_log;         /* when the container is removed */
     struct stopped_log log;
     char *stack;
+    struct service service;   /* zeroed unless it mounts copies of files */
     struct task_files beside; /* borrows from the above */
     atomic_bool cancelled;
     const atomic_bool *giving_up; /* the daemon's */
@@ -69,6 +70,7 @@ static void free_job(struct agent_job *job)
     for (size_t i = 0; job->volumes && i < job->volumes_n; i++)
         record_release(&volume_type, &job->volumes[i]);
     free(job->volumes);
+    record_release(&service_type, &job->service);
     free(job->stack);
     free(job->netns);
     free(job->run_dir);
@@ -126,7 +128,11 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         job->hostname = container_hostname(&a->spec, &a->task);
         read_volumes(job, a->daemon->store);
         job->stack = str_copy(str_or_empty(a->task.stack));
+        for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
+            if (mount_travels(&job->spec.mounts[i]))
+                store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &job->service);
         job->beside = (struct task_files){.runtime = job->runtime,
+                                          .service = &job->service,
                                           .node_id = a->daemon->id,
                                           .stack = job->stack,
                                           .id = job->id,

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/fileset.h"
 #include "node/common/volume_files.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
@@ -14,6 +15,14 @@ bool task_files_has(const struct task_files *task, size_t i)
            *str_or_empty(v->files);
 }
 
+static int64_t modified_ms(const struct task_files *task, const char *digest)
+{
+    for (size_t i = 0; task->service && i < task->service->files_times_n; i++)
+        if (str_equal(task->service->files_times[i].digest, digest))
+            return task->service->files_times[i].modified_ms;
+    return 0;
+}
+
 static int take_copy(const struct task_files *task, const struct mount_spec *m, char **ret_folder,
                      struct err *err)
 {
@@ -23,6 +32,7 @@ static int take_copy(const struct task_files *task, const struct mount_spec *m, 
                                     .user = task->id,
                                     .own = task_files_are_live(task->spec),
                                     .writable = !m->read_only,
+                                    .modified_ms = modified_ms(task, m->digest),
                                     .progress = task->progress,
                                     .arg = task->arg};
     int rv = files_copy_take(task->runtime, &copy, ret_folder, err);
@@ -60,6 +70,17 @@ static int take_volume(const struct task_files *task, const struct mount_spec *m
     return rv;
 }
 
+/* @subpath without links, if they stay in @folder; else as it is. volume_subpath() follows none, so
+ * a link that changes meanwhile leads nowhere. */
+static char *resolve_links(const char *folder, const char *subpath)
+{
+    cleanup_free char *path = str_printf("%s/%s", folder, subpath);
+    cleanup_free char *real_folder = realpath(folder, NULL);
+    cleanup_free char *real = realpath(path, NULL);
+    const char *part = real && real_folder ? fileset_below(real, real_folder) : NULL;
+    return str_copy(*str_or_empty(part) ? part : subpath);
+}
+
 int task_files_mount(const struct task_files *task, size_t i, char **ret_path, struct err *err)
 {
     const struct mount_spec *m = &task->spec->mounts[i];
@@ -68,8 +89,11 @@ int task_files_mount(const struct task_files *task, size_t i, char **ret_path, s
                               : take_volume(task, m, &task->volumes[i], &folder, err);
     if (rv < 0)
         return rv;
-    if (*str_or_empty(m->subpath))
-        return volume_subpath(folder, m->subpath, ret_path, err);
+    if (*str_or_empty(m->subpath)) {
+        cleanup_free char *subpath =
+            m->read_only ? resolve_links(folder, m->subpath) : str_copy(m->subpath);
+        return volume_subpath(folder, subpath, ret_path, err);
+    }
     *ret_path = steal(&folder);
     return 0;
 }

@@ -17,7 +17,8 @@ struct task_files {
     const char *stack;
     const char *id; /* of the container */
     const struct spec *spec;
-    const struct volume *volumes; /* the row of each mount; zeroed if it has none */
+    const struct service *service; /* for its files_times; may be NULL */
+    const struct volume *volumes;  /* the row of each mount; zeroed if it has none */
     image_progress_cb progress;
     void *arg;
 };

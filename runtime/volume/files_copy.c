@@ -10,8 +10,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <pthread.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -43,6 +45,39 @@ static int mark(const char *dir, const char *name, struct err *err)
     return rv < 0 ? rv : file_sync_parent(path, err);
 }
 
+/* No link is followed: a container may be writing to the copy. */
+static void set_time(int root, const char *path, time_t seconds)
+{
+    const char *slash = strrchr(path, '/');
+    cleanup_free char *parent =
+        slash ? str_printf("%.*s", (int)(slash - path), path) : str_copy(".");
+    struct open_how how = {.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
+                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+    cleanup_close int dir = (int)syscall(SYS_openat2, root, parent, &how, sizeof(how));
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = seconds}};
+    if (dir >= 0)
+        utimensat(dir, slash ? slash + 1 : *path ? path : ".", times, AT_SYMLINK_NOFOLLOW);
+}
+
+/* The directory "data" gets its time last, so that time shows whether all entries have it. */
+static void set_times(const char *dir, int64_t modified_ms)
+{
+    cleanup_free char *data = str_printf("%s/data", dir);
+    cleanup_free char *stamp = str_printf("%s/stamp", dir);
+    cleanup_free char *writable = str_printf("%s/writable", dir);
+    cleanup_close int root = open(data, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fileset struct fileset set = {0};
+    time_t seconds = modified_ms / 1000;
+    struct stat st;
+    if (root < 0 || fstat(root, &st) < 0 || (st.st_mtime == seconds && st.st_mtim.tv_nsec == 0))
+        return;
+    bool may_be_written = file_exists(writable);
+    files_stamp_read(stamp, &set);
+    for (size_t i = set.n; i > 0; i--)
+        if (!may_be_written || files_has(root, &set.entries[i - 1]))
+            set_time(root, set.entries[i - 1].path, seconds);
+}
+
 int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
                     struct err *err)
 {
@@ -68,9 +103,12 @@ int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **re
                                     .stamp = stamp,
                                     .progress = copy->progress,
                                     .arg = copy->arg};
-    if ((rv = files_sync(rt, &sync, err)) == 0)
-        *ret_folder = steal(&data);
-    return rv;
+    if ((rv = files_sync(rt, &sync, err)) < 0)
+        return rv;
+    if (copy->modified_ms > 0)
+        set_times(dir, copy->modified_ms);
+    *ret_folder = steal(&data);
+    return 0;
 }
 
 bool files_copy_note(struct runtime *rt, const char *user, const char *digests)

@@ -24,6 +24,7 @@ struct files_copy {
     const char *user; /* the container's id */
     bool own;         /* not shared with other containers */
     bool writable;
+    int64_t modified_ms;        /* the time that its files get, in whole seconds; 0: any */
     image_progress_cb progress; /* may be NULL */
     void *arg;
 };
@@ -35,7 +36,8 @@ int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **re
 /* Note @digests as those of the files that container @user has. True when they were others. */
 bool files_copy_note(struct runtime *rt, const char *user, const char *digests);
 
-/* Container @user is gone: delete the copies that nobody needs any more. */
+/* Container @user is gone: delete the copies that nobody needs any more, large ones in the
+ * background. */
 void files_copy_release(struct runtime *rt, const char *user);
 
 /* The folder of a copy of the set @digest in which a program changed a file, or NULL. The caller

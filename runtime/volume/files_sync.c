@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/common/internal.h"
+#include "runtime/volume/files_checkout.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 enum {
+    CHECKOUTS_MAX = 16, /* that are remembered: each CI run may be a new one */
     TIME_DIGITS = 19,
     HEAD_BYTES = DIGEST_TEXT + TIME_DIGITS + 1,
 };
@@ -33,12 +35,17 @@ int files_volume_forget(const struct runtime *rt, const char *name, struct err *
     return rv < 0 ? rv : file_sync_parent(dir, err);
 }
 
+static int64_t stamp_time_ms(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char digits[TIME_DIGITS + 1] = "";
+    return fd >= 0 && pread(fd, digits, TIME_DIGITS, DIGEST_TEXT) > 0 ? strtoll(digits, NULL, 10)
+                                                                      : 0;
+}
+
 static bool is_outdated(const struct files_sync *sync)
 {
-    cleanup_close int fd = open(sync->stamp, O_RDONLY | O_CLOEXEC);
-    char digits[TIME_DIGITS + 1] = "";
-    return sync->sent_ms > 0 && fd >= 0 && pread(fd, digits, TIME_DIGITS, DIGEST_TEXT) > 0 &&
-           strtoll(digits, NULL, 10) > sync->sent_ms;
+    return sync->sent_ms > 0 && stamp_time_ms(sync->stamp) > sync->sent_ms;
 }
 
 bool files_stamp_is(const char *path, const char *digest)
@@ -56,12 +63,83 @@ void files_stamp_read(const char *path, struct fileset *ret)
         fileset_parse(text.data + HEAD_BYTES, text.len - HEAD_BYTES, ret, NULL);
 }
 
-static int write_stamp(const struct files_sync *sync, const struct fileset *set, struct err *err)
+/* The set that @checkout sent last, in the format of a stamp. */
+static char *checkout_path(const char *stamp, const char *checkout)
+{
+    char digest[DIGEST_TEXT];
+    fileset_digest(checkout, strlen(checkout), digest);
+    return str_printf("%.*s/checkouts/%s", (int)(strrchr(stamp, '/') - stamp), stamp,
+                      digest + strlen("sha256:"));
+}
+
+void files_stamp_read_for(const char *path, const char *checkout, const struct fileset *new,
+                          struct fileset *ret_old, struct fileset *ret_kept)
+{
+    *ret_kept = (struct fileset){0};
+    files_stamp_read(path, ret_old);
+    if (!*str_or_empty(checkout) || str_equal(checkout, FILES_ANY_CHECKOUT))
+        return;
+    cleanup_free char *own = checkout_path(path, checkout);
+    cleanup_fileset struct fileset sent = {0};
+    files_stamp_read(own, &sent);
+    files_checkout_split(ret_old, &sent, new, ret_kept);
+}
+
+static bool is_up_to_date(const struct files_sync *sync)
+{
+    if (!files_stamp_is(sync->stamp, sync->digest))
+        return false;
+    if (!*str_or_empty(sync->checkout) || sync->only_empty)
+        return true;
+    cleanup_free char *own = checkout_path(sync->stamp, sync->checkout);
+    return stamp_time_ms(own) >= sync->sent_ms && files_stamp_is(own, sync->digest);
+}
+
+static int write_stamp(const struct files_sync *sync, const char *path, const struct fileset *set,
+                       struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
     buf_printf(&text, "%s\n%0*lld\n", sync->digest, TIME_DIGITS, (long long)sync->sent_ms);
     fileset_format(set, &text);
-    return file_write(sync->stamp, text.data, text.len, 0600, err);
+    return file_write(path, text.data, text.len, 0600, err);
+}
+
+static void forget_oldest_checkout(const char *dir)
+{
+    cleanup_free char *oldest = NULL;
+    int64_t oldest_ms = INT64_MAX;
+    DIR *all = opendir(dir);
+    if (!all)
+        return;
+    for (struct dirent *e; (e = readdir(all));) {
+        cleanup_free char *path = str_printf("%s/%s", dir, e->d_name);
+        int64_t sent_ms = e->d_name[0] == '.' ? INT64_MAX : stamp_time_ms(path);
+        if (sent_ms < oldest_ms) {
+            free(oldest);
+            oldest = steal(&path);
+            oldest_ms = sent_ms;
+        }
+    }
+    closedir(all);
+    if (oldest)
+        unlink(oldest);
+}
+
+static int write_stamps(const struct files_sync *sync, const struct fileset *set,
+                        const struct fileset *kept, struct err *err)
+{
+    if (!*str_or_empty(sync->checkout))
+        return write_stamp(sync, sync->stamp, set, err);
+    cleanup_fileset struct fileset all = {0};
+    cleanup_free char *own = checkout_path(sync->stamp, sync->checkout);
+    cleanup_free char *dir = str_printf("%.*s", (int)(strrchr(own, '/') - own), own);
+    files_checkout_join(set, kept, &all);
+    int rv = file_mkdirs(dir, 0700, err);
+    if (rv == 0)
+        rv = write_stamp(sync, sync->stamp, &all, err);
+    if (rv == 0 && !file_exists(own) && files_count(dir, CHECKOUTS_MAX) == CHECKOUTS_MAX)
+        forget_oldest_checkout(dir);
+    return rv < 0 ? rv : write_stamp(sync, own, set, err);
 }
 
 size_t files_count(const char *path, size_t max)
@@ -85,7 +163,8 @@ static int open_folder(const struct files_sync *sync)
     return (int)syscall(SYS_openat2, AT_FDCWD, sync->folder, &how, sizeof(how));
 }
 
-static int merge(const struct files_sync *sync, const struct image_files *files, struct err *err)
+static int merge(const struct files_sync *sync, const struct image_files *files,
+                 struct fileset *ret_kept, struct err *err)
 {
     cleanup_fileset struct fileset old = {0};
     cleanup_close int fd = open_folder(sync);
@@ -98,7 +177,7 @@ static int merge(const struct files_sync *sync, const struct image_files *files,
     if (fd < 0)
         return err_errno(err, errno, "open %s", sync->folder);
     if (sync->stamp)
-        files_stamp_read(sync->stamp, &old);
+        files_stamp_read_for(sync->stamp, sync->checkout, &files->set, &old, ret_kept);
     if (old.n == 0 && files_count(sync->folder, 1) == 0) {
         if (!sync->users_folder &&
             (fchown(fd, top->uid, top->gid) < 0 || fchmod(fd, top->mode) < 0))
@@ -119,10 +198,13 @@ static int bring(struct runtime *rt, const struct files_sync *sync, struct err *
     struct err why = {0};
     if (image_files_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
         image_files_open(rt, sync->digest, files, &why) < 0)
-        return newer ? 0 : err_set_from(err, &why, why.code, "%s", why.msg);
-    int rv = newer ? 0 : merge(sync, files, err);
+        return newer || (sync->stamp && files_stamp_is(sync->stamp, sync->digest))
+                   ? 0
+                   : err_set_from(err, &why, why.code, "%s", why.msg);
+    cleanup_fileset struct fileset kept = {0};
+    int rv = newer ? 0 : merge(sync, files, &kept, err);
     if (rv == 0 && sync->stamp)
-        rv = write_stamp(sync, &files->set, err);
+        rv = write_stamps(sync, &files->set, &kept, err);
     fileset_release(&files->set);
     return rv;
 }
@@ -132,7 +214,7 @@ int files_sync(struct runtime *rt, const struct files_sync *sync, struct err *er
     const char *slash = strrchr(sync->stamp, '/');
     check(slash);
     cleanup_free char *dir = str_printf("%.*s", (int)(slash - sync->stamp), sync->stamp);
-    if (files_stamp_is(sync->stamp, sync->digest))
+    if (is_up_to_date(sync))
         return 0;
     int rv = file_mkdirs(dir, 0700, err);
     if (rv < 0 || (rv = file_sync_parent(dir, err)) < 0)
@@ -140,8 +222,7 @@ int files_sync(struct runtime *rt, const struct files_sync *sync, struct err *er
     cleanup_close int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (lock < 0 || flock(lock, LOCK_EX) < 0)
         return err_errno(err, errno, "lock %s", dir);
-    return files_stamp_is(sync->stamp, sync->digest) || is_outdated(sync) ? 0
-                                                                          : bring(rt, sync, err);
+    return is_up_to_date(sync) || is_outdated(sync) ? 0 : bring(rt, sync, err);
 }
 
 int files_unpack(struct runtime *rt, const char *digest, const char *folder,

@@ -4,7 +4,9 @@
  *
  * A stamp outside the folder records the set that it got last: a line each for its digest and its
  * time, then the list. It is written after the merge (files_merge.h), and is what the next merge
- * starts from, also when the old set has long been pruned. Blocking; any thread.
+ * starts from, also when the old set has long been pruned. The list also keeps the files of
+ * other checkouts (files_checkout.h), whose last sets are in checkouts/ beside the stamp. Blocking;
+ * any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_SYNC_H
 #define WHERRY_RUNTIME_VOLUME_FILES_SYNC_H
@@ -13,9 +15,10 @@
 
 struct files_sync {
     const char *digest;
-    int64_t sent_ms;    /* a job that comes late with an older set does nothing; 0: not known */
-    const char *folder; /* must exist */
-    const char *stamp;  /* its path; the folder of it is made */
+    int64_t sent_ms;      /* a job that comes late with an older set does nothing; 0: not known */
+    const char *checkout; /* that sent the set; may be NULL */
+    const char *folder;   /* must exist */
+    const char *stamp;    /* its path; the folder of it is made */
     /* The content was moved or restored to here, so it is newer than the set. Only an empty folder
      * is filled. */
     bool only_empty;
@@ -34,6 +37,11 @@ bool files_stamp_is(const char *path, const char *digest);
 /* Read the list in the stamp at @path. A missing or damaged stamp gives an empty set, with which a
  * merge takes every file for a program's. */
 void files_stamp_read(const char *path, struct fileset *ret);
+
+/* Read the stamp at @path for a merge to the set @new of @checkout: *@ret_old is where that merge
+ * starts from, and *@ret_kept is what it leaves alone. */
+void files_stamp_read_for(const char *path, const char *checkout, const struct fileset *new,
+                          struct fileset *ret_old, struct fileset *ret_kept);
 
 /* The path of the stamp of volume @name, which the caller frees. */
 char *files_volume_stamp(const struct runtime *rt, const char *name);
