@@ -10,6 +10,8 @@
 #ifndef WHERRY_CLI_COMMON_RETRY_H
 #define WHERRY_CLI_COMMON_RETRY_H
 
+#include "store/change.h"
+
 #include <stdint.h>
 
 struct cli;
