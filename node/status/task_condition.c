@@ -62,6 +62,13 @@ static bool is_stuck(const struct view *view, const struct task *task)
            (task->state != TASK_WAITING || task->attempts == 0);
 }
 
+/* One crash is no problem, unless the restart policy then keeps the task down for long. */
+static bool is_kept_down(const struct view *view, const struct task *task)
+{
+    return task->state == TASK_WAITING && !task->ready && task->attempts > 0 &&
+           task->exit_code != 0 && view->now_ms - task->state_ms >= RESTART_OVERDUE_MS;
+}
+
 enum task_condition task_condition(const struct view *view, const struct task *task)
 {
     if (task->state == TASK_COMPLETE)
@@ -78,7 +85,8 @@ enum task_condition task_condition(const struct view *view, const struct task *t
         return CONDITION_WELL;
     /* Attempts of a task that runs are those of a crash loop that is over. */
     bool retries = task->attempts > 1 && task->state != TASK_RUNNING;
-    return retries || is_stuck(view, task) ? CONDITION_FAILING : CONDITION_STARTING;
+    return retries || is_kept_down(view, task) || is_stuck(view, task) ? CONDITION_FAILING
+                                                                       : CONDITION_STARTING;
 }
 
 const char *task_condition_word(enum task_condition condition)

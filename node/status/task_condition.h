@@ -19,6 +19,7 @@ enum task_condition {
 };
 
 enum {
+    RESTART_OVERDUE_MS = 30000, /* after a crash, a task that still waits counts as failing */
     STUCK_STARTING_MS = 600000, /* without any change, a start counts as failing */
 };
 

@@ -164,20 +164,24 @@ int task_take_address(struct apply *apply, struct task *task, const struct attac
     return rv;
 }
 
-/* A task that follows one which failed and leaves its member inherits how often that was so. */
-static int64_t hops_before(struct apply *apply, const struct service *service, int64_t slot)
+/* A task that replaces one which failed on its node inherits how often that was so, and the crash
+ * loop: moving has not fixed anything yet. */
+static void inherit_failures(struct apply *apply, struct task *heir)
 {
-    int64_t hops = 0;
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_TASK_IN_SLOT);
-    sql_int(stmt, 1, service->id);
-    sql_int(stmt, 2, slot);
+    sql_int(stmt, 1, heir->service_id);
+    sql_int(stmt, 2, heir->slot);
     while (sql_step(stmt)) {
         cleanup_of(task) struct task task;
         row_decode(TABLE_TASK, stmt, &task);
-        if (task.move_to != 0 && task.attempts > 0 && task.revision == service->revision)
-            hops = task.hops + 1;
+        if (task.move_to == 0 || task.attempts == 0 || task.revision != heir->revision)
+            continue;
+        heir->hops = task.hops + 1;
+        if (task.problem.crashes > 0) {
+            record_release(&task_problem_type, &heir->problem);
+            record_copy(&task_problem_type, &task.problem, &heir->problem);
+        }
     }
-    return hops;
 }
 
 static int place(struct apply *apply, const struct service *service, const struct node *node,
@@ -200,10 +204,11 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .stopped = slot_is_stopped(service, change->slot),
                         .job_id = change->job_id,
                         .network_task = change->network_task,
-                        .hops = change->beside ? hops_before(apply, service, change->slot) : 0,
                         .addresses = mem_alloc(spec->networks_n, sizeof(struct task_address)),
                         .created_ms = apply->now_ms,
                         .state_ms = apply->now_ms};
+    if (change->beside)
+        inherit_failures(apply, &task);
     int rv = 0;
     for (size_t i = 0; i < spec->networks_n && rv == 0; i++)
         rv = task_take_address(apply, &task, &spec->networks[i], err);

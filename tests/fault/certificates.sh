@@ -22,7 +22,7 @@ site_ca() {
 test_case "the site CA signs private names, and is not the members' CA" site_ca
 
 dns_first() {
-    use_pebble --email ops@shop.test && site 2 shop shop.test:80 1 &&
+    use_pebble --email ops@shop.test && site 2 shop shop.test:80 1 | grep "certificate: missing: no DNS record" &&
         complains "broken shop.test .*no DNS record for shop.test: add an A record" &&
         roots=$world/site.crt served shop.test 1 && says "FAIL +dns" check shop.test &&
         dns shop.test A "$PREFIX.9" && says "port 80 .*connection refused" check shop.test &&

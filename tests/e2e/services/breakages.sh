@@ -15,7 +15,8 @@ rows=$LAB_RUN/rows inbox=$LAB_RUN/inbox.log samples=$LAB_RUN/samples
 first='' second='' steps=()
 
 # A row is a service of the stack "app", with KEYS over those of a container that just sleeps.
-# broken NAME WORD CAUSE KEYS: CAUSE is a pattern for "TEXT -> REMEDY".
+# broken NAME WORD CAUSE KEYS: CAUSE is a pattern for "TEXT -> REMEDY". WORD is '' for a problem
+# that leaves the service's state as it is.
 broken() {
     printf 'app.%s\t%s\t%s\n' "$1" "$2" "$3" >>"$rows"
     second+="  $1: {<<: *base, $4}"$'\n'
@@ -45,6 +46,7 @@ broken segfault failing 'segmentation fault' "$(sh 'timeout -s SEGV 5 sleep 9; e
 broken oom failing 'out of memory.* -> raise its memory limit' "mem_limit: 16m, $(sh 'sleep 12; exec tail /dev/zero')"
 broken oom-worker degraded 'out of memory: . of its processes' "mem_limit: 16m, $(sh 'while sleep 10; do tail /dev/zero; done; true')"
 broken gives-up failed 'will not be restarted: exited with code 4.*wherry restart' "restart: \"no\", $(sh 'exit 4')"
+broken long-delay failing 'exited with code 2' "deploy: {restart_policy: {delay: 1m}}, $(sh 'exit 2')"
 broken no-command failing 'nosuch.* -> check its .command' 'command: [nosuch]'
 broken not-executable failing '/etc/passwd|[Pp]ermission denied' 'command: [/etc/passwd]'
 broken no-user failing 'nosuchuser' 'user: nosuchuser'
@@ -74,6 +76,7 @@ broken needs-stopped waiting 'app.stopped, which is stopped -> .*wherry start ap
 
 broken job-fails failed 'last run failed.*code 5' "deploy: {mode: replicated-job, restart_policy: {condition: none}}, $(sh 'exit 5')"
 broken job-late failed 'last run failed.*(deadline|longer)' 'deploy: {mode: replicated-job}, x-wherry: {deadline: 2s}'
+broken opaque-tag '' 'cannot compare its image tag' 'image: "127.0.0.1:9/app:edge-abc", pull_policy: missing, deploy: {replicas: 0}, x-wherry: {update: {only: minor}}'
 was bad-update 'deploy: {replicas: 2}'
 broken bad-update paused 'exited with code 6.*wherry rollback app.bad-update' "deploy: {replicas: 2}, $(sh 'exit 6')"
 was unhealthy-update 'init: false'
@@ -126,7 +129,8 @@ for command in "${steps[@]}"; do eval "$command" >/dev/null; done
 # The lost node's tasks move first, so that the update does not race with that.
 wait_for 60 "the loss of n3" unwell 'down for' 1
 w 1 notify add --after 9s "http://$PREFIX.254:8025/" >/dev/null
-test_case "the whole table is deployed" wait_for 10 "a leader" deploy "$second" --detach
+test_case "the whole table is deployed" deploy "$second" --detach
+[ "$failed" = 0 ] || finish
 
 table=$(jq -Rn '[inputs | split("\t") | {about: .[0], word: .[1], cause: .[2]}]' "$rows")
 sample() { w 1 status --json | tee "$LAB_RUN/status" >>"$samples"; }
@@ -155,16 +159,17 @@ verdicts() {
     w 1 ls --json >"$LAB_RUN/ls"
     w 1 why --json >"$LAB_RUN/why"
     ask 'problems as $found | $table[] as $row
-        | ($found | map(select(names($row)))[0]) as $finding
+        | def word($otherwise): if $row.word == "" then $otherwise else $row.word end;
+          ($found | map(select(names($row)))[0]) as $finding
         | ($ls[0] | map(select(.name == $row.about))[0]) as $service
         | ($why[0] | map(select(.object == $row.about))) as $items
         | if $finding == null then "status: \($found | map(select(.about == $row.about)))"
           elif (notified($row) | length) != 1 then "notifications: \(notified($row))"
-          elif $row.word == "" then empty
-          elif $finding.condition != $row.word then "word: \($finding)"
-          elif $service.condition != $row.word or ($service | .about = .name | .text = .problem | names($row) | not)
+          elif $row.about | startswith("app.") | not then empty
+          elif ($finding.condition // "") != $row.word then "word: \($finding)"
+          elif $service.condition != word($service.state) or ($service | .about = .name | .text = .problem | names($row) | not)
           then "ls: \($service | del(.spec))"
-          elif any($items[]; .state == $row.word and (.about = .object | .text = .cause | names($row))) | not
+          elif any($items[]; .state == word("warning") and (.about = .object | .text = .cause | names($row))) | not
           then "why: \($items)"
           else empty end
         | "\($row.about)\t\(.)"' -r --slurpfile ls "$LAB_RUN/ls" --slurpfile why "$LAB_RUN/why" <"$LAB_RUN/status" >"$LAB_RUN/verdicts"

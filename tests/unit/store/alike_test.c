@@ -367,7 +367,7 @@ static void remove_some(struct world *w)
 {
     struct change_stack_remove stack = {.name = stack_name()};
     struct change_service_remove service = {row_id(w, TABLE_SERVICE)};
-    struct change_job_end run = {row_id(w, TABLE_JOB_RUN), JOB_SUCCEEDED, ""};
+    struct change_job_end run = {.job_id = row_id(w, TABLE_JOB_RUN), .state = JOB_SUCCEEDED};
     if (chance(6))
         submit(w, CHANGE_STACK_REMOVE, &stack);
     submit(w, CHANGE_SERVICE_REMOVE, &service);

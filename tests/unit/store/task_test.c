@@ -2,6 +2,8 @@
 /* Tasks: placing, reports in any order, ending, and the addresses they get. */
 #include "world.h"
 
+#include "store/level.h"
+
 #include <stdio.h>
 
 /* Stack app with web (replicas), agent (global), both in app_default. */
@@ -137,6 +139,62 @@ static void test_last_words(void **state)
     assert_string_equal(row.text, "ended");
     record_release(&event_type, &row);
     record_free_list(&event_type, events, n);
+}
+
+static void report_crash(struct world *w, int64_t id, int64_t run, struct task_problem problem)
+{
+    struct task_observation crash = {.task_id = id,
+                                     .state = TASK_WAITING,
+                                     .run = run,
+                                     .sequence = run,
+                                     .attempts = run,
+                                     .message = "exited with code 3",
+                                     .problem = problem};
+    must(w, CHANGE_TASK_REPORT,
+         &(struct change_task_report){.node_id = 1, .observations = &crash, .observations_n = 1});
+}
+
+static bool last_event_has(struct world *w, const char *text)
+{
+    struct event *events;
+    size_t n;
+    bool lost;
+    store_events(w->store, 0, 100, &events, &n, &lost);
+    bool found = strstr(events[n - 1].text, text) != NULL;
+    record_free_list(&event_type, events, n);
+    return found;
+}
+
+/* Events are state, which must be the same on nodes of older releases. */
+static void an_exit_is_an_event_from_feature_level_10_on(void **state)
+{
+    struct world *w = *state;
+    setup_app(w, 1);
+    int64_t id = place(w, "app.web", 1, 1).id;
+    report_crash(w, id, 1, (struct task_problem){0});
+    assert_false(last_event_has(w, "exited with code 3"));
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = 10});
+    report_crash(w, id, 2, (struct task_problem){0});
+    assert_true(last_event_has(w, "exited with code 3"));
+}
+
+static void a_crash_loop_follows_its_task_to_another_node(void **state)
+{
+    struct world *w = *state;
+    setup_app(w, 1);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = 10});
+    int64_t id = place(w, "app.web", 1, 1).id;
+    report_crash(w, id, 3, (struct task_problem){.reason = "exited", .crashes = 3});
+    must(w, CHANGE_TASK_MOVE, &(struct change_task_move){.task_id = id, .node_id = 2});
+    cleanup_of(service) struct service web = get_service(w, "app.web");
+    struct change_task_create create = {.service_id = web.id,
+                                        .service_index = web.modified_index,
+                                        .slot = 1,
+                                        .node_id = 2,
+                                        .beside = true};
+    cleanup_of(task) struct task heir = get_task(w, must(w, CHANGE_TASK_CREATE, &create));
+    assert_int_equal(heir.hops, 1);
+    assert_int_equal(heir.problem.crashes, 3);
 }
 
 static void test_reports_never_go_back(void **state)
@@ -338,6 +396,8 @@ int main(void)
         TEST(test_a_global_service_has_a_slot_per_member),
         TEST(test_a_volume_has_one_home),
         TEST(test_last_words),
+        TEST(an_exit_is_an_event_from_feature_level_10_on),
+        TEST(a_crash_loop_follows_its_task_to_another_node),
         TEST(test_reports_never_go_back),
         TEST(test_a_long_message_is_cut_between_characters),
         TEST(test_remove_needs_an_end),
