@@ -307,7 +307,9 @@ void cluster_access_add_members(const struct cluster_access *a, struct fleet *fl
 int cluster_access_check_member(struct machine *m, void *arg, struct err *err)
 {
     const struct cluster_access *a = arg;
-    if (str_equal(m->facts.cluster, a->cluster) && str_equal(m->facts.name, m->name))
+    const struct node_info *node = cluster_access_member(a, m->name);
+    if (str_equal(m->facts.cluster, a->cluster) && !*m->facts.copy && node &&
+        node->id == strtoll(m->facts.id, NULL, 10))
         return 0;
     return err_set(err, ERR_CONFLICT,
                    "this machine is not node %s; run 'wherry machine add HOST' with that node's "

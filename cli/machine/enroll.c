@@ -5,6 +5,7 @@
 #include "base/legacy_errors.h"
 #include "base/netip.h"
 #include "base/reason.h"
+#include "cli/machine/impostor.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
@@ -35,11 +36,17 @@ static bool is_witness(const struct machine *m)
 
 /* --- before anything changes ------------------------------------------------------------------ */
 
+/* While its daemon is stopped the probe finds only the host name, which may have changed. */
+static const char *known_name(const struct machine *m, const struct cluster_access *a)
+{
+    const struct node_info *node = impostor_claimed_node(m, a);
+    return node ? node->name : m->facts.name;
+}
+
 static int take_name(struct machine *m, void *arg, struct err *err)
 {
-    (void)arg;
     if (!m->name)
-        m->name = str_copy(m->facts.name);
+        m->name = str_copy(known_name(m, arg));
     if (!node_name_is_valid(m->name) || (!is_member(m) && str_equal(m->name, "localhost")))
         return err_set(err, ERR_INVALID, "invalid node name '%.63s': set another with NAME=%.100s",
                        m->name, m->host);
@@ -49,10 +56,28 @@ static int take_name(struct machine *m, void *arg, struct err *err)
 static int adopt(struct machine *m, void *arg, struct err *err)
 {
     struct cluster_access *a = arg;
-    if (a->cluster || !is_member(m) || is_witness(m) || !*m->facts.version ||
+    if (a->cluster || !is_member(m) || is_witness(m) || !*m->facts.version || *m->facts.copy ||
         !str_equal(m->name, m->facts.name))
         return 0;
     return cluster_access_log_in(a, m, err);
+}
+
+static int refuse_impostor(struct machine *m, void *arg, struct err *err)
+{
+    enum impostor impostor;
+    if (impostor_check(m, arg, &impostor, err) < 0)
+        return err->code;
+    if (impostor == IMPOSTOR_COPY)
+        return err_set(err, ERR_CONFLICT,
+                       "the machine is a copy of node %.40s: wipe it with 'wherry machine rm "
+                       "%.70s', which leaves that node alone, and add it again",
+                       known_name(m, arg), m->host);
+    if (impostor == IMPOSTOR_REMOVED)
+        return err_set(err, ERR_CONFLICT,
+                       "the machine was removed from the cluster: clean it up first with 'wherry "
+                       "machine rm %.100s'",
+                       m->host);
+    return 0;
 }
 
 static int admit(struct machine *m, void *arg, struct err *err)
@@ -64,21 +89,16 @@ static int admit(struct machine *m, void *arg, struct err *err)
                        "the machine belongs to another cluster (%.8s): remove it from that cluster "
                        "first, or log in to that cluster with --context NEW-NAME",
                        m->facts.cluster);
-    if (is_member(m) && !str_equal(m->name, m->facts.name))
+    if (is_member(m) && !str_equal(m->name, known_name(m, a)))
         return err_set(
             err, ERR_CONFLICT,
             "the machine is already node %.63s: to rename it, remove it and add it again",
-            m->facts.name);
+            known_name(m, a));
     if (is_member(m) && !a->cluster)
         return err_set(err, ERR_UNAVAILABLE,
                        "the machine belongs to cluster %.8s, but is a witness or its daemon is "
                        "stopped: also specify a running node",
                        m->facts.cluster);
-    if (is_member(m) && !listed)
-        return err_set(err, ERR_CONFLICT,
-                       "the machine was removed from the cluster: clean it up first with 'wherry "
-                       "machine rm %.100s'",
-                       m->host);
     if (!is_member(m) && listed)
         return err_set(err, ERR_EXISTS,
                        "node %s already exists: set another name with NAME=HOST, or if that node "
@@ -94,7 +114,7 @@ static int admit(struct machine *m, void *arg, struct err *err)
 
 void enroll_admit(struct fleet *fleet, struct cluster_access *a)
 {
-    const machine_work_cb steps[] = {take_name, adopt, admit};
+    const machine_work_cb steps[] = {take_name, adopt, refuse_impostor, admit};
     for (size_t k = 0; k < ARRAY_SIZE(steps); k++)
         for (size_t i = 0; i < fleet->n; i++)
             machine_do(fleet->machines[i], steps[k], a);

@@ -43,12 +43,16 @@ struct fleet_options {
 struct machine_facts {
     char *system;
     char *architecture;
-    char *name;    /* that it has as a member, or would have */
-    char *options; /* of its daemon */
-    char *kind;    /* installed from: "package", "archive", "" */
-    char *version; /* of the daemon; "": none answers */
-    char *cluster; /* "": it is in none */
-    char *lock;    /* as in struct status_reply */
+    char *name;      /* that it has as a member, or would have */
+    char *options;   /* of its daemon */
+    char *kind;      /* installed from: "package", "archive", "" */
+    char *version;   /* of the daemon; "": none answers */
+    char *cluster;   /* "": it is in none */
+    char *id;        /* of the node that it is there */
+    char *copy;      /* "yes": the cluster refused it as a copy of that node */
+    char *leader;    /* that its daemon follows; "": none */
+    char *addresses; /* its IPv4 addresses and the one it advertises, separated by spaces */
+    char *lock;      /* as in struct status_reply */
     char *pid;
     char *apt;  /* "-deb12" on Debian 12, "other"; "": it has no apt */
     char *free; /* "MIB MOUNT-POINT" of the fullest file system that we write to */

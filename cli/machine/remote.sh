@@ -172,8 +172,12 @@ step_probe() {
     echo "name=$(status '{node}' | grep . || option --name "$(uname -n)")"
     printf 'options=%s\n' "$options"
     echo "kind=$kind"
-    status "$(printf 'version={version}\nlock={lock}')" || true
+    status "$(printf 'version={version}\nlock={lock}\nleader={leader}')" || true
     echo "cluster=$(grep -oE '[0-9a-f]{32}' "$data/identity/member" 2>/dev/null | head -n 1)"
+    echo "id=$(sed -n 's/^node //p' "$data/identity/member" 2>/dev/null)"
+    [ ! -e "$data/identity/copy" ] || echo copy=yes
+    advertised=$(option --advertise '')
+    echo "addresses=$(awk '/32 host/ && !seen[last]++ {printf "%s ", last} {last = $2}' /proc/net/fib_trie)${advertised%:*}"
     echo "pid=$(daemon_pid)"
     echo "apt=$(! has apt-get || debian_suffix | grep . || echo other)"
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"

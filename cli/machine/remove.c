@@ -2,6 +2,7 @@
 #include "cli/machine/remove.h"
 
 #include "base/base.h"
+#include "cli/machine/impostor.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
 #include "cli/text/confirm.h"
@@ -29,13 +30,25 @@ static void add_named(struct fleet *fleet, const struct cluster_access *a, const
     fleet_add(fleet, noted ? noted : word, NULL);
 }
 
+/* A host was taken for a node by its address. Its disk knows better. */
+static void doubt_name(struct machine *m, const struct cluster_access *a, const char *word)
+{
+    if (!m->name || m->err.code || str_equal(m->name, word) ||
+        !str_equal(m->facts.cluster, a->cluster))
+        return;
+    const struct node_info *node = impostor_claimed_node(m, a);
+    if (!node || str_equal(node->name, m->name))
+        free(steal(&m->name));
+}
+
 /* From here on only members have a name. */
 static int identify(struct machine *m, void *arg, struct err *err)
 {
     const struct removal *r = arg;
     struct cluster_access *a = r->access;
-    if (m->name)
-        return cluster_access_check_member(m, a, err);
+    enum impostor impostor;
+    if (m->name && cluster_access_check_member(m, a, err) < 0)
+        return err->code;
     if (!*m->facts.cluster || (!a->cluster && r->options->force))
         return 0;
     if (!str_equal(m->facts.cluster, a->cluster))
@@ -43,8 +56,25 @@ static int identify(struct machine *m, void *arg, struct err *err)
                        "the machine belongs to another cluster (%.8s); log in to it with 'wherry "
                        "--context NEW-NAME machine add %.80s'",
                        m->facts.cluster, m->host);
-    if (cluster_access_member(a, m->facts.name))
-        m->name = str_copy(m->facts.name);
+    if (impostor_check(m, a, &impostor, err) < 0)
+        return err->code;
+    const struct node_info *node = impostor_claimed_node(m, a);
+    if (m->name && impostor == IMPOSTOR_COPY)
+        return err_set(err, ERR_CONFLICT,
+                       "this machine is a copy of node %s, which is up elsewhere; run 'wherry "
+                       "machine add HOST' with that node's current address",
+                       m->name);
+    if (m->name || !node)
+        return 0;
+    if (impostor == IMPOSTOR_NONE)
+        m->name = str_copy(node->name);
+    else if (impostor == IMPOSTOR_COPY)
+        buf_printf(&m->notes, "it is a copy of node %s, which stays in the cluster\n", node->name);
+    else
+        buf_printf(&m->notes,
+                   "it may be a copy of node %s, which is down and stays in the cluster; to "
+                   "remove that node too, run 'wherry machine rm --force %s'\n",
+                   node->name, node->name);
     return 0;
 }
 
@@ -114,6 +144,9 @@ static int agree(struct fleet *fleet, const struct removal *r, struct err *err)
     for (size_t i = 0; i < fleet->n; i++)
         buf_printf(&text, "%s %s", i ? "," : "", fleet->machines[i]->host);
     buf_putc(&text, '.');
+    for (size_t i = 0; i < fleet->n; i++)
+        if (fleet->machines[i]->name)
+            buf_printf(&text, "\nNode %s leaves the cluster.", fleet->machines[i]->name);
     if (r->all)
         buf_puts(&text,
                  "\n"
@@ -203,6 +236,7 @@ int remove_machines(struct cluster_access *a, const struct remove_options *o, ch
         add_named(&fleet, a, names[i]);
     ssh_connect(&fleet);
     for (size_t i = 0; i < fleet.n; i++) {
+        doubt_name(fleet.machines[i], a, names[i]);
         machine_do(fleet.machines[i], identify, &r);
         give_up(fleet.machines[i], o->force, a->members.nodes_n > 0);
         machine_do(fleet.machines[i], count, &r);

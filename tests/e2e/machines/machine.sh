@@ -102,6 +102,25 @@ test_case "and all run the old programs again" wait_for 15 "the old programs" al
 on 1 touch /usr/local/lib/wherry/wherry-vm
 test_case "an old wherry-vm counts" wait_for 15 "a dry run" prints 'another build' laptop upgrade --dry-run a
 
+# --- a copy of a node's disk -----------------------------------------------------------------------
+machine_up 4 c
+copy=root@$PREFIX.4
+clone() {
+    on 3 tar -C /usr/local -cf "$LAB_DATA/installed.tar" lib/wherry
+    on 4 tar -C /usr/local -xf "$LAB_DATA/installed.tar"
+    mkdir -p "$LAB_DATA/4" && cp -a "$LAB_DATA/3/identity" "$LAB_DATA/4"
+}
+clone
+test_case "add refuses a copy whose daemon never ran" says 'is a copy of node c' laptop machine add "d=$copy"
+test_case "rm wipes a copy alone" prints 'copy of node c, which stays' laptop machine rm --yes "$copy"
+test_case "the original of a copy stays in the cluster" members_are a b c
+test_case "the copy's keys are gone" [ ! -e "$LAB_DATA/4/identity" ]
+clone
+sed -i 's/^node .*/node 99/' "$LAB_DATA/4/identity/member"
+test_case "add refuses a removed node whose name was taken again" says 'was removed from the cluster' laptop machine add "$copy"
+test_case "rm wipes a removed node" laptop machine rm --yes "$copy"
+test_case "the new holder of its name stays in the cluster" members_are a b c
+
 # --- rm, and a bundle -----------------------------------------------------------------------------
 mkdir "$LAB_DATA"/3/volumes/{mail,photos}
 test_case "rm asks, and names the volumes" says "^Volumes on $c: mail, photos" laptop machine rm c
