@@ -395,10 +395,15 @@ void dns_listen(struct dns *dns)
     struct sockaddr_in address;
     if (dns->open || dns->freeing)
         return;
-    check(uv_ip4_addr(NETWORK_GATEWAY, 53, &address) == 0);
+    check(uv_ip4_addr(NETWORK_GATEWAY, NETWORK_DNS_PORT, &address) == 0);
     int rv = dns_listen_at(dns, &address);
-    if (rv < 0 && !dns->complained)
-        log_warn("dns", "listen on " NETWORK_GATEWAY ":53: %s; DNS will not work in containers",
-                 uv_strerror(rv));
-    dns->complained |= rv < 0;
+    if (rv < 0 && dns->listen_error == 0)
+        log_warn("dns", "listen on " NETWORK_GATEWAY ":%d: %s; DNS will not work in containers",
+                 NETWORK_DNS_PORT, uv_strerror(rv));
+    dns->listen_error = rv;
+}
+
+const char *dns_listen_error(const struct dns *dns)
+{
+    return dns && dns->listen_error < 0 ? uv_strerror(dns->listen_error) : NULL;
 }

@@ -34,7 +34,8 @@ struct dns {
     uv_udp_t udp;
     uv_tcp_t tcp;
     int handles; /* of these two, that are not closed */
-    bool open, listening, complained, freeing;
+    bool open, listening, freeing;
+    int listen_error; /* of libuv, at the last attempt */
     struct dns_connection *connections;
     size_t connections_n;
     char in[4096];

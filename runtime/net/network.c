@@ -320,6 +320,8 @@ static int prune_connections(struct apply *apply, struct err *err)
     if (!gone && !memory->last.replaced && !apply->lost && !memory->unpruned)
         return 0;
     int rc = conntrack_prune(apply->filter, &apply->plan, err);
+    if (rc >= 0 && (memory->last.replaced || memory->unpruned))
+        rc = conntrack_prune_dns(apply->filter, err);
     memory->unpruned = rc < 0;
     return rc < 0 ? err_wrap(err, "close connections to removed backends") : 0;
 }

@@ -44,6 +44,9 @@ enum {
 };
 
 #define NETWORK_GATEWAY "169.254.1.1"
+/* Port 53 of the gateway is redirected to this one, which leaves port 53 to the machine's own DNS
+ * server. */
+#define NETWORK_DNS_PORT 7453
 
 /* One address of a container in one network, of IPv4 or IPv6; each network is of one of them. */
 struct network_address {

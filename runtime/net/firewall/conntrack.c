@@ -2,6 +2,7 @@
 #include "runtime/net/firewall/conntrack.h"
 
 #include "base/base.h"
+#include "runtime/net/firewall/ruleset_match.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netplan.h"
 
@@ -40,7 +41,7 @@ struct conntrack_way {
 };
 
 struct prune {
-    const struct netplan *plan;
+    const struct netplan *plan; /* NULL: for conntrack_prune_dns() */
     struct stale *list;
     size_t n;
 };
@@ -132,6 +133,16 @@ static bool is_current(const struct netplan *plan, const struct tuple *original,
     return false;
 }
 
+static bool is_stale(const struct netplan *plan, uint32_t status, const struct tuple *original,
+                     const struct tuple *reply)
+{
+    const struct in6_addr gateway = netip_from4(netname_gateway());
+    if (!plan)
+        return netip_equal(&reply->source, &gateway) && reply->source_port == PORT_DNS;
+    return (status & IPS_DST_NAT) && netplan_is_ours(plan, &reply->source) &&
+           !is_current(plan, original, reply);
+}
+
 static void on_entry(const struct nlmsghdr *msg, void *arg)
 {
     struct prune *prune = arg;
@@ -142,10 +153,9 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
     const struct nlattr *attrs[CTA_ZONE + 1];
     netlink_attributes(msg, sizeof(struct nfgenmsg), attrs, CTA_ZONE);
     struct tuple original, reply;
-    if (!(ntohl(netlink_u32(attrs[CTA_STATUS])) & IPS_DST_NAT) ||
-        !read_tuple(attrs[CTA_TUPLE_ORIG], &original) ||
+    if (!read_tuple(attrs[CTA_TUPLE_ORIG], &original) ||
         !read_tuple(attrs[CTA_TUPLE_REPLY], &reply) ||
-        !netplan_is_ours(prune->plan, &reply.source) || is_current(prune->plan, &original, &reply))
+        !is_stale(prune->plan, ntohl(netlink_u32(attrs[CTA_STATUS])), &original, &reply))
         return;
     struct stale stale = {.family = netip_is4(&original.source) ? AF_INET : AF_INET6,
                           .tuple_len = mnl_attr_get_payload_len(attrs[CTA_TUPLE_REPLY])};
@@ -158,14 +168,15 @@ static void on_entry(const struct nlmsghdr *msg, void *arg)
     prune->list[prune->n++] = stale;
 }
 
-int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *err)
+static int delete_stale(struct netlink *nl, const struct netplan *plan, struct err *err)
 {
     struct nfgenmsg info = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0};
     struct nlmsghdr *msg =
         netlink_dump(nl, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET, &info, sizeof(info));
-    /* Newer kernels give only these. */
-    mnl_attr_put_u32(msg, CTA_STATUS, htonl(IPS_DST_NAT));
-    mnl_attr_put_u32(msg, CTA_STATUS_MASK, htonl(IPS_DST_NAT));
+    if (plan) { /* newer kernels give only these */
+        mnl_attr_put_u32(msg, CTA_STATUS, htonl(IPS_DST_NAT));
+        mnl_attr_put_u32(msg, CTA_STATUS_MASK, htonl(IPS_DST_NAT));
+    }
     struct prune prune = {.plan = plan};
     int rc = netlink_dump_run(nl, on_entry, &prune, err);
     for (size_t i = 0; rc == 0 && i < prune.n; i++) {
@@ -182,4 +193,14 @@ int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *
         rc = netlink_flush(nl, err);
     free(prune.list);
     return rc < 0 ? rc : (int)prune.n;
+}
+
+int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *err)
+{
+    return delete_stale(nl, plan, err);
+}
+
+int conntrack_prune_dns(struct netlink *nl, struct err *err)
+{
+    return delete_stale(nl, NULL, err);
 }

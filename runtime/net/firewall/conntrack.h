@@ -33,4 +33,9 @@ bool conntrack_ways_update(struct conntrack_ways *ways, const struct netplan *pl
  * the backend's address. @nl is a netfilter socket. Returns how many, or an error. */
 int conntrack_prune(struct netlink *nl, const struct netplan *plan, struct err *err);
 
+/* Delete the entries that lead to port 53 of the gateway itself. They are from before the redirect
+ * to NETWORK_DNS_PORT, and a resolver that keeps its socket would keep them alive. Returns as
+ * conntrack_prune(). */
+int conntrack_prune_dns(struct netlink *nl, struct err *err);
+
 #endif

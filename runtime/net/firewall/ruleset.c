@@ -5,6 +5,7 @@
 #include "runtime/net/firewall/ruleset_match.h"
 #include "runtime/net/firewall/ruleset_sets.h"
 #include "runtime/net/netplan.h"
+#include "runtime/net/network.h"
 
 #include <arpa/inet.h>
 #include <linux/netfilter.h>
@@ -212,11 +213,33 @@ static void build_loopback_guard(struct nft_batch *b)
     rule_end_verdict(b, rule, NF_ACCEPT);
 }
 
+static void build_dns_redirect(struct nft_batch *b, const char *chain, struct in_addr from,
+                               bool containers_only)
+{
+    const uint8_t protocols[] = {IPPROTO_UDP, IPPROTO_TCP};
+    const struct in_addr gateway = netname_gateway();
+    const uint16_t port = htons(NETWORK_DNS_PORT);
+    for (size_t i = 0; i < ARRAY_SIZE(protocols); i++) {
+        struct nftnl_rule *rule = nft_rule(b, chain);
+        match_ipv4(rule);
+        match_address(rule, match_ip4.destination, NFT_CMP_EQ, from);
+        if (containers_only)
+            match_from_port(rule);
+        match_protocol(rule, protocols[i]);
+        match_destination_port(rule, PORT_DNS);
+        nft_immediate(rule, NFT_REG_1, &gateway, sizeof(gateway));
+        nft_immediate(rule, NFT_REG_2, &port, sizeof(port));
+        nft_nat(rule, NFPROTO_IPV4, NFT_NAT_DNAT, NFT_REG_1, NFT_REG_2);
+        nft_rule_end(b, rule);
+    }
+}
+
 /* All that a container sends there goes to the gateway, where only DNS is let in: nothing reaches a
  * program on the machine's loopback. */
 static void build_docker_resolver(struct nft_batch *b)
 {
     const struct in_addr gateway = netname_gateway();
+    build_dns_redirect(b, "dnat", netname_docker_resolver(), true);
     struct nftnl_rule *rule = nft_rule(b, "dnat");
     match_from_port(rule);
     match_ipv4(rule);
@@ -234,6 +257,7 @@ static void build_dnat(struct nft_batch *b, const struct netplan *plan)
     } chains[] = {{"dnat", NF_INET_PRE_ROUTING}, {"local", NF_INET_LOCAL_OUT}};
     for (size_t i = 0; i < ARRAY_SIZE(chains); i++) {
         nft_base_chain(b, chains[i].name, "nat", chains[i].hook, PRIORITY_DSTNAT);
+        build_dns_redirect(b, chains[i].name, netname_gateway(), false);
         if (chains[i].hook == NF_INET_PRE_ROUTING)
             build_docker_resolver(b);
         for (size_t k = 0; k < families_n(plan); k++)
@@ -250,7 +274,7 @@ static void build_dnat(struct nft_batch *b, const struct netplan *plan)
 static void build_patience(struct nft_batch *b)
 {
     const uint8_t unreachable = ICMP_DEST_UNREACH;
-    const uint16_t port = htons(PORT_DNS);
+    const uint16_t port = htons(NETWORK_DNS_PORT);
     struct nftnl_rule *rule = nft_rule(b, "answer");
     match_ipv4(rule);
     match_address(rule, match_ip4.source, NFT_CMP_EQ, netname_gateway());
@@ -357,7 +381,7 @@ static void build_gateway(struct nft_batch *b)
         match_address(rule, match_ip4.destination, NFT_CMP_EQ, netname_gateway());
         match_protocol(rule, protocols[i]);
         if (protocols[i] != IPPROTO_ICMP)
-            match_destination_port(rule, PORT_DNS);
+            match_destination_port(rule, NETWORK_DNS_PORT);
         rule_end_verdict(b, rule, NF_ACCEPT);
     }
     struct nftnl_rule *rule = nft_rule(b, "input");

@@ -10,7 +10,7 @@
  *                  member; replies from containers take the mark, and a routing rule sends them
  *                  back
  *     dnat, local  service addresses and published ports: to one healthy backend by chance;
- *                  `local` is for processes of this machine
+ *                  DNS to NETWORK_DNS_PORT; `local` is for processes of this machine
  *     plain        what containers of one network send each other is marked; a routing rule gives
  *                  it plain routes where there are some, else it goes on to the tunnel
  *     answer       the answer to a probe that came by a plain route takes one

@@ -151,7 +151,7 @@ in_box c1 ip route del ${ip[L]} 2>/dev/null
 
 # --- outside, gateway, unpublished ---
 for h in A B C; do serve_in "$(host $h)" host$h 7000; done
-serve_in "$(host A)" dns 53 169.254.1.1
+serve_in "$(host A)" dns 7453 169.254.1.1
 is "a container reaches the LAN as its machine" "$(from a1 tcp ${ip[L]} 7000)" "lan ${ip[A]}"
 is "a container reaches another machine" "$(from a1 tcp ${ip[B]} 7000)" "hostB ${ip[A]}"
 is "a container reaches its own machine" "$(from a1 tcp ${ip[A]} 7000)" "hostA ${address[a1]}"
