@@ -93,7 +93,7 @@ size_t shape_target(const struct standing *all, size_t n)
 {
     size_t full = 0, witnesses = 0;
     for (size_t i = 0; i < n; i++)
-        if (all[i].in_store)
+        if (all[i].in_store && (votes(&all[i]) || may_be_promoted(&all[i])))
             *(all[i].witness ? &witnesses : &full) += 1;
     return target_of(full, witnesses);
 }

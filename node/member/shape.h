@@ -70,7 +70,8 @@ int64_t shape_heir(const struct standing *all, size_t n, int64_t self, int64_t l
 /* True when member @id votes and the other voters are no majority without it. */
 bool shape_needs_vote(const struct standing *all, size_t n, int64_t id);
 
-/* How many voters the members of @all, those with a row, should have. */
+/* How many voters there should be. Only nodes that have a vote or can take one now count: stopping
+ * halfway from one voter to three would leave two, and the loss of either stops all changes. */
 size_t shape_target(const struct standing *all, size_t n);
 
 /* What a cluster can lose: counted over those of @all that vote. */

@@ -188,6 +188,36 @@ static void one_that_could_not_is_left_alone(void **state)
     assert_int_equal(s.steps, 0);
 }
 
+static void a_third_node_gets_no_vote_while_the_second_is_down(void **state)
+{
+    (void)state;
+    for (int witness = 0; witness <= 1; witness++) {
+        struct shape s = cluster(2, 0);
+        get(&s, 2)->up = false;
+        member(&s, witness, NULL);
+        settle(&s);
+        assert_int_equal(voters(&s), 1);
+        get(&s, 2)->up = true;
+        settle(&s);
+        assert_int_equal(voters(&s), 3);
+    }
+}
+
+static void two_voters_become_one_when_no_third_can_follow(void **state)
+{
+    (void)state;
+    struct shape s = cluster(4, 0);
+    get(&s, 4)->up = false;
+    get(&s, 3)->in_store = false;
+    settle(&s);
+    assert_int_equal(voters(&s), 1);
+    struct shape failed = cluster(3, 0);
+    get(&failed, 3)->role = ROLE_STANDBY;
+    get(&failed, 3)->sulks = true;
+    settle(&failed);
+    assert_int_equal(voters(&failed), 1);
+}
+
 static void nobody_falls_below_the_quorum(void **state)
 {
     (void)state;
@@ -420,6 +450,8 @@ int main(void)
         cmocka_unit_test(a_full_member_takes_the_place_of_a_witness),
         cmocka_unit_test(a_standby_takes_over_for_a_voter_that_is_down),
         cmocka_unit_test(one_that_could_not_is_left_alone),
+        cmocka_unit_test(a_third_node_gets_no_vote_while_the_second_is_down),
+        cmocka_unit_test(two_voters_become_one_when_no_third_can_follow),
         cmocka_unit_test(nobody_falls_below_the_quorum),
         cmocka_unit_test(a_leader_that_was_removed_hands_on_first),
         cmocka_unit_test(a_witness_hands_on_leadership),
