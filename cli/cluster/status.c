@@ -5,6 +5,7 @@
 #include "cli/cluster/status_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/common/target.h"
 #include "cli/text/progress.h"
 
 #include <time.h>
@@ -37,7 +38,7 @@ static int ask(struct cli *cli, struct answer *ret, struct err *err)
     const struct empty nothing = {0};
     int64_t begun_ms = clock_boot_ms();
     if (cli_call_within(cli, "cluster.status", &nothing, &a.status, ANSWER_MS, err) < 0) {
-        if (clock_boot_ms() - begun_ms >= ANSWER_MS)
+        if (clock_boot_ms() - begun_ms >= ANSWER_MS && target_is_local(cli))
             err_set(err, ERR_UNAVAILABLE,
                     "the daemon is not responding; see 'journalctl -u wherry', or query another "
                     "node with -H ADDRESS");

@@ -55,10 +55,19 @@ int cli_call_client(struct client *client, const char *verb, const void *request
 static int call_in_turn(struct cli *cli, const struct verb *v, const void *request, void *ret_reply,
                         int64_t timeout_ms, struct err *err)
 {
+    struct err refusal = {0}; /* of the first node that has no leader */
     int rv;
-    do /* What is unavailable was surely not done; another member may be able to. */
+    do { /* What is unavailable was surely not done; another member may be able to. */
         rv = retry_call(cli, v->name, v->request, request, v->reply, ret_reply, timeout_ms, err);
-    while (rv == ERR_UNAVAILABLE && target_turn(cli));
+        if (rv != ERR_UNAVAILABLE || err->reason != REASON_NO_LEADER || !*err->object)
+            continue;
+        if (str_equal(refusal.object, err->object))
+            break; /* all others were tried in between */
+        if (refusal.code == 0)
+            refusal = *err;
+    } while (rv == ERR_UNAVAILABLE && target_turn(cli));
+    if (rv == ERR_UNAVAILABLE && refusal.code != 0)
+        *err = refusal; /* it says more than that some other node is off */
     if (rv == 0) {
         cli->turns = 0;
         target_note_members(cli);

@@ -128,6 +128,21 @@ int target_connect(const struct cli *cli, struct client **ret_client, struct err
     return rv;
 }
 
+bool target_is_local(const struct cli *cli)
+{
+    const char *host = given(cli->host, "WHERRY_HOST");
+    struct contexts contexts;
+    struct err ignored;
+    cleanup_free char *name = NULL;
+    if (host)
+        return host[0] == '/' || str_starts(host, "unix://");
+    if (contexts_load(&contexts, &ignored) < 0)
+        return false;
+    int rv = choose(cli, &contexts, &name, &ignored);
+    contexts_release(&contexts);
+    return rv == 0 && !name;
+}
+
 /* Put the first address last. */
 static int edit_turn(struct contexts *contexts, void *arg, struct err *err)
 {

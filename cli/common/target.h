@@ -21,6 +21,9 @@ struct err;
 /* Connect to the member to call. Any thread. */
 int target_connect(const struct cli *cli, struct client **ret_client, struct err *err);
 
+/* True when calls go to a socket of this machine. */
+bool target_is_local(const struct cli *cli);
+
 /* The member that was called cannot serve now: have another of the context called next. False: each
  * was, or there is no context. */
 bool target_turn(struct cli *cli);

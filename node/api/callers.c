@@ -10,6 +10,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/rpc/server.h"
 #include "cluster/source.h"
 #include "node/api/api.h"
@@ -96,15 +97,15 @@ static int check_contact(const struct callers *callers, struct err *err)
     int64_t away = heartbeat_unsynced_ms(callers->daemon->member->heartbeat);
     if (away <= CALLERS_STALE_MS)
         return 0;
-    if (away == INT64_MAX)
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "this node has not reached a leader since its daemon started, so it cannot check for "
-            "revoked tokens and serves only its local socket; use another node");
-    return err_set(err, ERR_UNAVAILABLE,
-                   "this node has had no contact with a leader for %lld s, so it cannot check for "
-                   "revoked tokens and serves only its local socket; use another node",
-                   (long long)(away / 1000));
+    const char *address = str_or_empty(callers->daemon->address);
+    cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
+    cleanup_free char *since = away == INT64_MAX ? str_copy("since its daemon started")
+                                                 : str_printf("for %lld s", (long long)away / 1000);
+    return err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, host,
+                          "no majority: %s has had no leader %s, so it cannot check tokens and "
+                          "serves only its local socket; start the other nodes, or run 'ssh %s "
+                          "wherry status'",
+                          host, since, host);
 }
 
 /* A number for the secret that a connection showed. */

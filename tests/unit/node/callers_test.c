@@ -116,6 +116,7 @@ static int setup(void **state)
     tags_n = 0;
     uv_loop_init(&d.loop);
     d.store = world->store;
+    d.address = (char *)(uintptr_t) "10.0.0.3:7400";
     callers = callers_new(&d);
     return 0;
 }
@@ -317,6 +318,8 @@ static void out_of_contact_nobody_is_served(void **state)
     assert_null(call_with('1'));
     assert_int_equal(failed, 1);
     assert_non_null(strstr(last_err.msg, "local socket"));
+    assert_non_null(strstr(last_err.msg, "ssh 10.0.0.3 wherry status"));
+    assert_int_equal(last_err.reason, REASON_NO_LEADER);
     unsynced_ms = INT64_MAX; /* never since the start */
     assert_null(call_with('1'));
     assert_non_null(strstr(last_err.msg, "since its daemon started"));
