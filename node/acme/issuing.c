@@ -10,6 +10,7 @@
 #include "node/acme/sites.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "node/member/propose.h"
@@ -299,6 +300,8 @@ static void look(struct issuing *s)
     wanted_certs_read(d->store, &wants);
     if (wants.list_n == 0 && store_count(d->store, TABLE_CERTIFICATE) == 0)
         return;
+    if (clocks_is_unset(d->member->clocks))
+        return; /* we are woken when it is set */
     int rv = sites_open(d, &keys, &err);
     if (rv == 0)
         tend_all(s, &wants, keys.key.generation);

@@ -6,6 +6,8 @@
 #include "node/acme/dns_zone.h"
 #include "node/acme/issuing.h"
 #include "node/common/daemon.h"
+#include "node/member/clocks.h"
+#include "node/member/daemon_parts.h"
 #include "node/trust/contents.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
@@ -16,10 +18,16 @@ struct sites {
     struct acme_zone *zone;
 };
 
+static void on_clock_set(struct daemon *d)
+{
+    sites_on_change(d->trust->sites, 0);
+}
+
 struct sites *sites_new(struct daemon *d)
 {
     struct sites *sites = mem_alloc(1, sizeof(*sites));
     *sites = (struct sites){.daemon = d, .issuing = issuing_new(d), .zone = acme_zone_new(d)};
+    clocks_watch(d->member->clocks, on_clock_set);
     return sites;
 }
 

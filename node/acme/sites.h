@@ -52,6 +52,9 @@ const char *sites_zone_problem(const struct sites *sites);
 /* The certificate of @host in a few words: "until 2027-03-01", or what is missing. Free it. */
 char *sites_state(struct daemon *d, const char *host);
 
+/* True when @row was signed by the site CA and that has expired, so that nobody accepts it. */
+bool sites_ca_has_expired(struct daemon *d, const struct certificate *row);
+
 /* Add the certificates that need attention, and that @caller may see, to @to. */
 void sites_diagnose(struct daemon *d, const struct caller *caller, struct health_reply *to);
 

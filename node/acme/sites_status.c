@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "cluster/pki/authority.h"
 #include "node/acme/wanted_certs.h"
 #include "node/auth/rights.h"
 #include "node/common/daemon.h"
@@ -15,6 +16,42 @@
 enum {
     WARN_MS = 21 * 86400000, /* before a user's own certificate expires */
 };
+
+#define ROTATE_SITE_CA "run 'wherry ingress key --rotate'"
+
+static const int64_t site_ca_warn_ms = INT64_C(90) * 86400000;
+
+/* INT64_MAX: there is none. */
+static int64_t site_ca_until_ms(struct daemon *d)
+{
+    cleanup_of(issuer) struct issuer issuer = {0};
+    struct err ignored;
+    int64_t until_s;
+    if (store_get(d->store, TABLE_ISSUER, 1, &issuer) < 0 ||
+        authority_until(str_or_empty(issuer.site_ca), &until_s, &ignored) < 0)
+        return INT64_MAX;
+    return until_s * 1000;
+}
+
+bool sites_ca_has_expired(struct daemon *d, const struct certificate *row)
+{
+    return row->origin == ORIGIN_CLUSTER && site_ca_until_ms(d) <= daemon_now_ms(d);
+}
+
+static void diagnose_site_ca(struct daemon *d, struct health_reply *to)
+{
+    int64_t until_ms = site_ca_until_ms(d), now_ms = daemon_now_ms(d);
+    bool expired = until_ms <= now_ms;
+    char time[40];
+    if (until_ms - site_ca_warn_ms > now_ms)
+        return;
+    clock_format(until_ms, time, sizeof(time));
+    diagnose_add(to, REASON_SITE_CA_EXPIRING, expired ? FINDING_BROKEN : FINDING_WARNING, "cluster",
+                 "", ROTATE_SITE_CA ", and have clients trust the new 'wherry ingress ca'",
+                 expired ? "the site CA expired on %.10s: clients refuse the sites that it signs"
+                         : "the site CA expires on %.10s",
+                 time);
+}
 
 static void put_state(const struct certificate *row, int64_t now_ms, struct buf *out)
 {
@@ -34,7 +71,10 @@ char *sites_state(struct daemon *d, const char *host)
     cleanup_of(certificate) struct certificate row = {0};
     struct buf out = BUF_INIT;
     store_find(d->store, TABLE_CERTIFICATE, host, &row);
-    put_state(&row, daemon_now_ms(d), &out);
+    if (sites_ca_has_expired(d, &row))
+        buf_puts(&out, "the site CA has expired: " ROTATE_SITE_CA);
+    else
+        put_state(&row, daemon_now_ms(d), &out);
     return buf_take(&out);
 }
 
@@ -66,14 +106,20 @@ static char *advice_for(const struct want *want, const struct certificate *row, 
                           quote, want->host, quote);
     return str_copy(row->chain && row->origin == ORIGIN_STAND_IN
                         ? ""
-                        : "ordering certificates requires an unlocked leader");
+                        : "ordering certificates requires an unlocked leader with a correct clock");
 }
 
 void sites_diagnose(struct daemon *d, const struct caller *caller, struct health_reply *to)
 {
     cleanup_of(wants) struct wants wants = {0};
     int64_t now_ms = daemon_now_ms(d);
+    bool uses_site_ca = false;
     wanted_certs_read(d->store, &wants);
+    for (size_t i = 0; i < wants.list_n; i++)
+        uses_site_ca |=
+            wants.list[i].origin == ORIGIN_CLUSTER && caller_sees(caller, wants.list[i].stack);
+    if (uses_site_ca)
+        diagnose_site_ca(d, to);
     for (size_t i = 0; i < wants.list_n; i++) {
         const struct want *want = &wants.list[i];
         cleanup_of(certificate) struct certificate row = {0};

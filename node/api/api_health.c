@@ -16,6 +16,7 @@
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
 #include "node/disk/copy.h"
+#include "node/dns/dns.h"
 #include "node/images/daemon_parts.h"
 #include "node/images/imagecare.h"
 #include "node/ingress/floating_ip.h"
@@ -24,6 +25,7 @@
 #include "node/leader/leader.h"
 #include "node/member/clock_judge.h"
 #include "node/member/clocks.h"
+#include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "node/member/space.h"
 #include "node/notify/notify.h"
@@ -36,6 +38,7 @@
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 #include "runtime/container/mount_probe.h"
+#include "runtime/net/network.h"
 
 enum {
     ANSWER_MS = PORTCHECK_MS + 500,
@@ -109,6 +112,28 @@ static void judge_mounts(const struct daemon *d, struct health_reply *reply)
                      hung[i].path, hung[i].source);
 }
 
+static void judge_dns(const struct daemon *d, struct health_reply *reply)
+{
+    if (dns_listen_error(d->dns))
+        diagnose_add(reply, REASON_DNS_UNAVAILABLE, FINDING_BROKEN, "member", d->name,
+                     "free that port; 'wherry check-host' on that node names what holds it",
+                     "its containers cannot resolve names: listen on " NETWORK_GATEWAY ":%d: %s",
+                     NETWORK_DNS_PORT, dns_listen_error(d->dns));
+}
+
+/* If others know the time, the cluster's findings say how far off it is. */
+static void judge_own_clock(const struct daemon *d, struct health_reply *reply)
+{
+    const struct clocks *clocks = d->waiters ? d->member->clocks : NULL;
+    char now[40];
+    if (!clocks_is_unset(clocks) || clocks_offset_ms(clocks, d->id) != 0)
+        return;
+    clock_format(clock_wall_ms(), now, sizeof(now));
+    diagnose_add(reply, REASON_CLOCK_NOT_SET, FINDING_WARNING, "member", d->name,
+                 "set its clock, preferably with NTP",
+                 "its clock is not set (it shows %.10s), so it issues no certificates", now);
+}
+
 static void judge_self(struct daemon *d, const struct caller *caller, struct health_reply *reply)
 {
     struct network_status_reply net = {0};
@@ -139,6 +164,8 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
     }
     if (!is_scoped(caller))
         judge_mounts(d, reply);
+    judge_dns(d, reply);
+    judge_own_clock(d, reply);
     floating_ip_diagnose(d->floating, reply);
     if (sites_zone_problem(d->trust->sites))
         diagnose_add(reply, REASON_DNS_ZONE_FAILED, FINDING_WARNING, "member", d->name,
@@ -242,7 +269,7 @@ static void describe_time(struct daemon *d, struct health_reply *reply)
 {
     int64_t ahead_ms = store_time_ms(d->store) - daemon_now_ms(d);
     cleanup_buf struct buf text = BUF_INIT;
-    if (ahead_ms <= CLOCK_FAR_MS)
+    if (ahead_ms <= CLOCK_FAR_MS || clocks_is_unset(d->member->clocks))
         return;
     clocks_put_offset(ahead_ms, &text);
     diagnose_add(reply, REASON_STATE_FROM_FUTURE, FINDING_NOTE, "cluster", "", "no action needed",

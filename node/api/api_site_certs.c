@@ -11,6 +11,8 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/floating_ip.h"
+#include "node/member/clocks.h"
+#include "node/member/daemon_parts.h"
 #include "runtime/net/floating_address.h"
 #include "store/route.h"
 
@@ -38,6 +40,8 @@ static int open_or_make(struct daemon *d, struct site_keys *keys, struct err *er
     int rv = sites_open(d, keys, err);
     if (rv != ERR_NOTFOUND)
         return rv;
+    if (clocks_check(d->member->clocks, err) < 0)
+        return err->code;
     sites_new_keys(d, keys);
     return 0;
 }
@@ -70,6 +74,8 @@ void api_issuer_rotate(struct api_call *c, const void *request)
     struct err err;
     (void)request;
     int rv = sites_open(c->daemon, &keys, &err);
+    if (rv == 0)
+        rv = clocks_check(c->daemon->member->clocks, &err);
     if (rv == 0)
         sites_new_keys(c->daemon, &keys);
     store_or_fail(c, rv, &keys, &err);
@@ -206,7 +212,8 @@ void api_site_inspect(struct api_call *c, const void *request)
     reply.origin = row.origin;
     reply.chain = steal(&row.chain);
     reply.state = reply.https ? sites_state(d, reply.host) : NULL;
-    reply.well = row.origin != ORIGIN_STAND_IN && !row.problem && row.until_ms > daemon_now_ms(d);
+    reply.well = row.origin != ORIGIN_STAND_IN && !row.problem && row.until_ms > daemon_now_ms(d) &&
+                 !sites_ca_has_expired(d, &row);
     reply.site_ca = steal(&issuer.site_ca);
     api_reply(c, &reply);
 }

@@ -13,6 +13,7 @@
 #include "node/common/job.h"
 #include "node/join/daemon_parts.h"
 #include "node/join/join.h"
+#include "node/member/clocks.h"
 #include "node/trust/keys.h"
 #include "node/trust/site_key.h"
 #include "store/level.h"
@@ -154,7 +155,7 @@ static int check_free(struct daemon *d, struct err *err)
     if (file_exists(raft))
         return err_set(err, ERR_EXISTS, "%s belongs to a previous cluster: move it away first",
                        raft);
-    return 0;
+    return clocks_check(NULL, err);
 }
 
 /* What CHANGE_CLUSTER_INIT has of a cluster that begins with nothing. */

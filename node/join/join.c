@@ -15,6 +15,7 @@
 #include "node/common/waiters.h"
 #include "node/join/daemon_parts.h"
 #include "node/join/repair.h"
+#include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/expelled.h"
 #include "node/member/pool.h"
@@ -128,7 +129,7 @@ static int prepare_founding(struct daemon *d, const char *pool, struct err *err)
                        "a witness cannot be the first node of a cluster: start this daemon without "
                        "--witness, or create the cluster on another machine");
     /* What apply would refuse later must not begin: nothing could be undone then. */
-    if (pool_check(*pool ? pool : POOL_DEFAULT, err) < 0)
+    if (clocks_check(NULL, err) < 0 || pool_check(*pool ? pool : POOL_DEFAULT, err) < 0)
         return err->code;
     cleanup_free char *path = founding_path(d);
     unsigned char raw[16];

@@ -3,6 +3,10 @@
 
 #include <stdlib.h>
 
+enum {
+    DAY_MS = 24 * 3600 * 1000,
+};
+
 static int compare(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a;
@@ -45,21 +49,33 @@ static int64_t earliest_possible(const int64_t *all, size_t n, int64_t state_ahe
     return all[n - 1];
 }
 
-void clock_judge(const int64_t *offsets, size_t n, int64_t state_ahead_ms,
+bool clock_is_unset(int64_t wall_ms, int64_t state_ms, bool confirmed)
+{
+    return wall_ms < CLOCK_EARLIEST_MS || (!confirmed && state_ms - wall_ms > DAY_MS);
+}
+
+void clock_judge(const struct clock_reading *others, size_t n, bool unset, int64_t state_ahead_ms,
                  struct clock_judgement *ret)
 {
     int64_t all[CLOCK_JUDGE_MAX];
     size_t all_n = 0;
     size_t group;
-    all[all_n++] = 0; /* ours */
-    for (size_t i = 0; i < n && all_n < CLOCK_JUDGE_MAX; i++)
-        all[all_n++] = offsets[i];
+    bool any_set = !unset;
+    if (n >= CLOCK_JUDGE_MAX)
+        n = CLOCK_JUDGE_MAX - 1;
+    for (size_t i = 0; i < n; i++)
+        any_set |= !others[i].unset;
+    if (!unset || !any_set)
+        all[all_n++] = 0; /* ours */
+    for (size_t i = 0; i < n; i++)
+        if (!others[i].unset || !any_set)
+            all[all_n++] = others[i].offset_ms;
     qsort(all, all_n, sizeof(all[0]), compare);
     int64_t reference = largest_group(all, all_n, &group);
-    bool majority = 2 * group > all_n;
-    if (!majority)
+    if (2 * group <= all_n)
         reference = earliest_possible(all, all_n, state_ahead_ms);
     bool wrong = is_far(reference, 0);
-    *ret = (struct clock_judgement){
-        .reference_ms = wrong ? reference : 0, .wrong = wrong, .certain = majority && wrong};
+    *ret = (struct clock_judgement){.reference_ms = wrong ? reference : 0,
+                                    .wrong = wrong,
+                                    .certain = wrong && 2 * group > n + 1};
 }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "cluster/bus/bus.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
@@ -11,6 +12,8 @@
 #include "node/member/clock_judge.h"
 #include "node/member/members.h"
 #include "node/member/shape.h"
+
+#include <sys/timex.h>
 
 enum {
     TICK_MS = 1000,
@@ -22,6 +25,7 @@ enum {
     MINUTE_MS = 60 * 1000,
     HOUR_MS = 60 * MINUTE_MS,
     DAY_MS = 24 * HOUR_MS,
+    CONFIRMED_MS = HOUR_MS, /* a clock that nothing has corrected for so long is taken as set */
 };
 
 /* A question, answered by the same with the sender's time. */
@@ -29,11 +33,13 @@ struct tell {
     bool answer;
     int64_t asked_ms; /* the asker's time since boot, given back */
     int64_t wall_ms;  /* answers: the time */
+    bool unset;       /* answers: the sender knows that its clock is not set */
 };
 static const struct field tell_fields[] = {
     FIELD_BOOL(struct tell, answer),
     FIELD_INT(struct tell, asked_ms),
     FIELD_INT(struct tell, wall_ms),
+    FIELD_BOOL(struct tell, unset),
 };
 static const struct record_type tell_type = RECORD_TYPE("tell", struct tell, tell_fields);
 
@@ -41,7 +47,7 @@ static const struct record_type tell_type = RECORD_TYPE("tell", struct tell, tel
 struct other {
     int64_t id;
     int64_t offset_ms; /* its clock less ours */
-    bool known;
+    bool known, unset;
 };
 
 #define OFFSET_MAX_MS (INT64_C(1000) * 365 * DAY_MS) /* no clock is that wrong */
@@ -57,12 +63,49 @@ struct clocks {
     int64_t leader_ms;  /* boot time at which there was a leader last */
     int64_t last_heir;  /* to whom leadership was handed last */
     bool said;          /* the log has it that our clock is wrong */
+    bool stepped;       /* somebody has set our clock since the start */
+    bool was_unset;
+    void (*on_change)(struct daemon *d);
     struct clock_judgement judgement;
 };
 
 static int64_t delta_now(void)
 {
     return clock_wall_ms() - clock_boot_ms();
+}
+
+static bool is_synchronized(void)
+{
+    struct timex t = {0};
+    return adjtimex(&t) != TIME_ERROR && !(t.status & STA_UNSYNC);
+}
+
+bool clocks_is_unset(const struct clocks *c)
+{
+    int64_t now_ms = clock_wall_ms();
+    int64_t state_ms = c ? store_time_ms(c->daemon->store) : 0;
+    if (!clock_is_unset(now_ms, state_ms, false))
+        return false;
+    return !c || clock_is_unset(now_ms, state_ms,
+                                c->stepped || clock_boot_ms() - c->started_ms >= CONFIRMED_MS ||
+                                    is_synchronized());
+}
+
+int clocks_check(const struct clocks *c, struct err *err)
+{
+    char now[40];
+    if (!clocks_is_unset(c))
+        return 0;
+    clock_format(clock_wall_ms(), now, sizeof(now));
+    return err_set_reason(err, ERR_UNAVAILABLE, REASON_CLOCK_NOT_SET, NULL,
+                          "the node's clock is not set (it shows %.10s), so it cannot issue "
+                          "certificates: set it, preferably with NTP",
+                          now);
+}
+
+void clocks_watch(struct clocks *c, void (*on_change)(struct daemon *d))
+{
+    c->on_change = on_change;
 }
 
 static void tell(struct clocks *c, int64_t to, const struct tell *what)
@@ -133,14 +176,19 @@ static void judge(struct clocks *c)
 {
     struct daemon *d = c->daemon;
     int64_t now = clock_boot_ms();
-    cleanup_free int64_t *offsets = mem_alloc(c->others_n + 1, sizeof(*offsets));
+    cleanup_free struct clock_reading *others = mem_alloc(c->others_n + 1, sizeof(*others));
     size_t n = 0;
     for (size_t i = 0; i < c->others_n; i++)
         if (c->others[i].known)
-            offsets[n++] = c->others[i].offset_ms;
+            others[n++] = (struct clock_reading){c->others[i].offset_ms, c->others[i].unset};
     int64_t state_ahead_ms = store_time_ms(d->store) - (now + c->delta_ms);
-    clock_judge(offsets, n, state_ahead_ms, &c->judgement);
+    int64_t base_ms = d->clock_base_ms;
+    bool unset = clocks_is_unset(c);
+    clock_judge(others, n, unset, state_ahead_ms, &c->judgement);
     d->clock_base_ms = c->delta_ms + c->judgement.reference_ms;
+    if (c->on_change && (unset != c->was_unset || llabs(d->clock_base_ms - base_ms) > CLOCK_FAR_MS))
+        c->on_change(d);
+    c->was_unset = unset;
     say(c);
     if (!d->consensus)
         return;
@@ -166,6 +214,7 @@ static void on_timer(uv_timer_t *timer)
         for (size_t i = 0; i < c->others_n; i++)
             c->others[i].offset_ms -= jump;
         c->ask_ms = now;
+        c->stepped |= llabs(jump) > CLOCK_FAR_MS;
     }
     if (now >= c->ask_ms) {
         c->ask_ms = now + ASK_MS;
@@ -201,7 +250,10 @@ void clocks_on_message(struct clocks *c, int64_t from, const void *data, size_t 
     }
     if (!t.answer) {
         tell(c, from,
-             &(struct tell){.answer = true, .asked_ms = t.asked_ms, .wall_ms = clock_wall_ms()});
+             &(struct tell){.answer = true,
+                            .asked_ms = t.asked_ms,
+                            .wall_ms = clock_wall_ms(),
+                            .unset = clocks_is_unset(c)});
         return;
     }
     int64_t now = clock_boot_ms();
@@ -213,6 +265,7 @@ void clocks_on_message(struct clocks *c, int64_t from, const void *data, size_t 
         return;
     o->offset_ms = offset + (now - t.asked_ms) / 2;
     o->known = true;
+    o->unset = t.unset || t.wall_ms < CLOCK_EARLIEST_MS; /* older releases do not say */
     judge(c);
 }
 
@@ -263,7 +316,7 @@ static void warn_of(const struct clocks *c, int64_t id, struct buf *out)
 static void warn_of_state(const struct clocks *c, struct buf *out)
 {
     int64_t ahead_ms = store_time_ms(c->daemon->store) - daemon_now_ms(c->daemon);
-    if (ahead_ms <= CLOCK_FAR_MS)
+    if (ahead_ms <= CLOCK_FAR_MS || clocks_is_unset(c))
         return;
     buf_puts(out, "the cluster state has a timestamp in the future, ");
     clocks_put_offset(ahead_ms, out);

@@ -23,6 +23,7 @@
 struct buf;
 struct clocks;
 struct daemon;
+struct err;
 
 /* Begin: everything happens on the loop of the daemon. */
 struct clocks *clocks_new(struct daemon *d);
@@ -39,6 +40,17 @@ void clocks_on_message(struct clocks *c, int64_t from, const void *data, size_t 
 /* How far the clock of member @id, which may be ourselves, is from the right time; 0 when it is
  * near, or not known. */
 int64_t clocks_offset_ms(const struct clocks *c, int64_t id);
+
+/* True when our own clock has not been set since the boot (clock_is_unset()). A clock that is only
+ * behind the state counts as set once it was stepped, is synchronized, or has run for an hour. @c
+ * is NULL outside a cluster. */
+bool clocks_is_unset(const struct clocks *c);
+
+/* Call this before signing anything: ERR_UNAVAILABLE if clocks_is_unset(). */
+int clocks_check(const struct clocks *c, struct err *err);
+
+/* Call @on_change whenever daemon_now_ms() jumps or clocks_is_unset() changes. */
+void clocks_watch(struct clocks *c, void (*on_change)(struct daemon *d));
 
 /* True when there was time to compare our clock with the others', or there are none. */
 bool clocks_are_compared(const struct clocks *c);

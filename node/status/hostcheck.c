@@ -2,9 +2,11 @@
 #include "node/status/hostcheck.h"
 
 #include "base/base.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/netip.h"
 #include "base/reason.h"
+#include "node/member/clock_judge.h"
 #include "node/node.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
@@ -228,7 +230,10 @@ static void check_disk(struct host_checks *checks, const char *data_dir)
 static void check_time(struct host_checks *checks)
 {
     struct timex t = {0};
-    if (adjtimex(&t) == TIME_ERROR || (t.status & STA_UNSYNC))
+    if (clock_wall_ms() < CLOCK_EARLIEST_MS)
+        say(checks, "time", failed, REASON_CLOCK_NOT_SET,
+            "the clock is not set: set it, preferably with NTP");
+    else if (adjtimex(&t) == TIME_ERROR || (t.status & STA_UNSYNC))
         say(checks, "time", warning, REASON_CLOCK_NOT_SYNCHRONIZED,
             "the clock is not synchronized: certificates and schedules depend on it ('apt install "
             "chrony', or use systemd-timesyncd)");
@@ -280,6 +285,25 @@ static void check_address(struct host_checks *checks)
     freeifaddrs(list);
 }
 
+/* The daemon binds only the gateway address, so only a listener on all addresses is in its way. */
+static bool check_dns_port(struct host_checks *checks, const struct listener *list, size_t n)
+{
+    const struct in6_addr any4 = netip_from4((struct in_addr){0});
+    char holder[LISTENERS_HOLDER];
+    for (size_t i = 0; i < n; i++) {
+        const struct listener *held = &list[i];
+        if (held->port != NETWORK_DNS_PORT || held->six ||
+            !(netip_equal(&held->address, &any4) || IN6_IS_ADDR_UNSPECIFIED(&held->address)))
+            continue;
+        listener_holder(held, holder);
+        say(checks, "ports", failed, REASON_PORT_IN_USE,
+            "%d/%s (DNS for containers) is in use by %s", NETWORK_DNS_PORT,
+            held->protocol == IPPROTO_TCP ? "tcp" : "udp", holder);
+        return false;
+    }
+    return true;
+}
+
 static void check_ports(struct host_checks *checks)
 {
     static const struct {
@@ -314,9 +338,9 @@ static void check_ports(struct host_checks *checks)
             say(checks, "ports", ports[i].needed ? failed : warning, REASON_PORT_IN_USE,
                 "%s is in use by %s", ports[i].what, holder);
     }
-    if (free_n == ARRAY_SIZE(ports))
+    if (check_dns_port(checks, list, n) && free_n == ARRAY_SIZE(ports))
         say(checks, "ports", ok, REASON_OK,
-            "7400, 7401, 7480 and 4789/udp are free or in use by the daemon");
+            "7400, 7401, 7453, 7480 and 4789/udp are free or in use by the daemon");
     free(list);
 }
 

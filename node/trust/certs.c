@@ -9,6 +9,7 @@
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
+#include "node/member/clock_judge.h"
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
@@ -39,6 +40,7 @@ struct certs {
     bool changing; /* … and has one before it */
     int64_t next_ms;
     int64_t again_ms; /* for its age alone not before */
+    int64_t base_ms;  /* d->clock_base_ms when that was set: a jump of the time ends the pause */
     bool warned;
 };
 
@@ -63,6 +65,8 @@ int certs_check(struct daemon *d, struct err *err)
 {
     struct cluster cluster;
     cleanup_secret struct buf key = BUF_INIT;
+    if (clocks_check(d->member->clocks, err) < 0)
+        return err->code;
     if (clocks_offset_ms(d->member->clocks, d->id) != 0)
         return err_set(err, ERR_UNAVAILABLE,
                        "the contacted node cannot issue certificates because its clock is wrong: "
@@ -173,6 +177,7 @@ static void use(struct certs *c, const char *chain)
     int64_t rest_ms = lasts_s(&said) * 1000 / RENEW_PART / 10;
     c->warned = false;
     c->again_ms = clock_boot_ms() + (rest_ms < AGAIN_MS ? rest_ms : AGAIN_MS);
+    c->base_ms = d->clock_base_ms;
     members_describe(d->member->members);
 }
 
@@ -225,6 +230,17 @@ static void renew(struct certs *c)
         note_failure(c, &err);
 }
 
+/* A clock that is not set says nothing about age, unless the others have told us the time. */
+static bool may_judge_age(const struct certs *c)
+{
+    const struct daemon *d = c->daemon;
+    const struct clocks *clocks = d->member->clocks;
+    if (clock_boot_ms() < c->again_ms && llabs(d->clock_base_ms - c->base_ms) <= CLOCK_FAR_MS)
+        return false;
+    return c->has_ca && clocks_are_compared(clocks) &&
+           (!clocks_is_unset(clocks) || clocks_offset_ms(clocks, d->id) != 0);
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     tick_next(timer, on_timer, TICK_MS);
@@ -237,8 +253,7 @@ static void on_timer(uv_timer_t *timer)
         return;
     /* An old state may name an old CA; one's own certificate may be renewed by it all the same. */
     bool outdated = is_outdated(c, &chain) && daemon_is_synced(d);
-    if (outdated || (c->has_ca && now >= c->again_ms && clocks_are_compared(d->member->clocks) &&
-                     is_old(d, &chain)))
+    if (outdated || (is_old(d, &chain) && may_judge_age(c)))
         renew(c);
 }
 
@@ -296,7 +311,7 @@ static int make_ca(struct daemon *d, const struct cluster *cluster, struct chang
         return err_set(err, ERR_EXISTS,
                        "a CA rotation is already in progress: see 'wherry ca inspect', or run "
                        "'wherry ca rotate --finish' to complete it");
-    if (keys_current(d->trust->keys, &key, err) < 0 ||
+    if (clocks_check(d->member->clocks, err) < 0 || keys_current(d->trust->keys, &key, err) < 0 ||
         keys_open_ca(d->trust->keys, cluster, &old_key, err) < 0 ||
         authority_new(cluster->ca, &ret->ca, &ca_key, err) < 0 ||
         authority_cross(ret->ca, cluster->ca, old_key.data, &ret->cross, err) < 0)

@@ -18,7 +18,7 @@
 enum {
     BOOT_MS = 1000000, /* the machines have been up for a while */
 };
-static const int64_t WALL_MS = 1700000000000;
+static const int64_t WALL_MS = 1900000000000;
 
 static struct sim *world;
 static const struct member *observer;
