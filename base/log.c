@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/log_writer.h"
 
 #include <stdarg.h>
 #include <sys/stat.h>
@@ -14,7 +15,7 @@ enum {
 
 static enum log_level threshold = LOG_LEVEL_INFO;
 static enum log_format format = LOG_FORMAT_TEXT;
-static bool to_journal;
+static bool to_journal, on_thread;
 
 void log_set_level(enum log_level level)
 {
@@ -35,6 +36,11 @@ void log_open(enum log_format wanted)
 {
     format = wanted;
     to_journal = is_journal();
+}
+
+void log_never_block(void)
+{
+    on_thread = true;
 }
 
 static void put_text(struct buf *line, enum log_level level, const char *room, const char *request,
@@ -83,6 +89,8 @@ static void write_line(enum log_level level, const char *room, const char *reque
     else
         put_text(&line, level, room, request, when, message);
     buf_putc(&line, '\n');
+    if (on_thread && !to_journal && log_writer_write(line.data, line.len))
+        return;
     /* One write a line: lines of several threads never mix. */
     ssize_t rv = write(STDERR_FILENO, line.data, line.len);
     (void)rv;

@@ -23,6 +23,10 @@ enum log_format {
 /* Begin to write so, after a look at where stderr goes; before other threads. Without it: text. */
 void log_open(enum log_format wanted);
 
+/* Before other threads: do not wait for a stderr that blocks, such as a file on a frozen disk. The
+ * journal has a large buffer of its own. */
+void log_never_block(void);
+
 /* Lines below @level are dropped from now on. The default is LOG_LEVEL_INFO. */
 void log_set_level(enum log_level level);
 

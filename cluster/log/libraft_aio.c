@@ -4,13 +4,19 @@
  * for each log file that is full. io_destroy(2) waits for two grace periods of RCU, some 30 ms, in
  * which the member answers nobody. No write is under way by then, so a thread can do the waiting.
  *
- * libraft has no hook for it but calls syscall(3), so this program has its own, which passes all
- * other calls on as the C library does. That takes amd64 or arm64; elsewhere the loop waits.
+ * It also submits writes on the loop, trusting RWF_NOWAIT. But io_submit(2) waits for a frozen file
+ * system whatever the flags say. Told EAGAIN, libraft makes the same write on libuv's pool.
+ *
+ * libraft has no hook for either but calls syscall(3), so this program has its own, which passes
+ * all other calls on as the C library does. That takes amd64 or arm64; elsewhere the loop waits.
  */
 #include "base/thread.h"
 
 #include <errno.h>
+#include <linux/aio_abi.h>
+#include <linux/fs.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -56,6 +62,13 @@ static void *destroy(void *context)
     return NULL;
 }
 
+/* Only the loop asks to be told through an eventfd. */
+static bool is_write_on_loop(long n, const struct iocb *const *requests)
+{
+    return n == 1 && (requests[0]->aio_flags & IOCB_FLAG_RESFD) &&
+           (requests[0]->aio_rw_flags & RWF_NOWAIT);
+}
+
 /* Like the C library's it takes six arguments, however many were given: the last may be a word of
  * the caller's stack, which the kernel ignores. */
 __attribute__((no_sanitize_address)) long syscall(long number, ...)
@@ -68,6 +81,10 @@ __attribute__((no_sanitize_address)) long syscall(long number, ...)
     va_end(args);
     if (number == SYS_io_destroy && thread_start(destroy, (void *)a[0]))
         return 0;
+    if (number == SYS_io_submit && is_write_on_loop(a[1], (const struct iocb *const *)a[2])) {
+        errno = EAGAIN;
+        return -1;
+    }
     long result = call_kernel(number, a[0], a[1], a[2], a[3], a[4], a[5]);
     if (result >= 0 || result < -ERRNO_MAX)
         return result;

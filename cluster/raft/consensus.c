@@ -294,14 +294,19 @@ static void work(struct consensus *c)
     reads_flush(c);
 }
 
+static bool may_begin_stop(const struct consensus *c)
+{
+    return c->phase == STOP_ASKED && !c->progress_writing && !c->record_busy;
+}
+
 /* Is there something for another turn at once? */
 static bool needs_turn(const struct consensus *c)
 {
     if (c->sent_first || c->done.first || c->changes || c->changes_done || c->reads_done.first ||
         c->disk_close_turns > 0)
         return true;
-    return (c->phase == RUNNING && c->pending.first && c->flying_bytes == 0) ||
-           (c->phase == STOP_ASKED && !c->progress_writing) || c->phase == RAFT_CLOSED;
+    return (c->phase == RUNNING && c->pending.first && c->flying_bytes == 0) || may_begin_stop(c) ||
+           c->phase == RAFT_CLOSED;
 }
 
 void consensus_turn(struct consensus *c)
@@ -309,7 +314,7 @@ void consensus_turn(struct consensus *c)
     if (c->turning || !c->started)
         return;
     c->turning = true;
-    if (c->phase == STOP_ASKED && !c->progress_writing)
+    if (may_begin_stop(c))
         begin_stop(c);
     if (c->phase < STOPPING)
         work(c);

@@ -299,6 +299,13 @@ struct consensus {
     raft_id disk_vote;        /* and its vote there; 0: none */
     uint64_t disk_last;       /* index of the last entry that was given to the disk */
     unsigned disk_generation; /* goes up when the log's end is cut off */
+    /* Writes that are on disk, of which libraft hears once they are in that record. */
+    struct write *recording;
+    size_t recording_n; /* how many of them record_work covers */
+    bool record_busy;
+    uv_work_t record_work;
+    struct write record_target;
+    struct err record_err;
 
     /* gate.c */
     int64_t epoch;
@@ -356,6 +363,8 @@ bool shim_may_stand(const struct consensus *consensus);
 void shim_set_timer(struct consensus *consensus, raft_time in_ms);
 /* Stop believing in our leader, so that we vote for another. For a follower. */
 void shim_forget_leader(struct raft *raft);
+/* Tell libraft that @write has ended with @status, and free it. */
+void shim_finish_write(struct write *write, int status);
 /* Free what the shim holds. */
 void shim_release(struct consensus *consensus);
 
@@ -384,8 +393,11 @@ int ids_send(struct consensus *consensus, int64_t raft_id, bool bulk, const void
 /* Open the record of what was acknowledged; a new one is made to match @content. */
 int promise_open(struct consensus *consensus, bool known, const struct log_content *content,
                  struct err *err);
-/* The disk wrote the entries up to @write->last. */
-void promise_written(struct consensus *consensus, const struct write *write);
+/* The disk wrote the entries up to @write->last. Record that, on libuv's pool if there is a loop,
+ * and then call shim_finish_write(), in order. */
+void promise_written(struct consensus *consensus, struct write *write);
+/* The log was replaced, so the writes that wait need no record: finish them now. */
+void promise_skip_writes(struct consensus *consensus);
 /* Before the log is cut behind @last, or replaced by a snapshot of it: promise no more than that.
  */
 int promise_lower(struct consensus *consensus, uint64_t last);

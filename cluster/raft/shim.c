@@ -168,24 +168,31 @@ static void fail_io(struct consensus *c, int status, const char *what)
 
 /* At the stop raft is unavailable by now and frees what the write held, whatever became of it. Told
  * of a failure it would cut its log too, at an index that may be past its end. */
+void shim_finish_write(struct write *w, int status)
+{
+    struct consensus *c = w->consensus;
+    struct raft_io_append *inner = w->inner;
+    raft_io_append_cb cb = w->cb;
+    c->writing--;
+    free(w);
+    cb(inner, c->phase < STOPPING ? status : LIBRAFT_WRITE_AT_CLOSE);
+    consensus_after_raft(c);
+}
+
 static void on_written(struct raft_io_append *req, int status)
 {
     struct write *w = (struct write *)(void *)((char *)req - offsetof(struct write, req));
     struct consensus *c = w->consensus;
-    c->writing--;
-    if (status != 0 && c->phase < STOPPING) {
+    if (status == 0) {
+        promise_written(c, w);
+    } else if (c->phase >= STOPPING) {
+        shim_finish_write(w, status);
+    } else {
+        c->writing--;
         fail_io(c, status, "write the log");
         w->next = c->failed_writes;
         c->failed_writes = w;
-        return;
     }
-    struct raft_io_append *inner = w->inner;
-    raft_io_append_cb cb = w->cb;
-    if (status == 0)
-        promise_written(c, w);
-    free(w);
-    cb(inner, c->phase < STOPPING ? status : LIBRAFT_WRITE_AT_CLOSE);
-    consensus_after_raft(c);
 }
 
 static int shim_append(struct raft_io *io, struct raft_io_append *req,
@@ -242,6 +249,8 @@ static void on_snapshot_written(struct raft_io_snapshot_put *req, int status)
 {
     struct consensus *c =
         (struct consensus *)(void *)((char *)req - offsetof(struct consensus, put_req));
+    if (c->installing)
+        promise_skip_writes(c);
     if (status == 0 && c->installing)
         promise_snapshot(c, c->put.index);
     else if (status == 0)

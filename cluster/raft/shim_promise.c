@@ -4,11 +4,21 @@
  *
  * The index follows the log's writes, so it may be behind the log, never ahead. Where the log's end
  * is cut off it is lowered before, and the writes that were under way then no longer count.
+ *
+ * Even a write without a sync blocks on a frozen file system, so the loop leaves the frequent one,
+ * of the index, to libuv's pool. libraft needs term, vote and truncation stored when it returns.
  */
 #include "cluster/log/log_dir.h"
 #include "cluster/raft/consensus_internal.h"
 
+#include "base/base.h"
 #include "base/err.h"
+
+#include <pthread.h>
+#include <utlist.h>
+
+/* For consensus.acknowledged, its file, and changes of disk_generation. */
+static pthread_mutex_t record_lock = PTHREAD_MUTEX_INITIALIZER;
 
 int promise_open(struct consensus *c, bool known, const struct log_content *content,
                  struct err *err)
@@ -33,36 +43,102 @@ static int fail(struct consensus *c, struct err *err)
     return err->code == ERR_NOSPACE ? RAFT_NOSPACE : RAFT_IOERR;
 }
 
-void promise_written(struct consensus *c, const struct write *w)
+static int raise_index(struct consensus *c, uint64_t index, unsigned generation, struct err *err)
+{
+    int rv = 0;
+    pthread_mutex_lock(&record_lock);
+    if (generation == c->disk_generation && index > c->acknowledged.index) {
+        c->acknowledged.index = index;
+        rv = acknowledged_write(c->acknowledged_fd, &c->acknowledged, err);
+    }
+    pthread_mutex_unlock(&record_lock);
+    return rv;
+}
+
+static void finish_covered_writes(struct consensus *c)
+{
+    while (c->recording_n > 0) {
+        struct write *w = c->recording;
+        c->recording = w->next;
+        c->recording_n--;
+        shim_finish_write(w, 0);
+    }
+}
+
+static void record(uv_work_t *work)
+{
+    struct consensus *c = work->data;
+    c->record_err.code = 0;
+    raise_index(c, c->record_target.last, c->record_target.generation, &c->record_err);
+}
+
+static void start_recording(struct consensus *c);
+
+static void on_recorded(uv_work_t *work, int status)
+{
+    struct consensus *c = work->data;
+    (void)status;
+    if (c->record_err.code != 0)
+        fail(c, &c->record_err);
+    finish_covered_writes(c);
+    c->record_busy = false;
+    start_recording(c);
+    consensus_wake(c);
+}
+
+/* The newest write covers all before it. */
+static void start_recording(struct consensus *c)
+{
+    if (c->record_busy || !c->recording)
+        return;
+    for (const struct write *w = c->recording; w; w = w->next) {
+        c->record_target = *w;
+        c->recording_n++;
+    }
+    c->record_busy = true;
+    c->record_work.data = c;
+    check(uv_queue_work(c->config.loop, &c->record_work, record, on_recorded) == 0);
+}
+
+void promise_written(struct consensus *c, struct write *w)
 {
     struct err err;
-    if (w->generation != c->disk_generation || w->last <= c->acknowledged.index)
+    if (c->own_disk && (c->phase == RUNNING || c->record_busy)) {
+        LL_APPEND(c->recording, w);
+        start_recording(c);
         return;
-    c->acknowledged.index = w->last;
-    if (acknowledged_write(c->acknowledged_fd, &c->acknowledged, &err) < 0)
+    }
+    if (raise_index(c, w->last, w->generation, &err) < 0)
         fail(c, &err);
+    shim_finish_write(w, 0);
+}
+
+void promise_skip_writes(struct consensus *c)
+{
+    const struct write *w;
+    LL_COUNT(c->recording, w, c->recording_n);
+    finish_covered_writes(c);
 }
 
 int promise_lower(struct consensus *c, uint64_t last)
 {
     struct err err;
+    int rv = 0;
+    pthread_mutex_lock(&record_lock);
     c->disk_generation++;
     c->disk_last = last;
-    if (c->acknowledged.index <= last)
-        return 0;
-    c->acknowledged.index = last;
-    if (acknowledged_write_synced(c->acknowledged_fd, &c->acknowledged, &err) < 0)
-        return fail(c, &err);
-    return 0;
+    if (c->acknowledged.index > last) {
+        c->acknowledged.index = last;
+        rv = acknowledged_write_synced(c->acknowledged_fd, &c->acknowledged, &err);
+    }
+    pthread_mutex_unlock(&record_lock);
+    return rv < 0 ? fail(c, &err) : 0;
 }
 
 void promise_snapshot(struct consensus *c, uint64_t index)
 {
     struct err err;
-    if (index <= c->acknowledged.index)
-        return;
-    c->acknowledged.index = index;
-    if (acknowledged_write(c->acknowledged_fd, &c->acknowledged, &err) < 0)
+    if (raise_index(c, index, c->disk_generation, &err) < 0)
         fail(c, &err);
 }
 
@@ -73,11 +149,14 @@ static int write_term(struct consensus *c, uint64_t term, uint64_t vote)
     struct err err;
     if (!c->own_disk) /* a test's, whose term and vote are not in the folder */
         return 0;
+    pthread_mutex_lock(&record_lock);
     a->term_before = a->term;
     a->vote_before = a->vote;
     a->term = term;
     a->vote = vote;
-    return acknowledged_write_synced(c->acknowledged_fd, a, &err) < 0 ? fail(c, &err) : 0;
+    int rv = acknowledged_write_synced(c->acknowledged_fd, a, &err);
+    pthread_mutex_unlock(&record_lock);
+    return rv < 0 ? fail(c, &err) : 0;
 }
 
 /* libraft's file has it too now: what was before need no longer be looked for. The next write of
@@ -85,8 +164,10 @@ static int write_term(struct consensus *c, uint64_t term, uint64_t vote)
 static int stored(struct consensus *c, int rv)
 {
     if (rv == 0) {
+        pthread_mutex_lock(&record_lock);
         c->acknowledged.term_before = c->acknowledged.term;
         c->acknowledged.vote_before = c->acknowledged.vote;
+        pthread_mutex_unlock(&record_lock);
     }
     return rv;
 }

@@ -11,6 +11,7 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
+#include "node/common/job.h"
 #include "node/images/imagejob.h"
 
 #include <dirent.h>
@@ -167,32 +168,57 @@ static int write_piece(const char *path, const struct upload_request *r, bool fi
     return rv < 0 ? err_errno(err, -rv, "write %s", path) : 0;
 }
 
+struct piece {
+    struct api_call *call;
+    struct upload_request request;
+    char id[2 * UPLOAD_ID_BYTES + 1];
+    bool first;
+    struct err err;
+};
+
+static void work_piece(void *arg)
+{
+    struct piece *p = arg;
+    cleanup_free char *dir = str_printf("%s/upload", p->call->daemon->data_dir);
+    cleanup_free char *path = str_printf("%s/%s", dir, p->id);
+    if (file_mkdirs(dir, 0700, &p->err) == 0 && check_room(dir, p->first, &p->err) == 0)
+        write_piece(path, &p->request, p->first, &p->err);
+}
+
+static void done_piece(void *arg)
+{
+    cleanup_free struct piece *p = arg;
+    struct daemon *d = p->call->daemon;
+    struct upload_reply reply = {.id = p->id,
+                                 .offset = p->request.offset + (int64_t)p->request.data.len};
+    if (!d->stopping && (p->err.code == 0 || !p->first))
+        attend(d, p->id, p->request.beats);
+    if (p->err.code != 0)
+        api_fail(p->call, &p->err);
+    else
+        api_reply(p->call, &reply);
+    record_release(&upload_request_type, &p->request);
+}
+
 void api_upload(struct api_call *c, const void *request)
 {
     const struct upload_request *r = request;
     bool first = !*str_or_empty(r->id);
     unsigned char raw[UPLOAD_ID_BYTES];
-    char id[2 * sizeof(raw) + 1];
-    struct err err = {0};
     if (r->data.len > UPLOAD_PIECE_MAX || (!first && !upload_id_is_valid(r->id)) ||
         (first && r->offset != 0)) {
         api_fail_with(c, ERR_INVALID, "invalid upload chunk");
         return;
     }
+    struct piece *p = mem_alloc(1, sizeof(*p));
+    *p = (struct piece){.call = c, .first = first};
+    record_copy(&upload_request_type, r, &p->request);
     random_bytes(raw, sizeof(raw));
-    hex_encode(raw, sizeof(raw), id);
+    hex_encode(raw, sizeof(raw), p->id);
     if (!first)
-        str_fill(id, sizeof(id), r->id);
-    cleanup_free char *dir = str_printf("%s/upload", c->daemon->data_dir);
-    cleanup_free char *path = str_printf("%s/%s", dir, id);
-    if (file_mkdirs(dir, 0700, &err) < 0 || check_room(dir, first, &err) < 0 ||
-        write_piece(path, r, first, &err) < 0) {
-        api_fail(c, &err);
-        return;
-    }
-    attend(c->daemon, id, r->beats);
-    struct upload_reply reply = {.id = id, .offset = r->offset + (int64_t)r->data.len};
-    api_reply(c, &reply);
+        str_fill(p->id, sizeof(p->id), r->id);
+    attend(c->daemon, p->id, false); /* the caller cannot beat while it waits for the disk */
+    jobs_run(c->daemon->call_jobs, work_piece, done_piece, p);
 }
 
 /* --- load and pull ---------------------------------------------------------------------------- */
