@@ -25,6 +25,12 @@ const char *refusal_text(enum refusal refusal)
         return "do not meet the constraints";
     case REFUSED_VOLUME:
         return "do not have its volume";
+    case REFUSED_PATH:
+        return "lack a host path or device";
+    case REFUSED_PATH_DATA:
+        return "do not have its host path's data";
+    case REFUSED_TOGETHER:
+        return "would separate it from another service";
     case REFUSED_CPU:
         return "with insufficient CPU";
     case REFUSED_MEMORY:
@@ -58,6 +64,12 @@ const char *refusal_text_of_one(enum refusal refusal)
         return "does not meet the constraints";
     case REFUSED_VOLUME:
         return "does not have its volume";
+    case REFUSED_PATH:
+        return "lacks a host path or device";
+    case REFUSED_PATH_DATA:
+        return "does not have its host path's data";
+    case REFUSED_TOGETHER:
+        return "would separate it from another service";
     case REFUSED_CPU:
         return "has insufficient CPU";
     case REFUSED_MEMORY:
@@ -83,7 +95,8 @@ static const char *singular_text(enum refusal refusal)
 static const char *counted_text(enum refusal refusal, int64_t count)
 {
     bool has_verb = refusal == REFUSED_PLATFORM || refusal == REFUSED_RUNTIME ||
-                    refusal == REFUSED_CONSTRAINT || refusal == REFUSED_VOLUME;
+                    refusal == REFUSED_CONSTRAINT || refusal == REFUSED_VOLUME ||
+                    refusal == REFUSED_PATH || refusal == REFUSED_PATH_DATA;
     return count == 1 && has_verb ? singular_text(refusal) : refusal_text(refusal);
 }
 
@@ -124,4 +137,6 @@ void unplaced_explain(const struct unplaced *unplaced, struct buf *out)
             buf_printf(out, " %s", unplaced->runtime);
         separator = ", ";
     }
+    if (unplaced->advice[0])
+        buf_printf(out, "; %s", unplaced->advice);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/filter.h"
 
+#include "scheduler/affinity.h"
 #include "scheduler/companion.h"
 #include "scheduler/volume_affinity.h"
 
@@ -36,6 +37,9 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
 {
     const struct spec *spec = &service->spec;
     *demand = (struct demand){.spec = spec, .home = HOME_ANY};
+    if (spec->mounts_n > 0 || spec->options.devices_n > 0 || spec->options.network_host ||
+        lookup->companions_n > 0)
+        demand->tenant = tenant_of(lookup, service);
     if (spec->mode == MODE_GLOBAL)
         return;
     demand->max_per_node = has_node_port(spec) ? 1 : spec->max_per_node;
@@ -69,8 +73,17 @@ bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, c
     return false;
 }
 
+bool demand_is_unsettled(const struct demand *demand)
+{
+    return demand->homeless || (demand->tenant && demand->tenant->may_be_tied);
+}
+
 void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t node_id)
 {
+    if (demand->tenant)
+        affinity_on_placed(demand->tenant, node_id);
+    if (!demand->homeless)
+        return;
     for (size_t i = 0; i < demand->spec->mounts_n; i++) {
         struct volume_home *volume = volume_affinity_volume(lookup, &demand->spec->mounts[i]);
         if (volume && !volume->node_id)
@@ -208,5 +221,8 @@ enum refusal filter_node(const struct demand *demand, const struct node_ledger *
         return refusal;
     if (demand->home != HOME_ANY && demand->home != node->id)
         return REFUSED_VOLUME;
-    return filter_room(demand, page);
+    struct tenant *tenant = demand->tenant;
+    if (tenant && (tenant->may_be_tied || tenant->uses.n > 0))
+        refusal = affinity_verdicts(tenant)[node - tenant->lookup->view->nodes].refusal;
+    return refusal != REFUSED_MAX ? refusal : filter_room(demand, page);
 }

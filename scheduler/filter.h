@@ -20,9 +20,10 @@ enum {
 /* What a replica asks of its node. */
 struct demand {
     const struct spec *spec;
-    int64_t home;         /* the node where its volumes are, or HOME_ANY or HOME_NONE */
-    bool homeless;        /* a volume of it gets its home with the first replica */
-    int64_t max_per_node; /* 0: no limit */
+    int64_t home;          /* the node where its volumes are, or HOME_ANY or HOME_NONE */
+    bool homeless;         /* a volume of it gets its home with the first replica */
+    int64_t max_per_node;  /* 0: no limit */
+    struct tenant *tenant; /* for affinity.h; NULL: it has nothing that those rules look at */
 };
 
 /* What a replica of @service asks. Volumes of a global service have content on every node: they
@@ -35,7 +36,10 @@ void demand_init(struct demand *demand, const struct lookup *lookup, const struc
 bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, char *out,
                          size_t size);
 
-/* Make node @node_id the home of the volumes of @demand that have none. */
+/* True when placing a replica may change which nodes fit the next: call demand_settle() then. */
+bool demand_is_unsettled(const struct demand *demand);
+
+/* A replica was placed on node @node_id, which becomes the home of its volumes that have none. */
 void demand_settle(struct demand *demand, const struct lookup *lookup, int64_t node_id);
 
 /* Why the node of @page refuses a replica, by what the node is; REFUSED_MAX when it does not. */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/lookup.h"
+#include "scheduler/ties.h"
 
 #include "base/base.h"
+#include "store/storage.h"
 
 /* -1, 0 or 1. */
 static int compare_ids(int64_t a, int64_t b)
@@ -115,10 +117,12 @@ void lookup_init(struct lookup *lookup, const struct view *view)
     qsort(lookup->revisions, view->revisions_n, sizeof(*lookup->revisions), compare_revisions);
     lookup->volumes = mem_alloc(view->volumes_n, sizeof(*lookup->volumes));
     for (size_t i = 0; i < view->volumes_n; i++)
-        lookup->volumes[i] = (struct volume_home){.anywhere = volume_is_anywhere(&view->volumes[i]),
-                                                  .name = str_or_empty(view->volumes[i].name),
-                                                  .node_id = view->volumes[i].home_node_id,
-                                                  .away = str_or_empty(view->volumes[i].home_name)};
+        lookup->volumes[i] = (struct volume_home){
+            .anywhere = volume_is_anywhere(&view->volumes[i]),
+            .in_memory = storage_of_volume(&view->volumes[i]) == STORAGE_MEMORY,
+            .name = str_or_empty(view->volumes[i].name),
+            .node_id = view->volumes[i].home_node_id,
+            .away = str_or_empty(view->volumes[i].home_name)};
     qsort(lookup->volumes, view->volumes_n, sizeof(*lookup->volumes), compare_volumes);
     lookup->runs = mem_alloc(view->runs_n, sizeof(*lookup->runs));
     for (size_t i = 0; i < view->runs_n; i++)
@@ -127,10 +131,12 @@ void lookup_init(struct lookup *lookup, const struct view *view)
         qsort(lookup->runs, view->runs_n, sizeof(*lookup->runs), compare_runs);
     lookup->tasks = mem_alloc(view->tasks_n, sizeof(*lookup->tasks));
     group_tasks(lookup);
+    lookup->tenants = mem_alloc(1, sizeof(*lookup->tenants));
 }
 
 void lookup_release(struct lookup *lookup)
 {
+    tenants_free(lookup->tenants, lookup->view);
     free(lookup->services);
     free(lookup->by_name);
     free(lookup->revisions);

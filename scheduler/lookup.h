@@ -20,6 +20,7 @@ struct service_tasks {
 
 struct volume_home {
     bool anywhere; /* it has none */
+    bool in_memory;
     const char *name;
     int64_t node_id;  /* 0: none yet */
     const char *away; /* after a restore: the member it waits for, else "" */
@@ -32,6 +33,7 @@ struct lookup {
     struct service_tasks **by_name; /* by stack id, then by name */
     const struct revision **revisions;
     struct volume_home *volumes;
+    struct tenants *tenants;           /* filled as it is asked (ties.h) */
     const struct service **companions; /* services with a spec.network_of */
     size_t companions_n;
     const struct task **tasks;   /* memory of all service_tasks.tasks */

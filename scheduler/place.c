@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/place.h"
 
+#include "scheduler/stack_home.h"
+
 #include "base/base.h"
 
 enum {
@@ -102,6 +104,7 @@ static void prepare(struct placement *placement, bool all)
     }
     ledger_focus(&planner->ledger, &planner->lookup, placement->service);
     spread_init(&placement->spread, &planner->ledger, spec);
+    stack_home_prefer(&placement->demand, &planner->ledger);
     if (all || spec->replicas < 1 || spec->replicas > SHORTLIST_MAX)
         filter_all(placement);
     else
@@ -178,12 +181,12 @@ static bool take_spread(struct placement *placement, const struct node_ledger *f
     ledger_take(page, placement->demand.spec);
     spread_add(&placement->spread, (size_t)(page - planner->ledger.nodes), 1);
     *ret_node_id = page->node->id;
-    if (placement->demand.homeless)
+    if (demand_is_unsettled(&placement->demand))
         demand_settle(&placement->demand, &planner->lookup, page->node->id);
     return true;
 }
 
-/* The first task that has a volume is on @page: from now on only this node will do. */
+/* A task is on @page, which may narrow down the nodes for the next. */
 static void settle_home(struct placement *placement, const struct node_ledger *page)
 {
     demand_settle(&placement->demand, &placement->planner->lookup, page->node->id);
@@ -201,7 +204,7 @@ bool placement_take(struct placement *placement, int64_t *ret_node_id)
     placement->takes_left -= placement->shortlist;
     ledger_take(page, placement->demand.spec);
     *ret_node_id = page->node->id;
-    if (placement->demand.homeless) {
+    if (demand_is_unsettled(&placement->demand)) {
         settle_home(placement, page);
         return true;
     }
@@ -218,7 +221,7 @@ bool placement_take(struct placement *placement, int64_t *ret_node_id)
 static void take_page(struct placement *placement, struct node_ledger *page)
 {
     ledger_take(page, placement->demand.spec);
-    if (placement->demand.homeless) {
+    if (demand_is_unsettled(&placement->demand)) {
         settle_home(placement, page);
         return;
     }
@@ -294,7 +297,7 @@ bool placement_take_on(struct placement *placement, int64_t node_id, int64_t ref
         return false;
     }
     ledger_take(page, placement->demand.spec);
-    if (placement->demand.homeless)
+    if (demand_is_unsettled(&placement->demand))
         demand_settle(&placement->demand, &planner->lookup, node_id);
     return true;
 }

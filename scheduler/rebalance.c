@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/rebalance.h"
 
+#include "scheduler/affinity.h"
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
 #include "scheduler/supervise.h"
@@ -116,7 +117,7 @@ static bool has_fled(const struct service_tasks *service)
 static bool move_one(struct planner *planner, const struct service_tasks *service)
 {
     struct demand demand;
-    if (has_fled(service))
+    if (affinity_keeps_in_place(&planner->lookup, service->service) || has_fled(service))
         return false;
     ledger_focus(&planner->ledger, &planner->lookup, service);
     demand_init(&demand, &planner->lookup, service->service);

@@ -6,6 +6,7 @@
  */
 #include "scheduler/scheduler.h"
 
+#include "scheduler/affinity_explain.h"
 #include "scheduler/elsewhere.h"
 #include "scheduler/fill.h"
 #include "scheduler/jobs.h"
@@ -77,6 +78,7 @@ void scheduler_plan(const struct view *view, struct plan *plan)
     wind_up(&planner, &planner.lookup.orphans);
     elsewhere(&planner);
     rebalance(&planner);
+    affinity_explain_unplaced(&planner);
     ledger_release(&planner.ledger);
     lookup_release(&planner.lookup);
 }

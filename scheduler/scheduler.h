@@ -22,6 +22,7 @@
 #ifndef WHERRY_SCHEDULER_SCHEDULER_H
 #define WHERRY_SCHEDULER_SCHEDULER_H
 
+#include "store/host_path.h"
 #include "store/model.h"
 
 struct buf;
@@ -53,6 +54,9 @@ struct view {
     size_t revisions_n;
     const struct volume *volumes; /* for their homes */
     size_t volumes_n;
+    bool paths_reported; /* false: some nodes are too old for that, and host paths are ignored */
+    const struct host_path *paths;
+    size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/status */
     size_t networks_n;
     const struct job_run *runs; /* of jobs, under way and over */
@@ -76,6 +80,9 @@ enum refusal {
     REFUSED_RUNTIME,      /* Has no such OCI runtime as spec.options.runtime. */
     REFUSED_CONSTRAINT,   /* Lacks what spec.constraints asks for. */
     REFUSED_VOLUME,       /* The home of one of its volumes is another node. */
+    REFUSED_PATH,         /* Lacks one of its host paths or devices. */
+    REFUSED_PATH_DATA,    /* The data of one of its host paths is on another node. */
+    REFUSED_TOGETHER,     /* Does not or cannot run a service that it must stay with. */
     REFUSED_CPU,          /* Too little CPU left unreserved. */
     REFUSED_MEMORY,       /* Too little memory left unreserved. */
     REFUSED_RESOURCE,     /* Too few of a generic resource left, or it has none. */
@@ -125,6 +132,7 @@ struct unplaced {
     int64_t nodes;                /* nodes looked at */
     char platform[44];            /* what spec.platform asks for */
     char runtime[64];             /* … and spec.options.runtime */
+    char advice[240];             /* what to do about its host paths or ties; else "" */
     char waits_for[96];           /* not for a node: "app.db to be healthy"; else "" */
     bool
         waits_for_successor; /* @waits_for only says that the slot's replacement is not ready yet */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/why.h"
 
+#include "scheduler/affinity_explain.h"
 #include "scheduler/filter.h"
 
 #include "base/base.h"
@@ -92,6 +93,11 @@ static void say(const struct view *view, const struct demand *demand,
             buf_puts(out, "its volumes are on different nodes");
         else
             buf_printf(out, "its volume is on %s", home_name(view, demand->home));
+        break;
+    case REFUSED_PATH:
+    case REFUSED_PATH_DATA:
+    case REFUSED_TOGETHER:
+        affinity_explain_node(demand->tenant, page->node, out);
         break;
     case REFUSED_CPU:
         buf_printf(out, "%" PRId64 " millicores of CPU unreserved, %" PRId64 " requested",

@@ -18,6 +18,7 @@
 
 #include "store/catalog.h"
 #include "store/docker_run.h"
+#include "store/host_path.h"
 #include "store/model.h"
 #include "store/notifier.h"
 #include "store/site.h"
@@ -74,6 +75,8 @@
     X(TASK_MOVE, 47, task_move)                                                                    \
     X(SOLO_ACT, 60, solo_act)                                                                      \
     X(TASK_RELEASE, 48, task_release)                                                              \
+    X(PATH_REPORT, 110, path_report)                                                               \
+    X(PATH_HOME, 111, path_home)                                                                   \
     X(JOB_START, 49, job_start)                                                                    \
     X(JOB_END, 50, job_end)                                                                        \
     X(CONTENT_ADD, 51, content_add)                                                                \

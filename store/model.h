@@ -358,6 +358,8 @@ struct spec {
      * node, and has none of its own. "": not so. */
     char *network_of;
     struct solo_spec solo FIELD(.since = 9);
+    /* Its host paths give it no home, and it is not kept with other services or their volumes. */
+    bool no_affinity FIELD(.since = 10);
 } RECORD(spec);
 
 /* True for a single container. */

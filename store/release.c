@@ -18,6 +18,8 @@ const struct schema_addition schema_additions[] = {
         " sealed BLOB NOT NULL)"},
     {9, "CREATE TABLE pushed(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
         " record BLOB NOT NULL)"},
+    {10, "CREATE TABLE host_path(id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE,"
+         " record BLOB NOT NULL)"},
     {0},
 };
 

@@ -32,6 +32,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_NOTIFIER] = {INFO(notifier), .named = true},
     [TABLE_PUSHED] = {INFO(pushed), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
+    [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
     [TABLE_CERTIFICATE] = {INFO(certificate), .named = true},
     [TABLE_CONTENT] = {INFO(content), .named = true},
@@ -78,6 +79,8 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct pushed *)row)->name));
     case TABLE_REGISTRY:
         return str_copy(str_or_empty(((const struct registry *)row)->name));
+    case TABLE_HOST_PATH:
+        return str_copy(str_or_empty(((const struct host_path *)row)->path));
     case TABLE_CERTIFICATE:
         return str_copy(str_or_empty(((const struct certificate *)row)->host));
     case TABLE_CONTENT: {

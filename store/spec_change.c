@@ -17,6 +17,7 @@ static const struct {
     {"drain_ms", SPEC_LIVE},      {"restart", SPEC_LIVE},       {"stop_grace_ms", SPEC_LIVE},
     {"limits", SPEC_LIVE},        {"reservations", SPEC_LIVE},  {"built", SPEC_SCALED},
     {"routes", SPEC_KEEPS},       {"auto_update", SPEC_KEEPS},  {"swarm", SPEC_KEEPS},
+    {"no_affinity", SPEC_KEEPS},
 };
 
 static enum spec_change change_of(const struct field *f)

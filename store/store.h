@@ -39,6 +39,7 @@ enum table {
     TABLE_CERTIFICATE,
     TABLE_NOTIFIER,
     TABLE_PUSHED,
+    TABLE_HOST_PATH,
     TABLE_MAX
 };
 

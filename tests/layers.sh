@@ -15,7 +15,7 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/options store/route base
+cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/host_path store/options store/route base
 cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
 cli/push             | sends local images to the cluster                         | cli
 cli/import           | takes over what runs in Docker                            | cli
@@ -57,7 +57,7 @@ node/call            | a call that is being answered, here or by another node   
 node/peers           | the addresses of other nodes, and calls to them           | node/common
 node/auth            | who may do what                                           |
 node/common          | the daemon's shared state, worker threads and timers      |
-scheduler            | what should run next, and where                           | store/model base
+scheduler            | what should run next, and where                           | store/model store/storage store/host_path base
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |

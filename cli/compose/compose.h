@@ -63,7 +63,7 @@ struct compose_project {
     size_t own_networks_n;
     struct deploy_volume *own_volumes; /* likewise */
     size_t own_volumes_n;
-    /* Writable absolute mounts, which Docker Compose creates if they are missing. */
+    /* Absolute mounts in the short syntax, which Docker Compose creates if they are missing. */
     char **host_folders;
     size_t host_folders_n;
     /* Configs and secrets that the services have and that are not external: kind, base, data and

@@ -3,7 +3,8 @@
  * Absolute paths that no member has. As bind mounts their tasks would wait for ever, so:
  *
  *     in the project's folder ("${PWD}/conf")    is taken as the relative path
- *     one that Docker Compose would create       becomes a volume on the called member
+ *     one that Docker Compose would create       becomes a volume on the called member, or else
+ *                                                is created on the node that its task goes to
  *
  * A path that any member has, or that is deployed as a bind mount, stays a bind mount.
  */
@@ -12,7 +13,17 @@
 #include "cli/common/cli.h"
 #include "cli/mounts/local_mounts_internal.h"
 
-bool local_mounts_may_claim(const struct mount_spec *mount)
+/* An empty directory in place of one of these would only break the container, or the node. */
+static bool is_never_created(const char *path)
+{
+    static const char *const trees[] = {"/dev", "/proc", "/sys", "/etc/localtime", "/etc/timezone"};
+    for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
+        if (fileset_below(path, trees[i]))
+            return true;
+    return str_ends(path, ".sock") || str_ends(path, ".socket");
+}
+
+static bool may_become_volume(const struct mount_spec *mount)
 {
     static const char *const own[] = {"/dev",     "/proc",          "/sys",
                                       "/run",     "/var/run",       "/lib",
@@ -23,6 +34,12 @@ bool local_mounts_may_claim(const struct mount_spec *mount)
         if (fileset_below(mount->source, own[i]))
             return false;
     return true;
+}
+
+bool local_mounts_may_claim(const struct mount_spec *mount)
+{
+    return may_become_volume(mount) ||
+           (mount->kind == MOUNT_BIND && !mount->create_source && !is_never_created(mount->source));
 }
 
 /* In doubt it is not: an empty folder must not stand in for data on a member that is down. */
@@ -39,12 +56,55 @@ static bool is_nowhere(const struct local_mounts *b, const char *path)
     return nowhere;
 }
 
+static bool has_short_syntax(const struct local_mounts *b, const struct mount_spec *m)
+{
+    for (size_t i = 0; i < b->project->host_folders_n; i++)
+        if (str_equal(b->project->host_folders[i], m->source))
+            return true;
+    return false;
+}
+
+/* True when data was written there that no node shows now: its disk is away. */
+static bool is_away(const struct path_list_reply *known, const char *path)
+{
+    for (size_t i = 0; i < known->paths_n; i++) {
+        const struct path_info *info = &known->paths[i];
+        bool shown = false;
+        for (size_t k = 0; k < info->nodes_n; k++)
+            shown |= info->nodes[k].state == PATH_DATA;
+        if (info->held_data && !shown && host_paths_overlap(info->path, path))
+            return true;
+    }
+    return false;
+}
+
+static bool needs_other_path(const struct local_mounts *b, const struct spec *spec)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(spec);
+    bool needs = spec->options.devices_n > 0;
+    for (size_t i = 0; i < uses.n && !needs; i++) {
+        const char *path = uses.list[i].path;
+        if (uses.list[i].kind == PATH_KIND_SYSTEM)
+            needs = fileset_below(path, "/dev") != NULL;
+        else
+            needs = !is_nowhere(b, path);
+    }
+    return needs && !mode_is_global(spec->mode);
+}
+
+/* A volume on the called node would keep services from the node that has their other paths. */
+static bool needs_other_paths(const struct local_mounts *b)
+{
+    for (size_t i = 0; i < b->project->services_n; i++)
+        if (needs_other_path(b, &b->project->services[i].spec))
+            return true;
+    return false;
+}
+
 static bool may_create(const struct local_mounts *b, const struct spec *spec,
                        const struct mount_spec *m)
 {
-    bool listed = false, runs_tasks = false;
-    for (size_t i = 0; i < b->project->host_folders_n; i++)
-        listed |= str_equal(b->project->host_folders[i], m->source);
+    bool listed = !m->read_only && has_short_syntax(b, m), runs_tasks = false;
     for (size_t i = 0; i < b->look.members_n; i++)
         runs_tasks |= str_equal(b->look.members[i], b->look.node);
     return listed && runs_tasks && spec->constraints_n == 0 && !mode_is_global(spec->mode) &&
@@ -77,7 +137,7 @@ static void claim(struct local_mounts *b, const char *path, const char *name)
         struct spec *spec = &b->project->services[i].spec;
         for (size_t k = 0; k < spec->mounts_n; k++) {
             struct mount_spec *m = &spec->mounts[k];
-            if (!local_mounts_may_claim(m))
+            if (!may_become_volume(m))
                 continue;
             cleanup_free char *clean = compose_source_path("/", m->source);
             if (!fileset_below(clean, path) ||
@@ -92,7 +152,7 @@ static void claim(struct local_mounts *b, const char *path, const char *name)
 }
 
 static void consider(struct local_mounts *b, const struct compose_service *service,
-                     const struct mount_spec *m)
+                     const struct mount_spec *m, const struct path_list_reply *known, bool here)
 {
     const struct mount_spec *old = local_mounts_deployed(b, service->name, m->target);
     cleanup_free char *path = compose_source_path("/", m->source);
@@ -102,17 +162,49 @@ static void consider(struct local_mounts *b, const struct compose_service *servi
         return;
     bool before = (old && str_equal(old->source, name)) || local_mounts_known(b, name, false) ||
                   local_mounts_known(b, name, true);
-    bool wanted = (inside && file_exists(path)) || may_create(b, &service->spec, m);
+    bool wanted = (inside && file_exists(path)) ||
+                  (here && may_create(b, &service->spec, m) && !is_away(known, path));
     if (before || (wanted && is_nowhere(b, path)))
         claim(b, path, name);
 }
 
+/* A mount that is deployed stays as it is: its path may be on a disk that is away. */
+static void create_if_nowhere(struct local_mounts *b, const char *service, struct mount_spec *m,
+                              const struct path_list_reply *known)
+{
+    const struct mount_spec *old = local_mounts_deployed(b, service, m->target);
+    cleanup_free char *path = compose_source_path("/", m->source);
+    if (old && old->kind == MOUNT_BIND && str_equal(old->source, m->source)) {
+        m->create_source = old->create_source;
+        return;
+    }
+    m->create_source = !is_never_created(path) && !stays_bound(b, service, m, path) &&
+                       !is_away(known, path) && is_nowhere(b, path);
+    if (m->create_source && (m->read_only || local_mounts_is_like_file(path)))
+        buf_printf(&b->warnings, "%s does not exist on any node: creating an empty directory\n",
+                   path);
+}
+
 void local_mounts_claim(struct local_mounts *b)
 {
+    cleanup_of(path_list_reply) struct path_list_reply known = {0};
+    struct err why;
+    /* Older nodes place a task without looking at its paths. */
+    bool places = b->project->host_folders_n > 0 &&
+                  cli_call(b->cli, "path.list", &(struct empty){0}, &known, &why) == 0;
+    bool here = !places || !needs_other_paths(b);
     for (size_t i = 0; i < b->project->services_n; i++) {
         const struct compose_service *service = &b->project->services[i];
         for (size_t k = 0; k < service->spec.mounts_n; k++)
-            if (local_mounts_may_claim(&service->spec.mounts[k]))
-                consider(b, service, &service->spec.mounts[k]);
+            if (may_become_volume(&service->spec.mounts[k]))
+                consider(b, service, &service->spec.mounts[k], &known, here);
+    }
+    for (size_t i = 0; i < b->project->services_n && places; i++) {
+        struct compose_service *service = &b->project->services[i];
+        for (size_t k = 0; k < service->spec.mounts_n; k++) {
+            struct mount_spec *m = &service->spec.mounts[k];
+            if (local_mounts_may_claim(m) && has_short_syntax(b, m))
+                create_if_nowhere(b, service->name, m, &known);
+        }
     }
 }

@@ -87,7 +87,9 @@ const struct command command_plan = {
     .summary = "show what a deploy would do",
     .details = "Show what 'wherry deploy' would change: the changed fields of each service, and\n"
                "what would happen to each task (place, replace, move, stop, or wait and why).\n"
-               "Nothing is changed.",
+               "It also shows which nodes have each host path (path), where new volumes go\n"
+               "(home), and which services stay on one node (together, apart). Nothing is\n"
+               "changed.",
     .examples = "  wherry plan\n"
                 "  wherry plan -f compose.yaml -f production.yaml\n"
                 "  wherry plan -f shop/compose.yaml --json\n",

@@ -26,6 +26,7 @@
 #include "cluster/api/api_ingress.h"
 #include "cluster/api/api_network.h"
 #include "cluster/api/api_notify.h"
+#include "cluster/api/api_path.h"
 #include "cluster/api/api_port.h"
 #include "cluster/api/api_push.h"
 #include "cluster/api/api_registry.h"

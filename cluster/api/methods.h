@@ -170,6 +170,9 @@ enum verb_flags {
     X("ingress.weight", ingress_weight_request, empty, api_ingress_weight, VERB_DEPLOY)            \
     X("ingress.log", ingress_log_request, ingress_log_reply, api_ingress_log,                      \
       VERB_MEMBERS | VERB_SEE)                                                                     \
+    X("path.list", empty, path_list_reply, api_path_list, VERB_READ | VERB_VIEWER)                 \
+    X("path.home", path_home_request, empty, api_path_home, VERB_FRESH)                            \
+    X("path.check", path_check_request, path_check_reply, api_path_check, VERB_MEMBERS)            \
     X("dns.set", dns_request, empty, api_dns_set, VERB_FRESH)                                      \
     X("dns.list", empty, dns_list_reply, api_dns_list, VERB_READ | VERB_VIEWER)                    \
     X("dns.remove", dns_request, empty, api_dns_remove, VERB_FRESH)                                \

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
+#include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
 #include "node/api/subnet_check.h"
 #include "node/auth/isolation.h"
@@ -256,6 +257,7 @@ struct planning {
     struct deploying *deploying;
     struct change_stack_deploy change; /* borrows from the request */
     struct store *state;
+    struct path_survey survey;
     struct plan_reply reply;
     struct err err;
 };
@@ -268,6 +270,7 @@ static void work_plan(void *arg)
         if (foresee_apply(p->state, store_time_ms(p->state), CHANGE_CONTENT_ADD, &adds->changes[i],
                           &p->err) < 0)
             return;
+    path_survey_apply(&p->survey, p->state);
     stack_plan(p->state, &p->change, p->deploying->request.brief, &p->reply, &p->err);
 }
 
@@ -280,10 +283,23 @@ static void done_plan(void *arg)
     else
         api_fail(c, &p->err);
     record_release(&plan_reply_type, &p->reply);
+    path_survey_release(&p->survey);
     store_free(p->state);
     free(p->change.services);
     deploying_free(p->deploying);
     free(p);
+}
+
+static void on_surveyed(void *arg)
+{
+    struct planning *p = arg;
+    struct daemon *d = p->deploying->call->daemon;
+    if (!d->stopping) {
+        jobs_run(d->call_jobs, work_plan, done_plan, p);
+        return;
+    }
+    err_set(&p->err, ERR_UNAVAILABLE, "this node is shutting down");
+    done_plan(p);
 }
 
 static void on_plan_pinned(void *arg, const struct err *failed, char *const *warnings, size_t n)
@@ -305,7 +321,12 @@ static void on_plan_pinned(void *arg, const struct err *failed, char *const *war
                            .change = change_of(c->daemon, &w->request),
                            .state = state,
                            .reply = {.warnings = copy_strings(warnings, n), .warnings_n = n}};
-    jobs_run(c->daemon->call_jobs, work_plan, done_plan, p);
+    /* Only those who may mount any path may find out what is there. */
+    if (!w->request.brief && !c->daemon->stopping &&
+        (c->caller.trusted || c->caller.token.role == TOKEN_ADMIN))
+        path_survey_run(c->daemon, &w->request, &p->survey, on_surveyed, p);
+    else
+        on_surveyed(p);
 }
 
 void api_plan(struct api_call *c, const void *request)

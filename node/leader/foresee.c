@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/leader/leader.h"
+#include "node/leader/placement_plan.h"
 #include "node/leader/steps.h"
 
 enum {
@@ -292,6 +293,8 @@ bool foresee_tasks(struct store *before, struct store *copy, const char *stack,
     tell_old(&old, &new, stack, reply);
     tell_new(&old, &new, stack, reply);
     tell_waiting(&new, stack, reply);
+    if (stack && rests)
+        placement_plan(before, copy, stack, reply);
     view_release(&old);
     view_release(&new);
     return rests;

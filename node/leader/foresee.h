@@ -23,8 +23,9 @@ int foresee_apply(struct store *copy, int64_t now_ms, enum change_kind kind, con
 /* Have @copy, a copy of what @before is now with a change applied, come to rest, and append to
  * @reply what becomes of each slot: "place", "replace" (on its member), "move", "stop", or "wait"
  * and why. Of
- * @stack alone unless that is NULL. Returns false when it did not come to rest within bounds: what
- * was found until then is told. Blocks; may be called from any thread that owns @before and @copy.
+ * @stack alone, with what placement_plan.h adds, unless that is NULL. Returns false when it did not
+ * come to rest within bounds: what was found until then is told. Blocks; may be called from any
+ * thread that owns @before and @copy.
  */
 bool foresee_tasks(struct store *before, struct store *copy, const char *stack,
                    struct plan_reply *reply);

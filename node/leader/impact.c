@@ -27,6 +27,24 @@ static void say_solos(struct daemon *d, const struct node *node, bool all, const
     record_free_list(&task_type, tasks, n);
 }
 
+static void say_paths(struct daemon *d, const struct node *node, struct buf *out)
+{
+    struct host_path *rows;
+    size_t n;
+    store_list(d->store, TABLE_HOST_PATH, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        bool here = false;
+        for (size_t k = 0; k < rows[i].homes_n; k++)
+            here |= rows[i].homes[k].held_data && str_equal(rows[i].homes[k].node, node->name);
+        if (here && host_path_shared_identity(&rows[i]) == 0)
+            buf_printf(out,
+                       "The data in %s is on %s: its tasks would wait until you run 'wherry path "
+                       "set-home' or 'wherry path forget'.\n",
+                       rows[i].path, node->name);
+    }
+    record_free_list(&host_path_type, rows, n);
+}
+
 /* --- voters ------------------------------------------------------------------------------------
  */
 
@@ -58,6 +76,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                 "The data of volume %s is on %s: the cluster would start with an empty volume.\n",
                 volumes[i].name, node->name);
     record_free_list(&volume_type, volumes, n);
+    say_paths(d, node, out);
     say_solos(d, node, true, "would lose its files, which are on", out);
 }
 

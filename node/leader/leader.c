@@ -29,7 +29,7 @@ struct leader {
 
 enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
-               1U << TABLE_VOLUME | 1U << TABLE_JOB_RUN,
+               1U << TABLE_VOLUME | 1U << TABLE_HOST_PATH | 1U << TABLE_JOB_RUN,
     SETTLE_MS = 5,
     SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
     REST_MS = 100,       /* after a round that changed services gave nothing to do */
@@ -67,6 +67,10 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     view.tasks = tasks;
     view.revisions = revisions;
     view.volumes = volumes;
+    struct host_path *paths;
+    store_list(store, TABLE_HOST_PATH, BY_NONE, 0, &paths, &view.paths_n);
+    view.paths = paths;
+    view.paths_reported = store_level(store) >= HOST_PATH_LEVEL;
     *ret_view = view;
 }
 
@@ -81,6 +85,7 @@ void view_release(struct view *view)
     free_rows(&service_type, view->services, view->services_n);
     free_rows(&task_type, view->tasks, view->tasks_n);
     free_rows(&revision_type, view->revisions, view->revisions_n);
+    free_rows(&host_path_type, view->paths, view->paths_n);
     free_rows(&volume_type, view->volumes, view->volumes_n);
     free_rows(&network_type, view->networks, view->networks_n);
     free_rows(&job_run_type, view->runs, view->runs_n);

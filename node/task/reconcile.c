@@ -10,6 +10,7 @@
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
+#include "node/task/path_watch.h"
 #include "node/task/standalone.h"
 #include "node/task/stopped_logs.h"
 #include "runtime/image/image.h"
@@ -29,6 +30,7 @@ struct found {
 
 struct reconcile {
     struct daemon *daemon;
+    struct path_watch *paths;
     uv_timer_t timer;
     uv_fs_event_t exits;
     struct agent *agents;
@@ -362,6 +364,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->started_ms = clock_boot_ms();
     r->dirty = true;
     d->task->looks = container_poll_new(d);
+    r->paths = path_watch_new(d);
     uv_timer_init(&d->loop, &r->timer);
     uv_fs_event_init(&d->loop, &r->exits);
     r->timer.data = r->exits.data = r;
@@ -386,6 +389,7 @@ void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
     container_poll_end(steal(&r->daemon->task->looks));
+    path_watch_free(steal(&r->paths));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }
@@ -407,6 +411,7 @@ void reconcile_free(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, unsigned tables)
 {
+    path_watch_on_change(r->paths, tables);
     if (tables & 1U << TABLE_SERVICE)
         r->kept.check_due = true;
     if (!(tables & 1U << TABLE_TASK))

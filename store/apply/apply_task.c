@@ -3,6 +3,7 @@
 #include "store/apply/address.h"
 #include "store/apply/address6.h"
 #include "store/apply/apply.h"
+#include "store/apply/apply_host_path.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -216,6 +217,7 @@ static int place(struct apply *apply, const struct service *service, const struc
         cleanup_free char *title = task_title(&task);
         apply_put(apply, TABLE_TASK, &task);
         apply_event(apply, "task", title, "assigned to %s", node->name);
+        host_paths_on_placed(apply, service, node);
         apply->made = task.id;
     }
     record_release(&task_type, &task);

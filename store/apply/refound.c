@@ -3,6 +3,7 @@
 
 #include "store/apply/address.h"
 #include "store/apply/apply.h"
+#include "store/apply/apply_host_path.h"
 
 #include "base/base.h"
 
@@ -185,6 +186,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     sites_refound(apply, &refound->site_key);
     unsettle_volumes(apply, nodes, n, refound, result);
+    host_paths_on_restore(apply, refound->forget_homes);
     drop_nodes(apply, nodes, n);
     int rv = put_cluster(apply, &old, refound, err);
     if (rv == 0)

@@ -89,7 +89,7 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
     if (!*str_or_empty(e->source)) {
         compose_error(r, e->at, "a bind mount requires source:");
     } else if (e->source[0] == '/') {
-        if (r->project.file && e->at->kind != YAML_MAP && !e->read_only)
+        if (r->project.file && e->at->kind != YAML_MAP)
             compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
                                 str_copy(e->source));
         if (r->project.file && str_ends(e->source, "/docker.sock"))

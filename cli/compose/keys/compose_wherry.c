@@ -32,6 +32,13 @@ static void read_rebalance(struct reader *r, const struct yaml *value, void *obj
         spec_of(object)->no_rebalance = !rebalance;
 }
 
+static void read_affinity(struct reader *r, const struct yaml *value, void *object)
+{
+    bool affinity = true;
+    if (compose_read_bool(r, value, &affinity))
+        spec_of(object)->no_affinity = !affinity;
+}
+
 static void read_lease(struct reader *r, const struct yaml *value, void *object)
 {
     int64_t *lease_ms = &((struct spec *)object)->lease_ms;
@@ -89,6 +96,7 @@ static const struct compose_key keys[] = {
     {"drain", IN_SPEC(drain_ms, VALUE_DURATION), .zero = -1},
     {"rollout-deadline", .read = read_deadline},
     {"update", .read = compose_read_auto_update},
+    {"affinity", .read = read_affinity},
     {"rebalance", .read = read_rebalance},
     {"single", .read = read_single},
     {"on-change", .read = read_on_change},

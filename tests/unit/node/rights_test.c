@@ -165,6 +165,9 @@ static const struct {
     {"ingress.pause", "yynn"},
     {"ingress.weight", "yynn"},
     {"ingress.log", "yyyy"},
+    {"path.list", "ynyn"},
+    {"path.home", "nnnn"},
+    {"path.check", "nnnn"},
     {"dns.set", "nnnn"},
     {"dns.list", "ynyn"},
     {"dns.remove", "nnnn"},
@@ -260,8 +263,8 @@ static const int kinds[] = {
 /* Of an empty body of each kind. A stack without a name is none of the scope's. */
 static int expected_change(enum who who, int kind)
 {
-    bool machines =
-        kind == CHANGE_CLUSTER_INIT || kind == CHANGE_NODE_ADD || kind == CHANGE_TASK_REPORT;
+    bool machines = kind == CHANGE_CLUSTER_INIT || kind == CHANGE_NODE_ADD ||
+                    kind == CHANGE_PATH_REPORT || kind == CHANGE_TASK_REPORT;
     bool deploy = kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE ||
                   kind == CHANGE_SERVICE_SCALE || kind == CHANGE_SERVICE_STOP ||
                   kind == CHANGE_SERVICE_RESTART || kind == CHANGE_SERVICE_RETIRE ||

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "scheduler/ties.h"
+
+#include "scheduler/companion.h"
+
+#include "base/base.h"
+#include "store/storage.h"
+
+static int compare_paths(const void *a, const void *b)
+{
+    const struct host_path *x = *(const struct host_path *const *)a;
+    const struct host_path *y = *(const struct host_path *const *)b;
+    return strcmp(x->path, y->path);
+}
+
+const struct host_path *ties_path(const struct lookup *lookup, const char *path)
+{
+    struct tenants *tenants = lookup->tenants;
+    size_t n = lookup->view->paths_n;
+    const struct host_path wanted = {.path = (char *)(uintptr_t)path}, *key = &wanted;
+    if (!tenants->paths) {
+        tenants->paths = mem_alloc(n, sizeof(const struct host_path *));
+        for (size_t i = 0; i < n; i++)
+            tenants->paths[i] = &lookup->view->paths[i];
+        qsort(tenants->paths, n, sizeof(const struct host_path *), compare_paths);
+    }
+    const struct host_path **found =
+        bsearch(&key, tenants->paths, n, sizeof(const struct host_path *), compare_paths);
+    return found ? *found : NULL;
+}
+
+bool ties_path_is_local(const struct lookup *lookup, const struct path_use *use)
+{
+    if (use->kind == PATH_KIND_SYSTEM)
+        return false;
+    const struct host_path *row = ties_path(lookup, use->path);
+    for (size_t i = 0; row && i < row->statuses_n; i++)
+        if (row->statuses[i].state == PATH_SPECIAL)
+            return false;
+    return host_path_shared_identity(row) == 0;
+}
+
+/* --- what a single mount can tie -------------------------------------------------------------- */
+
+static enum tie_kind kind_of_mount(const struct lookup *lookup, const struct mount_spec *mount)
+{
+    enum storage_class class = storage_of_mount(mount, NULL);
+    if (class == STORAGE_COPY)
+        return TIE_PROJECT_FILE;
+    const struct volume_home *volume =
+        class == STORAGE_VOLUME ? lookup_volume(lookup, mount->source) : NULL;
+    if (!volume)
+        return TIE_NONE;
+    if (volume->anywhere)
+        return volume->in_memory ? TIE_TMPFS : TIE_NONE;
+    return volume->node_id == 0 ? TIE_NEW_VOLUME : TIE_NONE;
+}
+
+bool tenant_has_new_volume(const struct tenant *tenant)
+{
+    const struct spec *spec = &tenant->service->spec;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (kind_of_mount(tenant->lookup, &spec->mounts[i]) == TIE_NEW_VOLUME)
+            return true;
+    return false;
+}
+
+static bool hosts(const struct service *host, const struct service *companion)
+{
+    return host->stack_id == companion->stack_id &&
+           str_equal(companion->spec.network_of, host->name);
+}
+
+static bool may_be_tied(const struct tenant *tenant)
+{
+    const struct service *service = tenant->service;
+    const struct spec *spec = &service->spec;
+    if (service->removed || mode_is_global(spec->mode) || spec_is_solo(spec))
+        return false;
+    bool may = spec->options.network_host || service_is_companion(service);
+    for (size_t i = 0; i < tenant->uses.n && !may; i++)
+        may = tenant->uses.list[i].kind != PATH_KIND_SYSTEM;
+    for (size_t i = 0; i < spec->mounts_n && !may; i++)
+        may = kind_of_mount(tenant->lookup, &spec->mounts[i]) != TIE_NONE;
+    for (size_t i = 0; i < tenant->lookup->companions_n && !may; i++)
+        may = hosts(service, tenant->lookup->companions[i]);
+    return may;
+}
+
+/* --- tenants ---------------------------------------------------------------------------------- */
+
+struct tenant *tenant_at(const struct lookup *lookup, size_t at)
+{
+    struct tenants *tenants = lookup->tenants;
+    if (!tenants->list)
+        tenants->list = mem_alloc(lookup->view->services_n, sizeof(*tenants->list));
+    struct tenant *tenant = &tenants->list[at];
+    if (tenant->service)
+        return tenant;
+    tenant->lookup = lookup;
+    tenant->tasks = &lookup->services[at];
+    tenant->service = tenant->tasks->service;
+    if (lookup->view->paths_reported)
+        tenant->uses = path_uses_of(&tenant->service->spec);
+    tenant->may_be_tied = may_be_tied(tenant);
+    return tenant;
+}
+
+static int compare_id(const void *key, const void *element)
+{
+    int64_t id = *(const int64_t *)key;
+    const struct service *service = element;
+    return (id > service->id) - (id < service->id);
+}
+
+struct tenant *tenant_of(const struct lookup *lookup, const struct service *service)
+{
+    const struct view *view = lookup->view;
+    if (view->services_n == 0)
+        return NULL;
+    const struct service *found =
+        bsearch(&service->id, view->services, view->services_n, sizeof(*found), compare_id);
+    return found ? tenant_at(lookup, (size_t)(found - view->services)) : NULL;
+}
+
+void tenants_free(struct tenants *tenants, const struct view *view)
+{
+    for (size_t i = 0; tenants->list && i < view->services_n; i++) {
+        struct tenant *tenant = &tenants->list[i];
+        struct tenant **group = tenant->group;
+        for (size_t k = 0; group && k < tenant->group_n; k++)
+            group[k]->group = NULL;
+        free(group);
+        path_uses_release(&tenant->uses);
+        free(tenant->planned);
+        free(tenant->own);
+        free(tenant->verdicts);
+    }
+    free(tenants->list);
+    free(tenants->paths);
+    free(tenants);
+}
+
+/* --- ties ------------------------------------------------------------------------------------- */
+
+static const char *shared_path(const struct tenant *a, const struct tenant *b)
+{
+    for (size_t i = 0; i < a->uses.n; i++)
+        for (size_t k = 0; k < b->uses.n; k++) {
+            const struct path_use *x = &a->uses.list[i], *y = &b->uses.list[k];
+            if ((x->writable || y->writable) && host_paths_overlap(x->path, y->path) &&
+                ties_path_is_local(a->lookup, x) && ties_path_is_local(a->lookup, y))
+                return strlen(x->path) > strlen(y->path) ? x->path : y->path;
+        }
+    return NULL;
+}
+
+static struct tie shared_mount(const struct tenant *a, const struct tenant *b, bool may_follow)
+{
+    const struct spec *one = &a->service->spec, *other = &b->service->spec;
+    bool same_stack = a->service->stack_id == b->service->stack_id;
+    struct tie best = {TIE_NONE, NULL};
+    for (size_t i = 0; i < one->mounts_n; i++)
+        for (size_t k = 0; k < other->mounts_n; k++) {
+            const struct mount_spec *x = &one->mounts[i], *y = &other->mounts[k];
+            if (x->kind != y->kind || !str_equal(x->source, y->source))
+                continue;
+            enum tie_kind kind = kind_of_mount(a->lookup, x);
+            if (kind == TIE_PROJECT_FILE && (!same_stack || (x->read_only && y->read_only)))
+                continue;
+            if (kind > best.kind && (may_follow || kind == TIE_NEW_VOLUME))
+                best = (struct tie){kind, x->source};
+        }
+    return best;
+}
+
+static bool listens_on(const struct spec *spec, int64_t port)
+{
+    bool listens = spec->health.port == port;
+    for (size_t i = 0; i < spec->routes_n; i++)
+        listens |= spec->routes[i].port == port;
+    for (size_t i = 0; i < spec->ports_n; i++)
+        listens |= spec->ports[i].target == port && spec->ports[i].protocol == PROTOCOL_TCP;
+    return port > 0 && listens;
+}
+
+/* True when both are known to listen on one TCP port, which they cannot on one host network. */
+static bool ports_clash(const struct spec *a, const struct spec *b)
+{
+    bool clash = listens_on(b, a->health.port);
+    for (size_t i = 0; i < a->routes_n; i++)
+        clash |= listens_on(b, a->routes[i].port);
+    for (size_t i = 0; i < a->ports_n; i++)
+        clash |= a->ports[i].protocol == PROTOCOL_TCP && listens_on(b, a->ports[i].target);
+    return clash;
+}
+
+struct tie tie_between(const struct tenant *a, const struct tenant *b)
+{
+    const struct spec *one = &a->service->spec, *other = &b->service->spec;
+    if (a == b || !a->may_be_tied || !b->may_be_tied)
+        return (struct tie){TIE_NONE, NULL};
+    if (hosts(a->service, b->service) || hosts(b->service, a->service))
+        return (struct tie){TIE_NETWORK_OF, NULL};
+    bool may_follow = spec_has_affinity(one) && spec_has_affinity(other);
+    const char *path = may_follow ? shared_path(a, b) : NULL;
+    if (path)
+        return (struct tie){TIE_HOST_PATH, path};
+    if (may_follow && one->options.network_host && other->options.network_host &&
+        a->service->stack_id == b->service->stack_id && !ports_clash(one, other))
+        return (struct tie){TIE_HOST_NETWORK, NULL};
+    return shared_mount(a, b, may_follow);
+}
+
+void tenant_find_group(struct tenant *tenant)
+{
+    const struct lookup *lookup = tenant->lookup;
+    size_t services_n = lookup->view->services_n;
+    if (tenant->group)
+        return;
+    struct tenant **group = mem_alloc(1, sizeof(struct tenant *));
+    cleanup_free bool *joined = mem_alloc(tenant->may_be_tied ? services_n : 0, sizeof(bool));
+    size_t n = 1;
+    group[0] = tenant;
+    for (size_t i = 0; i < n && tenant->may_be_tied; i++)
+        for (size_t k = 0; k < services_n; k++) {
+            struct tenant *other = tenant_at(lookup, k);
+            bool known = other == tenant || joined[k];
+            if (other->group || (known && other->follows && group[i]->follows))
+                continue;
+            enum tie_kind kind = tie_between(group[i], other).kind;
+            if (kind >= TIE_HOST_PATH)
+                group[i]->follows = other->follows = true;
+            if (kind == TIE_NONE || known)
+                continue;
+            joined[k] = true;
+            group = mem_resize(group, n + 1, sizeof(struct tenant *));
+            group[n++] = other;
+        }
+    for (size_t i = 0; i < n; i++) {
+        group[i]->group = group;
+        group[i]->group_n = n;
+    }
+}
+
+static bool mounts_source(const struct spec *spec, const struct mount_spec *mount)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (spec->mounts[i].kind == mount->kind && str_equal(spec->mounts[i].source, mount->source))
+            return true;
+    return false;
+}
+
+bool ties_are_as_in(const struct tenant *tenant, const struct spec *old)
+{
+    const struct spec *spec = &tenant->service->spec;
+    if (old == spec)
+        return true;
+    if (spec->options.network_host && !old->options.network_host)
+        return false;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (!mounts_source(old, &spec->mounts[i]))
+            return false;
+    return true;
+}

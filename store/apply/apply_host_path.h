@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apply_host_path - what other changes do to the rows of host paths (store/host_path.h).
+ *
+ * Inside store/ only.
+ */
+#ifndef WHERRY_STORE_APPLY_APPLY_HOST_PATH_H
+#define WHERRY_STORE_APPLY_APPLY_HOST_PATH_H
+
+#include "store/apply/apply.h"
+
+/* A task of @service was placed on @node, which becomes a home of the paths that it writes to. */
+void host_paths_on_placed(struct apply *apply, const struct service *service,
+                          const struct node *node);
+
+/* @node is being removed. Its homes that held data stay: their tasks wait for a user's decision. */
+void host_paths_on_node_removed(struct apply *apply, const struct node *node);
+
+/* A restore: drop what the old cluster's nodes reported, and with @forget_homes all homes too. */
+void host_paths_on_restore(struct apply *apply, bool forget_homes);
+
+#endif
