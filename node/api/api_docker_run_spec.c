@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "node/api/docker_run_node.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/standalone.h"
@@ -12,26 +13,6 @@
 enum {
     HELD_MS = 60000, /* the command line removes it sooner */
 };
-
-/* Paths and devices mean those of the machine that was asked. New volumes are made there too: else
- * two of them could get different homes, and no later container could mount both. */
-static bool needs_this_member(struct daemon *d, const struct spec *spec)
-{
-    bool fresh = false, placed = *str_or_empty(spec->network_of);
-    for (size_t i = 0; i < spec->mounts_n; i++) {
-        const char *source = str_or_empty(spec->mounts[i].source);
-        cleanup_of(volume) struct volume volume = {0};
-        if (spec->mounts[i].kind == MOUNT_BIND && !str_ends(source, "/docker.sock"))
-            return true;
-        if (spec->mounts[i].kind != MOUNT_VOLUME || !*source)
-            continue;
-        store_find(d->store, TABLE_VOLUME, source, &volume);
-        placed |= volume.home_node_id != 0;
-        fresh |= !docker_run_volume_is_anonymous(source);
-    }
-    const struct container_options *o = &spec->options;
-    return (fresh && !placed) || o->network_host || o->devices_n > 0 || str_equal(o->pid, "host");
-}
 
 static void pin(struct spec *spec, const char *node)
 {
@@ -61,8 +42,10 @@ int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err)
             err, ERR_EXISTS, REASON_CONTAINER_EXISTS, spec->solo.name,
             "Conflict. The container name \"/%s\" is already in use by a container on %s",
             spec->solo.name, d->name);
-    if (*member || (spec->constraints_n == 0 && needs_this_member(d, spec)))
-        pin(spec, *member ? member : d->name);
+    cleanup_free char *chosen =
+        *member ? str_copy(member) : docker_run_node(d->store, d->name, spec);
+    if (chosen)
+        pin(spec, chosen);
     standalone_make_name(str_or_empty(spec->image), text, sizeof(text));
     set_default(&spec->solo.name, text);
     random_bytes(raw, sizeof(raw));

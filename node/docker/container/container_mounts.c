@@ -2,6 +2,7 @@
 /* Binds, Mounts, Tmpfs, VolumesFrom and Volumes. Of two with one target, the earlier kind wins. */
 #include "base/digest.h"
 #include "base/list.h"
+#include "node/common/daemon.h"
 #include "node/docker/container/container.h"
 
 enum {
@@ -111,13 +112,34 @@ static void read_tmpfs(const char *target, const char *options, struct spec *spe
     LIST_ADD(spec->options.tmpfs) = tmpfs;
 }
 
-/* "CONTAINER[:ro]" */
-static int read_from(struct docker_request *q, const char *text, struct spec *spec, struct err *err)
+/* A path or device of the called node that @spec asks for, or NULL. With a label, the user has
+ * said which node is meant. */
+static const char *find_local_path(const struct spec *spec)
+{
+    if (pair_get(spec->labels, spec->labels_n, SOLO_NODE_LABEL))
+        return NULL;
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (spec->mounts[i].kind == MOUNT_BIND && !str_ends(spec->mounts[i].source, "/docker.sock"))
+            return spec->mounts[i].source;
+    return spec->options.devices_n > 0 ? spec->options.devices[0].source : NULL;
+}
+
+/* "CONTAINER[:ro]". @local is what find_local_path() said before any was read. */
+static int read_from(struct docker_request *q, const char *text, const char *local,
+                     struct spec *spec, struct err *err)
 {
     cleanup_free char *name = str_printf("%.*s", (int)strcspn(text, ":"), text);
     struct docker_container other;
     if (docker_find_now(q, name, &other, err) < 0)
         return err->code;
+    if (local && !str_equal(other.node, q->daemon->name)) {
+        err_set(err, ERR_INVALID,
+                "container %.30s is on node %.20s, so %.50s would be a path of that node, not of "
+                "%.20s; connect to that node, or add --label " SOLO_NODE_LABEL "=%.20s",
+                name, other.node, local, q->daemon->name, other.node);
+        docker_container_release(&other);
+        return err->code;
+    }
     for (size_t i = 0; i < other.spec.mounts_n; i++) {
         struct mount_spec m = other.spec.mounts[i];
         cleanup_free char *own = str_printf("%s-%zu", other.local, i);
@@ -145,8 +167,9 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
             return err->code;
     for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
         read_tmpfs(json_object_iter_key(at), swarm_text(json_object_iter_value(at), "", err), spec);
+    const char *local = find_local_path(spec);
     JSON_EACH (item, swarm_list(host, "VolumesFrom", err))
-        if (read_from(q, swarm_text(item, "", err), spec, err) < 0)
+        if (read_from(q, swarm_text(item, "", err), local, spec, err) < 0)
             return err->code;
     for (void *at = json_object_iter(volumes); at; at = json_object_iter_next(volumes, at))
         if (!is_taken(spec, json_object_iter_key(at)))

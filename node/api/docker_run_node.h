@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * docker_run_node - the node that a new standalone container is pinned to.
+ *
+ * Docker's clients expect one machine, and create containers one at a time: nothing tells what a
+ * later one will need of an earlier one. So whatever may be built upon stays on the called node.
+ *
+ * Loop thread.
+ */
+#ifndef WHERRY_NODE_API_DOCKER_RUN_NODE_H
+#define WHERRY_NODE_API_DOCKER_RUN_NODE_H
+
+#include "store/store.h"
+
+/* The name of the node for @spec, which came in on node @called, as a new string. NULL when it may
+ * run anywhere, or its constraints, volumes or network decide. */
+char *docker_run_node(struct store *store, const char *called, const struct spec *spec);
+
+#endif

@@ -1,0 +1,76 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Placement by host paths, on nodes that each have their own directory at one path.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+begin paths 0
+srv=$LAB_DATA/srv
+mkdir -p "$srv" "$LAB_DATA"/disk{1,2}/dl "$LAB_DATA"/disk{1,2}/media
+echo film >"$LAB_DATA/disk2/media/film"
+cat >"$LAB_DATA/with-disk" <<SH
+#!/bin/sh
+exec unshare --mount sh -c 'mount --bind "\$DISK" "$srv" && exec "\$@"' sh "$WHERRY" "\$@"
+SH
+chmod +x "$LAB_DATA/with-disk"
+for n in 1 2; do DISK=$LAB_DATA/disk$n WHERRY=$LAB_DATA/with-disk host_up "$n"; done
+cluster_form 1 2
+load busybox 1 2
+
+box='image: "demo/busybox:1", command: [sleep, "100000"], pull_policy: never, init: true, network_mode: none'
+prints() { # prints PATTERN COMMAND...
+    local out
+    out=$("${@:2}" 2>&1)
+    grep -qE -- "$1" <<<"$out" || { echo "it said: $out"; return 1; }
+}
+soon() { wait_for 30 "$1" prints "$@" || prints "$@"; }
+nodes() { tasks 1 "$1" | jq -r '[.[] | select(.state == "running" and .desired == "run") | .node] | join(" ")'; }
+planned() { w 1 plan --json -f "$1" | jq -r '.[] | "\(.action) \(.object) \(.node) \(.detail)"'; }
+
+# --- paths that exist, and paths that do not -------------------------------------------------------
+file=$(compose app <<YAML
+services:
+  player: {$box, volumes: ["$srv/media:/media:ro", "$srv/config:/config", "$srv/dl:/dl:ro"]}
+  writer: {$box, volumes: ["$srv/dl:/dl", "$srv/example.com:/site", "$srv/music:/music:ro"]}
+YAML
+)
+test_case "the plan says which node has the data" prints "^path app.player n2 $srv/media: has data on n2; empty on n1" planned "$file"
+test_case "the plan says which services stay together" prints "together +app.writer +n2 +with app.player" w 1 plan -f "$file"
+test_case "a stack deploys though some of its paths exist nowhere" w 1 deploy --timeout 60s -f "$file"
+test_case "its tasks run on the node with the data" prints '^n2 n2$' nodes app
+test_case "missing paths are created on that node, whatever their names" test -d "$LAB_DATA/disk2/config" -a -d "$LAB_DATA/disk2/example.com" -a -d "$LAB_DATA/disk2/music"
+test_case "deploying again changes nothing" prints 'Nothing to do' w 1 deploy -d -f "$file"
+
+late=$(compose late <<<"services: {a: {$box, volumes: [{type: bind, source: $srv/late, target: /late}]}}")
+test_case "the plan warns of a path that is missing and will not be created" prints "late.a needs $srv/late" w 1 plan -f "$late"
+w 1 deploy -d -f "$late" >/dev/null
+test_case "why names the missing path" soon "does not have $srv/late" w 1 why late
+mkdir "$LAB_DATA/disk1/late"
+
+# --- the home --------------------------------------------------------------------------------------
+w 1 exec app.writer touch /dl/new
+test_case "the home cannot change under running tasks" says 'is in use by app' w 1 path set-home "$srv" n1
+test_case "a drain warns that the writer will stop" says "app.writer.1 would stop.*is on n2" w 1 node drain -d n2 </dev/null
+w 1 node drain --yes -d n2 >/dev/null
+test_case "the writer waits, and status says what to do" soon "wherry path set-home" w 1 status
+test_case "the waiting task starts when its path appears" soon '^n1$' nodes late
+cp -a "$LAB_DATA/disk2/." "$LAB_DATA/disk1"
+test_case "the copy is listed, and the home stays" soon "$srv/dl +n2 +n1,n2" w 1 path ls
+test_case "no task has followed the copy" prints '^$' nodes app
+test_case "a user changes the home" w 1 path set-home "$srv" n1
+test_case "the tasks start on the new home" soon '^n1 n1$' nodes app
+w 1 node activate n2 >/dev/null
+
+# --- Docker's API: n1 is the busier node ------------------------------------------------------------
+d() { DOCKER_CONFIG=$LAB_RUN/docker-config timeout -k 5 120 /usr/bin/docker -H "unix://$LAB_RUN/$1/docker.sock" "${@:2}"; }
+node_of() { d 1 ps -a -f "name=^/$1\$" --format '{{.Label "wherry.node"}}'; }
+image=demo/busybox:1
+d 1 create --name vpn -l com.docker.compose.project=p $image true >/dev/null
+d 2 create --name web -l com.docker.compose.project=p $image true >/dev/null
+test_case "a Compose project starts on the called node" prints '^n1$' node_of vpn
+test_case "its later containers join it through any node" prints '^n1$' node_of web
+d 1 create --name db -v /data $image true >/dev/null
+test_case "a backup with --volumes-from lands on the called node" d 1 run --rm --volumes-from db -v "$srv:/backup" $image touch /backup/db.tar
+test_case "the backup is there" test -e "$LAB_DATA/disk1/db.tar"
+test_case "a bind mount is refused rather than taken to another node" says 'container db is on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
+finish
