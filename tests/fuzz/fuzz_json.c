@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "cluster/api/api.h"
+#include "store/change.h"
 
 #include <stdint.h>
 #include <stdlib.h>
