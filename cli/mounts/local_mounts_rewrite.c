@@ -57,8 +57,10 @@ static void rewrite(const struct local_mounts *b, const char *service, struct mo
         m->kind = MOUNT_BIND;
         m->source = str_copy(s->path);
         m->no_copy = false;
-        m->create_source =
-            s->live_node && s->kind == SOURCE_MISSING && !local_mounts_is_like_file(s->path);
+        m->create_source = s->live_node &&
+                           (old && str_equal(old->source, s->path)
+                                ? old->create_source
+                                : s->kind == SOURCE_MISSING && !local_mounts_is_like_file(s->path));
         return;
     }
     m->subpath = *s->part ? str_copy(s->part) : NULL;

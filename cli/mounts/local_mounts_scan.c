@@ -107,7 +107,7 @@ static int scan_traveller(struct local_mounts *b, struct source *s, struct err *
 /* A data folder is expected to be missing at first; a file or something to read is not. */
 static void warn_missing(struct local_mounts *b, const struct source *s)
 {
-    if (s->kind == SOURCE_MISSING && !s->known && s->fate != FATE_PART &&
+    if (s->kind == SOURCE_MISSING && !s->known && s->fate != FATE_PART && !s->live_node &&
         (local_mounts_is_like_file(s->path) || !s->writable))
         buf_printf(&b->warnings, "%s does not exist: mounting an empty directory instead\n",
                    s->name);
