@@ -12,12 +12,13 @@
 struct looked {
     const struct view *view;
     const struct service *service;
-    const char *name;           /* "shop.web" */
-    int64_t wanted;             /* tasks that are to run */
-    int64_t running;            /* … and do, or are done */
-    int64_t well;               /* … and are not failing either */
-    int64_t away;               /* … or are on nodes that are down */
-    int64_t stopped;            /* … or were stopped one by one */
+    const char *name; /* "shop.web" */
+    int64_t wanted;   /* tasks that are to run */
+    int64_t running;  /* … and do, or are done */
+    int64_t well;     /* … and are not failing either */
+    int64_t away;     /* … or are on nodes that are down */
+    int64_t stopped;  /* … or were stopped one by one */
+    int64_t paused;
     const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
     enum task_condition worst;
     const struct unplaced *waits; /* a slot that no member takes, the first */
@@ -45,6 +46,7 @@ static bool count_task(struct looked *l, const struct task *t)
     bool heir = t->desired == DESIRED_READY && t->problem.crashes > 0;
     if (t->desired != DESIRED_RUN && !heir)
         return false;
+    l->paused += t->state == TASK_RUNNING && reason_parse(t->reason) == REASON_STOPPED;
     if (t->stopped) {
         l->stopped += !heir;
         return !heir;
@@ -296,6 +298,9 @@ static bool was_watched(const struct view *view, const struct service *s)
 
 static void say_stopped_tasks(const struct looked *l, struct health_reply *to)
 {
+    if (l->paused > 0)
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, "run 'docker unpause'",
+                     "%" PRId64 " of %" PRId64 " tasks paused", l->paused, l->wanted);
     if (l->stopped == 0)
         return;
     cleanup_free char *advice = str_printf("run 'docker start', or 'wherry start %s'", l->name);
@@ -349,7 +354,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     else if (l.after || (l.well + l.stopped < l.wanted && !job_failed))
         say_starts(&l, to);
     else
-        to->services_well += !job_failed && l.stopped == 0;
+        to->services_well += !job_failed && l.stopped + l.paused == 0;
 }
 
 void diagnose_services(const struct view *view, const struct plan *plan, diagnose_sees_cb sees,

@@ -407,6 +407,17 @@ static void note_oom_kills(struct agent *a, int64_t kills)
     agent_say(a, TASK_RUNNING, a->note_reason, a->note);
 }
 
+static void note_pause(struct agent *a, bool paused)
+{
+    bool noted = *a->note && a->note_reason == REASON_STOPPED;
+    if (paused == noted || a->phase != AGENT_RUN || a->health == HEALTH_UNHEALTHY ||
+        spec_is_solo(&a->spec))
+        return;
+    a->note_reason = REASON_STOPPED;
+    str_fill(a->note, sizeof(a->note), paused ? "paused" : "");
+    agent_say(a, TASK_RUNNING, a->note_reason, a->note);
+}
+
 /* What is said of a run that was killed since its grace was over. */
 static void say_killed(const struct agent *a, char *out, size_t size)
 {
@@ -455,6 +466,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
     }
     if (err->code == 0 && state->status == CONTAINER_RUNNING) {
         note_oom_kills(a, state->oom_kills);
+        note_pause(a, state->paused);
         agent_step(a);
         return;
     }

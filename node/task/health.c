@@ -109,11 +109,17 @@ static bool has_time_left(const struct agent *a, int64_t retries)
 static void work(void *arg)
 {
     struct check_job *job = arg;
+    struct container_state state;
+    struct err ignored;
     if (job->argv)
         container_exec(job->runtime, job->id, (const char *const *)job->argv, job->timeout_ms,
                        &job->output, &job->exit_code, &job->err);
     else
         probe_run(&job->probe, job->timeout_ms, &job->err);
+    /* A restart for its health would end a pause that a backup relies on. */
+    if ((job->err.code != 0 || job->exit_code != 0) &&
+        container_state(job->runtime, job->id, &state, &ignored) == 0 && state.paused)
+        err_set(&job->err, ERR_BUSY, "it is paused");
 }
 
 /* Tools print progress and stack traces first, and the error last. */

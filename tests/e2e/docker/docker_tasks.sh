@@ -19,9 +19,10 @@ services:
     image: demo/busybox:1
     pull_policy: never
     restart: "no"
-    command: [sh, -c, 'trap "exit 7" TERM; printf x >>/data/starts; sleep 9999 & wait']
+    command: [sh, -c, 'trap "exit 7" TERM; httpd -h /data; printf x >>/data/starts; sleep 9999 & wait']
     volumes: [data:/data]
     ports: ["8080:80"]
+    x-wherry: {probe: {http: {port: 80, path: /starts}, interval: 200ms, timeout: 1s, retries: 2}}
     deploy: {update_config: {monitor: 1ms}}
 volumes: {data: {}}
 YAML
@@ -44,6 +45,11 @@ test_case "Watchtower is told to skip tasks" is "$id" d ps -q -f label=com.centu
 test_case "a plan warns of Watchtower" grep "Watchtower cannot" <(w 1 plan -f "$(compose up <<<'services: {up: {image: nickfedor/watchtower, pull_policy: never}}')" 2>&1)
 test_case "a task cannot be removed" says "is a task of a service" d rm -f "$id"
 
+paused() { w 1 status | grep "1 of 1 tasks paused"; }
+d pause "$id" >/dev/null
+test_case "status says that a task is paused" wait_for 30 "the note" paused
+sleep 3 # three probes time out
+test_case "a paused task is not restarted for its health" after "running 0" unpause
 test_case "docker stop returns when the task has stopped" after "exited 7" stop
 test_case "ps says that the task is stopped" jq -e '.[0].reason == "stopped"' <(tasks 1 shop.db)
 test_case "status says that the task is stopped" grep "stopped through Docker" <(w 1 status)
