@@ -57,9 +57,9 @@ static int scan(const struct local_mounts *b, struct source *s, int64_t max_byte
 
 bool local_mounts_is_placeholder(const struct source *s)
 {
-    static const char *const patterns[] = {".git*",     ".hg*",         ".keep*",
-                                           ".empty",    ".placeholder", ".dockerignore",
-                                           ".DS_Store", "README",       "README.*"};
+    static const char *const patterns[] = {
+        ".gitignore", ".gitkeep",     ".gitattributes", ".hgignore", ".hgkeep", ".keep*",
+        ".empty",     ".placeholder", ".dockerignore",  ".DS_Store", "README",  "README.*"};
     for (size_t i = 0; i < s->scan.set.n; i++) {
         const struct fileset_entry *e = &s->scan.set.entries[i];
         const char *slash = strrchr(e->path, '/');

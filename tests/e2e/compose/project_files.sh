@@ -87,7 +87,7 @@ mkdir "$site/html/many" && (cd "$site/html/many" && seq 300 | xargs touch)
 modified() { # one time, of all tasks
     local task times
     times=$(for task in $(tasks 1 site.web | jq -r '.[] | select(.desired == "run") | .name'); do
-        inside "$task" 'date -d "$(stat -c %y /srv/index.html | cut -c1-19)" +%s; stat -c %y /srv/index.html /srv/many/7'
+        inside "$task" 'stat -c %Y /srv/index.html; stat -c %y /srv/index.html /srv/many/7'
     done | sort | uniq -c)
     is "$(awk '{print $1}' <<<"$times" | sort | xargs)" "2 4" >&2 && awk '$1 == 2 {print $2}' <<<"$times"
 }
