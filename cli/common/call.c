@@ -10,6 +10,7 @@
 #include "cli/common/target.h"
 #include "cli/text/table.h"
 #include "cluster/rpc/client.h"
+#include "store/change.h"
 
 #include <stdarg.h>
 

@@ -10,8 +10,6 @@
 #ifndef WHERRY_CLI_COMMON_RETRY_H
 #define WHERRY_CLI_COMMON_RETRY_H
 
-#include "store/change.h"
-
 #include <stdint.h>
 
 struct cli;
