@@ -11,6 +11,7 @@
 #include "cluster/pki/identity.h"
 #include "runtime/container/oci.h"
 #include "runtime/image/format/compat32.h"
+#include "runtime/net/host_routes.h"
 #include "runtime/net/network.h"
 #include "scheduler/filter.h"
 #include "store/level.h"
@@ -223,6 +224,7 @@ void describe_node(const struct daemon *d, struct node *ret_node)
     struct node node = {
         .name = str_copy(d->name),
         .address = str_copy(d->address),
+        .lan = host_routes_lan(d->ip),
         .call_port = d->advertised_port + 1,
         .witness = d->witness,
         .cpu_milli = sysconf(_SC_NPROCESSORS_ONLN) * 1000,

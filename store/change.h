@@ -112,6 +112,7 @@ struct change_cluster_set {
     bool set_isolate FIELD(.since = 9);
     char **isolate FIELD(.since = 9);
     size_t isolate_n;
+    enum docker_role docker FIELD(.since = 10); /* the new default; 0: unchanged */
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

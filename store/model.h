@@ -276,6 +276,13 @@ struct solo_spec {
     char *given; /* JSON that Docker's clients want to see again */
 } RECORD_AS(solo_spec, "solo");
 
+/* What a mounted docker.sock allows (docker_access.h). */
+enum docker_role {
+    DOCKER_ROLE_DEFAULT WORD("default"), /* the same as admin, but nobody chose it */
+    DOCKER_ROLE_VIEWER WORD("viewer"),
+    DOCKER_ROLE_ADMIN WORD("admin"),
+} WORDS(docker_role);
+
 struct spec {
     char *image;
     char **entrypoint; /* with entrypoint_set: instead of the image's */
@@ -360,6 +367,7 @@ struct spec {
     struct solo_spec solo FIELD(.since = 9);
     /* Its host paths give it no home, and it is not kept with other services or their volumes. */
     bool no_affinity FIELD(.since = 10);
+    enum docker_role docker FIELD(.since = 10);
 } RECORD(spec);
 
 /* True for a single container. */
@@ -420,6 +428,7 @@ struct cluster {
     struct ingress_settings ingress FIELD(.since = 9);
     char **isolate FIELD(.since = 9); /* who gets virtual machines: "token:ROLE", "stack:NAME" */
     size_t isolate_n;
+    bool docker_viewer FIELD(.since = 10); /* a mounted docker.sock is read-only by default */
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;
@@ -687,6 +696,7 @@ struct node {
     int64_t joined_ms;
     int64_t created_index;
     int64_t modified_index;
+    char *lan FIELD(.since = 10); /* the subnet of its address, "10.0.0.0/24"; "": unknown */
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */

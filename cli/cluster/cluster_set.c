@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "store/docker_access.h"
 
 static int run_inspect(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)
@@ -47,9 +48,12 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
         request->spread = (char *)(uintptr_t)(equals + 1);
         return 0;
     }
+    if (is_setting(word, len, "docker"))
+        return docker_access_parse(equals + 1, &request->docker, err);
     if (!is_setting(word, len, "rebalance"))
-        return err_set(err, ERR_INVALID, "unknown setting '%.*s': expected spread or rebalance",
-                       (int)len, word);
+        return err_set(err, ERR_INVALID,
+                       "unknown setting '%.*s': expected spread, rebalance or docker", (int)len,
+                       word);
     request->set_rebalance = true;
     request->rebalance = strcmp(equals + 1, "on") == 0;
     if (!request->rebalance && strcmp(equals + 1, "off") != 0)
@@ -73,6 +77,17 @@ static int check_isolated(struct cli *cli, struct err *err)
                                         "this cluster is too old for --isolate: upgrade all nodes");
 }
 
+static int check_docker(struct cli *cli, struct err *err)
+{
+    cleanup_of(cluster_info) struct cluster_info info = {0};
+    if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
+        return err->code;
+    return *str_or_empty(info.docker)
+               ? 0
+               : err_set(err, ERR_UNSUPPORTED,
+                         "this cluster is too old for the docker setting: upgrade all nodes");
+}
+
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct arg_texts *rules = &((const struct set_options *)options)->isolate;
@@ -87,7 +102,8 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     for (int i = 0; i < words_n; i++)
         if (parse(words[i], &request, err) < 0)
             return err->code;
-    if (cli_call(cli, "cluster.set", &request, &reply, err) < 0 ||
+    if ((request.docker != DOCKER_ROLE_DEFAULT && check_docker(cli, err) < 0) ||
+        cli_call(cli, "cluster.set", &request, &reply, err) < 0 ||
         (request.isolate_n > 0 && check_isolated(cli, err) < 0))
         return err->code;
     if (request.set_spread && *request.spread)
@@ -97,6 +113,10 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
     if (request.set_rebalance)
         printf(request.rebalance ? "Tasks are rebalanced to nodes with more free capacity.\n"
                                  : "Tasks are not rebalanced.\n");
+    if (request.docker != DOCKER_ROLE_DEFAULT)
+        printf("Services that mount docker.sock get %s access by default. Those that exist keep "
+               "their access until their next deploy.\n",
+               docker_role_names[request.docker]);
     for (size_t i = 0; i < request.isolate_n; i++)
         printf("Services of %s will run in virtual machines after their next deploy.\n",
                request.isolate[i]);
@@ -114,7 +134,9 @@ static const struct command cluster_set = {
                "  spread=LABEL      spread voters over the values of this node label, so that\n"
                "                    losing a zone or rack costs as few voters as possible;\n"
                "                    'spread=' turns this off\n"
-               "  rebalance=on|off  move tasks to nodes that join or come back (default on)\n\n"
+               "  rebalance=on|off  move tasks to nodes that join or come back (default on)\n"
+               "  docker=ROLE       what a mounted docker.sock allows unless its service says\n"
+               "                    otherwise: admin (the default) or viewer\n\n"
                "To configure automatic backups, see 'wherry backup schedule'.",
     .examples = "  wherry cluster set spread=zone\n"
                 "  wherry cluster set rebalance=off\n"

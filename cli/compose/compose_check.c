@@ -264,6 +264,8 @@ void compose_check(struct reader *r)
     check_uses(r, &r->secret_uses, r->secrets, "secrets", "secret", NULL);
     compose_settle_subnets(r);
     compose_settle_volumes_from(r);
+    for (size_t i = 0; i < p->services_n; i++)
+        compose_settle_docker(&p->services[i].spec);
     check_depends(r);
     check_shared_networks(r);
     for (size_t i = 0; i < p->services_n; i++)

@@ -455,6 +455,9 @@ void compose_read_probe(struct reader *r, const struct yaml *value, void *object
 /* Refuse a probe beside a healthcheck. */
 void compose_settle_health(struct reader *r, struct compose_draft *draft);
 
+/* Mount the Docker socket if x-wherry.docker is set and the service does not mount it itself. */
+void compose_settle_docker(struct spec *spec);
+
 /* compose_wherry.c: x-wherry of a service */
 void compose_read_wherry(struct reader *r, const struct yaml *value, void *object);
 

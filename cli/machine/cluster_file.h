@@ -59,6 +59,7 @@ struct settings_spec {
     char *address_pool;
     char *spread;
     char *rebalance; /* "on", "off" */
+    char *docker;    /* "admin", "viewer" */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

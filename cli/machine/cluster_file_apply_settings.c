@@ -75,7 +75,9 @@ static int set_cluster(struct applying *p, struct err *err)
     r.set_spread = setting(p, "spread", now.spread, s->spread);
     r.set_rebalance =
         setting(p, "rebalance", now.rebalance || !now.cluster ? "on" : "off", s->rebalance);
-    bool due = r.set_spread || r.set_rebalance;
+    if (setting(p, "docker", now.docker ? now.docker : "admin", s->docker))
+        r.docker = str_equal(s->docker, "viewer") ? DOCKER_ROLE_VIEWER : DOCKER_ROLE_ADMIN;
+    bool due = r.set_spread || r.set_rebalance || r.docker != DOCKER_ROLE_DEFAULT;
     due |= setting(p, "backup.schedule", now.backup.schedule, s->backup.schedule);
     due |= setting(p, "backup.zone", now.backup.zone, s->backup.zone);
     due |= setting(p, "backup.keep", kept, keep);

@@ -53,6 +53,8 @@ static int export_settings(struct cli *cli, struct settings_spec *s, struct err 
     s->address_pool = steal(&info.pool);
     s->spread = steal(&info.spread);
     s->rebalance = str_copy(info.rebalance ? "on" : "off");
+    if (str_equal(info.docker, "viewer")) /* older releases can read a file without the key */
+        s->docker = steal(&info.docker);
     record_copy(&backup_policy_type, &info.backup, &s->backup);
     return 0;
 }

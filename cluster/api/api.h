@@ -113,6 +113,7 @@ struct cluster_info {
     int64_t created_ms;
     char **isolate; /* as in struct cluster */
     size_t isolate_n;
+    char *docker; /* what a mounted docker.sock allows by default: "admin" or "viewer" */
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -128,6 +129,7 @@ struct cluster_set_request {
     bool set_isolate;
     char **isolate;
     size_t isolate_n;
+    enum docker_role docker; /* as in struct change_cluster_set */
 } RECORD(cluster_set_request);
 
 struct wait_request {

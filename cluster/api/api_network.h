@@ -90,6 +90,17 @@ struct network_ports_reply {
     size_t addresses_n;
 } RECORD(network_ports_reply);
 
+/* In which of these subnets does the node have a route or a name server? */
+struct network_routes_request {
+    char **subnets;
+    size_t subnets_n;
+} RECORD(network_routes_request);
+
+struct network_routes_reply {
+    char **routed; /* subnets of the request */
+    size_t routed_n;
+} RECORD(network_routes_reply);
+
 struct dns_request {
     char *name;
     char *type;  /* "A", "AAAA", "CNAME", "TXT", "SRV", "MX"; to remove: "" for all */

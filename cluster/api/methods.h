@@ -161,6 +161,8 @@ enum verb_flags {
     X("network.remove", name_request, empty, api_network_remove, VERB_DEPLOYER)                    \
     X("network.ports", network_ports_request, network_ports_reply, api_network_ports,              \
       VERB_MEMBERS | VERB_DEPLOYER)                                                                \
+    X("network.routes", network_routes_request, network_routes_reply, api_network_routes,          \
+      VERB_MEMBERS)                                                                                \
     X("network.status", network_status_request, network_status_reply, api_network_status,          \
       VERB_MEMBERS | VERB_VIEWER)                                                                  \
     X("ingress.list", name_request, ingress_list_reply, api_ingress_list, VERB_READ | VERB_SEE)    \

@@ -216,7 +216,11 @@ static void run_commit(struct container_job *job)
 
 void api_container_commit(struct api_call *c, const void *request)
 {
-    if (may_reach(c, request))
+    const struct container_commit_request *r = request;
+    struct err err;
+    if (rights_check_image_name(c->daemon->store, &c->caller, r->name, &err) < 0)
+        api_fail(c, &err);
+    else if (may_reach(c, request))
         container_job_begin(c, request, NULL, false, run_commit);
 }
 

@@ -9,6 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/standalone.h"
+#include "store/docker_access.h"
 
 enum {
     HELD_MS = 60000, /* the command line removes it sooner */
@@ -42,6 +43,8 @@ int docker_run_prepare(struct daemon *d, struct spec *spec, struct err *err)
             err, ERR_EXISTS, REASON_CONTAINER_EXISTS, spec->solo.name,
             "Conflict. The container name \"/%s\" is already in use by a container on %s",
             spec->solo.name, d->name);
+    if (docker_access_resolve(d->store, spec, err) < 0)
+        return err->code;
     cleanup_free char *chosen =
         *member ? str_copy(member) : docker_run_node(d->store, d->name, spec);
     if (chosen)

@@ -351,7 +351,7 @@ void api_files_compare(struct api_call *c, const void *request)
         err_set(&w->err, ERR_NOTFOUND, "stack %.63s has no volume %.100s on %.63s", stack, volume,
                 d->name);
     else
-        rights_check_folder(&c->caller, volume, w->volume.folder, &w->err);
+        rights_check_volume(&c->caller, &w->volume, &w->err);
     if (w->err.code != 0)
         on_done(w);
     else

@@ -242,7 +242,8 @@ void api_image_load(struct api_call *c, const void *request)
     cleanup_free char *path = str_printf("%s/upload/%s", c->daemon->data_dir, r->upload);
     char job[IMAGE_JOB_ID];
     struct err err;
-    int rv = image_job_load(c->daemon, path, r->file, r->name, job, &err);
+    int rv = image_job_load(c->daemon, path, r->file, r->name,
+                            rights_reserved_images(c->daemon->store, &c->caller), job, &err);
     answer_job(c, rv, job, &err);
 }
 
@@ -273,6 +274,11 @@ void api_image_pull(struct api_call *c, const void *request)
 void api_image_push(struct api_call *c, const void *request)
 {
     const struct image_push_request *r = request;
+    struct err err;
+    if (rights_check_push(c->daemon->store, &c->caller, r->name, &err) < 0) {
+        api_fail(c, &err);
+        return;
+    }
     if (call_elsewhere(c, r->node, r, 0))
         return;
     struct image_transfer transfer = {.push = true,

@@ -199,7 +199,10 @@ static void work_tag(void *arg)
 void api_image_tag(struct api_call *c, const void *request)
 {
     const struct image_tag_request *r = request;
-    if (!call_elsewhere(c, r->node, r, 0))
+    struct err err;
+    if (rights_check_image_name(c->daemon->store, &c->caller, r->name, &err) < 0)
+        api_fail(c, &err);
+    else if (!call_elsewhere(c, r->node, r, 0))
         run(c, work_tag, done_names, r->image, r->name);
 }
 

@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
+#include "node/api/route_check.h"
 #include "node/api/subnet_check.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
@@ -18,6 +19,19 @@ enum {
 
 /* --- networks --------------------------------------------------------------------------------- */
 
+static void on_routes_checked(void *arg, const struct err *err)
+{
+    struct api_call *c = arg;
+    struct change_network_create *change = steal(&c->work);
+    if (err->code != 0)
+        api_fail(c, err);
+    else if (c->over || c->daemon->stopping)
+        api_fail_with(c, ERR_CANCELED, "the request was canceled");
+    else
+        api_propose(c, CHANGE_NETWORK_CREATE, change);
+    record_free_list(&change_network_create_type, change, 1);
+}
+
 void api_network_create(struct api_call *c, const void *request)
 {
     const struct network_create_request *r = request;
@@ -32,10 +46,15 @@ void api_network_create(struct api_call *c, const void *request)
                                                        .labels_n = r->labels_n},
                                            .ipv6 = r->ipv6};
     struct err err = {0};
-    if (!r->lan.on && subnet_check(c->daemon, r->name, r->subnet, &err) < 0)
+    if (!r->lan.on && subnet_check(c->daemon, r->name, r->subnet, &err) < 0) {
         api_fail(c, &err);
-    else
-        api_propose(c, CHANGE_NETWORK_CREATE, &change);
+        return;
+    }
+    const struct deploy_network network = {
+        .name = r->name, .full = true, .prefix = r->subnet, .prefix6 = r->subnet6, .lan = r->lan};
+    c->work = mem_alloc(1, sizeof(change));
+    record_copy(&change_network_create_type, &change, c->work);
+    route_check(c, "", &network, 1, on_routes_checked, c);
 }
 
 void api_network_remove(struct api_call *c, const void *request)

@@ -22,6 +22,8 @@ void api_cluster_inspect(struct api_call *c, const void *request)
                                 .backup = backup_policy_of(&cluster),
                                 .isolate = cluster.isolate,
                                 .isolate_n = cluster.isolate_n,
+                                .docker =
+                                    (char *)(uintptr_t)(cluster.docker_viewer ? "viewer" : "admin"),
                                 .vxlan_id = cluster.vxlan_id,
                                 .created_ms = cluster.created_ms};
     api_reply(c, &info);
@@ -38,6 +40,7 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .set_isolate = r->set_isolate,
                                         .isolate = r->isolate,
                                         .isolate_n = r->isolate_n,
+                                        .docker = r->docker,
                                         .backup = r->backup};
     api_propose(c, CHANGE_CLUSTER_SET, &change);
 }

@@ -3,10 +3,13 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
+#include "node/api/docker_plan.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
+#include "node/api/route_check.h"
 #include "node/api/subnet_check.h"
 #include "node/auth/isolation.h"
+#include "node/auth/sharing.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/route_report.h"
@@ -123,6 +126,26 @@ static void add_warning(struct deploy_reply *reply, const char *text)
     LIST_ADD(reply->warnings) = str_copy(text);
 }
 
+/* Find the versions of configs and secrets, and check who may use them before one is opened. */
+static int resolve_contents(struct deploying *w, struct err *err)
+{
+    struct api_call *c = w->call;
+    int rv = contents_resolve(c->daemon, &w->request, &w->adds, err);
+    for (size_t i = 0; i < w->request.services_n && rv == 0; i++)
+        rv = rights_check_secrets(c->daemon->store, &c->caller, w->request.services[i].name,
+                                  &w->request.services[i].spec, err);
+    return rv < 0 ? rv : sites_check_deploy(c->daemon, &w->request, &w->adds, err);
+}
+
+/* Warn about the access that the services give or get. */
+static void warn_of_access(struct deploying *w)
+{
+    struct api_call *c = w->call;
+    docker_plan_warn(&w->request, &w->reply);
+    if (c->caller.token.stacks_n == 0) /* the warnings name other stacks */
+        sharing_warn(c->daemon->store, &w->request, &w->reply.warnings, &w->reply.warnings_n);
+}
+
 /* --- deploy ----------------------------------------------------------------------------------- */
 
 static void on_deployed(void *arg, const struct change_result *result)
@@ -187,8 +210,7 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
     struct err err = *failed;
     if (err.code == 0 && c->over)
         err_set(&err, ERR_CANCELED, "the request was canceled");
-    if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
-        sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0) {
+    if (err.code != 0 || resolve_contents(w, &err) < 0) {
         api_fail(c, &err);
         deploying_free(w);
         return;
@@ -203,7 +225,8 @@ static bool may_run(struct api_call *c, const struct deploy_request *r)
 {
     struct err err = {0};
     if (speccheck(r, &err) == 0 && route_report_check(r, &err) == 0 &&
-        subnet_check_deploy(c->daemon, r, &err) == 0)
+        subnet_check_deploy(c->daemon, r, &err) == 0 &&
+        (c->caller.token.stacks_n > 0 || sharing_check_new_types(c->daemon->store, r, &err) == 0))
         return true;
     api_fail(c, &err);
     return false;
@@ -222,12 +245,28 @@ static void on_ports(void *arg, const struct err *failed, const char *warning)
     deploying_free(w);
 }
 
-/* Copy @request to @ret under the cluster's isolation rules. False after the call failed. */
+static void on_routes(void *arg, const struct err *failed)
+{
+    struct deploying *w = arg;
+    if (failed->code == 0 && !w->call->daemon->stopping) {
+        portcheck(w->call->daemon, &w->request, on_ports, w);
+        return;
+    }
+    if (failed->code == 0)
+        api_fail_with(w->call, ERR_UNAVAILABLE, "this node is shutting down");
+    else
+        api_fail(w->call, failed);
+    deploying_free(w);
+}
+
+/* Copy @request to @ret under the cluster's rules for isolation and for the Docker socket. False
+ * after the call failed. */
 static bool isolate(struct api_call *c, const void *request, struct deploy_request *ret)
 {
     struct err err = {0};
     record_copy(&deploy_request_type, request, ret);
-    if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0)
+    if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0 &&
+        docker_plan_resolve(c->daemon->store, ret, &err) == 0)
         return true;
     api_fail(c, &err);
     return false;
@@ -247,7 +286,9 @@ void api_deploy(struct api_call *c, const void *request)
         return;
     struct deploying *w = deploying_new(c, &isolated, revision);
     find_left(c->daemon, &w->request, &w->reply);
-    portcheck(c->daemon, &w->request, on_ports, w);
+    warn_of_access(w);
+    route_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n, on_routes,
+                w);
 }
 
 /* --- plan ------------------------------------------------------------------------------------- */
@@ -272,6 +313,7 @@ static void work_plan(void *arg)
             return;
     path_survey_apply(&p->survey, p->state);
     stack_plan(p->state, &p->change, p->deploying->request.brief, &p->reply, &p->err);
+    docker_plan_describe(&p->deploying->request, &p->reply);
 }
 
 static void done_plan(void *arg)
@@ -308,25 +350,50 @@ static void on_plan_pinned(void *arg, const struct err *failed, char *const *war
     struct api_call *c = w->call;
     struct err err = *failed;
     struct store *state = NULL;
-    if (err.code != 0 || contents_resolve(c->daemon, &w->request, &w->adds, &err) < 0 ||
-        sites_check_deploy(c->daemon, &w->request, &w->adds, &err) < 0 ||
+    if (err.code != 0 || resolve_contents(w, &err) < 0 ||
         port_allocation(c->daemon->store, &w->request, NULL, 0, &err) < 0 ||
         foresee_copy(c->daemon->store, &state, &err) < 0) {
         api_fail(c, &err);
         deploying_free(w);
         return;
     }
+    for (size_t i = 0; i < n; i++)
+        add_warning(&w->reply, warnings[i]);
     struct planning *p = mem_alloc(1, sizeof(*p));
-    *p = (struct planning){.deploying = w,
-                           .change = change_of(c->daemon, &w->request),
-                           .state = state,
-                           .reply = {.warnings = copy_strings(warnings, n), .warnings_n = n}};
+    *p = (struct planning){
+        .deploying = w,
+        .change = change_of(c->daemon, &w->request),
+        .state = state,
+        .reply = {.warnings = copy_strings(w->reply.warnings, w->reply.warnings_n),
+                  .warnings_n = w->reply.warnings_n}};
     /* Only those who may mount any path may find out what is there. */
     if (!w->request.brief && !c->daemon->stopping &&
         (c->caller.trusted || c->caller.token.role == TOKEN_ADMIN))
         path_survey_run(c->daemon, &w->request, &p->survey, on_surveyed, p);
     else
         on_surveyed(p);
+}
+
+/* A deployer may plan a file that only an admin can deploy, so a refusal is only a warning. */
+static void on_plan_routes(void *arg, const struct err *failed)
+{
+    struct deploying *w = arg;
+    struct api_call *c = w->call;
+    struct err err = *failed;
+    if (c->daemon->stopping) {
+        api_fail_with(c, ERR_UNAVAILABLE, "this node is shutting down");
+        deploying_free(w);
+        return;
+    }
+    struct change_stack_deploy change = change_of(c->daemon, &w->request);
+    if (caller_is_deployer(&c->caller))
+        rights_check_change(c->daemon->store, &c->caller, CHANGE_STACK_DEPLOY, &change, &err);
+    free(change.services);
+    if (err.code != 0)
+        LIST_ADD(w->reply.warnings) = str_printf("the deploy would be refused: %s", err.msg);
+    /* Viewers have no member call whatever host they name. */
+    bool ask = c->caller.trusted || c->caller.token.role != TOKEN_VIEWER;
+    pins_resolve(c->daemon, &w->request, ask, on_plan_pinned, w);
 }
 
 void api_plan(struct api_call *c, const void *request)
@@ -340,10 +407,10 @@ void api_plan(struct api_call *c, const void *request)
     cleanup_of(deploy_request) struct deploy_request isolated = {0};
     if (!may_run(c, r) || !isolate(c, r, &isolated))
         return;
-    /* Viewers have no member call whatever host they name. */
-    bool ask = c->caller.trusted || c->caller.token.role != TOKEN_VIEWER;
     struct deploying *w = deploying_new(c, &isolated, 0);
-    pins_resolve(c->daemon, &w->request, ask, on_plan_pinned, w);
+    warn_of_access(w);
+    route_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n,
+                on_plan_routes, w);
 }
 
 /* --- the rest --------------------------------------------------------------------------------- */

@@ -7,8 +7,10 @@
 #include "node/common/daemon.h"
 #include "node/session/container_target.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/docker_socket.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
+#include "store/docker_access.h"
 
 enum {
     FORWARD_MS = 60000,
@@ -32,10 +34,19 @@ static void create_here(struct api_call *c, const struct container_create_reques
     cleanup_of(container_create_request) struct container_create_request r = {0};
     struct err err;
     record_copy(&container_create_request_type, request, &r);
-    if (isolation_apply_one(c->daemon->store, &c->caller, NULL, &r.spec, &err) < 0)
+    if (isolation_apply_one(c->daemon->store, &c->caller, NULL, &r.spec, &err) < 0 ||
+        docker_access_resolve(c->daemon->store, &r.spec, &err) < 0) {
         api_fail(c, &err);
-    else
-        standalone_create(c->daemon->task->standalone, c, &r);
+        return;
+    }
+    /* These containers mount their sources as they are written. */
+    for (size_t i = 0; i < r.spec.mounts_n && docker_access_is_viewer(&r.spec); i++)
+        if (mount_is_docker_socket(&r.spec.mounts[i])) {
+            free(r.spec.mounts[i].source);
+            r.spec.mounts[i].source = docker_socket_viewer_path(c->daemon->run_dir);
+            r.spec.mounts[i].create_source = false;
+        }
+    standalone_create(c->daemon->task->standalone, c, &r);
 }
 
 void api_container_create(struct api_call *c, const void *request)

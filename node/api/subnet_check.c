@@ -5,11 +5,10 @@
 #include "base/netip.h"
 #include "base/reason.h"
 #include "cluster/api/api.h"
+#include "node/auth/address_rights.h"
 #include "node/common/daemon.h"
+#include "runtime/net/host_routes.h"
 #include "store/store.h"
-
-#include <errno.h>
-#include <ifaddrs.h>
 
 #define REMEDY "choose another subnet, or use the macvlan driver to put tasks on the LAN"
 
@@ -34,33 +33,31 @@ static int check_nodes(struct store *store, const struct network_prefix *range, 
     return rv;
 }
 
-static struct in_addr address_of(const struct sockaddr *address)
+static bool overlaps(const char *lan, const struct network_prefix *range)
 {
-    return ((const struct sockaddr_in *)(const void *)address)->sin_addr;
+    struct network_prefix other;
+    return netprefix_parse(str_or_empty(lan), &other) &&
+           (netprefix_contains(&other, &range->address) ||
+            netprefix_contains(range, &other.address));
 }
 
 /* Other interfaces do not count: Docker's bridges keep their subnets while a project is imported.
- */
-static int check_lan(const struct daemon *d, const struct network_prefix *range,
-                     const char *network, const char *subnet, struct err *err)
+ * Below feature level 10 only this node's LAN is known. */
+static int check_lans(const struct daemon *d, const struct network_prefix *range,
+                      const char *network, const char *subnet, struct err *err)
 {
-    struct ifaddrs *all;
-    int rv = 0;
-    if (getifaddrs(&all) < 0)
-        return err_errno(err, errno, "list this node's addresses");
-    for (const struct ifaddrs *i = all; i && rv == 0; i = i->ifa_next) {
-        if (!i->ifa_addr || !i->ifa_netmask || i->ifa_addr->sa_family != AF_INET ||
-            address_of(i->ifa_addr).s_addr != d->ip.s_addr)
-            continue;
-        const struct in6_addr own = netip_from4(d->ip);
-        const int bits = __builtin_popcount(address_of(i->ifa_netmask).s_addr);
-        const struct network_prefix lan = netprefix_around(&own, (uint8_t)(NETIP_4_BITS + bits));
-        if (netprefix_contains(&lan, &range->address) || netprefix_contains(range, &lan.address))
-            rv = err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
-                                "subnet %s overlaps the LAN of node %s (%s); " REMEDY, subnet,
-                                d->name, i->ifa_name);
-    }
-    freeifaddrs(all);
+    cleanup_free char *own = host_routes_lan(d->ip);
+    struct node *nodes;
+    size_t n;
+    const char *found = overlaps(own, range) ? d->name : NULL;
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n && !found; i++)
+        if (!nodes[i].witness && overlaps(nodes[i].lan, range))
+            found = nodes[i].name;
+    int rv = found ? err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
+                                    "subnet %s overlaps the LAN of node %s; " REMEDY, subnet, found)
+                   : 0;
+    record_free_list(&node_type, nodes, n);
     return rv;
 }
 
@@ -73,7 +70,7 @@ int subnet_check(struct daemon *d, const char *network, const char *subnet, stru
     const bool exists = store_find(d->store, TABLE_NETWORK, str_or_empty(network), &row) == 0 &&
                         str_equal(row.prefix, subnet);
     if (check_nodes(d->store, &range, network, subnet, err) < 0 ||
-        (!exists && check_lan(d, &range, network, subnet, err) < 0))
+        (!exists && check_lans(d, &range, network, subnet, err) < 0))
         return err_wrap(err, "network %.60s", str_or_empty(network));
     return 0;
 }
@@ -82,10 +79,7 @@ int subnet_check_deploy(struct daemon *d, const struct deploy_request *request, 
 {
     for (size_t i = 0; i < request->own_networks_n; i++) {
         const struct deploy_network *network = &request->own_networks[i];
-        const char *given = str_or_empty(network->name);
-        cleanup_free char *name = network->full
-                                      ? str_copy(given)
-                                      : str_printf("%s_%s", str_or_empty(request->name), given);
+        cleanup_free char *name = address_rights_network_name(request->name, network);
         if (!network->lan.on && subnet_check(d, name, network->prefix, err) < 0)
             return err->code;
     }

@@ -13,7 +13,7 @@ struct daemon;
 struct deploy_request;
 struct err;
 
-/* ERR_INVALID if @subnet contains the address of a node or overlaps this node's LAN. @network is
+/* ERR_INVALID if @subnet contains the address of a node or overlaps a node's LAN. @network is
  * the network's full name; one that has this subnet already may overlap the LAN. An empty or
  * malformed subnet passes, and is left to the store. */
 int subnet_check(struct daemon *d, const char *network, const char *subnet, struct err *err);

@@ -31,6 +31,10 @@ static bool covers_system(const struct spec *spec)
         found |= mount_target_is_system(str_or_empty(spec->mounts[i].target));
     for (size_t i = 0; i < spec->options.tmpfs_n; i++)
         found |= mount_target_is_system(str_or_empty(spec->options.tmpfs[i].target));
+    for (size_t i = 0; i < spec->configs_n; i++)
+        found |= mount_target_is_system(str_or_empty(spec->configs[i].target));
+    for (size_t i = 0; i < spec->secrets_n; i++)
+        found |= mount_target_is_system(str_or_empty(spec->secrets[i].target));
     return found;
 }
 

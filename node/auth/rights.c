@@ -5,9 +5,11 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "cluster/pki/identity.h"
+#include "node/auth/address_rights.h"
+#include "node/auth/host_access.h"
 #include "node/auth/isolation.h"
-#include "node/auth/privilege.h"
-#include "runtime/image/format/image_name.h"
+#include "node/auth/sharing.h"
+#include "runtime/image/image.h"
 #include "store/route.h"
 #include "store/store.h"
 
@@ -39,6 +41,16 @@ void caller_title(const struct caller *caller, char *out, size_t size)
         snprintf(out, size, "token %s", name);
     else
         snprintf(out, size, "token %lld", (long long)caller->token.id);
+}
+
+bool caller_is_deployer(const struct caller *caller)
+{
+    return !caller->trusted && caller->token.role == TOKEN_DEPLOYER;
+}
+
+static bool is_admin(const struct caller *caller)
+{
+    return caller->trusted || caller->token.role == TOKEN_ADMIN;
 }
 
 bool caller_sees(const struct caller *caller, const char *stack)
@@ -165,23 +177,9 @@ static int check_service(const struct caller *caller, const char *stack, const c
                           str_or_empty(service));
 }
 
-int rights_check_folder(const struct caller *caller, const char *volume, const char *folder,
-                        struct err *err)
+int rights_check_volume(const struct caller *caller, const struct volume *volume, struct err *err)
 {
-    if (!*str_or_empty(folder) || caller->trusted || caller->token.role == TOKEN_ADMIN)
-        return 0;
-    return err_set(err, ERR_DENIED,
-                   "volume %.80s is the host directory %.80s: deploying it requires the admin role",
-                   str_or_empty(volume), folder);
-}
-
-static int check_folder(struct store *store, const struct caller *caller, const char *name,
-                        struct err *err)
-{
-    cleanup_of(volume) struct volume volume = {0};
-    if (store_find(store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
-        return 0;
-    return rights_check_folder(caller, name, volume.folder, err);
+    return is_admin(caller) ? 0 : host_access_check_volume(volume, err);
 }
 
 /* A volume with a scoped token: one of its stacks', a new one, or one that outlived its stack and
@@ -189,12 +187,9 @@ static int check_folder(struct store *store, const struct caller *caller, const 
 static int check_volume(struct store *store, const struct caller *caller, const char *stack,
                         const char *name, struct err *err)
 {
-    struct volume volume;
+    cleanup_of(volume) struct volume volume = {0};
     struct stack owner;
-    if (check_folder(store, caller, name, err) < 0)
-        return ERR_DENIED;
-    if (!*str_or_empty(name) || caller->token.stacks_n == 0 ||
-        store_find(store, TABLE_VOLUME, name, &volume) < 0)
+    if (store_find(store, TABLE_VOLUME, str_or_empty(name), &volume) < 0)
         return 0;
     bool sees;
     if (store_get(store, TABLE_STACK, volume.stack_id, &owner) == 0) {
@@ -202,35 +197,35 @@ static int check_volume(struct store *store, const struct caller *caller, const 
         record_release(&stack_type, &owner);
     } else {
         size_t len = strlen(stack);
-        sees = strncmp(name, stack, len) == 0 && name[len] == '_';
+        sees = caller->token.stacks_n == 0 || (strncmp(name, stack, len) == 0 && name[len] == '_');
     }
-    record_release(&volume_type, &volume);
-    return sees ? 0
+    return sees ? host_access_check_volume(&volume, err)
                 : err_set(err, ERR_DENIED,
                           "volume %.100s does not belong to a stack that this token can access",
                           name);
 }
 
-static bool is_of_machine(const struct mount_spec *mount)
+/* Other stacks' volumes come first, so that no error describes one. */
+static int check_spec(struct store *store, const struct caller *caller, const char *stack,
+                      const struct deploy_service *service, struct err *err)
 {
-    return mount->in_place || (mount->kind == MOUNT_BIND && !mount_travels(mount));
-}
-
-static int check_mounts(struct store *store, const struct caller *caller, const char *stack,
-                        const struct deploy_service *service, struct err *err)
-{
+    const struct spec *spec = &service->spec;
+    const char *name = str_or_empty(service->name);
     int rv = 0;
-    for (size_t i = 0; i < service->spec.mounts_n && rv == 0; i++) {
-        const struct mount_spec *mount = &service->spec.mounts[i];
-        if (is_of_machine(mount))
-            rv = err_set(err, ERR_DENIED,
-                         "service %.63s mounts host path %.80s, which can give it full access to "
-                         "the host: deploying it requires the admin role; use a volume instead",
-                         str_or_empty(service->name), str_or_empty(mount->source));
-        else if (mount->kind == MOUNT_VOLUME)
-            rv = check_volume(store, caller, stack, mount->source, err);
-    }
-    return rv;
+    for (size_t i = 0; i < spec->mounts_n && rv == 0; i++)
+        if (spec->mounts[i].kind == MOUNT_VOLUME)
+            rv = check_volume(store, caller, stack, spec->mounts[i].source, err);
+    if (rv == 0)
+        rv = host_access_check(store, spec, name, err);
+    if (rv == 0)
+        rv = isolation_check(store, caller, stack, spec, err);
+    if (rv == 0)
+        rv = sharing_check_spec(store, stack, name, spec, err);
+    if (rv == 0)
+        rv = sharing_check_rollback(store, stack, name, spec, err);
+    if (rv == 0)
+        rv = address_rights_check_hosts(store, caller, stack, spec, err);
+    return rv < 0 ? rv : rights_check_secrets(store, caller, name, spec, err);
 }
 
 /* What an admin deployed stays as it is in a deployer's hands: an earlier spec is checked like one
@@ -249,11 +244,7 @@ static int check_rollback(struct store *store, const struct caller *caller,
                              .revision =
                                  change->revision ? change->revision : service.stable_revision};
     if (store_task_spec(store, &run, &old.spec) == 0) {
-        rv = privilege_check(&old.spec, old.name, err);
-        if (rv == 0)
-            rv = isolation_check(store, caller, change->stack, &old.spec, err);
-        if (rv == 0)
-            rv = check_mounts(store, caller, str_or_empty(change->stack), &old, err);
+        rv = check_spec(store, caller, service.stack, &old, err);
         record_release(&spec_type, &old.spec);
     }
     record_release(&service_type, &service);
@@ -322,24 +313,24 @@ static int check_job_end(struct store *store, const struct caller *caller,
 }
 
 /* What was made by hand is for everybody but tokens of some stacks, as far as it is secret. */
-static int check_secrets(struct store *store, const struct caller *caller,
-                         const struct deploy_service *service, struct err *err)
+int rights_check_secrets(struct store *store, const struct caller *caller, const char *service,
+                         const struct spec *spec, struct err *err)
 {
-    cleanup_free char ***of_routes = route_contents(&service->spec, CONTENT_SECRET);
-    size_t n = service->spec.secrets_n;
+    cleanup_free char ***of_routes = route_contents(spec, CONTENT_SECRET);
+    size_t n = spec->secrets_n;
     for (size_t i = 0; (i < n || of_routes[i - n]) && caller->token.stacks_n > 0; i++) {
-        const char *source = i < n ? service->spec.secrets[i].source : *of_routes[i - n];
+        const char *source = i < n ? spec->secrets[i].source : *of_routes[i - n];
         cleanup_free char *name = content_row_name(CONTENT_SECRET, source);
         struct content content;
         if (store_find(store, TABLE_CONTENT, name, &content) < 0)
             continue;
-        bool by_hand = !*str_or_empty(content.stack);
+        bool sees = caller_sees(caller, str_or_empty(content.stack));
         record_release(&content_type, &content);
-        if (by_hand)
+        if (!sees)
             return err_set(err, ERR_DENIED,
                            "service %.63s uses secret %.100s, which does not belong to a stack "
                            "that this token can access",
-                           str_or_empty(service->name), source);
+                           str_or_empty(service), source);
     }
     return 0;
 }
@@ -353,16 +344,30 @@ static int check_own_volume(struct store *store, const struct caller *caller, co
                        "volume %.100s sets a type in driver_opts, which can mount anything the "
                        "host can: deploying it requires the admin role",
                        str_or_empty(volume->name));
-    if (rights_check_folder(caller, volume->name, volume->folder, err) < 0)
+    const struct volume given = {.name = volume->name, .folder = volume->folder};
+    if (host_access_check_volume(&given, err) < 0 ||
+        check_volume(store, caller, stack, volume->name, err) < 0)
         return ERR_DENIED;
-    return check_volume(store, caller, stack, volume->name, err);
+    /* Files that a deploy sends are written into the volume. */
+    return *str_or_empty(volume->files)
+               ? sharing_check_volume(store, stack, str_or_empty(volume->name), err)
+               : 0;
+}
+
+static int check_subnets(struct store *store, const char *network, const char *subnet,
+                         const char *subnet6, struct err *err)
+{
+    int rv = address_rights_check_subnet(store, network, subnet, err);
+    return rv < 0 ? rv : address_rights_check_subnet(store, network, subnet6, err);
 }
 
 /* What is on the machines' own link can be anybody there. */
-static int check_own_network(const struct deploy_network *network, struct err *err)
+static int check_own_network(struct store *store, const char *stack,
+                             const struct deploy_network *network, struct err *err)
 {
+    cleanup_free char *name = address_rights_network_name(stack, network);
     if (!network->lan.on)
-        return 0;
+        return check_subnets(store, name, network->prefix, network->prefix6, err);
     return err_set(err, ERR_DENIED,
                    "network %.100s uses the macvlan driver, which can claim any address on the "
                    "nodes' LAN: deploying it requires the admin role; an admin can also create it "
@@ -379,30 +384,26 @@ static int check_deploy(struct store *store, const struct caller *caller,
     int rv = 0;
     for (size_t i = 0; i < change->volumes_n && rv == 0; i++)
         rv = check_volume(store, caller, stack, change->volumes[i], err);
-    for (size_t i = 0; i < change->services_n && rv == 0; i++)
-        rv = privilege_check(&change->services[i].spec, change->services[i].name, err);
-    for (size_t i = 0; i < change->services_n && rv == 0; i++)
-        rv = isolation_check(store, caller, stack, &change->services[i].spec, err);
     for (size_t i = 0; i < change->own_volumes_n && rv == 0; i++)
         rv = check_own_volume(store, caller, stack, &change->own_volumes[i], err);
     for (size_t i = 0; i < change->own_networks_n && rv == 0; i++)
-        rv = check_own_network(&change->own_networks[i], err);
+        rv = check_own_network(store, stack, &change->own_networks[i], err);
     for (size_t i = 0; i < change->services_n && rv == 0; i++)
-        rv = check_mounts(store, caller, stack, &change->services[i], err);
-    for (size_t i = 0; i < change->services_n && rv == 0; i++)
-        rv = check_secrets(store, caller, &change->services[i], err);
+        rv = check_spec(store, caller, stack, &change->services[i], err);
     return rv;
 }
 
 /* What is of no stack, a deployer of all stacks may make and remove. */
-static int check_by_hand(const struct caller *caller, int kind, const void *body, struct err *err)
+static int check_by_hand(struct store *store, const struct caller *caller, int kind,
+                         const void *body, struct err *err)
 {
     const struct change_content_add *add = body;
     const struct change_volume_create *volume = body;
     const struct change_network_create *network = body;
-    if (kind == CHANGE_CONTENT_ADD && *str_or_empty(add->content.stack))
-        return check_stack(caller, add->content.stack, err);
-    if (caller->token.stacks_n > 0)
+    const bool of_stack = kind == CHANGE_CONTENT_ADD && *str_or_empty(add->content.stack);
+    if (of_stack && check_stack(caller, add->content.stack, err) < 0)
+        return ERR_NOTFOUND;
+    if (!of_stack && caller->token.stacks_n > 0)
         return err_set(err, ERR_DENIED,
                        "this change is cluster-wide, but this token is limited to specific stacks");
     if (kind == CHANGE_VOLUME_CREATE &&
@@ -411,46 +412,13 @@ static int check_by_hand(const struct caller *caller, int kind, const void *body
                        "creating a volume with a 'type' option requires the admin role");
     if (kind == CHANGE_NETWORK_CREATE && network->network.lan.on)
         return err_set(err, ERR_DENIED, "creating a macvlan network requires the admin role");
+    if (kind == CHANGE_NETWORK_CREATE)
+        return check_subnets(store, network->network.name, network->network.prefix,
+                             network->network.prefix6, err);
+    if (kind == CHANGE_CONTENT_ADD)
+        return sharing_check_content(store, add->content.kind, str_or_empty(add->content.base),
+                                     err);
     return 0;
-}
-
-static bool same_repository(const struct image_ref *a, const struct image_ref *b)
-{
-    return str_equal(a->registry, b->registry) && str_equal(a->repository, b->repository);
-}
-
-/* Any tag counts, since updates follow versions. So does any host before the name: the client says
- * what the cluster's registry is called (image_catalog.h). */
-static bool follows(const char *image, const struct image_ref *pushed)
-{
-    struct image_ref ref, bare;
-    if (image_ref_parse(image, &ref, NULL) < 0 || !*ref.tag)
-        return false;
-    return same_repository(&ref, pushed) ||
-           (image_ref_parse(ref.repository, &bare, NULL) == 0 && same_repository(&bare, pushed));
-}
-
-/* A pushed tag wins over its registry, so the next update would run the pusher's program. */
-static int check_repository(struct store *store, const struct caller *caller, const char *name,
-                            struct err *err)
-{
-    struct image_ref pushed;
-    struct service *services;
-    struct err why;
-    size_t n;
-    int rv = 0;
-    if (image_ref_parse(str_or_empty(name), &pushed, NULL) < 0)
-        return 0;
-    store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
-    for (size_t i = 0; i < n && rv == 0; i++)
-        if (follows(str_or_empty(services[i].spec.image), &pushed) &&
-            rights_check_enter(caller, &services[i].spec, false, &why) < 0)
-            rv = err_set(err, ERR_DENIED,
-                         "%.63s.%.63s uses this image and has access to the host: pushing or "
-                         "removing its tags requires the admin role",
-                         str_or_empty(services[i].stack), str_or_empty(services[i].name));
-    record_free_list(&service_type, services, n);
-    return rv;
 }
 
 static int check_pushed(struct store *store, const struct caller *caller, int kind,
@@ -460,9 +428,9 @@ static int check_pushed(struct store *store, const struct caller *caller, int ki
     const struct change_pushed_remove *gone = body;
     int rv = 0;
     if (kind == CHANGE_PUSHED_ADD)
-        return check_repository(store, caller, add->manifest.name, err);
+        return rights_check_push(store, caller, add->manifest.name, err);
     for (size_t i = 0; i < gone->names_n && rv == 0; i++)
-        rv = check_repository(store, caller, gone->names[i], err);
+        rv = rights_check_push(store, caller, gone->names[i], err);
     return rv;
 }
 
@@ -529,7 +497,7 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
     if (kind == CHANGE_STACK_DEPLOY)
         return check_deploy(store, caller, body, err);
     if (kind >= CHANGE_CONTENT_ADD && kind <= CHANGE_VOLUME_CREATE)
-        return check_by_hand(caller, kind, body, err);
+        return check_by_hand(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_REMOVE)
         return check_stack(caller, ((const struct change_stack_remove *)body)->name, err);
     return check_service_change(store, caller, kind, body, err);
@@ -538,25 +506,42 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
 /* --- going in -----------------------------------------------------------------------------------
  */
 
-int rights_check_enter(const struct caller *caller, const struct spec *spec, bool privileged,
-                       struct err *err)
+int rights_check_enter(struct store *store, const struct caller *caller, const struct task *task,
+                       const struct spec *spec, bool privileged, struct err *err)
 {
-    if (caller->trusted || caller->token.role == TOKEN_ADMIN)
+    if (is_admin(caller))
         return 0;
     if (caller->token.role != TOKEN_DEPLOYER)
         return err_set(err, ERR_DENIED, "a token with the %s role cannot access containers",
                        token_role_names[caller->token.role]);
     if (privileged)
         return err_set(err, ERR_DENIED, "running a privileged command requires the admin role");
-    for (size_t i = 0; i < spec->mounts_n; i++)
-        if (is_of_machine(&spec->mounts[i]))
-            return err_set(err, ERR_DENIED,
-                           "this container mounts host path %.80s, which can give it full access "
-                           "to the host: accessing it requires the admin role",
-                           str_or_empty(spec->mounts[i].source));
     struct err why;
-    if (privilege_check(spec, "this", &why) == 0)
+    if (host_access_check(store, spec, task->service, &why) == 0 &&
+        sharing_check_spec(store, task->stack, task->service, spec, &why) == 0)
         return 0;
     return err_set(err, ERR_DENIED, "accessing this container requires the admin role: %.180s",
                    why.msg);
+}
+
+/* --- images ----------------------------------------------------------------------------------- */
+
+char **rights_reserved_images(struct store *store, const struct caller *caller)
+{
+    return is_admin(caller) ? NULL : sharing_reserved_images(store);
+}
+
+int rights_check_image_name(struct store *store, const struct caller *caller, const char *name,
+                            struct err *err)
+{
+    char **reserved = rights_reserved_images(store, caller);
+    int rv = image_name_check_reserved(str_or_empty(name), reserved, err);
+    image_strings_free(reserved);
+    return rv;
+}
+
+int rights_check_push(struct store *store, const struct caller *caller, const char *name,
+                      struct err *err)
+{
+    return is_admin(caller) ? 0 : sharing_check_repository(store, name, err);
 }

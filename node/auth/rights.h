@@ -14,7 +14,7 @@
  *
  * A token that is for some stacks only sees no others: what it asks for of them is not there. Bind
  * mounts reach everything on a machine, its keys too, and so do some options of containers
- * (privilege.h): only an admin deploys them.
+ * (host_access.h): only an admin deploys them, or what leads into them (sharing.h).
  *
  * Pure functions of their arguments and the store. Loop thread.
  */
@@ -55,6 +55,9 @@ void caller_copy(const struct caller *from, struct caller *to);
  */
 void caller_title(const struct caller *caller, char *out, size_t size);
 
+/* True for a token with the deployer role. */
+bool caller_is_deployer(const struct caller *caller);
+
 /* True when it may know of @stack. */
 bool caller_sees(const struct caller *caller, const char *stack);
 
@@ -78,15 +81,31 @@ int rights_check_verb(const struct caller *caller, const struct verb *verb, stru
 int rights_check_change(struct store *store, const struct caller *caller, int kind,
                         const void *body, struct err *err);
 
-/* May it run commands in, and attach to, a container of @spec? A deployer may, where it is no more
- * than a deployer could have deployed: going into a container with the machine's folders, devices
- * or namespaces is to be on the machine. @privileged: with all capabilities, which takes an admin.
- */
-int rights_check_enter(const struct caller *caller, const struct spec *spec, bool privileged,
-                       struct err *err);
+/* May it run commands in, and attach to, the container of @task, which runs @spec? A deployer may,
+ * where it is no more than a deployer could have deployed: going into a container with the
+ * machine's folders, devices or namespaces is to be on the machine. @privileged: with all
+ * capabilities, which takes an admin. */
+int rights_check_enter(struct store *store, const struct caller *caller, const struct task *task,
+                       const struct spec *spec, bool privileged, struct err *err);
 
-/* May @caller reach @volume, which is the @folder of a machine (NULL or "": it is none)? */
-int rights_check_folder(const struct caller *caller, const char *volume, const char *folder,
-                        struct err *err);
+/* May @caller reach the content of @volume? ERR_DENIED if it is on the host (host_access.h). */
+int rights_check_volume(const struct caller *caller, const struct volume *volume, struct err *err);
+
+/* ERR_DENIED if @caller is limited to stacks and @spec, of @service, uses a standalone secret.
+ * Secrets are found by their versions, so call this after contents_resolve(). */
+int rights_check_secrets(struct store *store, const struct caller *caller, const char *service,
+                         const struct spec *spec, struct err *err);
+
+/* The normalized names that @caller may not give to an image, because the next deploy of an
+ * admin's service would run it. NULL-terminated, or NULL; free with image_strings_free(). */
+char **rights_reserved_images(struct store *store, const struct caller *caller);
+
+/* ERR_DENIED if @name is one of those. */
+int rights_check_image_name(struct store *store, const struct caller *caller, const char *name,
+                            struct err *err);
+
+/* ERR_DENIED if @caller may not push to the repository of the image @name. */
+int rights_check_push(struct store *store, const struct caller *caller, const char *name,
+                      struct err *err);
 
 #endif

@@ -75,6 +75,14 @@ static char *confine_names(struct build_order *order)
     return str_printf("wherry.invalid/built:%s.%s", order->stack, hex);
 }
 
+static int check_names(struct api_call *c, const struct build_order *order, struct err *err)
+{
+    int rv = rights_check_image_name(c->daemon->store, &c->caller, order->image, err);
+    for (size_t i = 0; i < order->tags_n && rv == 0; i++)
+        rv = rights_check_image_name(c->daemon->store, &c->caller, order->tags[i], err);
+    return rv;
+}
+
 void builds_start(struct api_call *c, const void *request)
 {
     const struct build_start_request *r = request;
@@ -82,12 +90,13 @@ void builds_start(struct api_call *c, const void *request)
     struct err err;
     if (call_elsewhere(c, r->node, r, 0) || !builds_admit(c, order.stack))
         return;
+    bool scoped = !c->caller.trusted && c->caller.token.stacks_n > 0;
     if (check_order(&c->caller, &order, &err) < 0 ||
+        (!scoped && check_names(c, &order, &err) < 0) ||
         isolation_check_build(c->daemon->store, &c->caller, order.stack, &err) < 0) {
         api_fail(c, &err);
         return;
     }
-    bool scoped = !c->caller.trusted && c->caller.token.stacks_n > 0;
     cleanup_free char *name = scoped ? confine_names(&order) : str_copy(order.image);
     cleanup_free char *id = str_copy(build_job_start(c->daemon, &order, name));
     if (id)

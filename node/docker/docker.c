@@ -42,16 +42,18 @@ char *docker_client_token(const struct http_request *r)
     return str_copy(token);
 }
 
-static int listen_at(struct docker *docker, const char *address, bool tls, struct err *err)
+static int listen_at(struct docker *docker, const char *address, struct http **ret, struct err *err)
 {
+    const bool tls = ret == &docker->port, viewer = ret == &docker->viewer_socket;
     struct http_config config = {.loop = &docker->daemon->loop,
                                  .listen = address,
                                  .new_tls = tls ? new_tls : NULL,
                                  .is_upload = docker_is_upload,
-                                 .on_request = docker_on_request,
+                                 .on_request =
+                                     viewer ? docker_on_viewer_request : docker_on_request,
                                  .flat_errors = true,
                                  .arg = docker};
-    return http_start(&config, tls ? &docker->port : &docker->socket, err);
+    return http_start(&config, ret, err);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -61,7 +63,7 @@ static void on_timer(uv_timer_t *timer)
     if (!server_name_is_ready(docker->site))
         return;
     uv_timer_stop(timer);
-    if (listen_at(docker, docker->daemon->options.docker_tls, true, &err) == 0)
+    if (listen_at(docker, docker->daemon->options.docker_tls, &docker->port, &err) == 0)
         return;
     log_warn("docker", "--docker-tls: %s; trying again in a minute", err.msg);
     uv_timer_start(timer, on_timer, AGAIN_MS, LOOK_MS);
@@ -82,14 +84,13 @@ static int open_port(struct docker *docker, struct err *err)
 }
 
 /* With "--run /run" our socket would take the place of Docker's. */
-static int open_socket(struct docker *docker, struct err *err)
+static int open_socket(struct docker *docker, const char *path, struct http **ret, struct err *err)
 {
-    cleanup_free char *path = docker_socket_path(docker->daemon->run_dir);
     cleanup_free char *address = str_printf("unix:%s", path);
     if (str_equal(path, "/run/docker.sock"))
         return err_set(err, ERR_EXISTS, "%s belongs to Docker: use a separate directory for --run",
                        path);
-    if (listen_at(docker, address, false, err) < 0)
+    if (listen_at(docker, address, ret, err) < 0)
         return err->code;
     /* As for the daemon's own socket, the group root is not enough. */
     struct stat st;
@@ -101,12 +102,16 @@ static int open_socket(struct docker *docker, struct err *err)
 int docker_start(struct daemon *d, struct err *err)
 {
     struct docker *docker = mem_alloc(1, sizeof(*docker));
+    cleanup_free char *path = docker_socket_path(d->run_dir);
+    cleanup_free char *viewer_path = docker_socket_viewer_path(d->run_dir);
     struct err failed;
     docker->daemon = d;
     d->docker = docker;
     uv_timer_init(&d->loop, &docker->timer);
     docker->timer.data = docker;
-    if (open_socket(docker, &failed) < 0 ||
+    if (open_socket(docker, viewer_path, &docker->viewer_socket, &failed) < 0)
+        log_warn("docker", "%s", failed.msg);
+    if (open_socket(docker, path, &docker->socket, &failed) < 0 ||
         docker_socket_relink(d->data_dir, d->run_dir, &failed) < 0)
         log_warn("docker", "%s", failed.msg);
     return d->options.docker_tls ? open_port(docker, err) : 0;
@@ -124,6 +129,8 @@ void docker_free(struct docker *docker)
     }
     if (docker->socket)
         http_stop(docker->socket);
+    if (docker->viewer_socket)
+        http_stop(docker->viewer_socket);
     if (docker->port)
         http_stop(docker->port);
     if (docker->site)

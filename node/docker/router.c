@@ -7,6 +7,7 @@
 #include "node/docker/common/find.h"
 #include "node/docker/common/internal.h"
 #include "node/docker/common/routes.h"
+#include "node/docker/common/viewer.h"
 
 #include <ctype.h>
 
@@ -100,7 +101,9 @@ static void handle(struct docker_request *q)
     check(verb);
     if (q->daemon->waiters)
         docker_events_keep(q);
-    if (rights_check_verb(&q->caller, verb, &err) < 0)
+    if (!docker_viewer_allows(q, verb))
+        docker_viewer_refuse(q);
+    else if (rights_check_verb(&q->caller, verb, &err) < 0)
         docker_fail(q, &err);
     else if (q->route->flags & DOCKER_CONTAINER)
         docker_find(q, q->name, q->route->handler);
@@ -153,9 +156,9 @@ static void admit(struct docker_request *q)
         docker_call(q, "cluster.inspect", NULL, on_fresh, NULL);
 }
 
-void docker_on_request(void *arg, struct http_request *r)
+static void serve(struct docker_request *q)
 {
-    struct docker_request *q = docker_request_new(arg, r);
+    struct http_request *r = q->http;
     cleanup_free char *version = str_printf("1.%d", DOCKER_API_MAX);
     struct err err;
     http_add_header(r, "Api-Version", version);
@@ -169,4 +172,16 @@ void docker_on_request(void *arg, struct http_request *r)
         docker_fail(q, &err);
     else
         admit(q);
+}
+
+void docker_on_request(void *arg, struct http_request *r)
+{
+    serve(docker_request_new(arg, r));
+}
+
+void docker_on_viewer_request(void *arg, struct http_request *r)
+{
+    struct docker_request *q = docker_request_new(arg, r);
+    q->viewer = true;
+    serve(q);
 }

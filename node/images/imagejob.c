@@ -39,6 +39,7 @@ struct image_job {
     char *file;                   /* … and what it was called */
     char *platform;               /* of a pull, or NULL */
     char *name;
+    char **reserved;   /* names that a load must not give */
     char **plain_http; /* NULL-terminated */
     bool all;          /* of a prune */
     bool builds;
@@ -114,7 +115,8 @@ static void work(void *arg)
     }
     switch (j->kind) {
     case KIND_LOAD:
-        image_load_copy(j->runtime, j->path, j->file, j->name, &j->names, on_progress, j, &j->err);
+        image_load_copy(j->runtime, j->path, j->file, j->name, j->reserved, &j->names, on_progress,
+                        j, &j->err);
         unlink(j->path);
         break;
     case KIND_PULL:
@@ -136,6 +138,7 @@ static void free_job(struct image_job *j)
 {
     pthread_mutex_destroy(&j->lock);
     image_strings_free(j->names);
+    image_strings_free(j->reserved);
     image_strings_free(j->plain_http);
     image_check_release(&j->checked);
     free(j->path);
@@ -190,13 +193,16 @@ static void start(struct daemon *d, struct image_job *j, char id[IMAGE_JOB_ID])
 }
 
 int image_job_load(struct daemon *d, const char *path, const char *file, const char *name,
-                   char id[IMAGE_JOB_ID], struct err *err)
+                   char **reserved, char id[IMAGE_JOB_ID], struct err *err)
 {
     int rv = check_room(err);
-    if (rv < 0)
+    if (rv < 0) {
+        image_strings_free(reserved);
         return rv;
+    }
     struct image_job *j = mem_alloc(1, sizeof(*j));
     j->kind = KIND_LOAD;
+    j->reserved = reserved;
     j->path = str_copy(path);
     j->file = str_copy(str_or_empty(file));
     j->name = name && *name ? str_copy(name) : NULL;

@@ -23,9 +23,10 @@ enum {
 };
 
 /* Load the archive at @path, which is deleted afterwards and was called @file; that and @name may
- * be NULL or "". ERR_BUSY when too many jobs wait already. */
+ * be NULL or "". @reserved is as for image_load_copy(), and is taken. ERR_BUSY when too many jobs
+ * wait already. */
 int image_job_load(struct daemon *d, const char *path, const char *file, const char *name,
-                   char id[IMAGE_JOB_ID], struct err *err);
+                   char **reserved, char id[IMAGE_JOB_ID], struct err *err);
 
 /* A pull, or a push. Borrowed. */
 struct image_transfer {

@@ -40,7 +40,7 @@ bool enter_task(struct api_call *c, const struct task *task, bool privileged)
         fail_gone(c, task->id);
         return false;
     }
-    int rv = rights_check_enter(&c->caller, &spec, privileged, &err);
+    int rv = rights_check_enter(c->daemon->store, &c->caller, task, &spec, privileged, &err);
     if (rv == 0)
         rv = isolation_check_enter(c->daemon->store, &c->caller, task->stack, &spec, &err);
     record_release(&spec_type, &spec);

@@ -26,6 +26,7 @@
 #include "runtime/net/network.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
+#include "store/docker_access.h"
 #include "store/options.h"
 
 #include <arpa/inet.h>
@@ -321,8 +322,8 @@ static int prepare_mounts(struct agent_job *job, char **paths)
         } else if (m->kind == MOUNT_VOLUME) {
             cleanup_free char *name = volume_name(job, m, i);
             rv = prepare_volume(job, i, name, &paths[i]);
-        } else if (docker_socket_serves(job->run_dir, m)) {
-            paths[i] = docker_socket_path(job->run_dir);
+        } else if (mount_is_docker_socket(m)) {
+            paths[i] = docker_socket_source(job->run_dir, &job->spec, m);
         } else if (m->create_source) {
             rv = make_source(m->source, &job->err);
         }

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/container/root.h"
+#include "store/docker_access.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +19,12 @@ char *docker_socket_path(const char *run_dir)
 {
     cleanup_free char *real = realpath(run_dir, NULL);
     return str_printf("%s/docker.sock", real ? real : run_dir);
+}
+
+char *docker_socket_viewer_path(const char *run_dir)
+{
+    cleanup_free char *real = realpath(run_dir, NULL);
+    return str_printf("%s/docker-viewer.sock", real ? real : run_dir);
 }
 
 static bool is_link_to(const char *path, const char *socket)
@@ -66,27 +73,21 @@ int docker_socket_relink(const char *data_dir, const char *run_dir, struct err *
     return path.len > 0 ? make_link(path.data, socket, err) : 0;
 }
 
-static bool names_socket(const struct mount_spec *mount)
-{
-    return mount->kind == MOUNT_BIND && !mount_travels(mount) &&
-           str_ends(mount->source, "/docker.sock");
-}
-
 bool docker_socket_is_wanted(const struct spec *spec)
 {
-    for (size_t i = 0; i < spec->mounts_n; i++)
-        if (names_socket(&spec->mounts[i]))
-            return true;
-    return false;
+    return docker_access_mount(spec) != NULL;
 }
 
-bool docker_socket_serves(const char *run_dir, const struct mount_spec *mount)
+char *docker_socket_source(const char *run_dir, const struct spec *spec,
+                           const struct mount_spec *mount)
 {
-    if (!names_socket(mount))
-        return false;
+    if (!mount_is_docker_socket(mount))
+        return NULL;
+    if (docker_access_is_viewer(spec))
+        return docker_socket_viewer_path(run_dir);
     cleanup_free char *socket = docker_socket_path(run_dir);
     cleanup_free char *real = realpath(mount->source, NULL);
-    return !real || str_equal(real, socket);
+    return !real || str_equal(real, socket) ? steal(&socket) : NULL;
 }
 
 /* In a child, since threads cannot change their mount namespace. Returns an errno. Only a socket
@@ -108,12 +109,11 @@ static int replace(const struct container_root *root, const char *socket, const 
 int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
                           const struct spec *spec, struct err *err)
 {
-    cleanup_free char *socket = docker_socket_path(run_dir);
     for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_free char *socket = docker_socket_source(run_dir, spec, &spec->mounts[i]);
         struct container_root root = CONTAINER_ROOT_NONE;
         int status = 0;
-        if (!docker_socket_serves(run_dir, &spec->mounts[i]) ||
-            container_root_find(rt, id, &root, NULL) < 0)
+        if (!socket || container_root_find(rt, id, &root, NULL) < 0)
             continue;
         pid_t pid = fork();
         if (pid == 0)

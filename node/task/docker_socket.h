@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * docker_socket - this member's docker.sock where tools look for Docker's: as a link on the
- * machine, and mounted in containers. A real Docker's socket is never replaced. Blocking; any
- * thread.
+ * machine, and mounted in containers. A real Docker's socket is only replaced for viewers.
+ * Blocking; any thread.
  */
 #ifndef WHERRY_NODE_TASK_DOCKER_SOCKET_H
 #define WHERRY_NODE_TASK_DOCKER_SOCKET_H
@@ -13,6 +13,9 @@ struct runtime;
 
 /* The socket's absolute path. The caller frees it. */
 char *docker_socket_path(const char *run_dir);
+
+/* The same for the read-only socket (store/docker_access.h). */
+char *docker_socket_viewer_path(const char *run_dir);
 
 /* Put the link at @path, or nowhere if that is "", and remember it. ERR_EXISTS: something is there.
  */
@@ -25,8 +28,11 @@ int docker_socket_relink(const char *data_dir, const char *run_dir, struct err *
 /* True when @spec mounts a docker.sock. Pure. */
 bool docker_socket_is_wanted(const struct spec *spec);
 
-/* True when @mount gets our socket: it names that, or a docker.sock that is not there. */
-bool docker_socket_serves(const char *run_dir, const struct mount_spec *mount);
+/* The socket of ours that @mount of @spec gets, or NULL. A viewer always gets the read-only one.
+ * Others get the admin socket if they name it, or a docker.sock that is not there. The caller frees
+ * the path. */
+char *docker_socket_source(const char *run_dir, const struct spec *spec,
+                           const struct mount_spec *mount);
 
 /* A mount keeps the socket of the daemon that made it. Give the running container @id the present
  * one. */

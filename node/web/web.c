@@ -14,6 +14,7 @@
 #include "node/oci_registry/oci.h"
 #include "node/ui/daemon_parts.h"
 #include "node/web/csrf.h"
+#include "node/web/required.h"
 #include "node/web/server_name.h"
 
 #include <uv.h>
@@ -152,6 +153,8 @@ static int read_request(struct http_request *r, const struct verb *verb, void *r
     for (size_t i = 0; rv == 0 && (name = http_query_at(r, i, &value)); i++)
         if (strcmp(name, "stale") != 0 && strcmp(name, "short") != 0)
             rv = put_parameter(verb->request, record, name, value, err);
+    if (rv == 0)
+        rv = required_check(verb->name, r, err);
     if (rv < 0)
         record_release(verb->request, record);
     return rv;
@@ -225,7 +228,7 @@ static void say_ready(struct daemon *d, struct http_request *r)
         say(r, 200, "ok\n");
 }
 
-/* Metrics name stacks: from elsewhere they take a token. */
+/* Metrics name stacks: from elsewhere they take a token that sees all of them. */
 static bool may_measure(const struct web *web, struct http_request *r)
 {
     struct daemon *d = web->daemon;
@@ -235,11 +238,14 @@ static bool may_measure(const struct web *web, struct http_request *r)
         return true;
     int rv = d->store ? caller_from_token(d->store, http_token(r), daemon_now_ms(d), &caller, &err)
                       : ERR_DENIED;
-    if (rv == 0)
-        caller_release(&caller);
-    else
+    const bool scoped = caller.token.stacks_n > 0;
+    caller_release(&caller);
+    if (rv < 0)
         http_refuse(r, 401, ERR_DENIED, "a token is required: send it as Authorization: Bearer");
-    return rv == 0;
+    else if (scoped)
+        http_refuse(r, 403, ERR_DENIED,
+                    "metrics cover all stacks, but this token is limited to specific stacks");
+    return rv == 0 && !scoped;
 }
 
 static bool is_get(struct http_request *r)

@@ -42,16 +42,32 @@ static size_t next_part(const char **path, const char **ret_part)
     return len;
 }
 
+static bool says_up(const char *path)
+{
+    const char *part;
+    for (size_t len; (len = next_part(&path, &part)) > 0;)
+        if (is_name(part, len, ".."))
+            return true;
+    return false;
+}
+
 bool mount_target_is_system(const char *target)
 {
     const char *part;
-    size_t len = next_part(&target, &part);
-    if (!is_system_name(part, len))
-        return false;
-    if (!is_name(part, len, "dev"))
-        return true;
-    len = next_part(&target, &part);
-    return !is_name(part, len, "shm") && !is_name(part, len, "mqueue");
+    size_t depth = 0;
+    for (size_t len; (len = next_part(&target, &part)) > 0;) {
+        if (depth == 0 && is_system_name(part, len)) {
+            if (!is_name(part, len, "dev") || says_up(target))
+                return true;
+            len = next_part(&target, &part);
+            return !is_name(part, len, "shm") && !is_name(part, len, "mqueue");
+        }
+        if (is_name(part, len, ".."))
+            depth -= depth > 0;
+        else if (!is_name(part, len, "."))
+            depth++;
+    }
+    return false;
 }
 
 /* --- by the links ----------------------------------------------------------------------------- */
@@ -108,15 +124,6 @@ static char *follow(int root_fd, const char *path, const char *dir, const char *
     text[n] = '\0';
     return text[0] == '/' ? str_printf("%s/%s", text, rest)
                           : str_printf("%s/%s/%s", dir, text, rest);
-}
-
-static bool says_up(const char *path)
-{
-    const char *part;
-    for (size_t len; (len = next_part(&path, &part)) > 0;)
-        if (is_name(part, len, ".."))
-            return true;
-    return false;
 }
 
 /* @part is to be made in the folder @dir, and @rest in that. */

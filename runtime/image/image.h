@@ -133,9 +133,15 @@ int image_architectures(struct runtime *rt, const char *ref, const char *digest,
 int image_load(struct runtime *rt, const char *path, const char *name, char ***ret_names,
                image_progress_cb progress, void *arg, struct err *err);
 
-/* The same for a copy at @path of what was called @file ("" when nobody knows). */
+/* The same for a copy at @path of what was called @file ("" when nobody knows). Nothing is loaded
+ * if the archive has a name that is @reserved. */
 int image_load_copy(struct runtime *rt, const char *path, const char *file, const char *name,
-                    char ***ret_names, image_progress_cb progress, void *arg, struct err *err);
+                    char *const *reserved, char ***ret_names, image_progress_cb progress, void *arg,
+                    struct err *err);
+
+/* ERR_DENIED if @name is one of @reserved: normalized names that only an admin may give to an
+ * image, NULL-terminated or NULL. An invalid name passes. Pure. */
+int image_name_check_reserved(const char *name, char *const *reserved, struct err *err);
 
 /* Note, durably, that container @holder is made from the manifest @digest ("sha256:HEX", as in
  * struct image): its content stays, and its last name too, until image_unhold. One manifest a

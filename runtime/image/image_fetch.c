@@ -186,11 +186,26 @@ static int open_archive(const char *path, int *ret_fd, struct err *err)
     return 0;
 }
 
+int image_name_check_reserved(const char *name, char *const *reserved, struct err *err)
+{
+    cleanup_free char *normalized = NULL;
+    if (!reserved || image_name_parse(name, &normalized, NULL) < 0)
+        return 0;
+    for (size_t i = 0; reserved[i]; i++)
+        if (str_equal(reserved[i], normalized))
+            return err_set(err, ERR_DENIED,
+                           "a service with access to the host uses image %.100s: replacing it "
+                           "requires the admin role",
+                           name);
+    return 0;
+}
+
 /* An archive to be loaded. */
 struct load {
     int fd;
     const char *file; /* its name, without folders; "" without */
     const char *name; /* for its image, or NULL */
+    char *const *reserved;
     const struct image_listener *listener;
 };
 
@@ -200,6 +215,8 @@ static int load(struct image_fetch *f, const struct load *l, char ***ret_names, 
     int rv = image_fetch_run(f, "load", NULL, l->fd, listener, err);
     if (rv == 0)
         rv = load_names_settle(f, l->name, l->file, err);
+    for (size_t i = 0; rv == 0 && i < f->n; i++)
+        rv = image_name_check_reserved(f->images[i].name, l->reserved, err);
     char **names = mem_alloc(f->n + 1, sizeof(*names));
     for (size_t i = 0; rv == 0 && i < f->n; i++) {
         struct image_listener named = *listener;
@@ -239,12 +256,14 @@ static const char *base_of(const char *path)
 }
 
 int image_load_copy(struct runtime *rt, const char *path, const char *file, const char *name,
-                    char ***ret_names, image_progress_cb progress, void *arg, struct err *err)
+                    char *const *reserved, char ***ret_names, image_progress_cb progress, void *arg,
+                    struct err *err)
 {
     cleanup_close int fd = -1;
     struct image_listener listener = {.label = base_of(path), .progress = progress, .arg = arg};
     int rv = open_archive(path, &fd, err);
-    struct load l = {.fd = fd, .file = base_of(file), .name = name, .listener = &listener};
+    struct load l = {
+        .fd = fd, .file = base_of(file), .name = name, .reserved = reserved, .listener = &listener};
     if (rv == 0)
         rv = load_once(rt, &l, ret_names, err);
     if (image_made_room(rt, rv))
@@ -255,5 +274,5 @@ int image_load_copy(struct runtime *rt, const char *path, const char *file, cons
 int image_load(struct runtime *rt, const char *path, const char *name, char ***ret_names,
                image_progress_cb progress, void *arg, struct err *err)
 {
-    return image_load_copy(rt, path, path, name, ret_names, progress, arg, err);
+    return image_load_copy(rt, path, path, name, NULL, ret_names, progress, arg, err);
 }

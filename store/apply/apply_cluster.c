@@ -141,6 +141,13 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
         apply_event(apply, "cluster", cluster.uuid, "rebalancing is %s",
                     change->no_rebalance ? "off" : "on");
     }
+    const bool viewer = change->docker == DOCKER_ROLE_VIEWER;
+    if (change->docker != DOCKER_ROLE_DEFAULT && cluster.docker_viewer != viewer) {
+        cluster.docker_viewer = viewer;
+        apply_put(apply, TABLE_CLUSTER, &cluster);
+        apply_event(apply, "cluster", cluster.uuid, "the default Docker access is %s",
+                    docker_role_names[change->docker]);
+    }
     set_backup(apply, &cluster, &change->backup);
     set_isolate(apply, &cluster, change);
     return 0;

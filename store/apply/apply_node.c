@@ -296,6 +296,7 @@ static void set_self(struct node *node, const struct node *given)
         copy.field = before;                                                                       \
     } while (0)
     TAKE(address);
+    TAKE(lan);
     TAKE(version);
     TAKE(os);
     TAKE(arch);

@@ -151,6 +151,9 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     free(cluster.spread);
     cluster.spread = str_copy(old->spread);
     cluster.no_rebalance = old->no_rebalance;
+    cluster.docker_viewer = old->docker_viewer;
+    for (size_t i = 0; i < old->isolate_n; i++)
+        LIST_ADD(cluster.isolate) = str_copy(old->isolate[i]);
     record_release(&backup_policy_type, &cluster.backup);
     record_copy(&backup_policy_type, &old->backup, &cluster.backup);
     record_release(&ingress_settings_type, &cluster.ingress);

@@ -92,10 +92,6 @@ static void add_bind(struct reader *r, struct compose_draft *draft, struct mount
         if (r->project.file && e->at->kind != YAML_MAP)
             compose_strings_add(&r->project.host_folders, &r->project.host_folders_n,
                                 str_copy(e->source));
-        if (r->project.file && str_ends(e->source, "/docker.sock"))
-            compose_warn(r, e->at,
-                         "this socket gives the service admin access to the cluster; on a node "
-                         "that runs Docker, Docker's socket is mounted instead");
         add_mount(r, draft, e, MOUNT_BIND);
     } else if (!r->project.file) { /* an option of 'wherry run' */
         compose_error(r, e->at, "host path '%.100s' must be absolute", e->source);

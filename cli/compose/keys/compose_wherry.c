@@ -3,6 +3,9 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "store/docker_access.h"
+
+#define DOCKER_SOCKET "/var/run/docker.sock"
 
 static struct spec *spec_of(void *object)
 {
@@ -90,7 +93,24 @@ static void read_on_change(struct reader *r, const struct yaml *value, void *obj
     }
 }
 
+static void read_docker(struct reader *r, const struct yaml *value, void *object)
+{
+    cleanup_free char *text = compose_text(r, value);
+    struct err err;
+    if (text && docker_access_parse(text, &spec_of(object)->docker, &err) < 0)
+        compose_error(r, value, "%s", err.msg);
+}
+
+void compose_settle_docker(struct spec *spec)
+{
+    if (spec->docker != DOCKER_ROLE_DEFAULT && !docker_access_mount(spec))
+        LIST_ADD(spec->mounts) = (struct mount_spec){.kind = MOUNT_BIND,
+                                                     .source = str_copy(DOCKER_SOCKET),
+                                                     .target = str_copy(DOCKER_SOCKET)};
+}
+
 static const struct compose_key keys[] = {
+    {"docker", .read = read_docker},
     {"failover", .read = read_failover},
     {"ingress", .state = KEY_NOTED}, /* compose_read_ingress */
     {"drain", IN_SPEC(drain_ms, VALUE_DURATION), .zero = -1},

@@ -10,6 +10,7 @@
 struct docker {
     struct daemon *daemon;
     struct http *socket;
+    struct http *viewer_socket;
     struct http *port; /* NULL until this member has a certificate */
     struct site *site; /* NULL: no port is wanted */
     uv_timer_t timer;
@@ -33,6 +34,7 @@ void docker_find_release(struct docker_request *q);
 
 /* For struct http_config, with a struct docker as @arg. */
 void docker_on_request(void *arg, struct http_request *r);
+void docker_on_viewer_request(void *arg, struct http_request *r);
 bool docker_is_upload(void *arg, const struct http_request *r);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/docker/common/events.h"
 #include "node/docker/common/internal.h"
+#include "node/docker/common/viewer.h"
 
 #include <utlist.h>
 
@@ -19,6 +20,7 @@ struct docker_request *docker_fork(const struct docker_request *q)
 {
     struct docker_request *fork = docker_request_new(q->docker, NULL);
     caller_copy(&q->caller, &fork->caller);
+    fork->viewer = q->viewer;
     fork->version = q->version;
     return fork;
 }
@@ -83,7 +85,7 @@ void docker_answer(struct docker_request *q, int status, json_t *json)
     struct buf body = BUF_INIT;
     if (status == 204 && q->container)
         docker_container_event(q);
-    put_line(&body, json);
+    put_line(&body, q->viewer ? docker_viewer_redact(json) : json);
     docker_answer_bytes(q, status, "application/json", &body);
 }
 
@@ -125,7 +127,7 @@ bool docker_watch(struct docker_request *q, const struct http_events *events)
 bool docker_write(struct docker_request *q, json_t *json)
 {
     cleanup_buf struct buf line = BUF_INIT;
-    put_line(&line, json);
+    put_line(&line, q->viewer ? docker_viewer_redact(json) : json);
     return http_write(q->http, line.data, line.len);
 }
 

@@ -50,6 +50,7 @@ struct docker_request {
     struct http_request *http; /* NULL of a fork */
     const struct docker_route *route;
     struct caller caller;
+    bool viewer;                        /* it came through the read-only socket (viewer.h) */
     int version;                        /* 41 for /v1.41/ */
     char *name;                         /* what stood for {} */
     json_t *body;                       /* an object, empty if none was sent */

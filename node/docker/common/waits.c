@@ -2,6 +2,7 @@
 /* What a request waits for: a verb's reply, a change of the state, the clock. */
 #include "node/api/api.h"
 #include "node/docker/common/internal.h"
+#include "node/docker/common/viewer.h"
 #include "node/docker/docker.h"
 
 #include <utlist.h>
@@ -125,7 +126,7 @@ void docker_call(struct docker_request *q, const char *verb, const void *request
     c->call = (struct api_call){.daemon = q->daemon,
                                 .http_reply = on_reply,
                                 .http_source = c->source,
-                                .local = q->caller.trusted};
+                                .local = q->caller.trusted && docker_viewer_allows(q, known)};
     if (cb) {
         c->wait = wait_new(q);
         c->wait->call = c;

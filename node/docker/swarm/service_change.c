@@ -6,6 +6,7 @@
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/swarm/swarm_spec.h"
 #include "runtime/image/format/image_name.h"
+#include "store/docker_access.h"
 #include "store/spec_change.h"
 
 #include <ctype.h>
@@ -99,6 +100,17 @@ static void check_login(struct docker_request *q, const char *image, json_t *war
                                            ref.registry));
 }
 
+/* The label may be on the service or on its containers, and replaces what was chosen before. */
+static int read_docker_access(const json_t *body, struct spec *spec, struct err *err)
+{
+    const json_t *label = json_object_get(docker_get(body, "Labels"), DOCKER_ACCESS_LABEL);
+    if (label)
+        return docker_access_parse(json_string_value(label), &spec->docker, err);
+    if (pair_get(spec->labels, spec->labels_n, DOCKER_ACCESS_LABEL))
+        spec->docker = DOCKER_ROLE_DEFAULT;
+    return 0;
+}
+
 static void deploy(struct docker_request *q, const char *stack_name, const char *service,
                    const struct spec *stored)
 {
@@ -107,7 +119,8 @@ static void deploy(struct docker_request *q, const char *stack_name, const char 
     cleanup_of(deploy_request) struct deploy_request r = {0};
     cleanup_of(stack) struct stack stack = {0};
     struct err err;
-    if (swarm_spec_take(&scope, q->body, stored, &r, w->warnings, &err) < 0) {
+    if (swarm_spec_take(&scope, q->body, stored, &r, w->warnings, &err) < 0 ||
+        read_docker_access(q->body, &r.services->spec, &err) < 0) {
         docker_fail(q, &err);
         return;
     }

@@ -18,6 +18,7 @@ const DEFAULTS = new Set([
   "auto_update.only digest",
   "health.image_check unset",
   "init default",
+  "docker default",
 ]);
 const COMMANDS = new Set(["command", "entrypoint", "health.test"]);
 

@@ -56,6 +56,17 @@ test_case "a change by GET is made, and deprecated" eval 'headers 3 | grep "^Dep
 for header in "Sec-Fetch-Site: cross-site" "Origin: null" "Referer: http://page.example/"; do
     test_case "none with ${header%%:*}" is "$(headers 1 -H "$header" | head -1 | cut -d" " -f2)" 403
 done
+test_case "a cookie is no token" is "$(ask 2 "" "$scale=1" -b "token=$admin")" 401
+test_case "scaling by GET without a number is refused" is "$(ask 2 "$admin" '/v1/service.scale?name=shop.web')" 400
+while read -r method body; do
+    test_case "$method refuses $body for its missing number" \
+        grep "a number is required" <(get 2 "$admin" "/v1/$method" -d "$body")
+done <<'END'
+service.scale {"name": "shop.web"}
+service.scale {"name": "shop.web", "replicas": null}
+ingress.weight {"weights": [{"service": "shop.web"}]}
+stack.deploy {"name": "shop", "adopt": true, "services": [{"name": "web", "spec": {"image": "demo/busybox:1"}}]}
+END
 test_case "so it is as it was" is "$(get 2 "$viewer" "/v1/service.list?name=shop.web" | jq '.services[0].replicas')" 3
 test_case "a browser may read" is "$(ask 1 "$viewer" /v1/task.list -H "Sec-Fetch-Site: none")" 200
 test_case "and change by POST" is "$(ask 2 "$admin" /v1/service.scale -H "Sec-Fetch-Site: none" -d '{"name": "shop.web", "replicas": 2}')" 200

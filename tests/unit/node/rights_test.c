@@ -158,6 +158,7 @@ static const struct {
     {"network.list", "yyyy"},
     {"network.remove", "ynnn"},
     {"network.ports", "ynnn"},
+    {"network.routes", "nnnn"},
     {"network.status", "ynyn"},
     {"ingress.list", "yyyy"},
     {"ingress.inspect", "ynyn"},
@@ -215,7 +216,8 @@ static void test_every_verb_by_role_and_scope(void **state)
 /* Who may run commands in containers, of specs that reach more and more of the machine. */
 static void test_going_in(void **state)
 {
-    (void)state;
+    struct store *store = ((struct world *)*state)->store;
+    const struct task task = {.stack = "shop", .service = "web"};
     struct caller callers[WHO_MAX + 1] = {[WHO_MAX] = {.trusted = true}};
     for (enum who who = 0; who < WHO_MAX; who++)
         callers[who] = caller_of(who);
@@ -227,12 +229,13 @@ static void test_going_in(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(callers); i++) {
         bool all = i == WHO_MAX || i == ADMIN, some = i == DEPLOYER || i == SHOP_DEPLOYER;
         struct err err;
-        assert_int_equal(rights_check_enter(&callers[i], &plain, false, &err),
+        assert_int_equal(rights_check_enter(store, &callers[i], &task, &plain, false, &err),
                          all || some ? 0 : ERR_DENIED);
-        assert_int_equal(rights_check_enter(&callers[i], &plain, true, &err), all ? 0 : ERR_DENIED);
-        assert_int_equal(rights_check_enter(&callers[i], &bound, false, &err),
+        assert_int_equal(rights_check_enter(store, &callers[i], &task, &plain, true, &err),
                          all ? 0 : ERR_DENIED);
-        assert_int_equal(rights_check_enter(&callers[i], &privileged, false, &err),
+        assert_int_equal(rights_check_enter(store, &callers[i], &task, &bound, false, &err),
+                         all ? 0 : ERR_DENIED);
+        assert_int_equal(rights_check_enter(store, &callers[i], &task, &privileged, false, &err),
                          all ? 0 : ERR_DENIED);
     }
 }
@@ -560,7 +563,7 @@ int main(void)
         cmocka_unit_test(test_every_verb_by_role_and_scope),
         cmocka_unit_test(test_every_verb_of_the_table_is_served),
         TEST(test_jobs_by_hand),
-        cmocka_unit_test(test_going_in),
+        TEST(test_going_in),
         TEST(test_every_change_by_role_and_scope),
         TEST(test_a_scope_is_kept),
         TEST(test_other_stacks_are_not_there),

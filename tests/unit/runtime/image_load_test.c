@@ -646,7 +646,7 @@ static void a_tag_alone_goes_behind_a_name(void **state)
     expect_images(
         f, (const char *const[]){"docker.io/library/app:latest", "docker.io/library/app:v1", NULL});
     char **names;
-    assert_int_equal(image_load_copy(&f->rt, path, "", NULL, &names, NULL, NULL, &f->err),
+    assert_int_equal(image_load_copy(&f->rt, path, "", NULL, NULL, &names, NULL, NULL, &f->err),
                      ERR_INVALID);
     assert_non_null(strstr(f->err.msg, "the tag 'v1' but no name; set one with --name"));
 }

@@ -122,6 +122,29 @@ static void services_stay_and_machines_go(void **state)
     refound_result_release(&result);
 }
 
+static void security_settings_survive_a_restore(void **state)
+{
+    struct world *w = *state;
+    make_app(w);
+    must(w, CHANGE_CLUSTER_SET,
+         &(struct change_cluster_set){.docker = DOCKER_ROLE_VIEWER,
+                                      .set_isolate = true,
+                                      .isolate = (char *[]){"token:deployer"},
+                                      .isolate_n = 1});
+    struct store *store = copy(w);
+    struct refound refound = make_refound();
+    struct refound_result result = {0};
+    cleanup_of(cluster) struct cluster cluster = {0};
+    struct err err;
+    assert_int_equal(store_refound(store, &refound, &result, &err), 0);
+    assert_int_equal(store_get(store, TABLE_CLUSTER, 1, &cluster), 0);
+    assert_true(cluster.docker_viewer);
+    assert_int_equal(cluster.isolate_n, 1);
+    assert_string_equal(cluster.isolate[0], "token:deployer");
+    store_free(store);
+    refound_result_release(&result);
+}
+
 static void a_volume_waits_for_the_machine_of_its_name(void **state)
 {
     struct world *w = *state;
@@ -199,6 +222,7 @@ int main(void)
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, world_setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(services_stay_and_machines_go),
+        TEST(security_settings_survive_a_restore),
         TEST(a_volume_waits_for_the_machine_of_its_name),
         TEST(a_home_stays_away_over_two_restores_or_is_forgotten),
         TEST(what_is_no_cluster_is_refused),

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/address_rights.h"
+
+#include "base/base.h"
+#include "base/netip.h"
+#include "node/auth/rights.h"
+#include "store/route.h"
+#include "store/store.h"
+
+char *address_rights_network_name(const char *stack, const struct deploy_network *network)
+{
+    const char *name = str_or_empty(network->name);
+    return network->full ? str_copy(name) : str_printf("%s_%s", str_or_empty(stack), name);
+}
+
+bool address_rights_is_new_subnet(struct store *store, const char *network, const char *subnet,
+                                  struct network_prefix *ret)
+{
+    cleanup_of(network) struct network row = {0};
+    if (!netprefix_parse(str_or_empty(subnet), ret) || !netprefix_valid(ret))
+        return false;
+    return store_find(store, TABLE_NETWORK, str_or_empty(network), &row) < 0 ||
+           (!str_equal(row.prefix, subnet) && !str_equal(row.prefix6, subnet));
+}
+
+static bool is_private(const struct network_prefix *range)
+{
+    static const char *const blocks[] = {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16",
+                                         "fc00::/7"};
+    for (size_t i = 0; i < ARRAY_SIZE(blocks); i++) {
+        struct network_prefix block;
+        check(netprefix_parse(blocks[i], &block));
+        if (range->length >= block.length && netprefix_contains(&block, &range->address))
+            return true;
+    }
+    return false;
+}
+
+int address_rights_check_subnet(struct store *store, const char *network, const char *subnet,
+                                struct err *err)
+{
+    struct network_prefix range;
+    if (!address_rights_is_new_subnet(store, network, subnet, &range) || is_private(&range))
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "network %.50s: subnet %.43s is not a private range, so it can take over "
+                   "traffic to real hosts: using it requires the admin role",
+                   str_or_empty(network), subnet);
+}
+
+/* A wildcard covers one label. */
+static bool covers(const char *wildcard, const char *host)
+{
+    return str_starts(wildcard, "*.") && *host != '*' && str_equal(wildcard + 1, strchr(host, '.'));
+}
+
+static int check_host(const struct caller *caller, const char *stack, const char *host,
+                      const struct service *services, size_t n, struct err *err)
+{
+    bool overlaps = false;
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < services[i].spec.routes_n; k++) {
+            const char *other = str_or_empty(services[i].spec.routes[k].host);
+            if (str_equal(services[i].stack, stack) && str_equal(other, host))
+                return 0;
+            overlaps |= !caller_sees(caller, services[i].stack) &&
+                        (covers(other, host) || covers(host, other));
+        }
+    if (!overlaps)
+        return 0;
+    return err_set(err, ERR_DENIED,
+                   "%.100s overlaps a host name of another stack: deploying it requires a token "
+                   "that can access both stacks",
+                   host);
+}
+
+int address_rights_check_hosts(struct store *store, const struct caller *caller, const char *stack,
+                               const struct spec *spec, struct err *err)
+{
+    struct service *services;
+    size_t n;
+    int rv = 0;
+    if (spec->routes_n == 0 || caller->token.stacks_n == 0)
+        return 0;
+    store_routed(store, &services, &n);
+    for (size_t i = 0; i < spec->routes_n && rv == 0; i++)
+        rv = check_host(caller, stack, str_or_empty(spec->routes[i].host), services, n, err);
+    record_free_list(&service_type, services, n);
+    return rv;
+}

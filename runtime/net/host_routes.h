@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * host_routes - the networks that this node reaches without Wherry. Any thread.
+ */
+#ifndef WHERRY_RUNTIME_NET_HOST_ROUTES_H
+#define WHERRY_RUNTIME_NET_HOST_ROUTES_H
+
+#include "base/netip.h"
+
+struct err;
+
+/* The LAN of the interface that has @address, as "192.168.1.0/24". NULL if no interface has it.
+ * The caller frees it. */
+char *host_routes_lan(struct in_addr address);
+
+/* Set @ret_overlaps[i] to whether @ranges[i] overlaps a route in any table. Our own routes and
+ * default routes do not count. Blocks. */
+int host_routes_overlap(const struct network_prefix *ranges, size_t n, bool *ret_overlaps,
+                        struct err *err);
+
+#endif
