@@ -70,10 +70,13 @@ static void add_findings(struct asking *a, const struct service *s,
     cleanup_free char *title = title_of(s, 0);
     for (size_t i = 0; i < findings->findings_n; i++) {
         const struct health_finding *f = &findings->findings[i];
+        int reason = reason_parse(f->reason);
+        /* The advice for that is to run `wherry why`. */
+        const char *advice = reason == REASON_UNSCHEDULABLE ? "" : f->advice;
         if (str_equal(f->kind, "service") && str_equal(f->about, title) &&
             (f->condition || !str_equal(f->level, FINDING_NOTE)))
-            add(a, str_copy(title), "", f->condition ? f->condition : f->level,
-                reason_parse(f->reason), str_copy(f->text), f->advice);
+            add(a, str_copy(title), "", f->condition ? f->condition : f->level, reason,
+                str_copy(f->text), advice);
     }
 }
 

@@ -101,7 +101,7 @@ const char *task_condition_word(enum task_condition condition)
 static int put_problem(const struct task_problem *problem, struct buf *out)
 {
     buf_puts(out, str_or_empty(problem->message));
-    if (problem->crashes > 0)
+    if (problem->crashes > 0 && !problem->partial)
         buf_printf(out, " (%" PRId64 " times recently)", problem->crashes);
     return reason_parse(problem->reason);
 }
@@ -109,7 +109,7 @@ static int put_problem(const struct task_problem *problem, struct buf *out)
 static int put_stuck(const struct task *task, struct buf *out)
 {
     const char *message = str_or_empty(task->message);
-    buf_printf(out, "no progress for over %d minutes: %s", STUCK_STARTING_MS / 60000,
+    buf_printf(out, "not started after %d minutes: %s", STUCK_STARTING_MS / 60000,
                *message                       ? message
                : task->state == TASK_FETCHING ? "pulling its image"
                                               : "starting");
@@ -141,6 +141,13 @@ int task_condition_cause(const struct view *view, const struct task *task, struc
     return reason != REASON_NONE ? reason : unhealthy ? REASON_UNHEALTHY : REASON_FAILED;
 }
 
+/* Such as a server that puts itself in the background. */
+static bool exits_cleanly(const struct task *task, int reason)
+{
+    bool has_exited = task->run > 1 || (task->run == 1 && task->state == TASK_WAITING);
+    return reason == REASON_EXITED && has_exited && task->exit_code == 0;
+}
+
 char *task_condition_advice(const struct task *task, int reason)
 {
     cleanup_free char *service =
@@ -165,7 +172,10 @@ char *task_condition_advice(const struct task *task, int reason)
         return str_copy("check its 'command', 'entrypoint', 'user' and mounts, then deploy again");
     if (task->state == TASK_FAILED && task->run > 0 && task->job_id == 0)
         return str_printf("%s; run 'wherry restart %s' to try again", logs, service);
-    if (task->run > 0 || task->problem.crashes > 0)
+    if (exits_cleanly(task, reason))
+        return str_printf("%s; its command must stay in the foreground, or set 'restart: \"no\"'",
+                          logs);
+    if (task->problem.crashes > 0 || task->exit_code != 0 || task->state == TASK_RUNNING)
         return steal(&logs);
     return str_copy("it is retried until the cause is fixed");
 }

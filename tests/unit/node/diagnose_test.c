@@ -430,10 +430,9 @@ static void a_start_without_progress_is_reported_after_ten_minutes(void **state)
     o.tasks[0].state_ms = NOW - 9LL * MINUTE;
     assert_one(&o, "well", "note service app.web: starting\n");
     o.tasks[0].state_ms = NOW - 10LL * MINUTE;
-    assert_one(
-        &o, "broken",
-        "broken service app.web: no tasks running: app.web.1 on n1 is failing: no progress "
-        "for over 10 minutes: pulling its image -> it is retried until the cause is fixed\n");
+    assert_one(&o, "broken",
+               "broken service app.web: no tasks running: app.web.1 on n1 is failing: not started "
+               "after 10 minutes: pulling its image -> it is retried until the cause is fixed\n");
 }
 
 int main(void)
