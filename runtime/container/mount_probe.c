@@ -114,6 +114,16 @@ static const struct remote_mount *table_find(const struct mount_table *table, co
     return NULL;
 }
 
+/* The oldest mount of a file system is the one that its user knows; later ones are bind mounts. */
+static const struct remote_mount *table_find_first(const struct mount_table *table,
+                                                   const char *device)
+{
+    for (size_t i = 0; i < table->mounts_n; i++)
+        if (strcmp(table->mounts[i].device, device) == 0)
+            return &table->mounts[i];
+    return NULL;
+}
+
 /* The caller of these four holds the lock. */
 
 static bool is_pending(struct probe *probe)
@@ -160,14 +170,16 @@ static bool await_probe(const char *key)
     }
 }
 
-static bool answers(const struct remote_mount *mount)
+static bool answers(const struct mount_table *table, const struct remote_mount *mount)
 {
+    const struct remote_mount *first = table_find_first(table, mount->device);
+    check(first);
     pthread_mutex_lock(&lock);
     struct probe *probe = find_probe(mount->device);
     if (shim && !(probe && is_pending(probe))) {
         const char *const argv[] = {shim, SHIM_MODE_STATFS, "--", mount->path, NULL};
         pid_t pid = process_start(&(struct process){.argv = argv}, 0, NULL);
-        begin_probe(mount->device, mount->path, mount->source)->pid = pid > 0 ? pid : 0;
+        begin_probe(mount->device, first->path, mount->source)->pid = pid > 0 ? pid : 0;
     }
     bool answered = await_probe(mount->device);
     pthread_mutex_unlock(&lock);
@@ -223,7 +235,7 @@ static const struct remote_mount *find_hung(const struct mount_table *table, con
             continue;
         buf_printf(&resolved, "/%s", name);
         const struct remote_mount *mount = table_find(table, resolved.data);
-        if (mount && !answers(mount))
+        if (mount && !answers(table, mount))
             return mount;
         if (mount || readlink(resolved.data, target, sizeof(target) - 1) < 0)
             continue;
@@ -268,14 +280,6 @@ bool mount_probe_is_in_use(void)
     return used;
 }
 
-static bool is_mounted(const struct mount_table *table, const char *device)
-{
-    for (size_t i = 0; i < table->mounts_n; i++)
-        if (strcmp(table->mounts[i].device, device) == 0)
-            return true;
-    return false;
-}
-
 void mount_probe_forget(int64_t since_ms)
 {
     __attribute__((cleanup(table_release))) struct mount_table table = {0};
@@ -285,8 +289,11 @@ void mount_probe_forget(int64_t since_ms)
     pthread_mutex_lock(&lock);
     for (size_t i = 0; i < probes_n; i++) {
         struct probe *probe = &probes[i];
+        const struct remote_mount *first = table_find_first(&table, probe->key);
+        if (first)
+            str_fill(probe->mount.path, sizeof(probe->mount.path), first->path);
         /* It stays in the list, without a key, until it can be reaped. */
-        if (is_pending(probe) && !probe->mounting && !is_mounted(&table, probe->key)) {
+        if (is_pending(probe) && !probe->mounting && !first) {
             kill(probe->pid, SIGKILL);
             probe->key[0] = '\0';
         }

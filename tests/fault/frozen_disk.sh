@@ -45,9 +45,10 @@ freeze() { # freeze N WHO
     wait "${jobs[@]}"
 }
 before=$(tasks 1 app | jq -c 'map(.id)')
+downs=$(grep -c 'is down' "$LAB_RUN/1.log")
 freeze 2 "a follower"
 freeze 1 "the leader"
-test_case "no node counted as down" not grep 'is down' "$LAB_RUN/1.log"
+test_case "no node counted as down" [ "$(grep -c 'is down' "$LAB_RUN/1.log")" = "$downs" ]
 test_case "no task was replaced" [ "$(tasks 1 app | jq -c 'map(.id)')" = "$before" ]
 test_case "the log has the lines from the freeze" grep -q 'volume.remove' "$LAB_RUN/1.log"
 for n in 1 2; do daemon_kill $n; done
