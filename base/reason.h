@@ -116,6 +116,7 @@ struct err;
     X(STOPPED, "stopped")                                                                          \
     X(WAITING_FOR_LEASE, "waiting_for_lease")                                                      \
     X(WAITING_FOR_NETWORK, "waiting_for_network")                                                  \
+    X(WAITING_FOR_DATA, "waiting_for_data")                                                        \
     X(WAITING_FOR_DEPENDENCY, "waiting_for_dependency")                                            \
     X(WAITING_FOR_SUCCESSOR, "waiting_for_successor")                                              \
     X(UNSCHEDULABLE, "unschedulable")                                                              \
@@ -124,6 +125,7 @@ struct err;
     X(STARTING, "starting")                                                                        \
     X(REMOVING, "removing")                                                                        \
     X(TASKS_FAILING, "tasks_failing")                                                              \
+    X(STARTED_WITHOUT_DATA, "started_without_data")                                                \
     X(VOLUME_UNAVAILABLE, "volume_unavailable")                                                    \
     X(ROLLOUT_PAUSED, "rollout_paused")                                                            \
     X(ROLLED_BACK, "rolled_back")                                                                  \

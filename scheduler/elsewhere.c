@@ -3,6 +3,7 @@
 
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
+#include "scheduler/slot_home.h"
 
 #include "base/mem.h"
 #include "base/plural.h"
@@ -44,7 +45,8 @@ static const struct task *pick(const struct planner *planner, const struct servi
         bool over = task_is_terminal(task->state);
         if (!over && (task->desired != DESIRED_RUN || task->move_to != 0))
             return NULL;
-        if (!found && keeps_failing(planner, service->service, task))
+        if (!found && keeps_failing(planner, service->service, task) &&
+            !slot_has_data(planner->view, service->service, task->slot))
             found = task;
     }
     return found;

@@ -4,6 +4,7 @@
 #include "scheduler/companion.h"
 #include "scheduler/depends.h"
 #include "scheduler/filter.h"
+#include "scheduler/slot_home.h"
 
 #include "base/base.h"
 
@@ -27,14 +28,27 @@ static void release(struct slots *slots, struct slot *slot)
     slot->state = SLOT_PLACED;
 }
 
+/* Take the node that has the volumes of @slot, if it fits. */
+static bool take_home(struct slots *slots, const struct slot *slot, int64_t *ret_node_id)
+{
+    struct planner *planner = slots->planner;
+    size_t place;
+    if (!slot_home(planner->view, slots_service(slots), slot->id, &place) ||
+        placement_take_told(slots->placement, &planner->ledger.nodes[place]) != REFUSED_MAX)
+        return false;
+    *ret_node_id = planner->view->nodes[place].id;
+    return true;
+}
+
 /* Find a node for @slot and create its task. */
 static void fill(struct slots *slots, struct slot *slot)
 {
     int64_t refused[REFUSED_MAX] = {0};
     int64_t node_id = slot->id;
     bool given = slots_node_of(slots, slot, &node_id);
-    bool found = given ? placement_take_on(slots->placement, node_id, refused)
-                       : placement_take(slots->placement, &node_id);
+    bool found =
+        given ? placement_take_on(slots->placement, node_id, refused)
+              : take_home(slots, slot, &node_id) || placement_take(slots->placement, &node_id);
     if (!found) {
         note_refusals(slots, slot, given ? refused : slots->placement->refused);
         slot->state = slot->state == SLOT_LOST ? SLOT_CLOSED : SLOT_UNPLACED;

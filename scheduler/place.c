@@ -272,6 +272,24 @@ bool placement_take_after(struct placement *placement, int64_t from_id, bool hol
     return true;
 }
 
+bool placement_take_again(struct placement *placement, int64_t from_id, int64_t *ret_node_id)
+{
+    size_t place;
+    struct planner *planner = placement->planner;
+    prepare(placement, true);
+    if (!lookup_node(&planner->lookup, from_id, &place))
+        return false;
+    struct node_ledger *from = &planner->ledger.nodes[place];
+    struct node_ledger after = *from;
+    after.own--;
+    if (filter_node(&placement->demand, &after) != REFUSED_MAX)
+        return false;
+    from->lasting--;
+    take_page(placement, from);
+    *ret_node_id = from_id;
+    return true;
+}
+
 enum refusal placement_take_told(struct placement *placement, struct node_ledger *page)
 {
     prepare(placement, true);

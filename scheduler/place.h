@@ -52,6 +52,10 @@ bool placement_take(struct placement *placement, int64_t *ret_node_id);
 bool placement_take_after(struct placement *placement, int64_t from_id, bool hold, bool may_stay,
                           int64_t *ret_node_id);
 
+/* Take node @from_id, and no other, for a held successor of a task there. Returns false when it
+ * does not fit beside that task. */
+bool placement_take_again(struct placement *placement, int64_t from_id, int64_t *ret_node_id);
+
 /* Take the node of @page for a replica that is told to go there, or return why it does not fit.
  * REFUSED_MAX: it is taken. */
 enum refusal placement_take_told(struct placement *placement, struct node_ledger *page);

@@ -4,6 +4,7 @@
 #include "scheduler/affinity.h"
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
+#include "scheduler/slot_home.h"
 #include "scheduler/supervise.h"
 
 #include "base/mem.h"
@@ -78,12 +79,14 @@ static bool gains(const struct node_ledger *from, const struct node_ledger *to)
 }
 
 /* The healthy task of @service on @node_id that moves: the one of the highest slot. */
-static const struct task *pick(const struct service_tasks *service, int64_t node_id)
+static const struct task *pick(const struct view *view, const struct service_tasks *service,
+                               int64_t node_id)
 {
     for (size_t i = service->n; i-- > 0;) {
         const struct task *task = service->tasks[i];
         if (task->node_id == node_id && task->desired == DESIRED_RUN && task_is_healthy(task) &&
-            task->revision == service->service->revision)
+            task->revision == service->service->revision &&
+            !slot_has_data(view, service->service, task->slot))
             return task;
     }
     return NULL;
@@ -130,7 +133,7 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
              (page->own == from->own && page->tasks > from->tasks)))
             from = page;
     }
-    const struct task *task = from ? pick(service, from->node->id) : NULL;
+    const struct task *task = from ? pick(planner->view, service, from->node->id) : NULL;
     if (!task)
         return false;
     planner_move(planner, service->service, task, to->node->id, "%s has more free capacity",

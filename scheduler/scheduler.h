@@ -26,6 +26,7 @@
 #include "store/model.h"
 
 struct buf;
+struct slot_data;
 
 /* When a job with a schedule is to run: what its schedule makes of the present time. */
 struct due {
@@ -59,6 +60,8 @@ struct view {
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/status */
     size_t networks_n;
+    const struct slot_data *slot_data; /* sorted by name (slot_home.h) */
+    size_t slot_data_n;
     const struct job_run *runs; /* of jobs, under way and over */
     size_t runs_n;
     const struct due *dues; /* by service id; a job that has none is not begun by its schedule */

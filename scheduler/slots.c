@@ -4,6 +4,7 @@
 #include "scheduler/companion.h"
 #include "scheduler/patience.h"
 #include "scheduler/single.h"
+#include "scheduler/slot_home.h"
 #include "scheduler/supervise.h"
 
 #include "base/base.h"
@@ -125,6 +126,11 @@ static bool has_bare_address(const struct service *service)
     return false;
 }
 
+bool slots_has_data(const struct slots *slots, const struct slot *slot)
+{
+    return slot_has_data(slots->planner->view, slots_service(slots), slot->id);
+}
+
 bool slots_exclude(const struct slots *slots)
 {
     const struct spec *spec = &slots_service(slots)->spec;
@@ -210,7 +216,8 @@ static bool share(struct slots *slots, struct slot *slot, const struct task *tas
     const struct node *target = first ? node : slot->node;
     const struct task *leaving = first ? slot->task : task;
     const struct node *left = first ? slot->node : node;
-    if (!task_is_healthy(leaving) || has_proved_itself(slots, successor, leaving)) {
+    if (!task_is_healthy(leaving) || slots_has_data(slots, slot) ||
+        has_proved_itself(slots, successor, leaving)) {
         if (is_current(slots, leaving))
             planner_end(slots->planner, slots_service(slots), leaving, "moved to %s",
                         str_or_empty(target->name));
@@ -402,7 +409,8 @@ void slots_release(struct slots *slots)
 
 bool slots_overlap(const struct slots *slots, const struct slot *slot)
 {
-    return !slots_are_nodes(slots) && !slots_exclude(slots) && task_is_healthy(slot->task);
+    return !slots_are_nodes(slots) && !slots_exclude(slots) && task_is_healthy(slot->task) &&
+           !slots_has_data(slots, slot);
 }
 
 /* Where the task of @slot is told to go. A node that does not fit is said, and it stays. */
@@ -438,6 +446,8 @@ bool slots_succeed(struct slots *slots, struct slot *slot, bool hold)
         found = placement_take_on(slots->placement, node_id, refused);
     else if (slot->task->move_to > 0 && slot->node->availability != AVAILABLE_DRAIN)
         found = take_told(slots, slot, &node_id);
+    else if (!slots_is_leaving(slots, slot->task, slot->node) && slots_has_data(slots, slot))
+        found = placement_take_again(slots->placement, slot->node->id, &node_id);
     else
         found = placement_take_after(slots->placement, slot->node->id, hold,
                                      slot->task->move_to == 0, &node_id);

@@ -67,6 +67,9 @@ void slots_release(struct slots *slots);
  * does. */
 bool slots_overlap(const struct slots *slots, const struct slot *slot);
 
+/* True when @slot has slot volumes (slot_home.h), so that its tasks never overlap. */
+bool slots_has_data(const struct slots *slots, const struct slot *slot);
+
 /* Create a successor beside the task of @slot, held or not; where task.move_to says if it does.
  * Returns false when no node fits. */
 bool slots_succeed(struct slots *slots, struct slot *slot, bool hold);

@@ -151,7 +151,8 @@ static bool roll(struct slots *slots, struct slot *slot)
     const struct service *service = slots_service(slots);
     char reason[sizeof(((struct step *)0)->reason)];
     bool over = task_is_terminal(slot->task->state);
-    bool start_first = rollout_policy(service)->order == ORDER_START_FIRST && !slots_exclude(slots);
+    bool start_first = rollout_policy(service)->order == ORDER_START_FIRST &&
+                       !slots_exclude(slots) && !slots_has_data(slots, slot);
     if (!over && slot->blocked)
         return false;
     if (!over && slots_succeed(slots, slot, !start_first))

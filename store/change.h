@@ -24,6 +24,7 @@
 #include "store/site.h"
 
 #include "base/err.h"
+#include "store/slot_data.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \
@@ -70,6 +71,9 @@
     X(INGRESS_PAUSE, 77, ingress_pause)                                                            \
     X(INGRESS_WEIGHT, 78, ingress_weight)                                                          \
     X(AUTO_UPDATE, 93, auto_update)                                                                \
+    X(SLOT_CLAIM, 100, slot_claim)                                                                 \
+    X(SLOT_FORGET, 101, slot_forget)                                                               \
+    X(SLOT_ACT, 102, slot_act)                                                                     \
     X(ROLLOUT_SET, 46, rollout_set)                                                                \
     X(TASK_STOP, 115, task_stop)                                                                   \
     X(TASK_MOVE, 47, task_move)                                                                    \
@@ -200,6 +204,7 @@ struct change_stack_deploy {
     struct deploy_volume *own_volumes; /* besides @volumes */
     size_t own_volumes_n;
     struct bytes source FIELD(.since = 9); /* replaces the stack's, also when empty */
+    bool renew_volumes FIELD(.since = 10); /* its services get new slot volumes */
 } RECORD(change_stack_deploy);
 
 /* All services of the stack are marked removed; the stack goes with the last task. Volumes stay. */

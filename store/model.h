@@ -648,6 +648,9 @@ struct task {
     struct task_problem problem FIELD(.since = 10);
     bool stopped FIELD(.since = 10); /* keep the container, but do not run it (stopped_slot) */
     int64_t stop_grace_ms FIELD(.since = 10); /* of that stop; 0: the spec's; -1: kill at once */
+    /* Of its slot volumes (slot_data.h), and whether they start without the slot's data. */
+    int64_t volume_generation FIELD(.since = 10);
+    bool renews_volumes FIELD(.since = 10);
 } RECORD(task);
 
 enum availability {

@@ -31,6 +31,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_EVENT] = {INFO(event)},
     [TABLE_NOTIFIER] = {INFO(notifier), .named = true},
     [TABLE_PUSHED] = {INFO(pushed), .named = true},
+    [TABLE_SLOT_DATA] = {INFO(slot_data), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
@@ -77,6 +78,8 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct notifier *)row)->name));
     case TABLE_PUSHED:
         return str_copy(str_or_empty(((const struct pushed *)row)->name));
+    case TABLE_SLOT_DATA:
+        return str_copy(str_or_empty(((const struct slot_data *)row)->name));
     case TABLE_REGISTRY:
         return str_copy(str_or_empty(((const struct registry *)row)->name));
     case TABLE_HOST_PATH:

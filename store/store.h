@@ -40,6 +40,7 @@ enum table {
     TABLE_NOTIFIER,
     TABLE_PUSHED,
     TABLE_HOST_PATH,
+    TABLE_SLOT_DATA,
     TABLE_MAX
 };
 

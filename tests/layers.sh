@@ -15,7 +15,7 @@ while IFS='|' read -r folder _ list; do
     may[$folder]=$list
     place[$folder]=${#may[@]}
 done <<'END'
-cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/host_path store/options store/route store/docker_access base
+cli                  | the binary: runs a command, or the daemon                 | cli cluster/rpc/wire cluster/rpc/client cluster/api cluster/backup store/model store/slot_data store/storage store/host_path store/options store/route store/docker_access base
 cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
 cli/push             | sends local images to the cluster                         | cli
 cli/import           | takes over what runs in Docker                            | cli
@@ -47,7 +47,7 @@ node/join            | joining, replacing the raft log, and leaving             
 node/leader          | what only the leader does                                 | node/member node/call node/peers node/common
 node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
 node/dns             | the name server for services                              | node/task node/common
-node/task            | this node's tasks, their containers and their network     | node/trust node/member node/call node/peers node/common
+node/task            | this node's tasks, their containers and their network     | node/images node/trust node/member node/call node/peers node/common
 node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common
 node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common
 node/trust           | certificates, keys, registry passwords and secret contents | node/member node/peers node/common
@@ -57,7 +57,7 @@ node/call            | a call that is being answered, here or by another node   
 node/peers           | the addresses of other nodes, and calls to them           | node/common
 node/auth            | who may do what                                           |
 node/common          | the daemon's shared state, worker threads and timers      |
-scheduler            | what should run next, and where                           | store/model store/storage store/host_path base
+scheduler            | what should run next, and where                           | store/model store/slot_data store/storage store/host_path base
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |

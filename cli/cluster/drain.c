@@ -30,6 +30,7 @@ struct draining {
     struct mover *movers;
     size_t n;
     size_t left;
+    struct slot_list_reply slots; /* as of the last look that found no task left */
     struct progress progress;
     int64_t index;
     int64_t away_since_ms; /* 0: the member answers */
@@ -106,6 +107,28 @@ static void look(struct draining *d, const struct task_list_reply *tasks)
         d->left += d->movers[i].here;
 }
 
+/* A task has not left until its successor has copied its anonymous volumes. */
+static int look_at_slots(struct draining *d, struct err *err)
+{
+    record_release(&slot_list_reply_type, &d->slots);
+    int rv = cli_call(d->cli, "slot.list", &(struct filter_request){0}, &d->slots, err);
+    if (rv < 0)
+        return rv == ERR_UNSUPPORTED || rv == ERR_NOTFOUND ? 0 : rv; /* an older node has none */
+    for (size_t i = 0; i < d->slots.volumes_n; i++) {
+        const struct slot_volume_info *volume = &d->slots.volumes[i];
+        struct mover *m = mover_of(d, volume->task);
+        if (!volume->moving || !str_equal(volume->node, d->node))
+            continue;
+        if (!m) {
+            m = &ARRAY_ADD(d->movers, d->n);
+            *m = (struct mover){.name = str_copy(volume->task)};
+        }
+        d->left += !m->here;
+        m->here = true;
+    }
+    return 0;
+}
+
 static void show(struct draining *d)
 {
     char *line = d->left ? str_printf("%s: %zu of %zu task%s left", d->node, d->left, d->n,
@@ -152,6 +175,8 @@ static int turn(struct draining *d, bool *ret_looked, struct err *err)
     d->away_since_ms = 0;
     look(d, &tasks);
     record_release(&task_list_reply_type, &tasks);
+    if (d->left == 0 && look_at_slots(d, err) < 0)
+        return on_call_failed(d, err);
     show(d);
     *ret_looked = true;
     return 0;
@@ -167,6 +192,14 @@ static void say_rest(const struct draining *d)
                      str_or_empty(m->line));
         else if (m->waits)
             cli_warn("%s", m->line);
+    }
+    for (size_t i = 0; i < d->slots.volumes_n; i++) {
+        const struct slot_volume_info *volume = &d->slots.volumes[i];
+        if (volume->used && !volume->moving && str_equal(volume->node, d->node) &&
+            !strchr(volume->task, '@'))
+            cli_warn("%s is not running, so its data at %s stays on %s in volume %s; it is copied "
+                     "when the task starts elsewhere, so do that before you remove the node",
+                     volume->task, volume->target, d->node, volume->name);
     }
 }
 
@@ -224,6 +257,7 @@ int drain_node(struct cli *cli, const char *name, bool yes, int64_t timeout_ms, 
         free(d.movers[i].line);
     }
     free(d.movers);
+    record_release(&slot_list_reply_type, &d.slots);
     record_release(&node_info_type, &node);
     return rv;
 }

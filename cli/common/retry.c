@@ -25,6 +25,7 @@ static const struct {
     {"service.scale", RETRY_CHANGE}, {"task.list", RETRY_READ},
     {"service.act", RETRY_CHANGE},   {"service.history", RETRY_READ},
     {"task.move", RETRY_CHANGE},     {"service.why", RETRY_READ},
+    {"slot.list", RETRY_READ},       {"slot.act", RETRY_CHANGE},
     {"files.look", RETRY_READ},      {"files.offer", RETRY_READ},
     {"files.fetch", RETRY_READ},     {"files.compare", RETRY_READ},
     {"image.list", RETRY_READ},      {"token.list", RETRY_READ},

@@ -152,6 +152,23 @@ static bool must_stay(const struct spec *spec)
            *str_or_empty(spec->network_of);
 }
 
+/* Release 0.9.0 keeps a VOLUME in the container, and a later one would stop the task to copy it. An
+ * image that cannot be inspected may have one. */
+static bool may_have_volume(struct cli *cli, const struct task_info *t, const struct spec *spec)
+{
+    cleanup_of(image_record) struct image_record image = {0};
+    char *digest = strstr(str_or_empty(spec->image_digest), "sha256:");
+    char *names[] = {spec->image_digest, digest, digest ? NULL : spec->image};
+    struct err ignored;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (*str_or_empty(names[i]) &&
+            cli_call(cli, "image.inspect",
+                     &(struct image_request){.name = names[i], .node = t->node}, &image,
+                     &ignored) == 0)
+            return image.volumes_n > 0;
+    return true;
+}
+
 static int move(struct machine *m, const struct task_info *t, struct err *err)
 {
     struct cli *cli = m->fleet->cli;
@@ -160,6 +177,10 @@ static int move(struct machine *m, const struct task_info *t, struct err *err)
         return err->code;
     if (must_stay(&service.spec))
         return 0;
+    if (may_have_volume(cli, t, &service.spec)) {
+        machine_say(m, "leaving %s in place: its image has a VOLUME", t->name);
+        return 0;
+    }
     machine_say(m, "moving %s to another node", t->name);
     int rv = cli_call(cli, "task.move", &(struct task_move_request){.name = t->name},
                       &(struct empty){0}, err);

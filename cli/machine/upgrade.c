@@ -206,7 +206,7 @@ const struct command command_upgrade = {
     .summary = "upgrade nodes one at a time, rolling back on failure",
     .details = "Upload new binaries over ssh to all nodes, or to the given ones, then restart\n"
                "the daemons one at a time. Containers keep running. A service's only replica is\n"
-               "moved to another node first, unless it has a volume.\n\n"
+               "moved to another node first, unless it or its image has a volume.\n\n"
                "If a daemon fails to start or a healthy service becomes unhealthy, all nodes are\n"
                "rolled back. Each node keeps a backup of the previous state in\n" BACKUP ".",
     .examples = "  wherry upgrade\n"

@@ -7,6 +7,7 @@
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
 #include "cli/resource/volume_copy.h"
+#include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -290,7 +291,8 @@ static const struct command volume_prune = {
     .name = "prune",
     .usage = "[--all] [--dry-run] [--node NAME] [--json] [-q]",
     .summary = "remove unused volumes",
-    .details = "Remove anonymous volumes whose container no longer exists. With --all, also\n"
+    .details = "Remove anonymous volumes whose container or service no longer exists, and old\n"
+               "copies of those that services use. With --all, also\n"
                "remove named volumes that no container on the node and no service in the cluster\n"
                "mounts, including those of removed stacks. Use --dry-run to see what would be\n"
                "removed.",
@@ -319,8 +321,8 @@ const struct command command_volume = {
                "admin role.",
     .examples = "  wherry volume ls\n",
     .subcommands =
-        (const struct command *const[]){&volume_ls, &volume_inspect, &volume_create, &volume_rm,
-                                        &volume_prune, &command_volume_backup,
-                                        &command_volume_restore, &command_volume_move,
-                                        &command_volume_snapshot, NULL},
+        (const struct command *const[]){
+            &volume_ls, &volume_inspect, &volume_create, &volume_rm, &volume_prune,
+            &command_volume_backup, &command_volume_restore, &command_volume_move,
+            &command_volume_snapshot, &command_volume_recover, &command_volume_renew, NULL},
 };

@@ -324,7 +324,10 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
     int rv = volume_find_home(cli, words[0], &volume, err);
     if (rv < 0)
         return rv;
-    if (str_equal(volume.node, words[1]))
+    if (*str_or_empty(volume.slot))
+        rv = err_set(err, ERR_INVALID, "this volume moves with its task: run 'wherry move %s %s'",
+                     volume.slot, words[1]);
+    else if (str_equal(volume.node, words[1]))
         rv = err_set(err, ERR_INVALID, "volume %s is already on %s", words[0], words[1]);
     if (rv == 0)
         rv = stop_services(cli, o, &volume, &stopped, err);

@@ -8,6 +8,7 @@
 #include "cli/service/plan.h"
 #include "cli/service/project.h"
 #include "cli/service/rollout.h"
+#include "cli/service/slot_advice.h"
 #include "cli/service/upgrade_check.h"
 #include "cli/text/table.h"
 
@@ -30,6 +31,7 @@ struct plan_options {
     bool adopt;
     bool pull;
     bool exit_code;
+    bool renew_volumes;
     struct local_mounts_options beside;
     struct build_options builds;
 };
@@ -64,7 +66,10 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     request.prune = o->prune;
     request.adopt = o->adopt;
     request.pull = o->pull;
+    request.renew_volumes = o->renew_volumes;
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
+    if (rv == 0)
+        slot_advice_print(cli, &request, true);
     project_request_release(&request);
     compose_project_release(&project);
     if (rv < 0)
@@ -128,6 +133,7 @@ struct deploy_options {
     bool pull;
     bool detach;
     bool dry_run;
+    bool renew_volumes;
     struct local_mounts_options beside;
     struct build_options builds;
     int64_t timeout_ms;
@@ -271,6 +277,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
     request.prune = o->prune;
     request.adopt = o->adopt;
     request.pull = o->pull;
+    request.renew_volumes = o->renew_volumes;
     request.source = cli->program->source;
     bool changes = announce(cli, &request);
     int rv = send(cli, &request, &reply, err);
@@ -280,6 +287,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
         print_warnings(reply.warnings, reply.warnings_n);
         if (!o->detach)
             rv = wait_deployed(cli, o, &request, reply.index, changes, err);
+        slot_advice_print(cli, &request, o->detach);
         if (rv == 0)
             print_sites(cli, &request, !o->detach);
         record_release(&deploy_reply_type, &reply);
@@ -305,6 +313,8 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
     if (o->prune && o->project.services.n > 0)
         return err_set(err, ERR_INVALID,
                        "--prune cannot be used with --service: it would remove all other services");
+    if (o->renew_volumes && slot_advice_check_renew(cli, err) < 0)
+        return err->code;
     if (o->dry_run)
         return run_plan(cli,
                         &(struct plan_options){.project = o->project,
@@ -312,6 +322,7 @@ static int run_deploy(struct cli *cli, const void *options, int words_n, char **
                                                .builds = o->builds,
                                                .prune = o->prune,
                                                .adopt = o->adopt,
+                                               .renew_volumes = o->renew_volumes,
                                                .pull = o->pull},
                         words_n, words, err);
     if (project_load(&o->project, words_n ? words[0] : NULL, &project, err) < 0)
@@ -356,6 +367,8 @@ const struct command command_deploy = {
                        "take over a stack that was deployed from another directory"),
             ARG_OPTION(struct deploy_options, ARG_FLAG, pull, 0, "pull", NULL,
                        "resolve image tags again from the registries"),
+            ARG_OPTION(struct deploy_options, ARG_FLAG, renew_volumes, 'V', "renew-anon-volumes",
+                       NULL, "replace tasks that have anonymous volumes, and give them new ones"),
             BUILD_OPTIONS(struct deploy_options),
             ARG_OPTION(struct deploy_options, ARG_FLAG, beside.keep_data, 0, "keep-data", NULL,
                        "do not sync changes in writable directories (./data) to their volumes"),

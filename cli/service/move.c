@@ -136,8 +136,8 @@ static void advise(struct moving *m, const char *to, struct err *err)
                  &ignored) < 0)
         return;
     for (size_t i = 0; i < reply.volumes_n && !kept; i++)
-        if (reply.volumes[i].home && str_equal(reply.volumes[i].node, m->from) &&
-            mounts(&reply.volumes[i], m))
+        if (reply.volumes[i].home && !reply.volumes[i].anonymous &&
+            str_equal(reply.volumes[i].node, m->from) && mounts(&reply.volumes[i], m))
             kept = &reply.volumes[i];
     if (kept) {
         struct err why = *err;
@@ -176,7 +176,8 @@ const struct command command_move = {
     .summary = "move a task to another node",
     .details = "The replacement starts first, and the old task stops once the new one is\n"
                "serving. Without NODE, the scheduler picks a node. If the task does not fit,\n"
-               "it stays where it is and the reason is shown.",
+               "it stays where it is and the reason is shown. A task with anonymous volumes\n"
+               "stops first, and they are copied to its new node.",
     .examples = "  wherry move app.web.2 n3\n",
     .options =
         (const struct arg_option[]){

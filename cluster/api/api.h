@@ -32,6 +32,7 @@
 #include "cluster/api/api_registry.h"
 #include "cluster/api/api_service.h"
 #include "cluster/api/api_site_certs.h"
+#include "cluster/api/api_slots.h"
 #include "cluster/api/api_standalone.h"
 #include "cluster/api/api_ui.h"
 #include "cluster/api/methods.h"
@@ -330,6 +331,7 @@ struct deploy_request {
     struct content *contents;
     size_t contents_n;
     struct bytes source; /* an encoded struct pasted_source to keep with the stack, or none */
+    bool renew_volumes;  /* its services get new slot volumes */
 } RECORD(deploy_request);
 
 struct deploy_reply {

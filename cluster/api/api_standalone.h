@@ -107,6 +107,7 @@ struct volume_info {
     char **services; /* of the cluster that mount it */
     size_t services_n;
     int64_t created_ms;
+    char *slot; /* whose slot volume it is, "app.db.1"; "": none's */
 } RECORD(volume_info);
 
 struct volume_list_reply {

@@ -70,6 +70,8 @@ enum verb_flags {
     X("service.why", filter_request, why_reply, api_service_why, VERB_READ | VERB_SEE)             \
     X("service.foresee", dry_run_request, plan_reply, api_service_foresee, VERB_READ | VERB_SEE)   \
     X("job.list", filter_request, job_list_reply, api_job_list, VERB_READ | VERB_SEE)              \
+    X("slot.list", filter_request, slot_list_reply, api_slot_list, VERB_READ | VERB_SEE)           \
+    X("slot.act", slot_act_request, empty, api_slot_act, VERB_FRESH | VERB_DEPLOY)                 \
     X("task.move", task_move_request, empty, api_task_move, VERB_FRESH | VERB_DEPLOY)              \
     X("task.stop", change_task_stop, empty, api_task_stop, VERB_FRESH)                             \
     X("task.list", filter_request, task_list_reply, api_task_list, VERB_READ | VERB_SEE)           \

@@ -3,8 +3,8 @@
 #
 # Make the images that the demo and the tests use, from Debian packages: no registry is needed.
 #
-#   images.sh OUT-DIR [busybox|nginx|redis|torture|web|postgres|gunicorn]...
-#                                (root; default: all but the last two)
+#   images.sh OUT-DIR [busybox|nginx|redis|torture|web|notes|postgres|gunicorn]...
+#                                (root; default: all but the last three)
 #
 # Each becomes one OCI archive, OUT-DIR/NAME.tar, that holds the image demo/NAME:1. What is already
 # there is left alone. Packages that are not installed (nginx, redis) are downloaded to OUT-DIR/debs
@@ -13,9 +13,9 @@ set -euo pipefail
 
 if [ $# -lt 1 ]; then
     cat <<'TEXT'
-Usage: images.sh OUT-DIR [busybox|nginx|redis|torture|web|postgres|gunicorn]...
+Usage: images.sh OUT-DIR [busybox|nginx|redis|torture|web|notes|postgres|gunicorn]...
 
-Build the demo and test images (default: all but the last two) from Debian packages,
+Build the demo and test images (default: all but the last three) from Debian packages,
 without installing them. Writes image demo/NAME:1 to the OCI archive OUT-DIR/NAME.tar,
 unless that file exists. Requires root.
 TEXT
@@ -197,6 +197,19 @@ make_redis() {
         \"WorkingDir\":\"/data\",\"Env\":[\"$path_env\"]}" "$work/busybox.layer" "$work/redis.layer"
 }
 
+# Busybox with two VOLUMEs: /data has a file and belongs to a user, /var/db is empty.
+make_notes() {
+    local root=$work/notes-root
+    busybox_layer
+    mkdir -p "$root/data" "$root/var/db"
+    echo seed >"$root/data/seed"
+    chown -R 1000:1001 "$root/data"
+    chmod 750 "$root/data"
+    tar_layer "$root" "$work/notes.layer"
+    pack notes "{\"Cmd\":[\"sleep\",\"100000\"],\"StopSignal\":\"SIGKILL\",
+        \"Volumes\":{\"/data\":{},\"/var/db/\":{}},\"Env\":[\"$path_env\"]}" "$work/busybox.layer" "$work/notes.layer"
+}
+
 # Everything a layer may hold: links of all kinds, owners, setuid, capabilities, xattrs, devices, a
 # hole, long and non-ASCII names; then a second layer with whiteouts and an opaque folder.
 make_torture() {
@@ -343,9 +356,9 @@ APP
 
 for image; do
     case $image in
-    busybox | nginx | redis | torture | web | postgres | gunicorn) ;;
+    busybox | nginx | redis | torture | web | notes | postgres | gunicorn) ;;
     *)
-        echo "images.sh: unknown image '$image': expected busybox, nginx, redis, torture, web, postgres or gunicorn" >&2
+        echo "images.sh: unknown image '$image': expected busybox, nginx, redis, torture, web, notes, postgres or gunicorn" >&2
         exit 2
         ;;
     esac

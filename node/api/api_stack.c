@@ -32,6 +32,7 @@ static struct change_stack_deploy change_of(struct daemon *d, const struct deplo
         .project = r->project,
         .adopt = r->adopt,
         .prune = r->prune,
+        .renew_volumes = r->renew_volumes,
         .services_n = r->services_n,
         .networks = r->networks,
         .networks_n = r->networks_n,

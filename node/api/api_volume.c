@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
+#include "node/api/slot_volumes.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -19,6 +20,7 @@
 #include "node/task/standalone.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_snapshot.h"
+#include "store/level.h"
 #include "store/options.h"
 
 enum {
@@ -46,6 +48,8 @@ struct work {
     bool out_of_touch; /* our copy of the state may be old */
     struct known *known;
     size_t known_n;
+    struct slot_volumes *slots;
+    struct change_slot_forget forget; /* the slot volumes that it deleted */
     struct volume_list_reply reply;
     struct err err;
     void (*run)(struct work *w);
@@ -154,6 +158,8 @@ static void work_end(struct work *w)
         free(w->known[i].elsewhere);
         free(w->known[i].name);
     }
+    slot_volumes_free(w->slots);
+    record_release(&change_slot_forget_type, &w->forget);
     free(w->known);
     free(w->node);
     free(w->name);
@@ -171,23 +177,27 @@ static void on_stated(void *arg, const struct change_result *result)
     work_end(w);
 }
 
+/* The cluster's state can be told of volumes now. */
+static bool is_in_touch(struct daemon *d)
+{
+    return d->store && d->member->propose && daemon_is_synced(d);
+}
+
 static void on_done(void *arg)
 {
     struct work *w = arg;
     struct daemon *d = w->call->daemon;
     const struct change_volume_remove removed = {.name = w->name, .home_node_id = d->id};
-    if (w->err.code != 0 || w->then == 0 || d->stopping)
+    if (w->forget.volumes_n > 0 && !d->stopping && is_in_touch(d) &&
+        store_level(d->store) >= SLOT_DATA_LEVEL)
+        propose_change(d->member->propose, CHANGE_SLOT_FORGET, &w->forget, NULL, PROPOSE_TIMEOUT_MS,
+                       on_stated, w);
+    else if (w->err.code != 0 || w->then == 0 || d->stopping)
         work_end(w);
     else
         propose_request(d->member->propose, &w->call->caller, (enum change_kind)w->then,
                         w->then == CHANGE_VOLUME_CREATE ? (const void *)&w->create : &removed, NULL,
                         0, PROPOSE_TIMEOUT_MS, on_stated, w);
-}
-
-/* The cluster's state can be told of volumes now. */
-static bool is_in_touch(struct daemon *d)
-{
-    return d->store && d->member->propose && daemon_is_synced(d);
 }
 
 /* NULL: @c was answered, or goes on. */
@@ -207,6 +217,7 @@ static struct work *begin(struct api_call *c, const char *node, const char *volu
     w->node = str_copy(d->name);
     w->name = *str_or_empty(volume) ? str_copy(volume) : NULL;
     w->run = run;
+    w->slots = slot_volumes_read(d);
     read_state(w, d);
     return w;
 }
@@ -254,6 +265,7 @@ static void describe(struct work *w, struct volume_state *v, struct volume_info 
     out->services = mem_alloc(k ? k->services_n : 0, sizeof(*out->services));
     for (size_t i = 0; k && i < k->services_n; i++)
         out->services[out->services_n++] = str_copy(k->services[i]);
+    slot_volumes_describe(w->slots, out);
 }
 
 static void work_list(struct work *w)
@@ -353,7 +365,7 @@ void api_volume_create(struct api_call *c, const void *request)
         work_end(w);
         return;
     }
-    if (is_in_touch(c->daemon)) {
+    if (is_in_touch(c->daemon) && !slot_volume_is_name(r->volume)) {
         struct volume *v = &w->create.volume;
         *v = (struct volume){.name = str_copy(r->volume),
                              .options = copy_pairs(r->options, r->options_n),
@@ -383,6 +395,11 @@ static int check_unused(const struct volume_state *v, struct err *err)
 static int check_state(const struct work *w, const char *name, struct err *err)
 {
     const struct known *k = find_known(w, name);
+    if (!w->force && slot_volumes_needed(w->slots, name))
+        return err_set(
+            err, ERR_CONFLICT,
+            "volume %.130s contains the current data of a service: use --force to remove it anyway",
+            name);
     if (!k || w->force)
         return 0;
     if (k->home && k->services_n > 0)
@@ -415,6 +432,16 @@ static int check_snapshots(const struct work *w, const char *name, struct err *e
     return rv;
 }
 
+/* The state is told of slot volumes, so that no task waits for them. */
+static void note_removed(struct work *w, const char *name)
+{
+    if (w->err.code != 0 || w->dry_run || !slot_volume_is_name(name))
+        return;
+    if (!w->forget.node)
+        w->forget.node = str_copy(w->node);
+    LIST_ADD(w->forget.volumes) = str_copy(name);
+}
+
 static void work_remove(struct work *w)
 {
     struct volume_state *volumes;
@@ -427,6 +454,7 @@ static void work_remove(struct work *w)
              check_snapshots(w, w->name, &w->err) == 0)
         volume_remove(w->runtime, w->name, &w->err);
     volume_list_free(volumes, n);
+    note_removed(w, w->name);
 }
 
 /* Between the making of a volume and that of its container nobody is seen to use it. */
@@ -469,6 +497,8 @@ static bool may_prune(const struct work *w, const struct volume_state *v)
     struct err ignored;
     if (v->users_n > 0 || check_snapshots(w, v->name, &ignored) < 0)
         return false;
+    if (slot_volume_is_name(v->name))
+        return !slot_volumes_needed(w->slots, v->name);
     return is_anonymous(v->name) || (w->all && (!k || k->services_n == 0));
 }
 
@@ -493,6 +523,7 @@ static void work_prune(struct work *w)
         describe(w, &volumes[i], &w->reply.volumes[w->reply.volumes_n++]);
         if (!w->dry_run)
             volume_remove(w->runtime, volumes[i].name, &w->err);
+        note_removed(w, volumes[i].name);
     }
     volume_list_free(volumes, n);
 }

@@ -468,6 +468,10 @@ static int check_service_change(struct store *store, const struct caller *caller
         return check_rollback(store, caller, body, err);
     if (kind == CHANGE_ROLLOUT_SET)
         return check_rollout(store, caller, body, err);
+    if (kind == CHANGE_SLOT_ACT) {
+        const struct change_slot_act *change = body;
+        return check_service(caller, change->stack, change->service, err);
+    }
     if (kind == CHANGE_TASK_MOVE)
         return check_move(store, caller, body, err);
     if (kind == CHANGE_JOB_START)
@@ -484,7 +488,7 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
         return 0;
     /* What only a machine says of itself. */
     if (kind == CHANGE_CLUSTER_INIT || kind == CHANGE_NODE_ADD || kind == CHANGE_TASK_REPORT ||
-        kind == CHANGE_PATH_REPORT ||
+        kind == CHANGE_PATH_REPORT || kind == CHANGE_SLOT_CLAIM ||
         (kind == CHANGE_NODE_UPDATE && ((const struct change_node_update *)body)->set_self))
         return refuse_change(caller, kind, err);
     if (caller->token.role == TOKEN_ADMIN)

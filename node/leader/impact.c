@@ -45,6 +45,26 @@ static void say_paths(struct daemon *d, const struct node *node, struct buf *out
     record_free_list(&host_path_type, rows, n);
 }
 
+/* A line for each slot whose volumes are on @node. */
+static void say_slots(struct daemon *d, const struct node *node, struct buf *out)
+{
+    struct slot_data *rows;
+    size_t n;
+    store_list(d->store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(service) struct service service = {0};
+        const struct slot_data *data = &rows[i];
+        if (data->slot != 0 && slot_data_is_used(data) &&
+            str_equal(data->current.node, node->name) &&
+            store_find_service(d->store, data->stack, data->service, &service) == 0)
+            buf_printf(out,
+                       "The anonymous volumes of %s are on %s: it would start without them, unless "
+                       "a drain moves it while it runs.\n",
+                       data->name, node->name);
+    }
+    record_free_list(&slot_data_type, rows, n);
+}
+
 /* --- voters ------------------------------------------------------------------------------------
  */
 
@@ -77,6 +97,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                 volumes[i].name, node->name);
     record_free_list(&volume_type, volumes, n);
     say_paths(d, node, out);
+    say_slots(d, node, out);
     say_solos(d, node, true, "would lose its files, which are on", out);
 }
 

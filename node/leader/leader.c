@@ -10,6 +10,7 @@
 #include "node/leader/steps.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
+#include "scheduler/slot_home.h"
 #include "store/level.h"
 
 struct leader {
@@ -29,7 +30,8 @@ struct leader {
 
 enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
-               1U << TABLE_VOLUME | 1U << TABLE_HOST_PATH | 1U << TABLE_JOB_RUN,
+               1U << TABLE_VOLUME | 1U << TABLE_HOST_PATH | 1U << TABLE_JOB_RUN |
+               1U << TABLE_SLOT_DATA,
     SETTLE_MS = 5,
     SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
     REST_MS = 100,       /* after a round that changed services gave nothing to do */
@@ -52,6 +54,7 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     struct revision *revisions;
     struct volume *volumes;
     struct job_run *runs;
+    struct slot_data *slot_data;
     struct network *networks;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &view.nodes_n);
     store_list(store, TABLE_SERVICE, BY_NONE, 0, &services, &view.services_n);
@@ -61,6 +64,9 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     store_list(store, TABLE_JOB_RUN, BY_NONE, 0, &runs, &view.runs_n);
     store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &view.networks_n);
     view.networks = networks;
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &slot_data, &view.slot_data_n);
+    slot_home_sort(slot_data, view.slot_data_n);
+    view.slot_data = slot_data;
     view.runs = runs;
     view.nodes = nodes;
     view.services = services;
@@ -88,6 +94,7 @@ void view_release(struct view *view)
     free_rows(&host_path_type, view->paths, view->paths_n);
     free_rows(&volume_type, view->volumes, view->volumes_n);
     free_rows(&network_type, view->networks, view->networks_n);
+    free_rows(&slot_data_type, view->slot_data, view->slot_data_n);
     free_rows(&job_run_type, view->runs, view->runs_n);
     memset(view, 0, sizeof(*view));
 }

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/status/diagnose_slots.h"
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_version.h"
@@ -330,6 +331,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     struct looked l = {.view = view, .service = s, .name = name};
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
         return;
+    diagnose_slots(view, s, to);
     if (s->stopped) {
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
         return;

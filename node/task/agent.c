@@ -71,6 +71,7 @@ void agent_free(struct agent *a)
     record_release(&health_spec_type, &a->check);
     agent_problem_release(&a->problem);
     hooks_release(a);
+    slot_gate_reset(a);
     free(a->netns);
     free(a);
 }
@@ -215,7 +216,7 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
 {
     bool starting = state == TASK_FETCHING || state == TASK_CREATING || state == TASK_STARTING;
     bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
-                  a->reason == REASON_WAITING_FOR_NETWORK;
+                  a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA;
     return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
 }
 
@@ -787,6 +788,7 @@ static void step_work(struct agent *a, int64_t now)
             break;
         }
         agent_say(a, TASK_CREATING, REASON_NONE, "");
+        slot_gate_reset(a);
         agent_run_create(a);
         break;
     case AGENT_START:
@@ -811,6 +813,8 @@ static void step_work(struct agent *a, int64_t now)
                       "waits for its lease: a leader must confirm it");
             break;
         }
+        if (slot_gate_holds(a))
+            break;
         a->run++;
         a->started_ms = 0;
         a->deadline_ms = a->spec.single ? agent_lease_until_ms(a) : 0;
@@ -876,6 +880,8 @@ void agent_step(struct agent *a)
         return;
     step_clock(a, now);
     step_work(a, now);
+    if (!a->busy)
+        slot_gate_step(a);
     if (a->phase == AGENT_RUN && hooks_post_start(a))
         health_step(a);
     report_problem(a);

@@ -22,6 +22,7 @@
 
 #include "base/err.h"
 #include "node/task/agent_problem.h"
+#include "node/task/slot_gate.h"
 #include "runtime/container/container.h"
 #include "store/model.h"
 
@@ -74,6 +75,7 @@ struct agent {
     int64_t files_ms;           /* boot time before which that is not tried again */
     unsigned limits_due; /* those (container_update_field) of the spec that the container lacks */
 
+    struct slot_gate gate;
     struct hooks *hooks; /* under way (hooks.h), or NULL */
 
     /* Health: see health.c. */
@@ -166,7 +168,7 @@ void agent_run_look(struct agent *a);
 void agent_run_signal(struct agent *a);
 /* Kill all of its processes. */
 void agent_run_kill(struct agent *a);
-/* Remove the container, its network namespace and its volumes without a name. */
+/* Remove the container, its network namespace and the volumes that are its own. */
 void agent_run_remove(struct agent *a);
 /* Change what a->limits_due says while it runs. */
 void agent_run_limits(struct agent *a);

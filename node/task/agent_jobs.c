@@ -28,6 +28,7 @@
 #include "runtime/volume/volume.h"
 #include "store/docker_access.h"
 #include "store/options.h"
+#include "store/storage.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
@@ -53,7 +54,9 @@ struct agent_job {
     struct content_files files; /* configs and secrets */
     size_t volumes_n;
     struct volume *volumes; /* of each mount what the state says; zeroed: nothing */
-    bool keeps_log;         /* when the container is removed */
+    struct slot_owner owner;
+    bool may_be_legacy; /* see slot_mounts.h */
+    bool keeps_log;     /* when the container is removed */
     struct stopped_log log;
     char *stack;
     struct service service;   /* zeroed unless it mounts copies of files */
@@ -132,6 +135,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
                 store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &job->service);
+        job->owner = slot_owner_of(&a->task, &a->spec);
         job->beside = (struct task_files){.runtime = job->runtime,
                                           .service = &job->service,
                                           .node_id = a->daemon->id,
@@ -260,13 +264,14 @@ void agent_run_fetch(struct agent *a)
 
 void agent_cancel_fetch(struct agent *a)
 {
+    slot_gate_cancel(a);
     if (a->fetching)
         atomic_store(&a->fetching->cancelled, true);
 }
 
 /* --- create ---------------------------------------------------------------------------------- */
 
-/* An anonymous volume belongs to its task: a folder of its container's own name. */
+/* An anonymous volume of a job or a single container is named after the container. */
 static char *volume_name(const struct agent_job *job, const struct mount_spec *mount, size_t i)
 {
     if (*str_or_empty(mount->source))
@@ -317,6 +322,8 @@ static int prepare_mounts(struct agent_job *job, char **paths)
     int rv = probe_mounts(job);
     for (size_t i = 0; i < job->spec.mounts_n && rv == 0; i++) {
         const struct mount_spec *m = &job->spec.mounts[i];
+        if (job->owner.kept && storage_of_mount(m, NULL) == STORAGE_SLOT)
+            continue; /* slot_gate.h */
         if (task_files_has(&job->beside, i)) {
             rv = task_files_mount(&job->beside, i, &paths[i], &job->err);
         } else if (m->kind == MOUNT_VOLUME) {
@@ -389,7 +396,10 @@ static void create_container(struct agent_job *job, char *const *paths)
                                           .file_sources = files},
                    &spec);
     job->err = (struct err){0};
-    int rv = container_create(job->runtime, &spec, &job->err);
+    int rv =
+        spec_is_solo(&job->spec) ? 0 : slot_mounts_add(job->runtime, &job->owner, &spec, &job->err);
+    if (rv == 0)
+        rv = container_create(job->runtime, &spec, &job->err);
     if (rv == ERR_EXISTS && container_is_damaged(job->runtime, job->id)) {
         log_warn("node", "the files of %s were corrupt: recreating it", job->id);
         job->err = (struct err){0};
@@ -577,6 +587,8 @@ static void work_remove(void *arg)
 {
     struct agent_job *job = arg;
     struct err err;
+    if (job->may_be_legacy && slot_mounts_rescue(job->runtime, &job->owner, job->id, &job->err) < 0)
+        return;
     if (job->keeps_log && log_keep(job->runtime, job->id, job->log.name, &err) < 0) {
         job->keeps_log = false;
         if (err.code != ERR_NOTFOUND)
@@ -584,7 +596,8 @@ static void work_remove(void *arg)
     }
     if (container_remove(job->runtime, job->id, &job->err) < 0 ||
         (!job->shares && network_netns_remove(job->netns, &job->err) < 0) ||
-        memfiles_remove(job->runtime, job->id, &job->err) < 0)
+        memfiles_remove(job->runtime, job->id, &job->err) < 0 ||
+        slot_mounts_remove_own(job->runtime, job->id, &job->err) < 0)
         return;
     files_copy_release(job->runtime, job->id);
     for (size_t i = 0; i < job->spec.mounts_n; i++) {
@@ -607,6 +620,7 @@ static void done_remove(struct agent_job *job)
 void agent_run_remove(struct agent *a)
 {
     struct agent_job *job = new_job(a, done_remove, true);
+    job->may_be_legacy = job->owner.kept && a->run > 0 && (!a->gate.known || a->gate.mounts.legacy);
     job->keeps_log = stopped_log_of(a->daemon, &a->task, &job->log);
     jobs_run(a->daemon->jobs, work_remove, on_done, job);
 }

@@ -122,7 +122,8 @@ static void work_stray(void *arg)
 {
     struct stray *s = arg;
     struct runtime *rt = s->reconcile->daemon->runtime;
-    if (container_remove(rt, s->id, &s->err) < 0)
+    if (slot_mounts_rescue(rt, NULL, s->id, &s->err) < 0 ||
+        container_remove(rt, s->id, &s->err) < 0)
         return;
     network_netns_remove(s->netns, &s->err);
     files_copy_release(rt, s->id);
@@ -167,6 +168,11 @@ static struct agent *find_agent(struct reconcile *r, int64_t task_id)
         if (a->task_id == task_id)
             return a;
     return NULL;
+}
+
+struct agent *reconcile_find(struct reconcile *r, int64_t task_id)
+{
+    return find_agent(r, task_id);
 }
 
 static void add_agent(struct reconcile *r, const struct task *task)
@@ -414,7 +420,8 @@ void reconcile_on_change(struct reconcile *r, unsigned tables)
     path_watch_on_change(r->paths, tables);
     if (tables & 1U << TABLE_SERVICE)
         r->kept.check_due = true;
-    if (!(tables & 1U << TABLE_TASK))
+    /* Slot volumes are recorded as soon as the feature level allows it. */
+    if (!(tables & (1U << TABLE_TASK | 1U << TABLE_CLUSTER)))
         return;
     r->dirty = true;
     reconcile_wake(r);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "node/task/slot_mounts.h"
 #include "node/task/standalone.h"
 #include "node/task/task_container.h"
 #include "runtime/container/mount_probe.h"
@@ -79,6 +80,21 @@ static int remove_volumes(struct standalone_job *job)
     return 0;
 }
 
+/* The VOLUMEs of its image are anonymous volumes too. */
+static int add_image_volumes(struct standalone_job *job, struct container_spec *spec)
+{
+    size_t first = spec->mounts_n;
+    int rv = slot_mounts_add(job->runtime, &(struct slot_owner){0}, spec, &job->err);
+    for (size_t i = first; i < spec->mounts_n && rv == 0; i++) {
+        const char *name = strrchr(spec->mounts[i].source, '/') + 1;
+        cleanup_free char *path = NULL;
+        rv = volume_ensure(job->runtime, name, &path, &job->err);
+        if (rv == 0)
+            LIST_ADD(job->record.volumes) = str_copy(name);
+    }
+    return rv;
+}
+
 static int create_container(struct standalone_job *job, char *const *paths)
 {
     cleanup_free char *netns = netns_path(job);
@@ -94,7 +110,10 @@ static int create_container(struct standalone_job *job, char *const *paths)
                                           .resolv_conf = job->record.network_host ? NULL : nobody,
                                           .mount_sources = paths},
                    &spec);
-    int rv = container_create(job->runtime, &spec, &job->err);
+    /* With a user namespace nothing would fill them; the writable layer lives just as long. */
+    int rv = options_have_userns(&spec.options) ? 0 : add_image_volumes(job, &spec);
+    if (rv == 0)
+        rv = container_create(job->runtime, &spec, &job->err);
     record_release(&container_spec_type, &spec);
     return rv;
 }

@@ -39,6 +39,12 @@ const char *container_exits_dir(const struct runtime *rt)
     return rt->exits_dir;
 }
 
+char *container_file_path(const struct runtime *rt, const char *id, const char *name)
+{
+    cleanup_free char *dir = container_data_dir(rt, id);
+    return str_printf("%s/%s", dir, name);
+}
+
 /* What cannot be honoured on this machine is refused now, not at the first start. */
 static int check_machine(struct runtime *rt, const struct container_spec *spec, struct err *err)
 {

@@ -85,6 +85,10 @@ int container_kill(struct runtime *rt, const char *id, struct err *err);
 int container_state(struct runtime *rt, const char *id, struct container_state *ret_state,
                     struct err *err);
 
+/* The path of file @name among the durable files of container @id, which are removed with it. The
+ * caller frees it. */
+char *container_file_path(const struct runtime *rt, const char *id, const char *name);
+
 /* Ids of all containers on this machine, in order; free with image_strings_free(). */
 int container_list(struct runtime *rt, char ***ret_ids, struct err *err);
 

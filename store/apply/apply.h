@@ -217,6 +217,18 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
 void volume_deploy(struct apply *apply, const struct stack *stack,
                    const struct deploy_volume *given);
 
+/* --- apply_slot_data.c --------------------------------------------------------------------- */
+
+/* Give @task, a new one of @service on @node, the generation of its slot volumes. */
+void slot_data_place(struct apply *apply, const struct service *service, const struct node *node,
+                     struct task *task);
+
+/* True when a slot of @service has slot volumes. */
+bool slot_data_exists(struct apply *apply, const struct service *service);
+
+/* Tasks that are placed for the present revision of @service get new slot volumes. */
+void slot_data_renew(struct apply *apply, const struct service *service);
+
 /* --- apply_content.c ----------------------------------------------------------------------- */
 
 /* Refuse (ERR_INVALID) configs and secrets that @spec of a service of @stack has and that are not

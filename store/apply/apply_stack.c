@@ -306,8 +306,9 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
         deploy->touched[deploy->services_n - 1] = true;
         deploy->renewed[deploy->services_n - 1] = true;
     } else {
+        bool renews = deploy->change->renew_volumes && slot_data_exists(deploy->apply, service);
         struct spec spec = given->spec; /* borrowed */
-        spec.restarts = service->spec.restarts;
+        spec.restarts = service->spec.restarts + renews;
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;
@@ -317,6 +318,8 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
                                  deploy->services_n))
             deploy->touched[service - deploy->services] = true;
     }
+    if (deploy->change->renew_volumes)
+        slot_data_renew(deploy->apply, service);
     if (!deploy->fixed_first)
         return service_settle_addresses(deploy->apply, service, err);
     service_claim_addresses(deploy->apply, service);

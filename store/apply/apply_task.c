@@ -210,6 +210,7 @@ static int place(struct apply *apply, const struct service *service, const struc
                         .state_ms = apply->now_ms};
     if (change->beside)
         inherit_failures(apply, &task);
+    slot_data_place(apply, service, node, &task);
     int rv = 0;
     for (size_t i = 0; i < spec->networks_n && rv == 0; i++)
         rv = task_take_address(apply, &task, &spec->networks[i], err);

@@ -46,6 +46,9 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
 /* Mounts. */
 json_t *docker_mounts_show(const struct spec *spec);
 
+/* The same for container @c, with the slot volumes of its task. */
+json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c);
+
 /* --- container_network.c ---------------------------------------------------------------------- */
 
 /* Read the networks, links and ports. */

@@ -113,7 +113,7 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
                      (json_int_t)(since > 0 && run > since ? run - since : 0), "Driver", "overlay2",
                      "Platform", "linux", "LogPath", "", "ExecIDs", "GraphDriver", "Name",
                      "overlay2", "Data", "HostConfig", host, "Config", config, "Mounts",
-                     docker_mounts_show(&c->spec), "NetworkSettings", net);
+                     docker_mounts_of(d, c), "NetworkSettings", net);
 }
 
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)

@@ -4,6 +4,8 @@
 #include "base/list.h"
 #include "node/common/daemon.h"
 #include "node/docker/container/container.h"
+#include "node/task/slot_mounts.h"
+#include "store/storage.h"
 
 enum {
     MOUNTS_MAX = 256,
@@ -180,6 +182,31 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
     if (spec->mounts_n + spec->options.tmpfs_n > MOUNTS_MAX)
         return err_set(err, ERR_INVALID, "too many mounts (limit %d)", MOUNTS_MAX);
     return 0;
+}
+
+json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c)
+{
+    const struct slot_owner owner = slot_owner_of(&c->task, &c->spec);
+    cleanup_free char *row = slot_data_name(owner.stack, owner.service, owner.slot, c->node);
+    cleanup_of(slot_data) struct slot_data data = {0};
+    cleanup_of(spec) struct spec spec = {0};
+    if (!c->task.id || !owner.kept || store_find(d->store, TABLE_SLOT_DATA, row, &data) < 0 ||
+        data.unused)
+        return docker_mounts_show(&c->spec);
+    record_copy(&spec_type, &c->spec, &spec);
+    for (size_t i = 0; i < data.current.targets_n; i++)
+        if (!is_taken(&spec, data.current.targets[i]))
+            LIST_ADD(spec.mounts) =
+                (struct mount_spec){.target = str_copy(data.current.targets[i])};
+    for (size_t i = 0; i < spec.mounts_n; i++) {
+        struct mount_spec *m = &spec.mounts[i];
+        cleanup_free char *target = clean_target(m->target);
+        if (storage_of_mount(m, NULL) != STORAGE_SLOT)
+            continue;
+        free(m->source);
+        m->source = slot_owner_volume(&owner, target);
+    }
+    return docker_mounts_show(&spec);
 }
 
 json_t *docker_mounts_show(const struct spec *spec)

@@ -90,6 +90,8 @@ static const struct {
     {"service.halt", "yynn"},
     {"service.history", "yyyy"},
     {"service.why", "yyyy"},
+    {"slot.list", "yyyy"},
+    {"slot.act", "yynn"},
     {"task.move", "yynn"},
     {"job.list", "yyyy"},
     {"service.foresee", "yyyy"},
@@ -267,12 +269,13 @@ static const int kinds[] = {
 static int expected_change(enum who who, int kind)
 {
     bool machines = kind == CHANGE_CLUSTER_INIT || kind == CHANGE_NODE_ADD ||
-                    kind == CHANGE_PATH_REPORT || kind == CHANGE_TASK_REPORT;
+                    kind == CHANGE_PATH_REPORT || kind == CHANGE_TASK_REPORT ||
+                    kind == CHANGE_SLOT_CLAIM;
     bool deploy = kind == CHANGE_STACK_DEPLOY || kind == CHANGE_STACK_REMOVE ||
                   kind == CHANGE_SERVICE_SCALE || kind == CHANGE_SERVICE_STOP ||
                   kind == CHANGE_SERVICE_RESTART || kind == CHANGE_SERVICE_RETIRE ||
                   kind == CHANGE_SERVICE_ROLLBACK || kind == CHANGE_INGRESS_PAUSE ||
-                  kind == CHANGE_INGRESS_WEIGHT;
+                  kind == CHANGE_INGRESS_WEIGHT || kind == CHANGE_SLOT_ACT;
     bool by_hand = kind == CHANGE_CONTENT_ADD || kind == CHANGE_CONTENT_REMOVE ||
                    kind == CHANGE_NETWORK_CREATE || kind == CHANGE_NETWORK_REMOVE ||
                    kind == CHANGE_VOLUME_CREATE || kind == CHANGE_PUSHED_ADD ||

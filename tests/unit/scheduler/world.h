@@ -45,6 +45,8 @@ struct world {
     size_t revisions_n;
     struct volume volumes[8];
     size_t volumes_n;
+    const struct slot_data *slot_data;
+    size_t slot_data_n;
     struct job_run runs[64];
     size_t runs_n;
     struct outage outages[16];
@@ -127,6 +129,8 @@ static inline void world_plan(const struct world *w, struct plan *plan)
                         .revisions_n = w->revisions_n,
                         .volumes = w->volumes,
                         .volumes_n = w->volumes_n,
+                        .slot_data = w->slot_data,
+                        .slot_data_n = w->slot_data_n,
                         .runs = w->runs,
                         .runs_n = w->runs_n,
                         .outages = w->outages,

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_slots - what slot.list answers about slot volumes (store/slot_data.h), and what slot.act
+ * takes.
+ */
+#ifndef WHERRY_CLUSTER_API_API_SLOTS_H
+#define WHERRY_CLUSTER_API_API_SLOTS_H
+
+#include "base/record/record.h"
+
+/* One current slot volume. */
+struct slot_volume_info {
+    char *name;
+    char *task;    /* "app.db.1", or "app.agent@n2" of a global service */
+    char *service; /* "app.db" */
+    char *target;
+    char *node;
+    bool used;   /* the slot's tasks mount it */
+    bool moving; /* a task on another node has yet to copy it */
+} RECORD(slot_volume_info);
+
+struct slot_list_reply {
+    struct slot_volume_info *volumes;
+    size_t volumes_n;
+} RECORD(slot_list_reply);
+
+struct slot_act_request {
+    char *name;   /* "app.db" or "app.db.1" */
+    char *action; /* "recover", "dismiss" or "renew" */
+} RECORD(slot_act_request);
+
+#endif

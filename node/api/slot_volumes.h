@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * slot_volumes - whose a slot volume on this node is, for volume.list, volume.remove and
+ * volume.prune.
+ *
+ * Read the state on the loop; the copy may then be used on any thread.
+ */
+#ifndef WHERRY_NODE_API_SLOT_VOLUMES_H
+#define WHERRY_NODE_API_SLOT_VOLUMES_H
+
+#include <stdbool.h>
+
+struct daemon;
+struct slot_volumes;
+struct volume_info;
+
+/* Copy what the state of @d says, if it has one. */
+struct slot_volumes *slot_volumes_read(struct daemon *d);
+
+/* Free the copy. NULL is fine. */
+void slot_volumes_free(struct slot_volumes *volumes);
+
+/* If @info is a slot volume, add its slot, stack and service, and whether it is the current one. */
+void slot_volumes_describe(const struct slot_volumes *volumes, struct volume_info *info);
+
+/* True when @name is a slot volume that a service needs, or may need for all this node knows. */
+bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name);
+
+#endif

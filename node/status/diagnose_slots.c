@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/diagnose_slots.h"
+
+#include "base/base.h"
+#include "base/plural.h"
+#include "base/reason.h"
+#include "store/slot_data.h"
+
+static const struct node *find_node(const struct view *view, const char *name)
+{
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (str_equal(view->nodes[i].name, name))
+            return &view->nodes[i];
+    return NULL;
+}
+
+/* Returns true when the old data can still be recovered. */
+static bool put_place(const struct view *view, const struct slot_data *data, struct buf *text)
+{
+    const struct slot_copy *old = &data->previous;
+    if (old->targets_n == 0) {
+        buf_printf(text, "it was on an earlier machine named %s", str_or_empty(old->node));
+        return false;
+    }
+    const struct node *node = find_node(view, old->node);
+    cleanup_free char *volume =
+        slot_volume_name(data->stack, data->service, data->slot, old->generation, old->targets[0]);
+    buf_printf(text, "the old data is in volume %s on %s", volume, old->node);
+    if (!node || node->status != NODE_UP)
+        buf_puts(text, node ? ", which is down" : ", which was removed");
+    return node != NULL;
+}
+
+void diagnose_slots(const struct view *view, const struct service *service, struct health_reply *to)
+{
+    const struct slot_data *first = NULL;
+    int64_t others = 0;
+    for (size_t i = 0; i < view->slot_data_n; i++) {
+        const struct slot_data *data = &view->slot_data[i];
+        if (data->lost_ms == 0 || data->unused || !str_equal(data->stack, service->stack) ||
+            !str_equal(data->service, service->name))
+            continue;
+        others += first != NULL;
+        first = first ? first : data;
+    }
+    if (!first || service->removed)
+        return;
+    cleanup_buf struct buf text = BUF_INIT, advice = BUF_INIT;
+    cleanup_free char *name = str_printf("%s.%s", service->stack, service->name);
+    buf_printf(&text, "%s started without its data", first->name);
+    if (others > 0)
+        buf_printf(&text, ", as did %" PRId64 " other task%s", others, plural(others));
+    buf_puts(&text, "; ");
+    if (put_place(view, first, &text))
+        buf_printf(&advice, "run 'wherry volume recover %s' to go back to the old data; ", name);
+    buf_printf(&advice, "if the data does not matter, run 'wherry volume recover --dismiss %s'",
+               name);
+    diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_WARNING, "service", name, advice.data,
+                 "%s", text.data);
+}

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/slot_gate.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/reason.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/images/blobs.h"
+#include "node/images/daemon_parts.h"
+#include "node/member/daemon_parts.h"
+#include "node/member/propose.h"
+#include "node/task/agent.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+#include "node/task/slot_copy.h"
+#include "store/level.h"
+
+#include <stdatomic.h>
+
+enum {
+    CLAIM_RETRY_MS = 1000,
+};
+
+struct slot_job {
+    struct agent *agent;
+    struct runtime *runtime;
+    struct slot_owner owner;
+    char id[24];
+    bool never_ran;
+    bool discarded; /* the container was removed, to be created again */
+    struct slot_mounts mounts;
+    struct slot_copy current; /* the slot's, when the job began */
+    bool other_machine;       /* … whose node's name another machine has now */
+    struct slot_source source;
+    atomic_bool cancelled;
+    const atomic_bool *giving_up;
+    struct err err;
+    void (*done)(struct agent *a, struct slot_job *job);
+};
+
+/* --- what the state says ---------------------------------------------------------------------- */
+
+static bool find_data(const struct agent *a, struct slot_data *ret_data)
+{
+    const struct slot_owner owner = slot_owner_of(&a->task, &a->spec);
+    cleanup_free char *name =
+        slot_data_name(owner.stack, owner.service, owner.slot, a->daemon->name);
+    return owner.kept && store_find(a->daemon->store, TABLE_SLOT_DATA, name, ret_data) == 0;
+}
+
+static bool owns(const struct agent *a, const struct slot_data *data)
+{
+    return slot_copy_is(&data->current, a->daemon->name, a->task.volume_generation);
+}
+
+static bool is_same_machine(const struct agent *a, const struct slot_copy *copy)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_find(a->daemon->store, TABLE_NODE, str_or_empty(copy->node), &node) == 0 &&
+           node.joined_ms == copy->node_joined_ms;
+}
+
+/* Another task of the slot may still write, on a node that will say when it has stopped. */
+static bool has_writer(const struct agent *a)
+{
+    struct store *store = a->daemon->store;
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(store, TABLE_TASK, BY_SERVICE_ID, a->task.service_id, &tasks, &n);
+    for (size_t i = 0; i < n && !found; i++) {
+        const struct task *t = &tasks[i];
+        cleanup_of(node) struct node node = {0};
+        found = t->id != a->task_id && t->slot == a->task.slot && t->desired != DESIRED_READY &&
+                !task_is_terminal(t->state) &&
+                store_get(store, TABLE_NODE, t->node_id, &node) == 0 && node.status == NODE_UP;
+    }
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
+/* An agent here of a task of the same slot that has run and is not removed yet. */
+static const struct agent *find_predecessor(const struct agent *a)
+{
+    const struct agent *other = reconcile_agents(a->daemon->task->reconcile);
+    for (; other; other = other->next)
+        if (other != a && other->phase != AGENT_GONE && other->run > 0 &&
+            other->task.slot == a->task.slot && str_equal(other->task.stack, a->task.stack) &&
+            str_equal(other->task.service, a->task.service))
+            return other;
+    return NULL;
+}
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+struct claim {
+    struct daemon *daemon;
+    int64_t task_id;
+};
+
+static void on_claimed(void *arg, const struct change_result *result)
+{
+    cleanup_free struct claim *claim = arg;
+    if (claim->daemon->stopping)
+        return;
+    struct agent *a = reconcile_find(claim->daemon->task->reconcile, claim->task_id);
+    if (!a)
+        return;
+    a->gate.claiming = false;
+    if (result->err.code != 0) {
+        log_info("node", "cannot record the volumes of %s: %s", a->id, result->err.msg);
+        a->gate.retry_ms = clock_boot_ms() + CLAIM_RETRY_MS;
+    }
+    agent_step(a);
+}
+
+static void claim(struct agent *a, enum slot_outcome outcome, const struct slot_copy *from)
+{
+    const struct slot_mounts *mounts = &a->gate.mounts;
+    struct change_slot_claim change = {.task_id = a->task_id,
+                                       .outcome = outcome,
+                                       .from_node = from->node,
+                                       .from_generation = from->generation};
+    if (a->gate.claiming || clock_boot_ms() < a->gate.retry_ms)
+        return;
+    if (outcome == SLOT_KEPT) {
+        change.targets = mounts->targets;
+        change.targets_n = mounts->targets_n;
+    }
+    struct claim *pending = mem_alloc(1, sizeof(*pending));
+    *pending = (struct claim){.daemon = a->daemon, .task_id = a->task_id};
+    a->gate.claiming = true;
+    propose_change(a->daemon->member->propose, CHANGE_SLOT_CLAIM, &change, NULL, PROPOSE_TIMEOUT_MS,
+                   on_claimed, pending);
+}
+
+static bool is_recorded(const struct agent *a, const struct slot_data *data)
+{
+    const struct slot_mounts *mounts = &a->gate.mounts;
+    if (mounts->targets_n == 0)
+        return data->id == 0 || data->unused;
+    bool all = owns(a, data) && !data->unused && is_same_machine(a, &data->current);
+    for (size_t i = 0; i < mounts->targets_n; i++)
+        all &= slot_copy_has(&data->current, mounts->targets[i]);
+    return all;
+}
+
+/* Of a task whose volumes exist. */
+static void record_volumes(struct agent *a)
+{
+    struct slot_gate *gate = &a->gate;
+    cleanup_of(slot_data) struct slot_data data = {0};
+    if (gate->claimed || gate->claiming || store_level(a->daemon->store) < SLOT_DATA_LEVEL)
+        return;
+    bool usable = !find_data(a, &data) || owns(a, &data);
+    if (a->row_gone || is_recorded(a, &data) || (!usable && a->task.desired != DESIRED_RUN))
+        gate->claimed = true;
+    else if (usable || gate->mounts.targets_n == 0)
+        claim(a, SLOT_KEPT, &data.current);
+    else if (!has_writer(a)) /* it started before the other node's claim was known */
+        claim(a, SLOT_MISSED, &data.current);
+}
+
+/* --- jobs ------------------------------------------------------------------------------------- */
+
+static void on_done(void *arg)
+{
+    struct slot_job *job = arg;
+    struct agent *a = job->agent;
+    a->busy = false;
+    a->gate.job = NULL;
+    if (!a->daemon->stopping) {
+        job->done(a, job);
+        agent_step(a);
+    }
+    slot_mounts_release(&job->mounts);
+    record_release(&slot_copy_type, &job->current);
+    free(job);
+}
+
+static struct slot_job *new_job(struct agent *a, const struct slot_copy *current,
+                                void (*done)(struct agent *a, struct slot_job *job))
+{
+    check(!a->busy);
+    struct slot_job *job = mem_alloc(1, sizeof(*job));
+    job->agent = a;
+    job->runtime = a->daemon->runtime;
+    job->owner = slot_owner_of(&a->task, &a->spec);
+    str_fill(job->id, sizeof(job->id), a->id);
+    job->never_ran = a->run == 0;
+    job->giving_up = &a->daemon->giving_up;
+    job->done = done;
+    if (current && current->targets_n > 0) {
+        record_copy(&slot_copy_type, current, &job->current);
+        job->other_machine = !is_same_machine(a, current);
+    }
+    a->busy = true;
+    a->gate.job = job;
+    return job;
+}
+
+static void work_read(void *arg)
+{
+    struct slot_job *job = arg;
+    struct err ignored;
+    if (slot_mounts_read(job->runtime, &job->owner, job->id, &job->mounts, &job->err) < 0 ||
+        !job->mounts.legacy)
+        return;
+    if (job->never_ran)
+        job->discarded = container_remove(job->runtime, job->id, &job->err) == 0;
+    else
+        slot_mounts_note(job->runtime, &job->owner, job->id, &ignored);
+}
+
+static void done_read(struct agent *a, struct slot_job *job)
+{
+    bool starts = a->phase == AGENT_START;
+    if (job->discarded && starts) {
+        a->phase = AGENT_CREATE;
+    } else if (starts && (job->err.code == ERR_NOTFOUND || job->err.code == ERR_CORRUPT)) {
+        agent_on_started(a, &job->err);
+    } else if (starts && job->err.code != 0) {
+        agent_on_created(a, &job->err);
+    } else {
+        a->gate.mounts = job->mounts;
+        a->gate.known = job->err.code == 0;
+        a->gate.claimed = job->err.code != 0; /* nothing can be said until its next start */
+        job->mounts = (struct slot_mounts){0};
+    }
+}
+
+static void read_mounts(struct agent *a)
+{
+    jobs_run(a->daemon->jobs, work_read, on_done, new_job(a, NULL, done_read));
+}
+
+/* The slot's data is not on the node that should have it. */
+static void on_missing(struct agent *a, const struct slot_job *job)
+{
+    struct err err;
+    if (job->other_machine) {
+        claim(a, SLOT_MISSED, &job->current);
+        return;
+    }
+    cleanup_free char *name =
+        job->owner.slot != 0
+            ? slot_data_name(job->owner.stack, job->owner.service, job->owner.slot, NULL)
+            : str_printf("%s.%s", job->owner.stack, job->owner.service);
+    err_set_reason(&err, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, name,
+                   "its data is gone from %.40s (%.110s); restore it, or run 'wherry volume renew "
+                   "%.60s'",
+                   job->current.node, job->err.msg, name);
+    agent_on_created(a, &err);
+}
+
+static void work_prepare(void *arg)
+{
+    struct slot_job *job = arg;
+    slot_mounts_prepare(job->runtime, &job->owner, job->id, &job->current, &job->err);
+}
+
+static void done_prepare(struct agent *a, struct slot_job *job)
+{
+    if (job->err.code == 0)
+        a->gate.open = true;
+    else if (job->err.code == ERR_NOTFOUND && job->current.targets_n > 0)
+        on_missing(a, job);
+    else
+        agent_on_created(a, &job->err);
+}
+
+static bool on_progress(void *arg, const char *text)
+{
+    struct slot_job *job = arg;
+    (void)text;
+    return !atomic_load(&job->cancelled) && !atomic_load(job->giving_up);
+}
+
+static void work_copy(void *arg)
+{
+    struct slot_job *job = arg;
+    struct slot_owner former = job->owner;
+    former.generation = job->current.generation;
+    for (size_t i = 0; i < job->current.targets_n && job->err.code == 0; i++) {
+        cleanup_free char *from = slot_owner_volume(&former, job->current.targets[i]);
+        cleanup_free char *to = slot_owner_volume(&job->owner, job->current.targets[i]);
+        slot_copy_volume(&job->source, from, to, &job->err);
+    }
+}
+
+static void done_copy(struct agent *a, struct slot_job *job)
+{
+    if (job->err.code == 0) {
+        claim(a, SLOT_COPIED, &job->current);
+    } else if (job->err.reason == REASON_NO_SUCH_VOLUME) {
+        on_missing(a, job);
+    } else if (job->err.code != ERR_CANCELED || on_progress(job, "")) {
+        err_wrap(&job->err, "copy its data from %s", job->current.node);
+        agent_on_created(a, &job->err);
+    }
+}
+
+static void copy_from(struct agent *a, const struct node *node, const struct slot_copy *current)
+{
+    struct daemon *d = a->daemon;
+    cleanup_free char *text = str_printf("copying its data from %s", node->name);
+    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_DATA, text);
+    struct slot_job *job = new_job(a, current, done_copy);
+    job->source = (struct slot_source){.runtime = d->runtime,
+                                       .exchanges = blobs_exchanges(d->images->blobs),
+                                       .node_id = node->id == d->id ? 0 : node->id,
+                                       .progress = on_progress,
+                                       .arg = job};
+    /* Not copy_jobs: two nodes that copy from each other need those to pack. */
+    jobs_run(d->image_jobs, work_copy, on_done, job);
+}
+
+/* --- the gate --------------------------------------------------------------------------------- */
+
+/* As long as its tasks would wait for @node, which is down (scheduler/patience.h). */
+static bool waits_for_node(const struct agent *a, const struct node *node)
+{
+    int64_t patience_ms = a->spec.failover_ms;
+    return node->id != 0 && node->availability != AVAILABLE_DRAIN && patience_ms != 0 &&
+           (patience_ms < 0 || daemon_now_ms(a->daemon) - node->status_ms < patience_ms);
+}
+
+static void wait_for_predecessor(struct agent *a)
+{
+    agent_say(a, TASK_WAITING, REASON_WAITING_FOR_DATA,
+              "waits for the previous task to release its volumes");
+}
+
+/* The slot's current data is not this task's generation. */
+static void take_over(struct agent *a, const struct slot_data *data)
+{
+    const struct slot_copy *current = &data->current;
+    cleanup_of(node) struct node node = {0};
+    bool up = store_find(a->daemon->store, TABLE_NODE, str_or_empty(current->node), &node) == 0 &&
+              node.status == NODE_UP;
+    if (a->task.renews_volumes) {
+        claim(a, SLOT_RENEWED, current);
+    } else if (current->targets_n == 0) {
+        claim(a, SLOT_COPIED, current);
+    } else if (has_writer(a)) {
+        wait_for_predecessor(a);
+    } else if (up) {
+        copy_from(a, &node, current);
+    } else if (waits_for_node(a, &node)) {
+        cleanup_free char *text = str_printf("its data is on %s, which is down", node.name);
+        agent_say(a, TASK_WAITING, REASON_VOLUME_UNAVAILABLE, text);
+    } else {
+        claim(a, SLOT_MISSED, current);
+    }
+}
+
+bool slot_gate_holds(struct agent *a)
+{
+    struct slot_gate *gate = &a->gate;
+    if (spec_is_solo(&a->spec))
+        return false;
+    if (!gate->known) {
+        read_mounts(a);
+        return true;
+    }
+    if (gate->open || gate->mounts.legacy || (!gate->mounts.targets_n && !gate->mounts.has_own)) {
+        gate->open = false;
+        record_volumes(a);
+        return false;
+    }
+    if (a->run == 0 && (gate->claiming || clock_boot_ms() < gate->retry_ms))
+        return true;
+    const struct agent *predecessor = gate->mounts.targets_n ? find_predecessor(a) : NULL;
+    if (predecessor) {
+        /* Without a row the scheduler waits for this task to start first. */
+        if (store_level(a->daemon->store) < SLOT_DATA_LEVEL && predecessor->task_id < a->task_id &&
+            predecessor->task.desired == DESIRED_RUN && !predecessor->halted)
+            reconcile_replace(a->daemon->task->reconcile, predecessor->id);
+        wait_for_predecessor(a);
+        return true;
+    }
+    cleanup_of(slot_data) struct slot_data data = {0};
+    bool foreign = find_data(a, &data) && !owns(a, &data);
+    if (foreign && a->run == 0)
+        take_over(a, &data);
+    else
+        jobs_run(a->daemon->jobs, work_prepare, on_done,
+                 new_job(a, foreign ? NULL : &data.current, done_prepare));
+    return true;
+}
+
+void slot_gate_step(struct agent *a)
+{
+    bool has_run = a->phase == AGENT_RUN || a->phase == AGENT_DELAY || a->phase == AGENT_DONE;
+    if (a->gate.claimed || !has_run || spec_is_solo(&a->spec) || mode_is_job(a->spec.mode))
+        return;
+    if (a->gate.known)
+        record_volumes(a);
+    else
+        read_mounts(a);
+}
+
+void slot_gate_cancel(struct agent *a)
+{
+    if (a->gate.job)
+        atomic_store(&a->gate.job->cancelled, true);
+}
+
+void slot_gate_reset(struct agent *a)
+{
+    slot_mounts_release(&a->gate.mounts);
+    a->gate.known = a->gate.open = a->gate.claimed = false;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * slot_gate - a task starts only when it has its slot's data, or the cluster knows that it has not.
+ *
+ *     read the container's mounts ─► wait for the slot's other tasks ─► where is the data?
+ *         here, or nowhere yet    create the volumes, start, and claim them in the background
+ *         on a node that is up    copy it, claim it, then as above
+ *         on a node that is lost  claim that it starts without, then as above
+ *
+ * So any placement is safe, and the scheduler only avoids needless copies. A task whose data is
+ * here needs no leader. Nothing is durable but the row (store/slot_data.h): a copy that was not
+ * claimed is made again. Below feature level 10 there are no rows, and data stays on its node.
+ *
+ * Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_SLOT_GATE_H
+#define WHERRY_NODE_TASK_SLOT_GATE_H
+
+#include "node/task/slot_mounts.h"
+
+struct agent;
+
+/* Part of an agent; zeroed at first. */
+struct slot_gate {
+    struct slot_mounts mounts;
+    bool known;    /* @mounts were read */
+    bool open;     /* the next start may go ahead */
+    bool claimed;  /* the row says what it should */
+    bool claiming; /* a claim is under way */
+    int64_t retry_ms;
+    struct slot_job *job; /* under way */
+};
+
+/* In AGENT_START: true when the task may not start yet. It is stepped again when that may have
+ * changed. */
+bool slot_gate_holds(struct agent *a);
+
+/* For an agent that is not busy: tell the cluster of the volumes of a task that has run. */
+void slot_gate_step(struct agent *a);
+
+/* The task is to end: a copy under way stops soon. */
+void slot_gate_cancel(struct agent *a);
+
+/* Forget what is known of the container, and free it. */
+void slot_gate_reset(struct agent *a);
+
+#endif

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tasks stay with their slot volumes. */
+#include "world.h"
+
+#include "store/slot_data.h"
+
+#define S(text) ((char *)(uintptr_t)(text))
+
+static char *targets[] = {S("/data")};
+static struct slot_data rows[2];
+
+/* Three nodes and a service whose two slots have their data on n3. */
+static struct world *world_with_data(void)
+{
+    struct world *w = world_new();
+    for (int i = 0; i < 3; i++)
+        world_node(w, 4000, 1000);
+    world_service(w, "db", MODE_REPLICATED, 2);
+    for (size_t i = 0; i < 2; i++)
+        rows[i] =
+            (struct slot_data){.name = i == 0 ? S("app.db.1") : S("app.db.2"),
+                               .current = {.node = S("n3"), .targets = targets, .targets_n = 1}};
+    w->slot_data = rows;
+    w->slot_data_n = 2;
+    return w;
+}
+
+static void rounds(struct world *w, int n)
+{
+    for (int i = 0; i < n; i++)
+        world_round(w);
+}
+
+static void tasks_go_to_their_data_and_are_not_rebalanced(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    world_settle(w);
+    assert_int_equal(count_on(w, &w->services[0], 3), 2);
+    assert_int_equal(running(w, &w->services[0], 2)->id, 102);
+    world_free(w);
+}
+
+static void a_start_first_update_stays_with_the_data_and_never_overlaps(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    struct service *service = &w->services[0];
+    world_settle(w);
+    world_revise(w, service);
+    service->spec.update.order = ORDER_START_FIRST;
+    for (int i = 0; i < 60; i++) {
+        world_round(w);
+        assert_in_range(count_on(w, service, 0), 0, 2);
+    }
+    assert_int_equal(service->rollout, ROLLOUT_DONE);
+    assert_int_equal(count_on(w, service, 3), 2);
+    world_free(w);
+}
+
+static void a_crash_loop_does_not_leave_the_data(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    w->broken_nodes = 1U << 3;
+    rounds(w, 60);
+    assert_int_equal(count_on(w, &w->services[0], 3), 2);
+    assert_int_equal(running(w, &w->services[0], 1)->id, 101);
+    world_free(w);
+}
+
+static void tasks_fail_over_when_the_node_with_the_data_is_down(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    world_settle(w);
+    w->nodes[2].status = NODE_DOWN;
+    rounds(w, 20);
+    assert_int_equal(count_on(w, &w->services[0], 1) + count_on(w, &w->services[0], 2), 2);
+    world_free(w);
+}
+
+static void data_that_is_no_longer_mounted_binds_nobody(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    rows[0].unused = rows[1].unused = true;
+    world_settle(w);
+    assert_int_equal(count_on(w, &w->services[0], 3), 0);
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(tasks_go_to_their_data_and_are_not_rebalanced),
+        cmocka_unit_test(a_start_first_update_stays_with_the_data_and_never_overlaps),
+        cmocka_unit_test(a_crash_loop_does_not_leave_the_data),
+        cmocka_unit_test(tasks_fail_over_when_the_node_with_the_data_is_down),
+        cmocka_unit_test(data_that_is_no_longer_mounted_binds_nobody),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
