@@ -9,8 +9,8 @@
 #include "cli/common/retry.h"
 #include "cli/common/target.h"
 #include "cli/text/table.h"
+#include "cluster/api/api_task_stop.h"
 #include "cluster/rpc/client.h"
-#include "store/change.h"
 
 #include <stdarg.h>
 

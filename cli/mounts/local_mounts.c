@@ -2,6 +2,7 @@
 #include "cli/mounts/local_mounts.h"
 
 #include "base/base.h"
+#include "base/checkout.h"
 #include "base/file.h"
 #include "cli/common/cli.h"
 #include "cli/common/files_send.h"
@@ -9,7 +10,6 @@
 #include "cli/text/confirm.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
-#include "runtime/volume/files_checkout.h"
 
 #include <errno.h>
 #include <fcntl.h>
