@@ -122,6 +122,9 @@ int legacy_task_reason(const char *reason, const char *message)
         {"cannot start: *ermission denied*", REASON_COMMAND_NOT_EXECUTABLE},
         {"cannot start: *open executable*", REASON_COMMAND_NOT_EXECUTABLE},
         {"cannot start: *", REASON_START_FAILED},
+        /* Below feature level 10 the state drops the reasons of newer nodes too. */
+        {"/* has held data but *", REASON_STORAGE_MISSING},
+        {"/* was replaced or deleted; *", REASON_STORAGE_REPLACED},
         {"ready*", REASON_READY},
         {"waits for its lease*", REASON_WAITING_FOR_LEASE},
         {"waits for the task whose network*", REASON_WAITING_FOR_NETWORK},

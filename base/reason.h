@@ -114,6 +114,8 @@ struct err;
     X(READY, "ready")                                                                              \
     X(STOPPING, "stopping")                                                                        \
     X(STOPPED, "stopped")                                                                          \
+    X(STORAGE_MISSING, "storage_missing")                                                          \
+    X(STORAGE_REPLACED, "storage_replaced")                                                        \
     X(WAITING_FOR_LEASE, "waiting_for_lease")                                                      \
     X(WAITING_FOR_NETWORK, "waiting_for_network")                                                  \
     X(WAITING_FOR_DATA, "waiting_for_data")                                                        \

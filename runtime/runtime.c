@@ -43,7 +43,8 @@ static int check_path(const char *what, const char *path, struct err *err)
 static int make_dirs(struct runtime *rt, struct err *err)
 {
     static const char *const data_dirs[] = {
-        "", "/images", "/images/blobs/sha256", "/images/layers", "/containers", "/volumes"};
+        "",         "/images", "/images/blobs/sha256", "/images/layers", "/containers",
+        "/volumes", "/storage"};
     static const char *const run_dirs[] = {"", "/containers", "/netns", "/oci", "/exits"};
     int rv = 0;
     for (size_t i = 0; i < ARRAY_SIZE(data_dirs) && rv == 0; i++) {

@@ -22,6 +22,7 @@
 #include "store/model.h"
 #include "store/notifier.h"
 #include "store/site.h"
+#include "store/storage_mark.h"
 
 #include "base/err.h"
 #include "store/slot_data.h"
@@ -90,6 +91,7 @@
     X(VOLUME_CREATE, 55, volume_create)                                                            \
     X(VOLUME_REMOVE, 56, volume_remove)                                                            \
     X(VOLUME_HOME, 57, volume_home)                                                                \
+    X(STORAGE_MARK, 105, storage_mark)                                                             \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
 

@@ -32,6 +32,7 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_NOTIFIER] = {INFO(notifier), .named = true},
     [TABLE_PUSHED] = {INFO(pushed), .named = true},
     [TABLE_SLOT_DATA] = {INFO(slot_data), .named = true},
+    [TABLE_STORAGE_MARK] = {INFO(storage_mark), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
@@ -89,6 +90,10 @@ static char *row_name(enum table table, const void *row)
     case TABLE_CONTENT: {
         cleanup_free char *source = content_source(row);
         return content_row_name(((const struct content *)row)->kind, source);
+    }
+    case TABLE_STORAGE_MARK: {
+        const struct storage_mark *mark = row;
+        return storage_mark_name(mark->node, mark->key);
     }
     case TABLE_TOKEN: {
         const struct bytes *hash = &((const struct token *)row)->hash;

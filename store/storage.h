@@ -28,4 +28,14 @@ enum storage_class storage_of_volume(const struct volume *volume);
  * as STORAGE_VOLUME. */
 enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
 
+/* The key under which a node remembers that storage has held data (storage_mark.h): the absolute
+ * path for a host path, a project directory or a volume that binds one, and else the volume's name.
+ * NULL for storage that has no such identity. The caller frees the result. */
+char *storage_key(const struct mount_spec *mount, const struct volume *volume);
+char *storage_key_of_volume(const struct volume *volume);
+char *storage_key_of_path(const char *path);
+
+/* True for a key in a directory that the system empties when it boots, such as /tmp. */
+bool storage_key_is_temporary(const char *key);
+
 #endif

@@ -41,6 +41,7 @@ enum table {
     TABLE_PUSHED,
     TABLE_HOST_PATH,
     TABLE_SLOT_DATA,
+    TABLE_STORAGE_MARK,
     TABLE_MAX
 };
 

@@ -7,7 +7,7 @@
 scripts = $(patsubst %,tests/%.sh,$(1))
 LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
   fault/fulldisk_stop e2e/cluster/twenty)
-LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out)
+LONG_services = $(call scripts,e2e/volumes/identity fault/single fault/reboots fault/daemon_kills e2e/security/ways_out)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load)
 LONG_ui = $(call scripts,e2e/web/ui)

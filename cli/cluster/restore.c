@@ -26,8 +26,11 @@ static const char *plural(int64_t n)
 static void print_homes(const struct restore_reply *r)
 {
     if (r->homes_here)
-        printf("  %" PRId64 " volume%s whose home node had this node's name\n", r->homes_here,
-               plural(r->homes_here));
+        printf(
+            "  %" PRId64
+            " volume%s whose home node had this node's name; tasks wait if the data is not here\n"
+            "    (see 'wherry status' and 'wherry volume restore')\n",
+            r->homes_here, plural(r->homes_here));
     if (r->homes_away)
         printf("  %" PRId64
                " volume%s waiting for the node with the data to join under its old name\n"
@@ -116,8 +119,9 @@ const struct command command_restore = {
                "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
                "first node. The new cluster has its own CA and keys, so you must join the other\n"
                "nodes and create tokens again.\n\n"
-               "Volumes whose home node had this node's name are available again. Other volumes\n"
-               "wait until a node with the name of their home node joins.",
+               "Volumes whose home node had this node's name are expected on this machine. Other\n"
+               "volumes wait until a node with the name of their home node joins. A backup has\n"
+               "no volume contents: tasks wait until their data is back.",
     .examples = "  wherry restore --dry-run cluster.backup\n"
                 "  wherry restore cluster.backup\n",
     .options =

@@ -6,6 +6,7 @@
 #include "cli/common/labels.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/container/container.h"
+#include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/resource/volume_slots.h"
 #include "cli/text/table.h"
@@ -25,30 +26,41 @@ struct volume_options {
     ARG_OPTION(struct volume_options, ARG_TEXT, node, 0, "node", "NAME",                           \
                "node that has the volumes (default: the connected node)")
 
-static const struct arg_option node_options[] = {VOLUME_NODE, ARG_END};
+#define VOLUME_HOME                                                                                \
+    ARG_OPTION(struct volume_options, ARG_TEXT, node, 0, "node", "NAME",                           \
+               "node that has the volume (default: its home)")
 
 /* --- ls ----------------------------------------------------------------------------------------
  */
 
-/* "c-web, t4", or the services whose home it is. */
+/* The services that mount it, and containers other than their tasks. */
 static void add_use(struct table *table, const struct volume_info *v)
 {
     cleanup_buf struct buf text = BUF_INIT;
-    for (size_t i = 0; i < v->users_n; i++)
-        buf_printf(&text, "%s%s", text.len ? ", " : "", v->users[i]);
-    for (size_t i = 0; i < v->services_n && v->users_n == 0; i++)
+    bool ours = v->home || v->users_n > 0 || !*str_or_empty(v->node);
+    for (size_t i = 0; i < v->services_n; i++)
         buf_printf(&text, "%s%s%s", text.len ? ", " : "", v->services[i],
-                   v->home ? "" : " (elsewhere)");
+                   ours ? "" : " (elsewhere)");
+    for (size_t i = 0; i < v->users_n; i++)
+        if (v->services_n == 0 || v->users[i][0] != 't')
+            buf_printf(&text, "%s%s", text.len ? ", " : "", v->users[i]);
     table_add(table, text.len ? text.data : "-");
 }
 
 static void add_volume(struct table *table, const struct volume_info *v)
 {
     char size[UNITS_TEXT], limit[UNITS_TEXT];
+    const char *status = *str_or_empty(v->status) ? v->status : VOLUME_AVAILABLE;
     units_size(v->size_bytes, size);
     table_add(table, v->name);
-    table_addf(table, "%s%s%s%s", v->size_cut ? "over " : "", size, v->limit_bytes ? " of " : "",
-               v->limit_bytes ? units_size(v->limit_bytes, limit) : "");
+    table_addf(table, "%s%s", *str_or_empty(v->node) ? v->node : "-", v->home ? " (home)" : "");
+    table_add(table, status);
+    if (str_equal(status, VOLUME_AVAILABLE))
+        table_addf(table, "%s%s%s%s", v->size_cut ? "over " : "", size,
+                   v->limit_bytes ? " of " : "",
+                   v->limit_bytes ? units_size(v->limit_bytes, limit) : "");
+    else
+        table_add(table, "-");
     table_add(table, v->anonymous ? "anonymous" : *str_or_empty(v->stack) ? v->stack : "-");
     add_use(table, v);
 }
@@ -62,10 +74,12 @@ static void print_volumes(struct cli *cli, const struct volume_list_reply *reply
         return;
     }
     for (size_t i = 0; cli->quiet && i < reply->volumes_n; i++)
-        puts(reply->volumes[i].name);
+        if (i == 0 || !str_equal(reply->volumes[i].name, reply->volumes[i - 1].name))
+            puts(reply->volumes[i].name);
     if (cli->quiet)
         return;
-    table_init(&table, (const char *[]){"NAME", "SIZE", "STACK", "USED BY", NULL});
+    table_init(&table,
+               (const char *[]){"NAME", "NODE", "STATUS", "SIZE", "STACK", "USED BY", NULL});
     for (size_t i = 0; i < reply->volumes_n; i++)
         add_volume(&table, &reply->volumes[i]);
     table_print(&table, &out);
@@ -80,14 +94,11 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
     struct volume_list_reply reply;
     (void)words_n;
     (void)words;
-    if (cli_call_within(cli, "volume.list", &request, &reply, WAIT_MS, err) < 0)
-        return err->code;
-    bool has_none = reply.volumes_n == 0;
-    if (cli_filter(cli, "volume.list", &reply, err) < 0)
+    int rv = o->node ? cli_call_within(cli, "volume.list", &request, &reply, WAIT_MS, err)
+                     : volume_list_cluster(cli, &reply, err);
+    if (rv < 0 || cli_filter(cli, "volume.list", &reply, err) < 0)
         return err->code;
     print_volumes(cli, &reply);
-    if (has_none && !o->node && !cli->json && !cli->quiet && fflush(stdout) == 0)
-        cli_warn("no volumes on this node; use --node to list those of another node");
     record_release(&volume_list_reply_type, &reply);
     return 0;
 }
@@ -95,12 +106,17 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 static const struct command volume_ls = {
     .name = "ls",
     .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q]",
-    .summary = "list the volumes on a node",
-    .details = "List the volumes on a node with their size on disk, their stack, and the running\n"
-               "or stopped containers that mount them. If no container mounts a volume, the\n"
-               "services that use it are shown. Sizes count at most 200,000 files.",
-    .examples = "  wherry volume ls --node n2\n",
-    .options = node_options,
+    .summary = "list volumes",
+    .details = "List the cluster's volumes with their node, status, size on disk and stack, and\n"
+               "the services and containers that mount them. A volume that several nodes have is\n"
+               "listed once for each; services use the one marked 'home'. The volumes of a node\n"
+               "that is down are listed without a size. Sizes count at most 200,000 files.",
+    .examples = "  wherry volume ls\n"
+                "  wherry volume ls --node n2\n",
+    .options =
+        (const struct arg_option[]){ARG_OPTION(struct volume_options, ARG_TEXT, node, 0, "node",
+                                               "NAME", "list only the volumes on this node"),
+                                    ARG_END},
     .options_size = sizeof(struct volume_options),
     .json = true,
     .filter = true,
@@ -118,7 +134,14 @@ static int run_inspect(struct cli *cli, const void *options, int words_n, char *
     struct volume_list_reply all = {0};
     int rv = 0;
     for (int i = 0; i < words_n && rv == 0; i++) {
-        struct volume_request request = {.node = TEXT(o->node), .volume = words[i]};
+        cleanup_of(volume_info) struct volume_info known = {0};
+        if (!o->node && volume_locate(cli, words[i], &known) && known.home &&
+            *str_or_empty(known.status)) { /* its home cannot be asked */
+            record_copy(&volume_info_type, &known, &LIST_ADD(all.volumes));
+            continue;
+        }
+        struct volume_request request = {.node = o->node ? TEXT(o->node) : known.node,
+                                         .volume = words[i]};
         struct volume_list_reply one;
         rv = cli_call_within(cli, "volume.inspect", &request, &one, WAIT_MS, err);
         if (rv < 0)
@@ -143,7 +166,7 @@ static const struct command volume_inspect = {
                "the node and the services in the cluster that mount it, and whether this is its\n"
                "home node (the node whose copy services use).",
     .examples = "  wherry volume inspect shop_data | jq -r '.[0].path'\n",
-    .options = node_options,
+    .options = (const struct arg_option[]){VOLUME_HOME, ARG_END},
     .options_size = sizeof(struct volume_options),
     .words_min = 1,
     .words_max = -1,
@@ -221,14 +244,37 @@ static const struct command volume_create = {
     .run = run_create,
 };
 
+/* A copy on the connected node goes before the volume on its home: earlier releases removed that
+ * copy, and a script that means it must not delete the data in use. */
+static int remove_volume(struct cli *cli, const struct volume_options *o, char *name,
+                         struct err *err)
+{
+    struct volume_remove_request request = {
+        .node = TEXT(o->node), .volume = name, .force = o->force};
+    cleanup_of(volume_info) struct volume_info known = {0};
+    struct empty reply;
+    int rv = cli_call_within(cli, "volume.remove", &request, &reply, WAIT_MS, err);
+    if (o->node || (rv < 0 && rv != ERR_NOTFOUND) || !volume_locate(cli, name, &known))
+        return rv;
+    if (rv == 0) {
+        cleanup_of(volume_list_reply) struct volume_list_reply home = {0};
+        struct volume_request inspect = {.node = known.node, .volume = name};
+        if (known.home &&
+            cli_call_within(cli, "volume.inspect", &inspect, &home, WAIT_MS, err) == 0)
+            cli_warn("removed the connected node's copy of %s; the volume is still on its home, %s",
+                     name, known.node);
+        return 0;
+    }
+    request.row_only = !known.home || str_equal(known.status, VOLUME_NODE_GONE);
+    request.node = request.row_only ? NULL : known.node;
+    return cli_call_within(cli, "volume.remove", &request, &reply, WAIT_MS, err);
+}
+
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct volume_options *o = options;
     for (int i = 0; i < words_n; i++) {
-        struct volume_remove_request request = {
-            .node = TEXT(o->node), .volume = words[i], .force = o->force};
-        struct empty reply;
-        if (cli_call_within(cli, "volume.remove", &request, &reply, WAIT_MS, err) == 0)
+        if (remove_volume(cli, o, words[i], err) == 0)
             printf("%s\n", words[i]);
         else if (cli_next(cli, words_n, err) < 0)
             return err->code;
@@ -243,13 +289,15 @@ static const struct command volume_rm = {
     .details = "Remove volumes from a node. A volume that a running or stopped container mounts\n"
                "cannot be removed. Removing a volume that contains a service's data on this node\n"
                "requires --force; the service stays pinned to the node, and its next task starts\n"
-               "with an empty volume.",
+               "with an empty volume.\n\n"
+               "Without --node, the volume is removed from its home. If the connected node has a\n"
+               "copy of it, such as the old one after a move, only that copy is removed.",
     .examples = "  wherry volume rm data\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct volume_options, ARG_FLAG, force, 'f', "force", NULL,
                        "also remove the data of services that are not running"),
-            VOLUME_NODE,
+            VOLUME_HOME,
             ARG_END,
         },
     .options_size = sizeof(struct volume_options),
@@ -315,14 +363,15 @@ static const struct command volume_prune = {
 const struct command command_volume = {
     .name = "volume",
     .usage = "",
-    .summary = "list, create, back up, move and remove the volumes on a node",
+    .summary = "list, create, back up, move and remove volumes",
     .details = "A volume is a directory on one node. A service's volume stays on the node where\n"
                "its first task was scheduled, called its home node. These commands require the\n"
                "admin role.",
     .examples = "  wherry volume ls\n",
     .subcommands =
-        (const struct command *const[]){
-            &volume_ls, &volume_inspect, &volume_create, &volume_rm, &volume_prune,
-            &command_volume_backup, &command_volume_restore, &command_volume_move,
-            &command_volume_snapshot, &command_volume_recover, &command_volume_renew, NULL},
+        (const struct command *const[]){&volume_ls, &volume_inspect, &volume_create, &volume_rm,
+                                        &volume_prune, &command_volume_backup,
+                                        &command_volume_restore, &command_volume_move,
+                                        &command_volume_snapshot, &command_volume_recover,
+                                        &command_volume_renew, &command_volume_start_empty, NULL},
 };

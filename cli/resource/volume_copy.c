@@ -9,6 +9,7 @@
 #include "cli/container/container.h"
 #include "cli/container/container_job.h"
 #include "cli/container/pieces.h"
+#include "cli/resource/volume_cluster.h"
 #include "cli/service/hand.h"
 #include "cli/text/part_file.h"
 #include "cli/text/units.h"
@@ -110,7 +111,10 @@ static int backup_out(struct cli *cli, const struct copy_options *o, char *volum
 static int run_backup(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
-    const struct copy_options *o = options;
+    struct copy_options routed = *(const struct copy_options *)options;
+    cleanup_free char *node = volume_node(cli, routed.node, words[0]);
+    const struct copy_options *o = &routed;
+    routed.node = node;
     char size[UNITS_TEXT];
     int64_t bytes;
     (void)words_n;
@@ -124,7 +128,7 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
 
 #define COPY_NODE                                                                                  \
     ARG_OPTION(struct copy_options, ARG_TEXT, node, 0, "node", "NAME",                             \
-               "node that has the volume (default: the connected node)")
+               "node that has the volume (default: its home)")
 
 const struct command command_volume_backup = {
     .name = "backup",
@@ -180,7 +184,10 @@ static int give_home(struct cli *cli, const struct copy_options *o, char *volume
 static int run_restore(struct cli *cli, const void *options, int words_n, char **words,
                        struct err *err)
 {
-    const struct copy_options *o = options;
+    struct copy_options routed = *(const struct copy_options *)options;
+    cleanup_free char *node = volume_node(cli, routed.node, words[0]);
+    const struct copy_options *o = &routed;
+    routed.node = node;
     cleanup_close int opened = -1;
     int fd = STDIN_FILENO;
     struct volume_request create = {.node = TEXT(o->node), .volume = words[0]};

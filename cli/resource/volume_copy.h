@@ -15,6 +15,6 @@ struct volume_info;
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
 
 extern const struct command command_volume_backup, command_volume_restore, command_volume_move,
-    command_volume_snapshot;
+    command_volume_snapshot, command_volume_start_empty;
 
 #endif

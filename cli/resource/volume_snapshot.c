@@ -5,6 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container.h"
+#include "cli/resource/volume_cluster.h"
 #include "cli/resource/volume_copy.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
@@ -20,13 +21,14 @@ struct snapshot_options {
 
 #define SNAPSHOT_NODE                                                                              \
     ARG_OPTION(struct snapshot_options, ARG_TEXT, node, 0, "node", "NAME",                         \
-               "node that has the volume (default: the connected node)")
+               "node that has the volume (default: its home)")
 
 static int run_create(struct cli *cli, const void *options, int words_n, char **words,
                       struct err *err)
 {
     const struct snapshot_options *o = options;
-    struct snapshot_request request = {.node = TEXT(o->node),
+    cleanup_free char *node = volume_node(cli, o->node, words[0]);
+    struct snapshot_request request = {.node = node,
                                        .volume = words[0],
                                        .name = words_n > 1 ? words[1] : NULL,
                                        .running = o->running};
@@ -96,8 +98,8 @@ static void print_snapshots(const struct cli *cli, const struct snapshot_list_re
 static int run_ls(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct snapshot_options *o = options;
-    struct snapshot_request request = {.node = TEXT(o->node),
-                                       .volume = words_n > 0 ? words[0] : NULL};
+    cleanup_free char *node = volume_node(cli, o->node, words_n > 0 ? words[0] : "");
+    struct snapshot_request request = {.node = node, .volume = words_n > 0 ? words[0] : NULL};
     struct snapshot_list_reply reply;
     int rv = cli_call_within(cli, "snapshot.list", &request, &reply, WAIT_MS, err);
     if (rv < 0 || cli_filter(cli, "snapshot.list", &reply, err) < 0)
@@ -127,9 +129,9 @@ static const struct command snapshot_ls = {
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct snapshot_options *o = options;
+    cleanup_free char *node = volume_node(cli, o->node, words[0]);
     for (int i = 1; i < words_n; i++) {
-        struct snapshot_request request = {
-            .node = TEXT(o->node), .volume = words[0], .name = words[i]};
+        struct snapshot_request request = {.node = node, .volume = words[0], .name = words[i]};
         struct empty reply;
         if (cli_call_within(cli, "snapshot.remove", &request, &reply, WAIT_MS, err) < 0)
             return err->code;
@@ -154,7 +156,8 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     const struct snapshot_options *o = options;
-    struct snapshot_request request = {.node = TEXT(o->node), .volume = words[0], .name = words[1]};
+    cleanup_free char *node = volume_node(cli, o->node, words[0]);
+    struct snapshot_request request = {.node = node, .volume = words[0], .name = words[1]};
     struct empty reply;
     (void)words_n;
     int rv = cli_call_within(cli, "snapshot.restore", &request, &reply, WAIT_MS, err);

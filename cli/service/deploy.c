@@ -67,6 +67,7 @@ static int run_plan(struct cli *cli, const void *options, int words_n, char **wo
     request.adopt = o->adopt;
     request.pull = o->pull;
     request.renew_volumes = o->renew_volumes;
+    project_check_storage(cli, &request);
     int rv = project_call(cli, "stack.plan", &request, &plan, err);
     if (rv == 0)
         slot_advice_print(cli, &request, true);
@@ -279,6 +280,7 @@ static int deploy(struct cli *cli, const struct deploy_options *o,
     request.pull = o->pull;
     request.renew_volumes = o->renew_volumes;
     request.source = cli->program->source;
+    project_check_storage(cli, &request);
     bool changes = announce(cli, &request);
     int rv = send(cli, &request, &reply, err);
     if (rv == 0) {

@@ -118,6 +118,17 @@ void project_request_release(struct deploy_request *request)
     *request = (struct deploy_request){0};
 }
 
+void project_check_storage(struct cli *cli, const struct deploy_request *request)
+{
+    size_t mounts = 0;
+    struct err ignored; /* an old node, or one that is slow: the deploy goes by what is known */
+    for (size_t i = 0; i < request->services_n; i++)
+        mounts += request->services[i].spec.mounts_n;
+    if (mounts > 0)
+        cli_call(cli, "storage.check", &(struct name_request){request->name}, &(struct empty){0},
+                 &ignored);
+}
+
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err)
 {

@@ -50,4 +50,8 @@ int project_call(struct cli *cli, const char *verb, const struct deploy_request 
 int project_deploy(struct cli *cli, struct compose_project *project, const char *origin,
                    struct err *err);
 
+/* Have the nodes look for directories that were replaced under the stack's tasks, so that the plan
+ * or deploy that follows replaces those tasks. */
+void project_check_storage(struct cli *cli, const struct deploy_request *request);
+
 #endif

@@ -34,6 +34,7 @@
 #include "cluster/api/api_site_certs.h"
 #include "cluster/api/api_slots.h"
 #include "cluster/api/api_standalone.h"
+#include "cluster/api/api_storage.h"
 #include "cluster/api/api_ui.h"
 #include "cluster/api/methods.h"
 #include "store/model.h"

@@ -92,6 +92,13 @@ struct volume_home_request {
     char *to;   /* … ; "": the one that is called */
 } RECORD(volume_home_request);
 
+/* Values of volume_info.status. */
+#define VOLUME_AVAILABLE   "available"
+#define VOLUME_MISSING     "missing"     /* it has held data, which is not there now */
+#define VOLUME_NODE_DOWN   "node down"   /* its home is down, or does not answer */
+#define VOLUME_NODE_GONE   "node gone"   /* its home is no longer in the cluster */
+#define VOLUME_NOT_CREATED "not created" /* no task has mounted it yet */
+
 struct volume_info {
     char *name;
     char *node;
@@ -108,6 +115,7 @@ struct volume_info {
     size_t services_n;
     int64_t created_ms;
     char *slot; /* whose slot volume it is, "app.db.1"; "": none's */
+    char *status;
 } RECORD(volume_info);
 
 struct volume_list_reply {

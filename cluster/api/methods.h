@@ -238,6 +238,10 @@ enum verb_flags {
       VERB_CONTAINER | VERB_CATCH_UP)                                                              \
     X("volume.pack", volume_copy_request, job_reply, api_volume_pack, VERB_CONTAINER)              \
     X("volume.unpack", volume_copy_request, job_reply, api_volume_unpack, VERB_CONTAINER)          \
+    X("volume.locate", volume_request, volume_locate_reply, api_volume_locate, VERB_CATCH_UP)      \
+    X("volume.start_empty", start_empty_request, start_empty_reply, api_volume_start_empty,        \
+      VERB_CONTAINER | VERB_CATCH_UP)                                                              \
+    X("storage.check", name_request, empty, api_storage_check, VERB_MEMBERS | VERB_SEE)            \
     X("volume.home", volume_home_request, empty, api_volume_home, VERB_FRESH)                      \
     X("volume.prune", volume_prune_request, volume_list_reply, api_volume_prune,                   \
       VERB_CONTAINER | VERB_CATCH_UP)                                                              \

@@ -96,7 +96,8 @@ static int judge(const struct acting *w, const struct service *s, const struct t
         return reason_is_failed_start(reason)
                    ? err_set_reason(err, ERR_FAILED, reason, NULL, "%s", message)
                    : 0;
-    if (makes && t->state == TASK_WAITING && t->attempts > 0 && (t->run == 0 || t->ready))
+    bool failed = t->attempts > 0 && (t->run == 0 || t->ready);
+    if (makes && t->state == TASK_WAITING && (failed || reason == REASON_STORAGE_MISSING))
         return err_set_reason(err, ERR_FAILED, reason, NULL, "on %s: %s", str_or_empty(node.name),
                               message);
     if (starts(w))

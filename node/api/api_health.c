@@ -35,6 +35,7 @@
 #include "node/status/diagnose.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
+#include "node/task/storage_watch.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
 #include "runtime/container/mount_probe.h"
@@ -400,13 +401,11 @@ static void ask_others(struct asking *a, const struct node *nodes, size_t n)
     }
 }
 
-/* We have tried to connect to the others. */
-static void on_ports(void *arg, const char *const *closed, size_t n)
+/* One of this node's own checks has ended. */
+static void on_checked(void *arg)
 {
     struct asking *a = arg;
     struct health_reply *own = &a->answers[0].reply;
-    for (size_t i = 0; i < n && !a->call->daemon->stopping; i++)
-        diagnose_closed(closed[i], own);
     if (--a->waiting > 0)
         return;
     if (a->call->from == 0 && a->call->daemon->waiters) {
@@ -416,6 +415,15 @@ static void on_ports(void *arg, const char *const *closed, size_t n)
     diagnose_end(own);
     api_reply(a->call, own);
     asking_free(a);
+}
+
+/* We have tried to connect to the others. */
+static void on_ports(void *arg, const char *const *closed, size_t n)
+{
+    struct asking *a = arg;
+    for (size_t i = 0; i < n && !a->call->daemon->stopping; i++)
+        diagnose_closed(closed[i], &a->answers[0].reply);
+    on_checked(a);
 }
 
 /* Those among @nodes that we have a connection with, whoever made it, come first. Returns how many
@@ -449,6 +457,8 @@ void api_health(struct api_call *c, const void *request)
         ask_others(a, nodes, n);
     bool looks = d->task->netsync && !is_scoped(&c->caller);
     size_t settled = looks ? sort_settled(d, nodes, n) : 0;
+    a->waiting++;
+    storage_watch_refresh(d, on_checked, a);
     portcheck_run(d, nodes, settled, on_ports, a);
     record_free_list(&node_type, nodes, n);
 }

@@ -18,10 +18,12 @@
 #include "node/member/propose.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/standalone.h"
+#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_snapshot.h"
 #include "store/level.h"
 #include "store/options.h"
+#include "store/storage.h"
 
 enum {
     ELSEWHERE_MS = 60000,
@@ -37,6 +39,7 @@ struct known {
     char *elsewhere; /* the member that is its home, when another is */
     char **services;
     size_t services_n;
+    struct storage_use identity; /* without a key if it has none */
 };
 
 struct work {
@@ -94,6 +97,8 @@ static void read_state(struct work *w, struct daemon *d)
         struct stack stack;
         k->name = str_copy(str_or_empty(volumes[i].name));
         k->home = volumes[i].home_node_id == d->id;
+        k->identity.key = storage_key_of_volume(&volumes[i]);
+        k->identity.marked = storage_is_marked(d->store, d->name, k->identity.key);
         k->folder = k->home ? steal(&volumes[i].folder) : NULL;
         if (store_get(d->store, TABLE_STACK, volumes[i].stack_id, &stack) == 0) {
             k->stack = str_copy(stack.name);
@@ -155,6 +160,7 @@ static void work_end(struct work *w)
         free(w->known[i].services);
         free(w->known[i].stack);
         free(w->known[i].folder);
+        free(w->known[i].identity.key);
         free(w->known[i].elsewhere);
         free(w->known[i].name);
     }
@@ -246,19 +252,49 @@ static bool is_anonymous(const char *name)
            str_starts(name, "c-");
 }
 
+/* It has held data here, and that is not there now. */
+static bool is_lost(const struct work *w, char *name)
+{
+    const struct known *k = find_known(w, name);
+    if (!k)
+        return storage_identity_is_lost(w->runtime, &(struct storage_use){.key = name});
+    return k->identity.key && storage_identity_is_lost(w->runtime, &k->identity);
+}
+
+/* Add those to the list of @n @volumes whose home is here, and whose directory has gone. */
+static void add_lost(const struct work *w, struct volume_state **volumes, size_t *n)
+{
+    for (size_t i = 0; i < w->known_n; i++) {
+        char *name = w->known[i].name;
+        size_t at = 0;
+        if (!w->known[i].home || (w->name && !str_equal(w->name, name)))
+            continue;
+        while (at < *n && strcmp((*volumes)[at].name, name) < 0)
+            at++;
+        if ((at < *n && str_equal((*volumes)[at].name, name)) || !is_lost(w, name))
+            continue;
+        *volumes = mem_resize(*volumes, ++*n, sizeof(**volumes));
+        memmove(*volumes + at + 1, *volumes + at, (*n - 1 - at) * sizeof(**volumes));
+        (*volumes)[at] =
+            (struct volume_state){.name = str_copy(name), .path = volume_folder(w->runtime, name)};
+    }
+}
+
 static void describe(struct work *w, struct volume_state *v, struct volume_info *out)
 {
     const struct known *k = find_known(w, v->name);
-    *out = (struct volume_info){.name = str_copy(v->name),
-                                .node = str_copy(w->node),
-                                .path = str_copy(v->path),
-                                .size_bytes = v->size_bytes,
-                                .size_cut = v->size_cut,
-                                .limit_bytes = v->limit_bytes,
-                                .anonymous = is_anonymous(v->name),
-                                .stack = k ? str_copy(k->stack) : NULL,
-                                .home = k && k->home,
-                                .created_ms = v->created_ms};
+    *out = (struct volume_info){
+        .name = str_copy(v->name),
+        .node = str_copy(w->node),
+        .path = str_copy(v->path),
+        .size_bytes = v->size_bytes,
+        .size_cut = v->size_cut,
+        .limit_bytes = v->limit_bytes,
+        .anonymous = is_anonymous(v->name),
+        .stack = k ? str_copy(k->stack) : NULL,
+        .home = k && k->home,
+        .created_ms = v->created_ms,
+        .status = str_copy(is_lost(w, v->name) ? VOLUME_MISSING : VOLUME_AVAILABLE)};
     out->users = mem_alloc(v->users_n, sizeof(*out->users));
     for (size_t i = 0; i < v->users_n; i++)
         out->users[out->users_n++] = str_copy(v->users[i]);
@@ -275,6 +311,7 @@ static void work_list(struct work *w)
     int64_t entries = ENTRIES_MAX;
     if (volume_list(w->runtime, w->name, true, &volumes, &n, &w->err) < 0)
         return;
+    add_lost(w, &volumes, &n);
     if (n == 0 && w->name)
         set_missing(w);
     w->reply.volumes = mem_alloc(n, sizeof(*w->reply.volumes));
@@ -442,17 +479,26 @@ static void note_removed(struct work *w, const char *name)
     LIST_ADD(w->forget.volumes) = str_copy(name);
 }
 
+/* A new volume of that name starts empty, also one that is a user's directory. */
+static void remove_volume(struct work *w, const char *name)
+{
+    const struct known *k = find_known(w, name);
+    if (volume_remove(w->runtime, name, &w->err) == 0 && k && k->identity.key)
+        storage_identity_forget(w->runtime, k->identity.key, k->identity.marked, &w->err);
+}
+
 static void work_remove(struct work *w)
 {
     struct volume_state *volumes;
     size_t n;
     if (volume_list(w->runtime, w->name, false, &volumes, &n, &w->err) < 0)
         return;
+    add_lost(w, &volumes, &n);
     if (n == 0)
         set_missing(w);
     else if (check_unused(&volumes[0], &w->err) == 0 && check_state(w, w->name, &w->err) == 0 &&
              check_snapshots(w, w->name, &w->err) == 0)
-        volume_remove(w->runtime, w->name, &w->err);
+        remove_volume(w, w->name);
     volume_list_free(volumes, n);
     note_removed(w, w->name);
 }
@@ -522,7 +568,7 @@ static void work_prune(struct work *w)
         volume_measure(&volumes[i], &entries);
         describe(w, &volumes[i], &w->reply.volumes[w->reply.volumes_n++]);
         if (!w->dry_run)
-            volume_remove(w->runtime, volumes[i].name, &w->err);
+            remove_volume(w, volumes[i].name);
         note_removed(w, volumes[i].name);
     }
     volume_list_free(volumes, n);

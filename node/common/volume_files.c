@@ -5,7 +5,9 @@
 #include "base/file.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/volume/files_sync.h"
+#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
+#include "store/storage.h"
 
 char *volume_files_folder(struct runtime *rt, const struct volume *volume)
 {
@@ -29,6 +31,10 @@ int volume_files_update(struct runtime *rt, const struct volume *volume, image_p
                                     .users_folder = *str_or_empty(volume->folder),
                                     .progress = progress,
                                     .arg = arg};
+    /* Files in an empty mount point would pass for the volume's data. */
+    cleanup_free char *key = storage_key_of_volume(volume);
+    if (key && storage_identity_check(rt, &(struct storage_use){.key = key}, err) < 0)
+        return err->code;
     if (mount_probe(folder, err) < 0 || (file_exists(folder) && files_sync(rt, &sync, err) < 0))
         return err_wrap(err, "volume %.100s", volume->name);
     return 0;

@@ -91,10 +91,11 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
     store_list(d->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
     for (size_t i = 0; i < n; i++)
         if (volumes[i].home_node_id == node->id)
-            buf_printf(
-                out,
-                "The data of volume %s is on %s: the cluster would start with an empty volume.\n",
-                volumes[i].name, node->name);
+            buf_printf(out, "The data of volume %s is on %s: %s.\n", volumes[i].name, node->name,
+                       volume_waits_for_data(d->store, &volumes[i], node->name)
+                           ? "its services would wait until you restore it, or run 'wherry volume "
+                             "start-empty'"
+                           : "the cluster would start with an empty volume");
     record_free_list(&volume_type, volumes, n);
     say_paths(d, node, out);
     say_slots(d, node, out);

@@ -280,16 +280,18 @@ static void judge_releases(const struct diagnose_cluster *c, struct health_reply
         }
 }
 
-/* Volumes that came with a restore, and whose member has not. */
+/* Volumes whose node was removed, or has not joined since a restore. */
 static void judge_restored(const struct diagnose_cluster *c, struct health_reply *to)
 {
     for (size_t i = 0; i < c->volumes_n; i++)
         if (*str_or_empty(c->volumes[i].home_name))
-            diagnose_add(
-                to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume", c->volumes[i].name,
-                "join that node to the cluster, or restore the volume (see 'wherry help volume')",
-                "its data is on %s, which has not joined since the restore",
-                c->volumes[i].home_name);
+            diagnose_add(to, REASON_VOLUME_UNAVAILABLE, FINDING_WARNING, "volume",
+                         c->volumes[i].name,
+                         "join that node to the cluster, run 'wherry volume restore', or give the "
+                         "data up with 'wherry volume start-empty'",
+                         "its data is on %s, which has not joined since it was removed or the "
+                         "cluster was restored",
+                         c->volumes[i].home_name);
 }
 
 static void judge_authority(const struct diagnose_cluster *c, struct health_reply *to)

@@ -164,7 +164,8 @@ static bool has_paused_rollout(const struct looked *l)
 /* Causes that have a remedy of their own keep their reason. */
 static int finding_reason(int cause)
 {
-    return cause == REASON_PORT_NOT_LISTENING || cause == REASON_NETWORK_DISABLED
+    return cause == REASON_PORT_NOT_LISTENING || cause == REASON_NETWORK_DISABLED ||
+                   cause == REASON_STORAGE_MISSING || cause == REASON_STORAGE_REPLACED
                ? cause
                : REASON_TASKS_FAILING;
 }

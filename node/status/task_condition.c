@@ -69,6 +69,18 @@ static bool is_kept_down(const struct view *view, const struct task *task)
            task->exit_code != 0 && view->now_ms - task->state_ms >= RESTART_OVERDUE_MS;
 }
 
+static bool waits_for_storage(const struct task *task)
+{
+    return task->state == TASK_WAITING && !task->ready &&
+           legacy_task_reason(task->reason, task->message) == REASON_STORAGE_MISSING;
+}
+
+static bool has_replaced_storage(const struct task *task)
+{
+    return task->state == TASK_RUNNING &&
+           legacy_task_reason(task->reason, task->message) == REASON_STORAGE_REPLACED;
+}
+
 enum task_condition task_condition(const struct view *view, const struct task *task)
 {
     if (task->state == TASK_COMPLETE)
@@ -77,10 +89,14 @@ enum task_condition task_condition(const struct view *view, const struct task *t
         return CONDITION_AWAY;
     if (task->state == TASK_FAILED)
         return CONDITION_FAILED;
+    if (waits_for_storage(task))
+        return CONDITION_NO_DATA;
     if (task->health == HEALTH_UNHEALTHY || disabled_network(view, task))
         return CONDITION_FAILING;
     if (has_problem(task))
         return task->problem.partial ? CONDITION_DEGRADED : CONDITION_FAILING;
+    if (has_replaced_storage(task))
+        return CONDITION_DEGRADED;
     if (task_is_healthy(task))
         return CONDITION_WELL;
     /* Attempts of a task that runs are those of a crash loop that is over. */
@@ -94,7 +110,8 @@ const char *task_condition_word(enum task_condition condition)
     static const char *const words[] = {
         [CONDITION_WELL] = "running",    [CONDITION_STARTING] = "starting",
         [CONDITION_AWAY] = "waiting",    [CONDITION_DEGRADED] = "degraded",
-        [CONDITION_FAILING] = "failing", [CONDITION_FAILED] = "failed"};
+        [CONDITION_NO_DATA] = "waiting", [CONDITION_FAILING] = "failing",
+        [CONDITION_FAILED] = "failed"};
     return words[condition];
 }
 
@@ -123,6 +140,10 @@ int task_condition_cause(const struct view *view, const struct task *task, struc
     int reason = legacy_task_reason(task->reason, task->message);
     bool over = task->state == TASK_FAILED;
     bool unhealthy = task->health == HEALTH_UNHEALTHY;
+    if (waits_for_storage(task) || has_replaced_storage(task)) {
+        buf_puts(out, message);
+        return reason;
+    }
     if (network && !over) {
         buf_printf(out, "its network %s is disabled: subnet %s contains the address of node %s",
                    network->name, network->prefix, node_inside(view, network)->name);
@@ -153,6 +174,10 @@ char *task_condition_advice(const struct task *task, int reason)
     cleanup_free char *service =
         str_printf("%s.%s", str_or_empty(task->stack), str_or_empty(task->service));
     cleanup_free char *logs = str_printf("see 'wherry logs %s.%" PRId64 "'", service, task->slot);
+    if (reason == REASON_STORAGE_MISSING)
+        return str_copy("it starts by itself when the data is back");
+    if (reason == REASON_STORAGE_REPLACED)
+        return str_printf("deploy again, or run 'wherry restart %s'", service);
     if (reason == REASON_NETWORK_DISABLED)
         return str_copy("remove the network, or its stack, and choose another subnet");
     if (reason == REASON_PORT_NOT_LISTENING)

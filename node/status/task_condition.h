@@ -14,6 +14,7 @@ enum task_condition {
     CONDITION_STARTING, /* it is on its way */
     CONDITION_AWAY,     /* its node is down */
     CONDITION_DEGRADED, /* it serves, but not with all its ports or processes */
+    CONDITION_NO_DATA,  /* it waits for storage that has held data */
     CONDITION_FAILING,
     CONDITION_FAILED, /* it will not be restarted */
 };

@@ -23,6 +23,7 @@
 enum {
     RETRY_FIRST_MS = 1000,
     RETRY_MAX_MS = 30000,
+    STORAGE_AGAIN_MS = 2000,
     DELAY_DEFAULT_MS = 1000,
     DELAY_MAX_MS = 60000,
     WINDOW_DEFAULT_MS = 10000,
@@ -256,10 +257,18 @@ static int64_t doubled(const struct agent *a, int64_t first, int64_t times, int6
 
 /* --- before the start ------------------------------------------------------------------------ */
 
+bool agent_waits_for_storage(const struct agent *a)
+{
+    return a->state == TASK_WAITING && a->reason == REASON_STORAGE_MISSING;
+}
+
+/* Missing storage does not count as a failure, or the task would be moved away from its data. */
 static void retry_later(struct agent *a, const struct err *err)
 {
     a->phase = AGENT_RETRY;
-    a->due_ms = clock_boot_ms() + doubled(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS);
+    a->due_ms = clock_boot_ms() + (err->reason == REASON_STORAGE_MISSING
+                                       ? STORAGE_AGAIN_MS
+                                       : doubled(a, RETRY_FIRST_MS, a->failures++, RETRY_MAX_MS));
     agent_say(a, TASK_WAITING, reason_of_err(err), err->msg);
 }
 
@@ -370,7 +379,8 @@ void agent_on_started(struct agent *a, const struct err *err)
         retry_later(a, err);
         if (a->failures == 1)
             a->due_ms = clock_boot_ms();
-    } else if (err->code != 0 && err->reason == REASON_MOUNT_NOT_RESPONDING) {
+    } else if (err->code != 0 && (err->reason == REASON_MOUNT_NOT_RESPONDING ||
+                                  err->reason == REASON_STORAGE_MISSING)) {
         retry_later(a, err); /* it did not run, so its restart policy is not used up */
     } else if (err->code != 0) {
         agent_problem_on_start(&a->problem, clock_boot_ms());
@@ -778,7 +788,8 @@ static void step_work(struct agent *a, int64_t now)
 {
     switch (a->phase) {
     case AGENT_FETCH:
-        agent_say(a, TASK_FETCHING, REASON_NONE, "");
+        if (!agent_waits_for_storage(a))
+            agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);
         break;
     case AGENT_CREATE:

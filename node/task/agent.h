@@ -125,6 +125,9 @@ const struct agent *agent_host(const struct agent *a);
 /* Start from a container that is here already. */
 void agent_adopt(struct agent *a, const struct container_state *state);
 
+/* True while it waits for storage that has held data (runtime/volume/identity.h). */
+bool agent_waits_for_storage(const struct agent *a);
+
 /* Do what is due. */
 void agent_step(struct agent *a);
 

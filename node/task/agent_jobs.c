@@ -16,6 +16,7 @@
 #include "node/task/stopped_logs.h"
 #include "node/task/task_container.h"
 #include "node/task/task_files.h"
+#include "node/task/task_storage.h"
 #include "node/trust/contents.h"
 #include "runtime/container/inspect.h"
 #include "runtime/container/log.h"
@@ -59,7 +60,8 @@ struct agent_job {
     bool keeps_log;     /* when the container is removed */
     struct stopped_log log;
     char *stack;
-    struct service service;   /* zeroed unless it mounts copies of files */
+    struct service service; /* zeroed unless it mounts copies of files */
+    struct task_storage storage;
     struct task_files beside; /* borrows from the above */
     atomic_bool cancelled;
     const atomic_bool *giving_up; /* the daemon's */
@@ -76,6 +78,7 @@ static void free_job(struct agent_job *job)
     free(job->volumes);
     record_release(&service_type, &job->service);
     free(job->stack);
+    task_storage_release(&job->storage);
     free(job->netns);
     free(job->run_dir);
     free(job->hostname);
@@ -131,6 +134,8 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         record_copy(&spec_type, &a->spec, &job->spec);
         job->hostname = container_hostname(&a->spec, &a->task);
         read_volumes(job, a->daemon->store);
+        task_storage_read(a->daemon, &a->spec, a->task.run > 0, agent_waits_for_storage(a),
+                          &job->storage);
         job->stack = str_copy(str_or_empty(a->task.stack));
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
@@ -208,7 +213,7 @@ static void name_image(struct agent_job *job)
         log_info("image", "%.100s: %s", job->spec.image, err.msg);
 }
 
-/* Call this before anything touches a host path of the task. volume_ensure() probes volumes. */
+/* Call this before anything touches a host path of the task, or creates or fills a volume. */
 static int probe_mounts(struct agent_job *job)
 {
     for (size_t i = 0; i < job->spec.mounts_n; i++) {
@@ -217,7 +222,7 @@ static int probe_mounts(struct agent_job *job)
         if (mount_probe(on_host ? m->source : job->volumes[i].folder, &job->err) < 0)
             return job->err.code;
     }
-    return 0;
+    return task_storage_check(job->runtime, &job->storage, &job->err);
 }
 
 static void work_fetch(void *arg)
@@ -493,6 +498,7 @@ static void work_start(void *arg)
     if (!options_have_vm(&job->spec.options) &&
         container_set_deadline(job->runtime, job->id, job->deadline_ms, &job->err) < 0)
         return;
+    task_storage_note(job->runtime, &job->storage);
     task_files_note(&job->beside);
     image_healthcheck_fill_for(job->runtime, job->id, &job->spec.health);
     container_start(job->runtime, job->id, job->run, &job->err);

@@ -13,6 +13,8 @@
 #include "node/task/path_watch.h"
 #include "node/task/standalone.h"
 #include "node/task/stopped_logs.h"
+#include "node/task/storage_survey.h"
+#include "node/task/storage_watch.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/files_copy.h"
@@ -45,6 +47,8 @@ struct reconcile {
     size_t found_n;
     size_t removing; /* jobs that remove strays */
     struct stopped_logs kept;
+    struct storage_survey *survey; /* both NULL once it stops */
+    struct storage_watch *watch;
     int handles;
 };
 
@@ -220,6 +224,7 @@ static void read_tasks(struct reconcile *r)
         if (a->row_gone)
             agent_set_task(a, NULL);
     record_free_list(&task_type, tasks, n);
+    storage_watch_wake(r->watch);
     if (!r->has_read) {
         r->has_read = true;
         netsync_request(d->task->netsync);
@@ -370,6 +375,8 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->started_ms = clock_boot_ms();
     r->dirty = true;
     d->task->looks = container_poll_new(d);
+    r->survey = storage_survey_new(d);
+    r->watch = storage_watch_new(d, r->survey);
     r->paths = path_watch_new(d);
     uv_timer_init(&d->loop, &r->timer);
     uv_fs_event_init(&d->loop, &r->exits);
@@ -394,6 +401,8 @@ static void on_closed(uv_handle_t *handle)
 void reconcile_stop(struct reconcile *r)
 {
     r->stopping = true;
+    storage_watch_free(steal(&r->watch));
+    storage_survey_free(steal(&r->survey));
     container_poll_end(steal(&r->daemon->task->looks));
     path_watch_free(steal(&r->paths));
     uv_close((uv_handle_t *)&r->timer, on_closed);
@@ -417,6 +426,7 @@ void reconcile_free(struct reconcile *r)
 
 void reconcile_on_change(struct reconcile *r, unsigned tables)
 {
+    storage_survey_on_change(r->survey, tables);
     path_watch_on_change(r->paths, tables);
     if (tables & 1U << TABLE_SERVICE)
         r->kept.check_due = true;
@@ -455,4 +465,9 @@ const struct agent *reconcile_agents(const struct reconcile *r)
 struct stopped_logs *reconcile_kept_logs(struct reconcile *r)
 {
     return &r->kept;
+}
+
+struct storage_watch *reconcile_storage_watch(const struct reconcile *r)
+{
+    return r ? r->watch : NULL;
 }

@@ -7,10 +7,13 @@
 #include "node/task/slot_mounts.h"
 #include "node/task/standalone.h"
 #include "node/task/task_container.h"
+#include "node/task/task_storage.h"
+#include "runtime/bundle/container_record.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/volume.h"
+#include "store/storage.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -38,6 +41,66 @@ static char *record_path(const char *data_dir, const char *id)
 static char *netns_path(const struct standalone_job *job)
 {
     return str_printf("%s/netns/%s", job->run_dir, job->record.id);
+}
+
+/* --- storage ---------------------------------------------------------------------------------- */
+
+/* Fail if a mount of the container to be created has lost its data. */
+static int check_spec_storage(struct standalone_job *job)
+{
+    struct task_storage storage = {0};
+    for (size_t i = 0; i < job->spec.mounts_n; i++) {
+        char *key = storage_key(&job->spec.mounts[i], NULL);
+        if (key)
+            task_storage_add(&storage, key);
+    }
+    int rv = task_storage_check(job->runtime, &storage, &job->err);
+    task_storage_release(&storage);
+    return rv;
+}
+
+/* The storage of a container that exists, by the paths that it mounts. */
+static int read_storage(struct standalone_job *job, struct task_storage *storage, struct err *err)
+{
+    cleanup_record struct container_record container = {0};
+    cleanup_free char *volumes = volume_folder(job->runtime, "");
+    int rv = container_record_load(job->runtime, job->record.id, &container, err);
+    for (size_t i = 0; rv == 0 && i < container.spec.mounts_n; i++) {
+        const char *source = container.spec.mounts[i].source;
+        const char *name = str_starts(source, volumes) ? source + strlen(volumes) : "";
+        char *key = volume_name_ok(name) ? str_copy(name) : storage_key_of_path(source);
+        if (key)
+            task_storage_add(storage, key)->check_only = job->record.auto_remove && *key == '/';
+    }
+    return rv;
+}
+
+/* A machine in no cluster has no storage_survey.h, so each poll looks for the first data. */
+static void survey_storage(struct standalone_job *job)
+{
+    struct task_storage storage = {0};
+    struct err ignored;
+    read_storage(job, &storage, &ignored);
+    for (size_t i = 0; i < storage.mounts_n; i++)
+        if (!storage.mounts[i].check_only)
+            storage_identity_survey(job->runtime, &storage.mounts[i].use, -1);
+    task_storage_release(&storage);
+}
+
+/* Check the storage before a start, and record it. */
+static int enter_storage(struct standalone_job *job)
+{
+    struct task_storage storage = {0};
+    int rv = read_storage(job, &storage, &job->err);
+    if (rv == 0)
+        rv = task_storage_check(job->runtime, &storage, &job->err);
+    for (size_t i = 0; rv == 0 && i < storage.mounts_n; i++)
+        if (*storage.mounts[i].use.key != '/')
+            rv = volume_check_whole(job->runtime, storage.mounts[i].use.key, &job->err);
+    if (rv == 0)
+        task_storage_note(job->runtime, &storage);
+    task_storage_release(&storage);
+    return rv;
 }
 
 /* --- create ----------------------------------------------------------------------------------- */
@@ -126,7 +189,7 @@ void standalone_work_create(struct standalone_job *job)
     bool made = false;
     int rv = image_find(job->runtime, str_or_empty(job->spec.image), &image, &job->err);
     image_release(&image);
-    if (rv == 0 && (rv = make_volumes(job, paths)) == 0)
+    if (rv == 0 && (rv = check_spec_storage(job)) == 0 && (rv = make_volumes(job, paths)) == 0)
         rv = create_container(job, paths);
     made = rv == 0;
     if (made)
@@ -164,7 +227,7 @@ void standalone_work_start(struct standalone_job *job)
     const char *id = job->record.id;
     if (container_state(job->runtime, id, &job->state, &job->err) < 0)
         return;
-    if (job->state.status == CONTAINER_RUNNING)
+    if (job->state.status == CONTAINER_RUNNING || enter_storage(job) < 0)
         return;
     if (!job->record.network_host && network_netns_create(netns, &job->err) < 0)
         return; /* it is gone after a reboot */
@@ -178,6 +241,7 @@ void standalone_work_look(struct standalone_job *job)
     if (container_state(job->runtime, id, &job->state, &job->err) == 0 &&
         job->state.status == CONTAINER_SHIM_LOST)
         container_kill(job->runtime, id, &job->err);
+    survey_storage(job);
 }
 
 void standalone_work_signal(struct standalone_job *job)

@@ -120,7 +120,7 @@ static int fill_staged(int from, int volume, const char *folder, const char *sta
 {
     if (!is_interrupted(volume)) {
         if (from < 0 || !is_empty(volume))
-            return 0; /* another start was first */
+            return file_remove_tree(staging, err); /* another start was first, or was cut off */
         if (stage(from, staging, folder, err) < 0) {
             file_remove_tree(staging, NULL);
             return err->code;
@@ -135,11 +135,24 @@ static int fill_staged(int from, int volume, const char *folder, const char *sta
     return file_remove_tree(staging, err);
 }
 
+static char *parent_of(const char *folder)
+{
+    const char *slash = strrchr(folder, '/');
+    check(slash);
+    return str_printf("%.*s", (int)(slash - folder), folder);
+}
+
+static char *staging_of(const char *folder)
+{
+    cleanup_free char *parent = parent_of(folder);
+    return str_printf("%s/.fill-%s", parent, strrchr(folder, '/') + 1);
+}
+
 /* The lock is not on the volume itself, where a container could hold it. */
 static int fill_locked(int from, int volume, const char *folder, const char *parent,
                        struct err *err)
 {
-    cleanup_free char *staging = str_printf("%s/.fill-%s", parent, strrchr(folder, '/') + 1);
+    cleanup_free char *staging = staging_of(folder);
     cleanup_close int lock = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (lock < 0 || TEMP_FAILURE_RETRY(flock(lock, LOCK_EX)) < 0)
         return err_errno(err, errno, "lock %s", parent);
@@ -150,10 +163,7 @@ static int fill_locked(int from, int volume, const char *folder, const char *par
 
 int volume_fill(int root_fd, const char *target, const char *folder, struct err *err)
 {
-    cleanup_free char *parent = str_copy(folder);
-    char *slash = strrchr(parent, '/');
-    check(slash);
-    *slash = '\0';
+    cleanup_free char *parent = parent_of(folder);
     cleanup_close int to = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (to < 0)
         return err_errno(err, errno, "open volume %s", folder);
@@ -164,6 +174,26 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
         rv = fill_locked(from, to, folder, parent, err);
     else if (wanted)
         rv = tree_copy(from, to, err);
-    return rv < 0 ? err_wrap(err, "populate volume %s from %.100s in the image", slash + 1, target)
+    return rv < 0 ? err_wrap(err, "populate volume %s from %.100s in the image",
+                             strrchr(folder, '/') + 1, target)
                   : 0;
+}
+
+int volume_fill_finish(const char *folder, struct err *err)
+{
+    cleanup_free char *parent = parent_of(folder);
+    cleanup_free char *staging = staging_of(folder);
+    if (!file_exists(staging))
+        return 0;
+    cleanup_close int to = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (to < 0 || is_mount(to, parent))
+        return 0;
+    int rv = fill_locked(-1, to, folder, parent, err);
+    return rv < 0 ? err_wrap(err, "finish populating volume %s", strrchr(folder, '/') + 1) : 0;
+}
+
+int volume_fill_discard(const char *folder, struct err *err)
+{
+    cleanup_free char *staging = staging_of(folder);
+    return file_remove_tree(staging, err);
 }

@@ -21,4 +21,11 @@ struct err;
  * folder, or something is in the volume already. */
 int volume_fill(int root_fd, const char *target, const char *folder, struct err *err);
 
+/* Finish a fill of the volume at @folder that was interrupted while it was moved in, or delete a
+ * copy that was never complete. Cheap when there is neither. */
+int volume_fill_finish(const char *folder, struct err *err);
+
+/* The volume at @folder was deleted: delete what an interrupted fill left beside it. */
+int volume_fill_discard(const char *folder, struct err *err);
+
 #endif

@@ -13,6 +13,7 @@
 #include "runtime/container/snapshot.h"
 #include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"
+#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_snapshot.h"
 
@@ -285,8 +286,8 @@ static int volume_path(struct runtime *rt, const char *name, char **ret, struct 
 {
     struct volume_state *volumes;
     size_t n;
-    int rv = volume_list(rt, name, false, &volumes, &n, err);
-    if (rv < 0)
+    int rv = volume_check_whole(rt, name, err);
+    if (rv < 0 || (rv = volume_list(rt, name, false, &volumes, &n, err)) < 0)
         return rv;
     if (n == 0)
         rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
@@ -324,7 +325,9 @@ static int check_target(struct runtime *rt, const char *name, bool replace, stru
     int rv = volume_list(rt, name, false, &volumes, &n, err);
     if (rv < 0)
         return rv;
-    if (n > 0 && volumes[0].users_n > 0)
+    /* Containers that have lost its data wait for it, or have another directory mounted. */
+    if (n > 0 && volumes[0].users_n > 0 &&
+        !storage_identity_is_lost(rt, &(struct storage_use){.key = volumes[0].name}))
         rv =
             err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, name,
                            "volume %.130s is in use by container %.40s", name, volumes[0].users[0]);
@@ -365,16 +368,21 @@ int volume_copy_in(struct runtime *rt, const char *name, int fd, bool replace,
     if (room == 0)
         return err_set(err, ERR_NOSPACE, "no space left in %s", rt->data_dir);
     int rv = check_target(rt, name, replace, err);
-    if (rv == 0 && replace)
+    if (rv == 0)
+        rv = storage_identity_set_restoring(rt, name, true, err);
+    if (rv < 0)
+        return rv;
+    if (replace)
         rv = volume_remove_content(rt, name, err);
     if (rv == 0)
         rv = volume_ensure(rt, name, &path, err);
-    if (rv < 0)
-        return rv;
-    rv = fill(rt, path, &job, room, err);
-    if (rv < 0 && volume_remove_content(rt, name, &later) == 0) {
+    if (rv == 0 && (rv = fill(rt, path, &job, room, err)) == 0)
+        return storage_identity_accept(rt, name, err);
+    /* If part of the archive stays, so does the mark that keeps tasks from starting on it. */
+    if (!path || volume_remove_content(rt, name, &later) == 0) {
         free(steal(&path));
         volume_ensure(rt, name, &path, &later);
+        storage_identity_set_restoring(rt, name, false, &later);
     }
     return rv;
 }

@@ -7,7 +7,9 @@
 #include "runtime/common/internal.h"
 #include "runtime/common/quota.h"
 #include "runtime/container/mount_probe.h"
+#include "runtime/container/volume_fill.h"
 #include "runtime/volume/files_sync.h"
+#include "runtime/volume/identity.h"
 
 #include <errno.h>
 #include <sys/mount.h>
@@ -46,6 +48,8 @@ int volume_ensure(struct runtime *rt, const char *name, char **ret_path, struct 
     } else if (errno != EEXIST) {
         return err_errno(err, errno, "create volume %s", name);
     }
+    if ((rv = volume_fill_finish(path, err)) < 0)
+        return rv;
     *ret_path = steal(&path);
     return 0;
 }
@@ -79,7 +83,7 @@ int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
     if ((rv = mount_probe(path, err)) < 0)
         return rv;
     if (!file_exists(path))
-        return 0;
+        return volume_fill_discard(path, err);
     /* What is mounted there is not its content. */
     while (umount2(path, UMOUNT_NOFOLLOW) == 0)
         ;
@@ -88,7 +92,7 @@ int volume_remove_content(struct runtime *rt, const char *name, struct err *err)
                               name);
     if (volume_is_mounted(path))
         return err_set(err, ERR_BUSY, "cannot unmount volume %s; nothing was deleted", name);
-    if ((rv = file_remove_tree(path, err)) < 0)
+    if ((rv = file_remove_tree(path, err)) < 0 || (rv = volume_fill_discard(path, err)) < 0)
         return rv;
     return file_sync_dir(parent, err);
 }
@@ -98,5 +102,15 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err)
     int rv = check_name(name, err);
     if (rv == 0)
         rv = files_volume_forget(rt, name, err);
-    return rv < 0 ? rv : volume_remove_content(rt, name, err);
+    if (rv == 0)
+        rv = volume_remove_content(rt, name, err);
+    return rv < 0 ? rv : storage_identity_forget(rt, name, false, err);
+}
+
+int volume_check_whole(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *key = str_copy(name);
+    cleanup_free char *path = volume_folder(rt, name);
+    int rv = storage_identity_check(rt, &(struct storage_use){.key = key}, err);
+    return rv < 0 ? rv : volume_fill_finish(path, err);
 }

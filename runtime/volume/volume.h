@@ -2,8 +2,8 @@
 /*
  * volume - named local volumes: folders of this machine that outlive containers.
  *
- * DATA_DIR/volumes/NAME. There is no record of them besides: what a volume is called is its
- * folder's name, and who uses it is what the containers' records say. Blocking; any thread.
+ * DATA_DIR/volumes/NAME. What a volume is called is its folder's name, and who uses it is what the
+ * containers' records say. identity.h knows whether it has held data. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_H
@@ -53,6 +53,10 @@ int volume_remove(struct runtime *rt, const char *name, struct err *err);
 /* The same before a restore. The stamp (files_sync.h) stays, or the files of the last deploy would
  * be written over the restored ones. */
 int volume_remove_content(struct runtime *rt, const char *name, struct err *err);
+
+/* Call this before the content of volume @name is copied. It finishes a first fill that a power cut
+ * interrupted, and fails if the volume has lost its data (identity.h). */
+int volume_check_whole(struct runtime *rt, const char *name, struct err *err);
 
 /* True when something is mounted on the folder @path. */
 bool volume_is_mounted(const char *path);

@@ -93,12 +93,23 @@ bool volume_is_mounted(const char *path)
            statx(AT_FDCWD, parent, 0, mask, &above) == 0 && here.stx_mnt_id != above.stx_mnt_id;
 }
 
+/* The directory that was bound to @path has been replaced, or a disk was mounted over it. */
+static bool is_outdated_bind(const char *path, const char *device)
+{
+    struct stat bound, now;
+    return stat(device, &now) == 0 && stat(path, &bound) == 0 &&
+           (bound.st_dev != now.st_dev || bound.st_ino != now.st_ino);
+}
+
 static int mount_once(const char *path, const struct volume_mount *m, struct err *err)
 {
     cleanup_buf struct buf data = BUF_INIT;
     unsigned long bits = MS_NODEV | MS_NOSUID;
     bool bind = strcmp(m->type, "none") == 0 || strcmp(m->type, "bind") == 0;
     const char *device = *str_or_empty(m->device) ? m->device : m->type;
+    /* Containers that have the old one keep it. */
+    if (bind && *device == '/' && volume_is_mounted(path) && is_outdated_bind(path, device))
+        umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
     if (volume_is_mounted(path))
         return 0;
     int rv = take_options(m->options, &bits, &data, err);

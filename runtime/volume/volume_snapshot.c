@@ -11,6 +11,7 @@
 #include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
+#include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
 
 #include <dirent.h>
@@ -209,6 +210,8 @@ int volume_snapshot_make(struct runtime *rt, const char *volume, const char *nam
     *ret_frozen_ms = 0;
     int rv = check_names(volume, name, err);
     if (rv == 0)
+        rv = volume_check_whole(rt, volume, err);
+    if (rv == 0)
         rv = volume_list(rt, volume, false, &volumes, &n, err);
     if (rv < 0)
         return rv;
@@ -332,6 +335,8 @@ int volume_snapshot_restore(struct runtime *rt, const char *volume, const char *
         rv = err_errno(err, errno, "move %s into place", fresh);
     if (rv == 0)
         rv = file_sync_dir(parent, err);
+    if (rv == 0)
+        rv = storage_identity_accept(rt, volume, err);
     file_remove_tree(fresh, &ignored);
     return rv < 0 ? err_wrap(err, "restore volume %.100s", volume) : 0;
 }

@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/apply/storage_marks.h"
 #include "store/node_labels.h"
 
 enum {
@@ -44,8 +45,8 @@ static void delete_tasks(struct apply *apply, const struct node *node)
     record_free_list(&task_type, tasks, n);
 }
 
-/* Their content went with the machine: the next task starts with an empty one, wherever it is; or
- * on member @heir, 0: none. */
+/* Their content went with the machine. They go to node @heir; with 0, those that have held data
+ * wait for a node of the same name, and the others are created again anywhere. */
 static void release_volumes(struct apply *apply, const struct node *node, int64_t heir)
 {
     struct volume *volumes;
@@ -56,12 +57,18 @@ static void release_volumes(struct apply *apply, const struct node *node, int64_
     for (size_t i = 0; i < n; i++) {
         if (volumes[i].home_node_id != node->id)
             continue;
+        bool waits = heir == 0 && volume_waits_for_data(apply->store, &volumes[i], node->name);
+        if (waits) {
+            free(volumes[i].home_name);
+            volumes[i].home_name = str_copy(node->name);
+        }
         volumes[i].home_node_id = heir;
         volumes[i].files_ms = 0;
         apply_put(apply, TABLE_VOLUME, &volumes[i]);
         if (heir == 0)
             apply_event(apply, "volume", volumes[i].name,
-                        "its data was left on removed node %s; it will start empty", node->name);
+                        "its data was left on removed node %s; %s", node->name,
+                        waits ? "its tasks wait for it" : "it will start empty");
     }
     record_free_list(&volume_type, volumes, n);
 }
@@ -69,6 +76,8 @@ static void release_volumes(struct apply *apply, const struct node *node, int64_
 /* Take @node out; @heir as in release_volumes(). */
 static void take_out(struct apply *apply, const struct node *node, int64_t heir)
 {
+    if (store_level(apply->store) >= STORAGE_MARK_LEVEL)
+        storage_marks_assume(apply, node, store_level(apply->store));
     delete_tasks(apply, node);
     release_volumes(apply, node, heir);
     host_paths_on_node_removed(apply, node);

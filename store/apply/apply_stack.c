@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/storage_marks.h"
 #include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
@@ -308,7 +309,8 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     } else {
         bool renews = deploy->change->renew_volumes && slot_data_exists(deploy->apply, service);
         struct spec spec = given->spec; /* borrowed */
-        spec.restarts = service->spec.restarts + renews;
+        spec.restarts = service->spec.restarts +
+                        (renews || service_has_replaced_storage(deploy->apply, service));
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;

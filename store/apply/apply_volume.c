@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/reason.h"
+#include "store/apply/storage_marks.h"
 #include "store/options.h"
 
 int volume_name_check(const char *name, struct err *err)
@@ -59,6 +60,7 @@ static void set_source(struct apply *apply, struct volume *volume,
     if (*str_or_empty(given->folder) &&
         store_find(apply->store, TABLE_NODE, given->home, &home) == 0 &&
         (volume->home_node_id != home.id || !str_equal(volume->folder, given->folder))) {
+        storage_marks_follow(apply, volume, home.name, given->folder);
         free(volume->folder);
         free(steal(&volume->files));
         free(steal(&volume->home_name));
@@ -204,6 +206,8 @@ int apply_volume_remove(struct apply *apply, const struct change_volume_remove *
     if (service || task)
         return err_set_reason(err, ERR_CONFLICT, REASON_IN_USE, volume.name,
                               "volume %s is in use by %s", volume.name, service ? service : task);
+    storage_marks_leave_home(apply, &volume);
+    storage_marks_delete(apply, volume.name);
     apply_delete(apply, TABLE_VOLUME, volume.id);
     apply_event(apply, "volume", volume.name, "removed");
     return 0;
@@ -223,6 +227,8 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
     if (node.witness)
         return err_set(err, ERR_INVALID, "node %s is a witness and cannot store volumes",
                        node.name);
+    if (node_id == 0 || node_id != volume->home_node_id)
+        storage_marks_leave_home(apply, volume);
     volume->home_node_id = node_id;
     volume->files_ms = 0;
     free(steal(&volume->folder));

@@ -4,6 +4,8 @@
 #include "store/apply/address.h"
 #include "store/apply/apply.h"
 #include "store/apply/apply_host_path.h"
+#include "store/apply/storage_marks.h"
+#include "store/level.h"
 
 #include "base/base.h"
 
@@ -181,6 +183,10 @@ static int refound_all(struct apply *apply, const struct refound *refound,
         return err_set(err, ERR_NOTFOUND, "the backup does not contain a cluster");
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
+    for (size_t i = 0; i < n; i++)
+        storage_marks_assume(apply, &nodes[i], level_of(old.level));
+    if (refound->forget_homes)
+        storage_marks_delete(apply, NULL);
     drop_tasks(apply, result);
     drop_tokens(apply, result);
     drop_logins(apply, result);

@@ -241,7 +241,7 @@ test_case "a volume has its home there" w 1 deploy -f home.yaml home
 test_case "its service is stopped" w 1 stop home
 test_case "an image has a name there only" w 2 image tag demo/busybox:1 alone:1
 mistakes 4 <<'TABLE'
-a volume of another member       | a# wherry volume rm home_data             | 3 | no such volume: home_data on n1: it is on n2; add --node n2
+a volume of another member       | a# wherry volume rm --node n1 home_data   | 3 | no such volume: home_data on n1: it is on n2; add --node n2
 an image of another member       | a# wherry image inspect alone:1           | 3 | is not on this node: it is on n2; add --node n2
 exec into what is stopped        | a# wherry exec home.db sh                 | 3 | home.db has no running tasks: it is stopped
 a member that is up removed      | a# wherry node rm n2                      | 2 | node n2 is up; run 'wherry leave' on it, or drain it and stop its daemon first, or remove it with --force

@@ -122,6 +122,7 @@ static const struct {
     {"logs.kept", "yyyy"},
     {"files.look", "yyyy"},
     {"files.path", "nnnn"},
+    {"storage.check", "yyyy"},
     {"files.offer", "yyyy"},
     {"files.upload", "yynn"},
     {"files.put", "yynn"},

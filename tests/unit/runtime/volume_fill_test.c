@@ -116,6 +116,30 @@ static void a_partial_copy_is_discarded(void **state)
     assert_false(exists(top_fd, "v/partial"));
 }
 
+static void an_interrupted_move_is_finished_without_the_image(void **state)
+{
+    struct err err;
+    (void)state;
+    if (setxattr(volume, "trusted.wherry.filling", "", 0, 0) < 0)
+        skip(); /* not root */
+    assert_int_equal(mkdirat(top_fd, ".fill-v", 0750), 0);
+    touch("v/first");
+    touch(".fill-v/rest");
+    assert_int_equal(volume_fill_finish(volume, &err), 0);
+    assert_true(exists(top_fd, "v/first") && exists(top_fd, "v/rest"));
+    assert_false(exists(top_fd, ".fill-v"));
+}
+
+static void finishing_deletes_a_partial_copy_instead_of_using_it(void **state)
+{
+    struct err err;
+    (void)state;
+    assert_int_equal(mkdirat(top_fd, ".fill-v", 0700), 0);
+    touch(".fill-v/partial");
+    assert_int_equal(volume_fill_finish(volume, &err), 0);
+    assert_false(exists(top_fd, "v/partial") || exists(top_fd, ".fill-v"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -124,6 +148,8 @@ int main(void)
         TEST(parallel_starts_all_get_a_whole_copy),
         TEST(an_interrupted_move_is_finished_without_overwriting),
         TEST(a_partial_copy_is_discarded),
+        TEST(an_interrupted_move_is_finished_without_the_image),
+        TEST(finishing_deletes_a_partial_copy_instead_of_using_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/resource/volume_cluster.h"
+
+#include "base/base.h"
+
+enum {
+    MEASURE_MS = 120000,
+};
+
+static int locate(struct cli *cli, const char *name, struct volume_locate_reply *ret,
+                  struct err *err)
+{
+    const struct volume_request request = {.volume = (char *)(uintptr_t)name};
+    return cli_call(cli, "volume.locate", &request, ret, err);
+}
+
+bool volume_locate(struct cli *cli, const char *name, struct volume_info *ret)
+{
+    cleanup_of(volume_locate_reply) struct volume_locate_reply found = {0};
+    struct err ignored;
+    if (!*name || locate(cli, name, &found, &ignored) < 0 || found.volumes_n != 1)
+        return false;
+    record_copy(&volume_info_type, &found.volumes[0], ret);
+    return true;
+}
+
+char *volume_node(struct cli *cli, const char *given, const char *name)
+{
+    cleanup_of(volume_info) struct volume_info volume = {0};
+    if (given)
+        return str_copy(given);
+    if (!volume_locate(cli, name, &volume) || !volume.home ||
+        str_equal(volume.status, VOLUME_NODE_GONE))
+        return NULL;
+    return steal(&volume.node);
+}
+
+/* Move the volumes of @from to @to. */
+static void take_all(struct volume_list_reply *from, struct volume_list_reply *to)
+{
+    for (size_t i = 0; i < from->volumes_n; i++) {
+        if (!*str_or_empty(from->volumes[i].status)) {
+            free(from->volumes[i].status);
+            from->volumes[i].status = str_copy(VOLUME_AVAILABLE);
+        }
+        LIST_ADD(to->volumes) = from->volumes[i];
+    }
+    from->volumes_n = 0;
+}
+
+static void mark_silent(struct volume_locate_reply *known, const char *node)
+{
+    for (size_t i = 0; i < known->volumes_n; i++)
+        if (str_equal(known->volumes[i].node, node)) {
+            free(known->volumes[i].status);
+            known->volumes[i].status = str_copy(VOLUME_NODE_DOWN);
+        }
+}
+
+static void list_node(struct cli *cli, char *node, struct volume_locate_reply *known,
+                      struct volume_list_reply *all)
+{
+    cleanup_of(volume_list_reply) struct volume_list_reply reply = {0};
+    struct err err;
+    if (cli_call_within(cli, "volume.list", &(struct volume_request){.node = node}, &reply,
+                        MEASURE_MS, &err) == 0) {
+        take_all(&reply, all);
+        return;
+    }
+    cli_warn("cannot list the volumes on %s: %s", node, err.msg);
+    mark_silent(known, node);
+}
+
+static bool is_listed(const struct volume_list_reply *all, const struct volume_info *known)
+{
+    for (size_t i = 0; i < all->volumes_n; i++)
+        if (str_equal(all->volumes[i].name, known->name) &&
+            (!known->home || str_equal(all->volumes[i].node, known->node)))
+            return true;
+    return false;
+}
+
+static int compare_volumes(const void *a, const void *b)
+{
+    const struct volume_info *x = a, *y = b;
+    int order = strcmp(str_or_empty(x->name), str_or_empty(y->name));
+    if (order == 0)
+        order = y->home - x->home;
+    return order ? order : strcmp(str_or_empty(x->node), str_or_empty(y->node));
+}
+
+int volume_list_cluster(struct cli *cli, struct volume_list_reply *ret, struct err *err)
+{
+    cleanup_of(volume_locate_reply) struct volume_locate_reply known = {0};
+    struct volume_list_reply all = {0};
+    struct err ignored;
+    if (locate(cli, NULL, &known, &ignored) < 0)
+        return cli_call_within(cli, "volume.list", &(struct volume_request){0}, ret, MEASURE_MS,
+                               err);
+    for (size_t i = 0; i < known.nodes_n; i++)
+        list_node(cli, known.nodes[i], &known, &all);
+    for (size_t i = 0; i < known.volumes_n; i++)
+        if (*str_or_empty(known.volumes[i].status) && !is_listed(&all, &known.volumes[i]))
+            record_copy(&volume_info_type, &known.volumes[i], &LIST_ADD(all.volumes));
+    if (all.volumes_n > 0)
+        qsort(all.volumes, all.volumes_n, sizeof(*all.volumes), compare_volumes);
+    *ret = all;
+    return 0;
+}
