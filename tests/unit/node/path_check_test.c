@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-static struct path_observation observe(char *path)
+static struct path_observation observe(const char *path)
 {
-    struct path_observation seen = {.path = path};
+    struct path_observation seen = {.path = (char *)(uintptr_t)path};
     path_check(&seen);
     return seen;
 }

@@ -547,7 +547,7 @@ static void the_plan_shows_paths_homes_and_ties_and_warns_of_a_split(void **stat
     for (size_t i = 0; i < reply.warnings_n; i++)
         buf_printf(&text, "%s\n", reply.warnings[i]);
     for (size_t i = 0; i < ARRAY_SIZE(expected); i++)
-        if (!strstr(text.data, expected[i]))
+        if (!strstr(str_or_empty(text.data), expected[i]))
             fail_msg("no '%s' in:\n%s", expected[i], text.data);
 }
 
