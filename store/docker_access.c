@@ -52,6 +52,14 @@ static bool default_is_viewer(struct store *store)
     return store && store_get(store, TABLE_CLUSTER, 1, &cluster) == 0 && cluster.docker_viewer;
 }
 
+int docker_access_check_level(struct store *store, struct err *err)
+{
+    if (!store || store_level(store) >= DOCKER_ACCESS_LEVEL)
+        return 0;
+    return err_set(err, ERR_UNSUPPORTED,
+                   "choosing the Docker socket requires version 0.10 or later on all nodes");
+}
+
 int docker_access_resolve(struct store *store, struct spec *spec, struct err *err)
 {
     const char *label = label_of(spec);
@@ -64,10 +72,12 @@ int docker_access_resolve(struct store *store, struct spec *spec, struct err *er
                        docker_role_names[access], docker_role_names[spec->docker]);
     /* Older nodes give the admin socket anyway, so asking for it need not wait for them. */
     if (!docker_access_mount(spec) ||
-        (access == DOCKER_ROLE_ADMIN && store && store_level(store) < DOCKER_ACCESS_LEVEL))
+        (access == DOCKER_ROLE_ADMIN && docker_access_check_level(store, NULL) < 0))
         access = DOCKER_ROLE_DEFAULT;
     else if (access == DOCKER_ROLE_DEFAULT && default_is_viewer(store))
         access = DOCKER_ROLE_VIEWER;
+    if (access == DOCKER_ROLE_VIEWER && docker_access_check_level(store, err) < 0)
+        return ERR_UNSUPPORTED;
     spec->docker = access;
     return 0;
 }

@@ -30,8 +30,11 @@ int docker_access_parse(const char *text, enum docker_role *ret, struct err *err
 /* True if the containers of @spec get the read-only socket. */
 bool docker_access_is_viewer(const struct spec *spec);
 
+/* ERR_UNSUPPORTED while the cluster has nodes that cannot serve the viewer socket. */
+int docker_access_check_level(struct store *store, struct err *err);
+
 /* Set spec->docker from its label and the cluster's default. @store is NULL outside a cluster.
- * ERR_INVALID if the label is invalid or contradicts the field. */
+ * ERR_INVALID if the label is invalid or contradicts the field; ERR_UNSUPPORTED as above. */
 int docker_access_resolve(struct store *store, struct spec *spec, struct err *err);
 
 #endif

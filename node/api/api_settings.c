@@ -6,6 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/join/leave.h"
 #include "node/leader/impact.h"
+#include "store/docker_access.h"
 
 void api_cluster_inspect(struct api_call *c, const void *request)
 {
@@ -42,7 +43,11 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .isolate_n = r->isolate_n,
                                         .docker = r->docker,
                                         .backup = r->backup};
-    api_propose(c, CHANGE_CLUSTER_SET, &change);
+    struct err err;
+    if (r->docker != DOCKER_ROLE_DEFAULT && docker_access_check_level(c->daemon->store, &err) < 0)
+        api_fail(c, &err);
+    else
+        api_propose(c, CHANGE_CLUSTER_SET, &change);
 }
 
 /* --- leave -------------------------------------------------------------------------------------

@@ -7,10 +7,12 @@
 static struct mount_spec socket_mount = {
     .kind = MOUNT_BIND, .source = "/run/docker.sock", .target = "/s"};
 
-/* The feature level that a deploy of @spec needs once its access is resolved. */
+/* The feature level that a deploy of @spec needs once its access is resolved, or an error. */
 static int level_needed(struct world *w, struct spec spec)
 {
-    assert_int_equal(docker_access_resolve(w->store, &spec, NULL), 0);
+    int rv = docker_access_resolve(w->store, &spec, NULL);
+    if (rv < 0)
+        return rv;
     struct change_stack_deploy deploy = {.services = &(struct deploy_service){"a", spec},
                                          .services_n = 1};
     return change_level(&(struct change){.kind = CHANGE_STACK_DEPLOY, .body = &deploy});
@@ -25,10 +27,12 @@ static void the_viewer_socket_waits_until_no_older_node_could_run_the_task(void 
     spec.docker = DOCKER_ROLE_ADMIN;
     assert_int_equal(level_needed(w, spec), LEVEL_FIRST);
     spec.docker = DOCKER_ROLE_VIEWER;
-    assert_int_equal(level_needed(w, spec), 10);
+    assert_int_equal(level_needed(w, spec), ERR_UNSUPPORTED);
     spec.docker = DOCKER_ROLE_DEFAULT;
     spec.labels = &(struct pair){DOCKER_ACCESS_LABEL, "viewer"};
     spec.labels_n = 1;
+    assert_int_equal(level_needed(w, spec), ERR_UNSUPPORTED);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = LEVEL_KNOWN});
     assert_int_equal(level_needed(w, spec), 10);
     assert_true(docker_access_is_viewer(&spec)); /* as an older node would have stored it */
 }
@@ -49,6 +53,7 @@ static void the_default_leaves_services_without_a_socket_unchanged(void **state)
     struct world *w = *state;
     struct spec with = {.mounts = &socket_mount, .mounts_n = 1}, without = {0};
     init_cluster(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = LEVEL_KNOWN});
     must(w, CHANGE_CLUSTER_SET, &(struct change_cluster_set){.docker = DOCKER_ROLE_VIEWER});
     assert_int_equal(docker_access_resolve(w->store, &with, NULL), 0);
     assert_int_equal(docker_access_resolve(w->store, &without, NULL), 0);
