@@ -220,6 +220,17 @@ ROWS
 test_case "an admin cannot point a deployer's mount at the host by accident" as admin "would also apply to other.a" \
     eval "role=deployer mount_external shop_spare && by_cli '{services: {plain: {$idle, volumes: [spare:/x]}}, volumes: {spare: {driver_opts: {type: none, o: bind, device: $host_dir}}}}'"
 
+# --- API methods that reach a node's files or tasks -------------------------------------------------
+
+method() { only_admin "requires the admin role" http "v1/$1" -d "$2"; } # method NAME BODY
+task=$(tasks 1 shop.plain | jq 'map(select(.desired == "run"))[0].id')
+rows method <<ROWS
+looking at a host path requires admin        | path.check     | {"paths": ["$host_dir"]}
+choosing a host path's node requires admin   | path.home      | {"path": "$host_dir", "node": "n1"}
+asking for a node's routes requires admin    | network.routes | {"subnets": ["192.168.77.0/24"]}
+keeping a task stopped requires admin        | task.stop      | {"task_id": $task, "start": true}
+ROWS
+
 # --- other stacks -----------------------------------------------------------------------------------
 
 site() { by_cli "{services: {site: {$idle, x-wherry: {ingress: {port: 80, $1}}}}, ${2:-}}" "${3:-shop}"; }
@@ -230,5 +241,16 @@ certificate() { site "host: shop.lan, certificate: c" "secrets: {c: {external: t
 test_case "another stack's secret is not opened for a scoped token" as scoped "does not belong to a stack" certificate apps_key
 test_case "nor is a standalone secret" as scoped "does not belong to a stack" certificate plain
 test_case "it is opened for other deployers" as deployer "no PEM certificate" certificate plain
+
+by_cli "services: {db: {$running, volumes: [/data]}}" apps >/dev/null 2>&1
+wait_for 30 "a slot volume" eval 'http v1/slot.list | grep apps.db'
+slot_volume=$(http 'v1/slot.list?name=apps' | jq -r '.volumes[0].name')
+slots_of_apps() { http v1/slot.list | grep apps.db || { echo "none listed"; return 1; }; }
+test_case "another stack's slot volumes are not listed" only_unscoped "none listed" slots_of_apps
+test_case "nobody can mount them by name" as "scoped deployer admin" "does not exist" by_http \
+    "\"services\": [{\"name\": \"a\", \"spec\": {\"image\": \"demo/busybox:1\", \"replicas\": 0, \"mounts\": [{\"source\": \"$slot_volume\", \"target\": \"/v\"}]}}]"
+test_case "renewing them requires a token for that stack" only_unscoped "no such service" \
+    http v1/slot.act -d '{"name": "apps.db", "action": "renew"}'
+test_case "reports of host paths require a token for all stacks" only_unscoped "limited to specific stacks" http v1/path.list
 test_case "metrics require a token for all stacks" only_unscoped "limited to specific stacks" http metrics
 finish

@@ -296,8 +296,9 @@ static void reset(void **state)
 static int may_deploy(struct world *w, const struct caller *caller, char *stack,
                       const struct spec *spec, struct err *err)
 {
-    const struct change_stack_deploy change = {
-        .name = stack, .services = &(struct deploy_service){"new", *spec}, .services_n = 1};
+    struct change_stack_deploy change = {.services = &(struct deploy_service){"new", *spec},
+                                         .services_n = 1};
+    change.name = stack;
     return rights_check_change(w->store, caller, CHANGE_STACK_DEPLOY, &change, err);
 }
 
