@@ -33,7 +33,7 @@ static bool is_outage(int reason)
 {
     return reason == REASON_UNSCHEDULABLE || reason == REASON_VOLUME_UNAVAILABLE ||
            reason == REASON_PORT_NOT_LISTENING || reason == REASON_NETWORK_DISABLED ||
-           reason == REASON_WAITING_FOR_DEPENDENCY;
+           reason == REASON_WAITING_FOR_DEPENDENCY || reason == REASON_STORAGE_MISSING;
 }
 
 /* Tells two problems of one object apart. */

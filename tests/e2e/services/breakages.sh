@@ -83,6 +83,11 @@ was unhealthy-update 'init: false'
 broken unhealthy-update 'rolled back' 'rolled back: .*health check' \
     "deploy: {update_config: {failure_action: rollback, order: start-first}}, healthcheck: {test: 'false', $quick}"
 
+broken no-path waiting "$LAB_DATA/nowhere" "volumes: [{type: bind, source: $LAB_DATA/nowhere, target: /v}]"
+broken no-device waiting '/dev/nosuch' 'devices: [/dev/nosuch]'
+
+became lost-data '' 'started without its data.* on n3.* -> .*wherry volume recover' 'volumes: [/data]'
+step 'w 1 move app.lost-data.1 n3 2>&1; w 1 exec app.lost-data.1 touch /data/rows'
 became lost-volume waiting 'its volume app_data is on n3, which is down' "volumes: [data:/data], $(on n3)"
 became no-failover waiting 'n3.* -> bring its node back' "x-wherry: {failover: never}, $(on n3)"
 other n3 'down for.* -> start its daemon'
