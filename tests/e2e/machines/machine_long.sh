@@ -7,6 +7,7 @@
 name=machinelong bare=$top/build/bare
 . "$top/tests/release/previous.sh"
 "$top/tests/e2e/lib/machines/bare.sh" "$bare" && XZ_OPT=-0 flock "$top/build/deb.lock" make -sC "$top" tarball >/dev/null || exit 1
+"$top/deploy/demo/images.sh" "$images" notes >/dev/null || exit 1
 machines_begin $name
 version=$("$WHERRY" version | cut -d' ' -f2)
 mkdir "$home/previous" "$home/www" "$home/shop"
@@ -30,18 +31,20 @@ services:
     healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1/"], interval: 2s}
     deploy: {replicas: 3}
   one: {<<: *web, ports: ["8081:80"], deploy: {replicas: 1}}
+  notes: {image: "demo/notes:1", pull_policy: never}
 YAML
 test_case "a dry run checks a bare machine" prints 'can become node n1' laptop machine add --dry-run --from previous "$PREFIX.1"
 test_case "and installs nothing" [ -z "$(on 1 find /layers/usr -type f)" ]
 begun=$SECONDS
 test_case "three bare machines become a cluster" laptop machine add --minimal --from previous "$PREFIX".{1,2,3}
-test_case "which runs an application" on 9 sh -c "wherry image load $images/nginx.tar && wherry deploy -f shop/compose.yaml"
+test_case "which runs an application" on 9 sh -c "wherry image load $images/nginx.tar && wherry image load $images/notes.tar && wherry deploy -f shop/compose.yaml"
 echo "     From three bare machines to a deployed application: $((SECONDS - begun)) s"
 test_case "the release before is exported" prints "host: $PREFIX.3" laptop machine export
 
 # --- upgrade --------------------------------------------------------------------------------------
 runs() { [ "$(laptop node ls --format '{version}' | sort -u)" = "$1" ]; }
 ids() { laptop ps "$1" --json | jq -c '[.[] | select(.desired == "run") | .id]'; }
+laptop exec shop.notes sh -c 'echo kept >/data/note'
 many=$(ids shop.many) one=$(ids shop.one) clients=()
 for target in 1:8080 2:8080 3:8081; do
     echo 'function delay() return 10 end' >"$LAB_RUN/$target.lua"
@@ -65,6 +68,8 @@ none_failed() { [ "$(cat "$LAB_RUN"/*.wrk | grep -cE '[0-9]{3} requests in')" = 
 test_case "no request failed" none_failed
 test_case "replicas ran on" [ "$(ids shop.many)" = "$many" ]
 test_case "the only replica moved" [ "$(ids shop.one)" != "$one" ]
+restart_and_read() { laptop restart shop.notes >/dev/null && laptop exec shop.notes cat /data/note; }
+test_case "the data in a VOLUME survives the upgrade and the next restart" prints '^kept$' restart_and_read
 test_case "an older release is refused" says 'is older' laptop upgrade --from previous n1
 test_case "the cluster is removed" laptop machine rm --yes n1 n2 n3
 

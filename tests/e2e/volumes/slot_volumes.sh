@@ -29,13 +29,13 @@ remove_and_deploy() { cli rm app && deploy 1; }
 current_volume() { # current_volume N LABEL
     cli volume ls --node "n$1" --json | jq -r ".[] | select(.home and .slot == \"$db\") | .name" | grep -F ".$2-"
 }
-is_filled() { equal "$(inside "$db" 'stat -c "%u:%g %a" /data; stat -c %u /data/seed' | xargs)" "1000:1001 750 1000"; }
+is_filled() { equal "$(inside "$1" 'stat -c "%u:%g %a" /data; stat -c %u /data/seed' | xargs)" "1000:1001 750 1000"; }
 other_than() { echo $(($1 % 3 + 1)); }
 is_well() { wait_for 30 "a healthy cluster" cli status || cli status; }
 
 test_case "plan suggests a named volume" prints "app.db keeps /anon in an anonymous volume" cli plan -f "$file"
 test_case "deploy names the image's volumes too" prints "keeps /anon, /(data|var/db), /(data|var/db) in an" deploy 1
-test_case "a VOLUME is filled with the image's owners and modes" is_filled
+test_case "a VOLUME is filled with the image's owners and modes" is_filled $db
 test_case "the volumes are writable under read_only" write $db one
 test_case "the data survives a restart" survives $db one cli restart app
 test_case "the data survives a start-first update" survives $db one deploy 2
@@ -55,7 +55,7 @@ test_case "Docker's inspect shows a VOLUME" prints "^/data _app.db.1.data-" insp
 first=$(node_of $db)
 second=$(other_than "$first")
 test_case "a move takes the data along" survives $db one cli move $db "n$second"
-test_case "a move keeps owners and modes" is_filled
+test_case "a move keeps owners and modes" is_filled $db
 write $db two
 test_case "a move back does not use the stale copy" survives $db two cli move $db "n$first"
 test_case "prune removes the stale copies only" equal "$(cli volume prune --node "n$first" -q | wc -l)" 3
@@ -80,6 +80,16 @@ test_case "prune removes the volumes of a removed service" prints "^_cache.kv.1"
 # --- a lost node ---
 wait_for 30 "the task" has $db two
 lost=$(node_of $db)
+global=$(compose global <<YAML
+name: global
+services:
+  agent:
+    image: demo/notes:1
+    volumes: [/anon]
+    deploy: {mode: global, placement: {constraints: [node.hostname == n$lost]}}
+YAML
+)
+cli deploy -f "$global" >/dev/null && write global.agent agent
 via=$(other_than "$lost")
 test_case "the task fails over when its node is lost" replaced_by $db host_kill "$lost"
 test_case "the task starts with new volumes after the loss" is_fresh $db
@@ -89,6 +99,9 @@ write $db three
 host_boot "$lost"
 wait_for 30 "all nodes" members_up "$via" 3
 test_case "status says where the old data is" unwell "app.db.1 started without its data.*_app.db.1.* on n$lost" "$via"
+test_case "a global service keeps its data over a reboot" wait_for 30 "the task" has global.agent agent
+test_case "a global service keeps its data over a restart" survives global.agent agent cli restart global
+cli rm global >/dev/null
 test_case "a slot that returns to the lost node keeps its newer data" survives $db three cli move $db "n$lost"
 test_case "recover brings the old data back" survives $db two cli volume recover app.db
 test_case "status is well after the recovery" is_well
@@ -110,6 +123,29 @@ cli start --detach app >/dev/null
 test_case "a task waits when its data was deleted" wait_for 30 "the reason" prints "its data is gone" cli ps app
 restore() { cli stop app && cli volume restore --node "n$node" "$volume" "$LAB_RUN/data.tar" && cli start app; }
 test_case "a slot volume can be restored" survives $db two restore
+
+# --- other ways to get a VOLUME ---
+create_through_docker() {
+    curl -fsS --unix-socket "$LAB_RUN/1/docker.sock" -H 'Content-Type: application/json' http://docker/services/create -d '{
+        "Name": "api_db", "Labels": {"com.docker.stack.namespace": "api"}, "UpdateConfig": {"Monitor": 100000000},
+        "TaskTemplate": {"ContainerSpec": {"Image": "demo/notes:1", "Mounts": [{"Type": "volume", "Target": "/anon"}]}}}' &&
+        wait_for 30 "the task" write api.db api
+}
+test_case "a service can be created through Docker's API" create_through_docker
+test_case "a service of Docker's API keeps its data over a restart" survives api.db api cli restart api.db
+
+other=$(compose other <<'YAML'
+name: other
+services:
+  mapped: {image: "demo/notes:1", userns_mode: auto}
+  covered: {image: "demo/notes:1", volumes: ["var:/var"], tmpfs: [/data]}
+volumes: {var: }
+YAML
+)
+cli deploy -f "$other" >/dev/null 2>&1
+covered_has_none() { inside other.covered true && not compgen -G "$LAB_DATA/[123]/volumes/_other.covered*"; }
+test_case "a VOLUME is filled under a user namespace too" is_filled other.mapped
+test_case "a VOLUME at or below another mount gets no volume" covered_has_none
 
 # --- what has no slot ---
 own_volumes() { find "$LAB_DATA"/[123]/volumes -maxdepth 1 -name '[tc]*-[0-9]*' | grep .; }
