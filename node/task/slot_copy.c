@@ -63,9 +63,10 @@ static int pack(struct remote *r, const char *volume, struct container_job_reply
     return rv;
 }
 
-static int download(struct remote *r, char *upload, int fd, struct err *err)
+static int download(struct remote *r, const struct container_job_reply *packed, int fd,
+                    struct err *err)
 {
-    struct container_read_request request = {.upload = upload};
+    struct container_read_request request = {.upload = packed->upload};
     int rv = 0;
     for (bool over = false; !over;) {
         cleanup_of(container_read_reply) struct container_read_reply reply = {0};
@@ -92,7 +93,7 @@ static int fetch(const struct slot_source *source, const char *volume, int fd, s
     char digest[DIGEST_TEXT];
     int rv = pack(&r, volume, &packed, err);
     if (rv == 0)
-        rv = download(&r, packed.upload, fd, err);
+        rv = download(&r, &packed, fd, err);
     exchange_close(r.exchange);
     if (rv == 0)
         rv = digest_file_text(fd, digest, err);
