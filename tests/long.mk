@@ -50,7 +50,7 @@ check-long-lint:
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.
 check-long-sim:
 	$(MAKE) -j$$(nproc) check-sim
-	SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
+	LONG=10 SIM_CLUSTER_DAYS=2000 SIM_DAYS=500 tests/run.sh $(SIM)
 
 check-long-fuzz:
 	$(MAKE) -j$$(nproc) fuzz FUZZ_SECONDS=60

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Run cmocka programs, as many at once as there are processors; show only what failed, and count.
-# Appends "PASSED FAILED SKIPPED" to $WHERRY_COUNTS if that is set.
+# Appends "PASSED FAILED SKIPPED" to $WHERRY_COUNTS if that is set. LONG=10 allows a program ten times as long.
 counts=$(mktemp) || exit 2
 trap 'rm -f "$counts"' EXIT
 
 run() { # run PROGRAM COUNTS
     local out status passed failed
-    out=$(CMOCKA_MESSAGE_OUTPUT=STDOUT timeout 1800 "$1" 2>&1)
+    out=$(CMOCKA_MESSAGE_OUTPUT=STDOUT timeout $((1800 * ${LONG:-1})) "$1" 2>&1)
     status=$?
     passed=$(grep -c '^\[       OK \]' <<<"$out")
     failed=$(grep -c '^\[  FAILED  \] [a-z_0-9]*$' <<<"$out")
