@@ -124,12 +124,17 @@ static void give_up(struct docker_request *q)
                   q->container->node, q->container->name);
 }
 
+static bool is_removal(const struct docker_request *q)
+{
+    return str_equal(q->route->method, "DELETE");
+}
+
 /* A restart keeps the container, and so its id, if the restart policy is sure to bring it back. */
 static bool keeps_container(const struct docker_request *q)
 {
     const struct docker_container *c = q->container;
-    return c->task.state == TASK_RUNNING && c->spec.restart.condition == RESTART_ANY &&
-           c->spec.restart.max_attempts == 0;
+    return !is_removal(q) && c->task.state == TASK_RUNNING &&
+           c->spec.restart.condition == RESTART_ANY && c->spec.restart.max_attempts == 0;
 }
 
 static void await_end(struct docker_request *q)
@@ -145,7 +150,7 @@ static void await_end(struct docker_request *q)
 
 static void on_ending(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
-    const char *text = docker_query(q, "t");
+    const char *text = is_removal(q) ? "0" : docker_query(q, "t");
     int64_t given_s = strtol(text, NULL, 10), own_ms = q->container->spec.stop_grace_ms;
     bool given = *text && given_s >= 0 && given_s < STOP_MAX_S;
     int64_t grace_ms = given ? given_s * 1000 : own_ms ? own_ms : GRACE_MS;
@@ -159,13 +164,14 @@ static void on_ending(struct docker_request *q, const struct err *err, const voi
     await_end(q);
 }
 
-static void restart_task(struct docker_request *q)
+/* For restart and rm -f. As in Swarm, the service replaces a task that is removed. */
+static void end_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
     if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
-        refuse_task(q, "restart");
-    else if (c->task.stopped)
+        refuse_task(q, is_removal(q) ? "rm" : "restart");
+    else if (c->task.stopped && !is_removal(q))
         docker_task_start(q);
     else if (keeps_container(q))
         docker_call(q, "container.signal",
@@ -203,7 +209,7 @@ static void stop(struct docker_request *q)
 static void restart(struct docker_request *q)
 {
     if (is_task(q->container))
-        restart_task(q);
+        end_task(q);
     else
         end_run(q, true);
 }
@@ -270,7 +276,9 @@ static void remove_it(struct docker_request *q)
     if (docker_flag(q, "link"))
         docker_refuse(q, 501,
                       "removing a link is not supported: recreate the container without it");
-    else if (is_task(c)) /* its service would start another on the same data at once */
+    else if (is_task(c) && docker_flag(q, "force"))
+        end_task(q);
+    else if (is_task(c))
         docker_refuse(q, 409,
                       "%s is a task of a service: use 'docker stop', 'wherry restart %s.%s' or "
                       "'wherry rm %s.%s'",

@@ -43,7 +43,7 @@ test_case "a task shows its binds and ports" is '["shop_data:/data:rw"] {"80/tcp
 test_case "a copy of a task is refused" says "x-wherry" d create -l com.docker.swarm.task.id=1 demo/busybox:1 true
 test_case "Watchtower is told to skip tasks" is "$id" d ps -q -f label=com.centurylinklabs.watchtower.enable=false
 test_case "a plan warns of Watchtower" grep "Watchtower cannot" <(w 1 plan -f "$(compose up <<<'services: {up: {image: nickfedor/watchtower, pull_policy: never}}')" 2>&1)
-test_case "a task cannot be removed" says "is a task of a service" d rm -f "$id"
+test_case "a task is not removed without force" says "is a task of a service" d rm "$id"
 
 paused() { w 1 status | grep "1 of 1 tasks paused"; }
 d pause "$id" >/dev/null
@@ -67,4 +67,10 @@ started xxxx
 d stop "$id" >/dev/null
 test_case "a forced update replaces a stopped task" d service update -d --force --no-resolve-image shop_db
 test_case "the task that replaces it runs" started xxxxx
+remove_task() {
+    local old
+    old=$(d inspect -f '{{.Id}}' shop.db.1) && d rm -f "$old" && says "No such" d container inspect "$old"
+}
+test_case "docker rm -f removes a task" remove_task
+test_case "its service replaces it, with its data" started xxxxxx
 finish
