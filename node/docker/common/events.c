@@ -7,6 +7,7 @@
 
 enum {
     JOURNAL_MAX = 2048,
+    HISTORY_MAX = JOURNAL_MAX / 2, /* a new reader goes back no further */
     UNUSED_MS = 3600 * 1000,
 };
 
@@ -14,8 +15,9 @@ enum {
 struct journal {
     struct entry {
         char *stack;
-        json_t *event;
+        char *event;        /* as text, which takes a sixth of the memory */
     } entries[JOURNAL_MAX]; /* a ring */
+    size_t first;           /* the oldest that is kept */
     size_t count;           /* of all so far */
     json_t *known;
     int64_t used_ms, last_ns;
@@ -28,13 +30,19 @@ struct reader {
     bool full, woken;
 };
 
+static void keep_newest(struct journal *j, size_t n)
+{
+    while (j->count - j->first > n) {
+        struct entry *e = &j->entries[j->first++ % JOURNAL_MAX];
+        free(steal(&e->stack));
+        free(steal(&e->event));
+    }
+}
+
 static void release_journal(struct docker_request *fork)
 {
     struct journal *j = fork->state;
-    for (size_t i = 0; i < JOURNAL_MAX; i++) {
-        free(j->entries[i].stack);
-        json_decref(j->entries[i].event);
-    }
+    keep_newest(j, 0);
     json_decref(j->known);
 }
 
@@ -86,14 +94,15 @@ static void send_news(struct docker_request *q)
     const struct journal *j = journal_of(q);
     struct reader *r = q->state;
     r->woken = false;
-    if (!j || j->count - r->next > JOURNAL_MAX) /* it must know that it has missed some */
+    if (!j || r->next < j->first) /* it must know that it has missed some */
         return docker_abort(q);
     while (!r->full && r->next < j->count) {
         const struct entry *e = &j->entries[r->next++ % JOURNAL_MAX];
-        int64_t at_ns = docker_int(e->event, "timeNano");
-        if (at_ns >= r->since_ns && at_ns <= r->until_ns && caller_sees(&q->caller, e->stack) &&
-            passes(r->filters, e->event))
-            r->full = !docker_write(q, json_incref(e->event));
+        json_auto_t *event = json_loads(str_or_empty(e->event), JSON_ALLOW_NUL, NULL);
+        int64_t at_ns = docker_int(event, "timeNano");
+        if (event && at_ns >= r->since_ns && at_ns <= r->until_ns &&
+            caller_sees(&q->caller, e->stack) && passes(r->filters, event))
+            r->full = !docker_write(q, json_incref(event));
     }
     if (!r->full && clock_wall_ms() > r->until_ns / 1000000)
         docker_end(q);
@@ -128,16 +137,16 @@ void docker_event(const struct docker_request *q, const char *type, const char *
     if (!j)
         return;
     j->last_ns = now_ns / 1000000 == j->last_ns / 1000000 ? j->last_ns + 1 : now_ns;
+    keep_newest(j, (docker_next_of(q, NULL, release_reader) ? JOURNAL_MAX : HISTORY_MAX) - 1);
     struct entry *e = &j->entries[j->count++ % JOURNAL_MAX];
-    free(e->stack);
-    json_decref(e->event);
     e->stack = str_copy(str_or_empty(stack));
     /* Clients before release 25 need status, id and from. */
-    e->event = json_pack("{ss ss ss ss ss sO ss sI sI}", "status", action, "id",
-                         docker_string(actor, "ID"), "from",
-                         docker_string(actor, "Attributes.image"), "Type", type, "Action", action,
-                         "Actor", actor, "scope", swarm ? "swarm" : "local", "time",
-                         j->last_ns / DOCKER_SECOND_NS, "timeNano", (json_int_t)j->last_ns);
+    json_auto_t *event = json_pack(
+        "{ss ss ss ss ss sO ss sI sI}", "status", action, "id", docker_string(actor, "ID"), "from",
+        docker_string(actor, "Attributes.image"), "Type", type, "Action", action, "Actor", actor,
+        "scope", swarm ? "swarm" : "local", "time", j->last_ns / DOCKER_SECOND_NS, "timeNano",
+        (json_int_t)j->last_ns);
+    e->event = json_dumps(event, JSON_COMPACT);
     for (struct docker_request *reader = NULL;
          (reader = docker_next_of(q, reader, release_reader));)
         wake(reader);
@@ -202,7 +211,7 @@ static void events(struct docker_request *q)
     if (!docker_read_period(q, &r->since_ns, &r->until_ns))
         return;
     bool past = *docker_query(q, "since") || r->until_ns;
-    r->next = !past ? j->count : j->count > JOURNAL_MAX / 2 ? j->count - JOURNAL_MAX / 2 : 0;
+    r->next = !past ? j->count : j->count > HISTORY_MAX ? j->count - HISTORY_MAX : 0;
     r->until_ns = r->until_ns ? r->until_ns : INT64_MAX;
     if (r->since_ns > r->until_ns)
         return docker_refuse(q, 400, "since cannot be after until");
