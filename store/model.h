@@ -512,6 +512,8 @@ struct service {
     size_t reserved_n;
     struct pair *paused FIELD(.since = 9); /* hosts under maintenance, each with its message */
     size_t paused_n;
+    struct route_weight *weights FIELD(.since = 10); /* set by hand; see route_weight_of() */
+    size_t weights_n;
     struct auto_update_state auto_update FIELD(.since = 9);
     int64_t created_ms;
     int64_t updated_ms;

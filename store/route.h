@@ -48,6 +48,9 @@ char ***route_contents(const struct spec *spec, enum content_kind kind);
  * with record_free_list(). */
 void store_routed(struct store *store, struct service **ret, size_t *ret_n);
 
+/* The weight that @route of @service has now: its override, else the spec's. */
+int64_t route_weight_of(const struct service *service, const struct route_spec *route);
+
 /* The service that publishes port 80 or 443 itself, "edge.proxy", or NULL. While there is one,
  * routes are not served. Free it. */
 char *store_web_port_owner(struct store *store);

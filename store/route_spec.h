@@ -56,6 +56,14 @@ struct route_spec {
     struct route_rules rules;
 } RECORD_AS(route_spec, "route");
 
+/* Overrides the weight of a service's route at this address, until the next deploy. */
+struct route_weight {
+    char *host;
+    char *path;
+    bool exact;
+    int64_t weight; /* percent; -1: none */
+} RECORD(route_weight);
+
 struct ingress_settings {
     char **trust; /* proxies in front whose X-Forwarded-For and -Proto count */
     size_t trust_n;

@@ -114,6 +114,8 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         snprintf(detail, sizeof(detail), "%lld -> %lld replicas", (long long)old->spec.replicas,
                  (long long)new->spec.replicas);
         add(reply, "scale", object, "", detail);
+    } else if (new->weights_n != old->weights_n) {
+        add(reply, "update", object, "", "weight from the file; no tasks are replaced");
     } else if (new->modified_index != old->modified_index) {
         add(reply, "update", object, "", "settings that need no restart");
         reply->items[reply->items_n - 1].settings_only = true;

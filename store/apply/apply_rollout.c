@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/route_weights.h"
 #include "store/route.h"
 
 static bool may_follow(enum rollout_state from, enum rollout_state to)
@@ -44,6 +45,7 @@ int service_roll_back(struct apply *apply, struct service *service, int64_t revi
     cleanup_free char *title = service_title(service);
     spec.replicas = service->spec.replicas;
     spec.restarts = service->spec.restarts;
+    route_weights_keep(apply, service, &spec);
     snprintf(cause, sizeof(cause), "rolled back to %" PRId64, revision);
     int64_t before = service->revision;
     cleanup_free char *web_ports = store_web_port_owner(apply->store);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Routes in the state: who owns a host name, weights, paused sites, the settings of the ingress. */
 #include "store/apply/apply.h"
+#include "store/apply/route_weights.h"
 #include "store/route.h"
 
 #include "base/base.h"
@@ -213,8 +214,9 @@ static int64_t given_to(const struct change_ingress_weight *change, const struct
 }
 
 /* Set the weights at one address. Returns 1, or 0 when the named services do not share it. */
-static int weigh(const struct change_ingress_weight *change, const struct route_spec *at,
-                 const struct service *services, size_t n, bool *touched, struct err *err)
+static int weigh(struct apply *apply, const struct change_ingress_weight *change,
+                 const struct route_spec *at, struct service *services, size_t n, bool *touched,
+                 struct err *err)
 {
     int64_t rest = 100, others = 0;
     size_t named = 0;
@@ -240,7 +242,7 @@ static int weigh(const struct change_ingress_weight *change, const struct route_
             weight = rest / others--;
             rest -= weight;
         }
-        route->weight = weight ? weight : -1;
+        route_weights_set(apply, &services[i], route, weight ? weight : -1);
         touched[i] = true;
     }
     return 1;
@@ -256,7 +258,7 @@ static int weigh_all(struct apply *apply, const struct change_ingress_weight *ch
     store_list(apply->store, TABLE_SERVICE, BY_STACK_ID, first->stack_id, &services, &n);
     cleanup_free bool *touched = mem_alloc(n, sizeof(*touched));
     for (size_t i = 0; i < first->spec.routes_n && rv >= 0; i++) {
-        rv = weigh(change, &first->spec.routes[i], services, n, touched, err);
+        rv = weigh(apply, change, &first->spec.routes[i], services, n, touched, err);
         shared += rv;
     }
     for (size_t i = 0; i < n && rv >= 0; i++)
@@ -287,7 +289,8 @@ int apply_ingress_weight(struct apply *apply, const struct change_ingress_weight
                                   "no such service: %.130s", title);
         if (weight->percent < 0 || weight->percent > 100)
             return err_set(err, ERR_INVALID, "a weight must be a percentage from 0 to 100");
-        apply_event(apply, "service", title, "receives %" PRId64 "%% of requests", weight->percent);
+        apply_event(apply, "service", title, "%sreceives %" PRId64 "%% of requests",
+                    weight->percent == 100 ? "promoted: " : "", weight->percent);
     }
     return weigh_all(apply, change, &service, err);
 }

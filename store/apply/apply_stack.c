@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/route_weights.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
 #include "store/route.h"
@@ -379,6 +380,7 @@ static int deploy_services(struct deploy *deploy, struct err *err)
     }
     if (change->prune)
         prune(deploy);
+    route_weights_reset(deploy->apply, change, deploy->services, deploy->services_n);
     depends_restart(deploy->apply, deploy->services, deploy->services_n, deploy->renewed);
     int rv = depends_validate(deploy->stack.name, deploy->services, deploy->services_n, err);
     if (rv == 0)

@@ -103,11 +103,98 @@ static void services_that_are_not_named_get_the_rest(void **state)
     must(w, CHANGE_INGRESS_WEIGHT, &(struct change_ingress_weight){"app", &weight, 1});
     store_routed(w->store, &routed, &n);
     assert_int_equal(n, 3);
-    assert_int_equal(routed[0].spec.routes->weight, 37);
-    assert_int_equal(routed[1].spec.routes->weight, 25);
-    assert_int_equal(routed[2].spec.routes->weight, 38);
+    assert_int_equal(route_weight_of(&routed[0], routed[0].spec.routes), 37);
+    assert_int_equal(route_weight_of(&routed[1], routed[1].spec.routes), 25);
+    assert_int_equal(route_weight_of(&routed[2], routed[2].spec.routes), 38);
     assert_int_equal(routed[1].revision, 1);
     record_free_list(&service_type, routed, n);
+}
+
+/* --- canaries --------------------------------------------------------------------------------- */
+
+static void deploy_canary(struct world *w, char *image)
+{
+    struct deploy_service services[] = {SERVICE("web", .host = "a.test"),
+                                        SERVICE("next", .host = "a.test", .weight = 5)};
+    services[0].spec.image = image;
+    deploy_app(w, services, 2, false);
+}
+
+static void promote(struct world *w)
+{
+    struct service_weight all = {"next", 100};
+    must(w, CHANGE_INGRESS_WEIGHT, &(struct change_ingress_weight){"app", &all, 1});
+}
+
+static void roll_back(struct world *w, char *name, int64_t from, int64_t to)
+{
+    must(w, CHANGE_SERVICE_ROLLBACK,
+         &(struct change_service_rollback){
+             .stack = "app", .service = name, .expected_revision = from, .revision = to});
+}
+
+static void assert_weights(struct world *w, int64_t of_web, int64_t of_next)
+{
+    cleanup_of(service) struct service web = get_service(w, "app.web");
+    cleanup_of(service) struct service next = get_service(w, "app.next");
+    assert_int_equal(route_weight_of(&web, web.spec.routes), of_web);
+    assert_int_equal(route_weight_of(&next, next.spec.routes), of_next);
+}
+
+static void a_promotion_is_an_event_and_stays_out_of_revisions(void **state)
+{
+    struct world *w = begin(state);
+    struct event *events;
+    struct revision *revisions;
+    size_t n;
+    deploy_canary(w, "one");
+    promote(w);
+    store_list(w->store, TABLE_EVENT, BY_NONE, 0, &events, &n);
+    assert_string_equal(events[n - 1].text, "promoted: receives 100% of requests");
+    record_free_list(&event_type, events, n);
+    assert_weights(w, -1, 100);
+    deploy_canary(w, "two");
+    assert_weights(w, 0, 5);
+    store_list(w->store, TABLE_REVISION, BY_NONE, 0, &revisions, &n);
+    assert_int_equal(n, 1); /* of web: next has not changed */
+    assert_int_equal(revisions->spec.routes->weight, 0);
+    record_free_list(&revision_type, revisions, n);
+    roll_back(w, "web", 2, 1);
+    assert_weights(w, 0, 5);
+}
+
+static void a_promotion_lasts_until_a_deploy_to_its_address(void **state)
+{
+    struct world *w = begin(state);
+    struct deploy_service other = SERVICE("other", .host = "b.test");
+    struct deploy_service next = SERVICE("next", .host = "a.test", .weight = 5);
+    deploy_canary(w, "one");
+    deploy_canary(w, "two");
+    promote(w);
+    roll_back(w, "web", 2, 1);
+    deploy_app(w, &other, 1, false);
+    assert_weights(w, -1, 100);
+    deploy_app(w, &next, 1, false);
+    assert_weights(w, 0, 5);
+}
+
+static void a_rollback_ignores_weights_that_an_older_release_stored(void **state)
+{
+    struct world *w = *state;
+    init_cluster(w);
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){9});
+    deploy_canary(w, "one");
+    promote(w);
+    cleanup_of(service) struct service promoted = get_service(w, "app.web");
+    assert_int_equal(promoted.spec.routes->weight, -1); /* as nodes of 0.9.0 apply it */
+    assert_int_equal(promoted.weights_n, 0);
+    deploy_canary(w, "two");
+    must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LEVEL_KNOWN});
+    roll_back(w, "web", 2, 1);
+    assert_weights(w, 0, 5);
+    struct change_service_rollback back = {
+        .stack = "app", .service = "next", .expected_revision = 2, .revision = 1};
+    refused(w, CHANGE_SERVICE_ROLLBACK, &back, ERR_INVALID, "already at revision 1");
 }
 
 static void a_route_follows_its_config(void **state)
@@ -130,9 +217,14 @@ static void a_route_follows_its_config(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_host_belongs_to_one_stack), TEST(services_that_share_an_address_agree),
-        TEST(the_ingress_keeps_its_ports), TEST(services_that_are_not_named_get_the_rest),
+        TEST(a_host_belongs_to_one_stack),
+        TEST(services_that_share_an_address_agree),
+        TEST(the_ingress_keeps_its_ports),
+        TEST(services_that_are_not_named_get_the_rest),
         TEST(a_route_follows_its_config),
+        TEST(a_promotion_is_an_event_and_stays_out_of_revisions),
+        TEST(a_promotion_lasts_until_a_deploy_to_its_address),
+        TEST(a_rollback_ignores_weights_that_an_older_release_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
