@@ -60,6 +60,7 @@
 #include "node/registry/replication.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
+#include "node/task/drain.h"
 #include "node/task/lease.h"
 #include "node/task/mount_watch.h"
 #include "node/task/netsync.h"
@@ -213,6 +214,9 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
     case BUS_FLOATING:
         floating_ip_on_message(d->floating, from, data, len);
         break;
+    case BUS_DRAIN:
+        drain_on_message(d, from, data, len);
+        break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);
         break;
@@ -281,6 +285,7 @@ static void start_machine(struct daemon *d)
     d->notify = notify_new(d, api_verb("cluster.health"));
     d->dns = dns_new(d);
     d->ingress = ingress_new(d);
+    d->task->ask_ingress = ingress_answer_drain;
     d->floating = floating_ip_new(d);
     d->task->reconcile = reconcile_new(d);
     d->task->lease = lease_new(d);

@@ -9,7 +9,8 @@ LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk f
   fault/fulldisk_stop e2e/cluster/twenty)
 LONG_services = $(call scripts,e2e/volumes/identity fault/single fault/reboots fault/daemon_kills e2e/security/ways_out)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long)
-LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load)
+LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \
+  e2e/ingress/requests)
 LONG_ui = $(call scripts,e2e/web/ui)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
 LONG_boot = $(call scripts,vm/systemd vm/check)

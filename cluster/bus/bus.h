@@ -51,7 +51,8 @@ enum bus_kind {
     BUS_BOOK = 5,
     BUS_CLOCK = 6,
     BUS_FLOATING = 7, /* since level 9 */
-    BUS_KIND_LAST = BUS_FLOATING,
+    BUS_DRAIN = 8,    /* since level 10 */
+    BUS_KIND_LAST = BUS_DRAIN,
 };
 
 struct bus_peer {

@@ -312,9 +312,9 @@ static void on_connect(uv_stream_t *listener, int status)
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-static bool reaches(void *daemon, const struct node *node)
+static enum reachability reaches(void *daemon, const struct node *node)
 {
-    return netsync_reaches(((const struct daemon *)daemon)->task->netsync, node);
+    return netsync_reachability(((const struct daemon *)daemon)->task->netsync, node);
 }
 
 struct dns *dns_new(struct daemon *d)

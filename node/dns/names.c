@@ -236,32 +236,44 @@ static void add_ports(const struct names *names, const struct named_service *s,
         add_task(names, t, a, q->port, ret);
 }
 
+static bool is_silent(const struct names *names, const struct named_task *t)
+{
+    return names_node(names, t->node_id)->reachability == PEER_SILENT;
+}
+
+/* Tasks of silent nodes are an answer only if there is no other. */
 static void add_tasks(const struct names *names, const struct named_task *asker,
                       const struct named_service *s, const struct question *q, bool ports,
                       struct name_answer *ret)
 {
-    for (size_t i = 0; i < s->tasks_n; i++) {
-        const struct named_task *t = &names->tasks[s->first_task + i];
-        const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
-        if (!t->runs || !t->healthy || !a || (q->slot && t->slot != q->slot))
-            continue;
-        if (ports)
-            add_ports(names, s, t, q, a, ret);
-        else
-            add_task(names, t, a, 0, ret);
-    }
+    const size_t before = ret->n;
+    for (int silent = 0; silent <= 1 && ret->n == before; silent++)
+        for (size_t i = 0; i < s->tasks_n; i++) {
+            const struct named_task *t = &names->tasks[s->first_task + i];
+            const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
+            if (!t->runs || !t->healthy || !a || (q->slot && t->slot != q->slot) ||
+                is_silent(names, t) != silent)
+                continue;
+            if (ports)
+                add_ports(names, s, t, q, a, ret);
+            else
+                add_task(names, t, a, 0, ret);
+        }
 }
 
 /* While no task is healthy a name leads to others, as the address of a service does. */
 static void add_unhealthy(const struct names *names, const struct named_task *asker,
                           const struct named_service *s, int64_t slot, struct name_answer *ret)
 {
-    for (size_t i = 0; i < s->tasks_n; i++) {
-        const struct named_task *t = &names->tasks[s->first_task + i];
-        const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
-        if (t->runs && a && (t->starting || s->image_check) && (!slot || t->slot == slot))
-            add_task(names, t, a, 0, ret);
-    }
+    const size_t before = ret->n;
+    for (int silent = 0; silent <= 1 && ret->n == before; silent++)
+        for (size_t i = 0; i < s->tasks_n; i++) {
+            const struct named_task *t = &names->tasks[s->first_task + i];
+            const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
+            if (t->runs && a && (t->starting || s->image_check) && (!slot || t->slot == slot) &&
+                is_silent(names, t) == silent)
+                add_task(names, t, a, 0, ret);
+        }
 }
 
 static void add_service(const struct names *names, const struct named_task *asker,

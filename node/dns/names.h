@@ -19,6 +19,8 @@
 #include "base/netip.h"
 #include "store/store.h"
 
+#include "node/task/netpath.h"
+
 #include <netinet/in.h>
 
 struct names;
@@ -42,8 +44,8 @@ struct name_answer {
     size_t n;
 };
 
-/* True when what runs on @node can be reached: else its tasks are no answer. */
-typedef bool (*names_reaches_cb)(void *arg, const struct node *node);
+/* Whether what runs on @node can be reached, and so whether its tasks are an answer. */
+typedef enum reachability (*names_reaches_cb)(void *arg, const struct node *node);
 
 /* An index of @store, which must outlive it. */
 struct names *names_new(struct store *store, names_reaches_cb reaches, void *arg);

@@ -249,7 +249,8 @@ static void read_services(struct names *names)
 static bool runs(const struct names *names, const struct task *task)
 {
     const struct named_node *node = names_node(names, task->node_id);
-    return task->desired == DESIRED_RUN && task->state == TASK_RUNNING && node && node->reached;
+    return task->desired == DESIRED_RUN && task->state == TASK_RUNNING && node &&
+           node->reachability != PEER_LOST;
 }
 
 static void read_tasks(struct names *names)
@@ -352,7 +353,7 @@ static void read_nodes(struct names *names)
             continue;
         to->id = rows[i].id;
         to->name = lower(rows[i].name);
-        to->reached = names->reaches(names->arg, &rows[i]);
+        to->reachability = names->reaches(names->arg, &rows[i]);
         names->nodes_n++;
     }
     record_free_list(&node_type, rows, n);

@@ -55,7 +55,7 @@ struct named_node {
     int64_t id;
     char *name;
     struct in_addr address;
-    bool reached;
+    enum reachability reachability;
 };
 
 struct named_network {

@@ -3,6 +3,7 @@
 #include "node/ingress/haproxy_config.h"
 
 #include "base/base.h"
+#include "node/ingress/haproxy_relay.h"
 
 /* --- who may ask ----------------------------------------------------------------------------- */
 
@@ -118,8 +119,7 @@ static void put_page(const struct route *route, size_t number, struct buf *out)
     haproxy_mark(route->page.data, route->page.len, page);
     buf_printf(out,
                "    http-error status 503 content-type 'text/html; charset=utf-8'"
-               " hdr Retry-After 60 file page-%zu # %s\n"
-               "    http-request deny deny_status 503 if { var(txn.to) -m end |paused }\n",
+               " hdr Retry-After 60 file page-%zu # %s\n",
                number, page);
 }
 
@@ -132,15 +132,6 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
                    "    http-request replace-path '^.{%zu}/?(.*)' '/\\1'\n"
                    "    http-request set-header X-Forwarded-Prefix '%s'\n",
                    strlen(path), path);
-    if (rules->timeout_ms)
-        buf_printf(out, "    timeout server %" PRId64 "ms\n", rules->timeout_ms);
-    /* The cookie follows from the task's address, so it means the same on every member. */
-    if (*str_or_empty(rules->sticky))
-        buf_printf(out,
-                   "    cookie '%s' insert indirect nocache dynamic httponly%s\n"
-                   "    dynamic-cookie-key '%s'\n",
-                   rules->sticky, spec->tls == ROUTE_TLS_NONE || rules->allow_http ? "" : " secure",
-                   spec->host);
     if (*str_or_empty(rules->hsts))
         buf_printf(out,
                    "    acl secure so_name -m str https\n"
@@ -154,20 +145,56 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
                       " application/javascript application/json application/xml image/svg+xml\n");
 }
 
-void haproxy_put_backend(const struct route *route, size_t number, struct buf *out)
+/* The cookie follows from the task's address, so it means the same on every member. */
+static void put_cookie(const struct route_spec *spec, struct buf *out)
+{
+    const struct route_rules *rules = &spec->rules;
+    if (*str_or_empty(rules->sticky))
+        buf_printf(out,
+                   "    cookie '%s' insert indirect nocache dynamic httponly%s\n"
+                   "    dynamic-cookie-key '%s'\n",
+                   rules->sticky, spec->tls == ROUTE_TLS_NONE || rules->allow_http ? "" : " secure",
+                   spec->host);
+}
+
+/* What both backends of a route have. */
+static void put_common(const struct route *route, size_t number, struct buf *out)
+{
+    if (route->page.len > 0)
+        put_page(route, number, out);
+    if (route->spec->rules.timeout_ms)
+        buf_printf(out, "    timeout server %" PRId64 "ms\n", route->spec->rules.timeout_ms);
+}
+
+void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
+                         const struct haproxy_server *servers, size_t n, struct buf *out)
 {
     cleanup_buf struct buf rules = BUF_INIT;
     if (route) {
         if (route->guarded)
             buf_puts(&rules, guard);
         put_limits(&route->spec->rules, &rules);
+        put_common(route, number, &rules);
         if (route->page.len > 0)
-            put_page(route, number, &rules);
+            buf_puts(&rules,
+                     "    http-request deny deny_status 503 if { var(txn.to) -m end |paused }\n");
         if (route->users.len > 0 || *str_or_empty(route->spec->rules.auth))
             put_auth(route, number, out, &rules);
         put_handling(route->spec, &rules);
     }
     buf_printf(out, "backend r%zu\n%s", number, str_or_empty(rules.data));
+    haproxy_relay_put_choice(route ? route->spec : NULL, number, jailed, out);
+    for (size_t i = 0; i < n; i++)
+        buf_printf(out, "    server %s %s weight 0\n", servers[i].name, servers[i].line);
+    /* abortonclose: rN only closes its side when it gives the request up. */
+    buf_printf(out, "backend t%zu\n    http-reuse never\n    option abortonclose\n", number);
+    if (route) {
+        put_common(route, number, out);
+        put_cookie(route->spec, out);
+    }
+    for (size_t i = 0; i < n; i++)
+        buf_printf(out, "    server %s %s weight %d\n", servers[i].name, servers[i].line,
+                   servers[i].weight);
 }
 
 /* --- servers --------------------------------------------------------------------------------- */
@@ -178,7 +205,8 @@ static void describe_server(const struct route_share *share, const struct route_
     static const char *const protocols[] = {
         [ROUTE_HTTP] = "",
         [ROUTE_H2C] = " proto h2",
-        [ROUTE_HTTPS] = " ssl verify none alpn h2,http/1.1 ws h1 sni capture.req.hdr(2)",
+        [ROUTE_HTTPS] = " ssl verify none alpn h2,http/1.1 ws h1"
+                        " sni req.fhdr(host),field(1,:),rtrim(.),lower",
     };
     char mark[HAPROXY_MARK];
     /* Servers that are added at run time have no defaults for idle connections. */
@@ -187,8 +215,9 @@ static void describe_server(const struct route_share *share, const struct route_
              share->spec->proxy_protocol ? " send-proxy-v2" : "");
     cleanup_free char *identity = str_printf("%" PRId64 " %s", task->id, server->line);
     haproxy_mark(identity, strlen(identity), mark);
-    snprintf(server->name, sizeof(server->name), "%.63s.%.63s.%" PRId64 ":%" PRId64 ":%.8s",
-             share->service->stack, share->service->name, task->slot, task->node_id, mark);
+    snprintf(server->name, sizeof(server->name),
+             "%.63s.%.63s.%" PRId64 ":%" PRId64 ":%.8s:%" PRId64, share->service->stack,
+             share->service->name, task->slot, task->node_id, mark, task->id);
     server->weight = task->weight;
 }
 

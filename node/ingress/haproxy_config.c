@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/base64.h"
 #include "base/digest.h"
+#include "node/ingress/haproxy_relay.h"
 
 static const char global[] =
     "    noreuseport\n" /* never share the ports with another server */
@@ -32,7 +33,7 @@ static const char global[] =
     "    timeout http-keep-alive 60s\n"
     "    retries 4\n"
     "    option redispatch 1\n"
-    "    retry-on conn-failure empty-response\n"
+    "    retry-on conn-failure\n"
     "    http-error status 503 content-type text/plain hdr Retry-After 5"
     " string \"This site has no running task right now.\\n\"\n"
     "\n"
@@ -134,7 +135,9 @@ static void put_clients(const struct ingress_settings *settings, const char *sch
                    hand_over, no_proxies, scheme);
     buf_puts(out, "    http-request del-header Forwarded\n");
     /* traffic_log() reads this. No query: it may hold secrets. */
-    buf_printf(out, "    log-format '%%lc %%Ts.%%ms %s %%ST %%B %%Ta %%s %%HM %%HPO %%hrl'\n",
+    buf_printf(out,
+               "    log-format '%%lc %%Ts.%%ms %s %%ST %%B %%Ta %%s=%%[var(txn.task)]"
+               " %%HM %%HPO %%hrl'\n",
                settings->trust_n ? "%ci" : "%[var(sess.client)]");
 }
 
@@ -153,7 +156,6 @@ static void put_next(const char *scheme, bool jailed, struct buf *out)
 {
     buf_printf(out,
                "backend next-%s\n"
-               "    retry-on conn-failure\n"
                "    http-request set-log-level silent\n"
                "    server next unix@%s/%s send-proxy-v2\n",
                scheme, jailed ? "" : "jail", scheme);
@@ -166,6 +168,8 @@ static void put_frontend(const struct routes *routes, const struct haproxy_machi
     const struct ingress_settings *settings = &routes->cluster.ingress;
     const char *scheme = secure ? "https" : "http";
     buf_printf(out, "\nfrontend %s\n%s", scheme, frontend);
+    /* The rest is for the relay: a request must not wait for it until an idle client leaves. */
+    buf_printf(out, "    maxconn %d\n", machine->connections - machine->connections / 8);
     if (settings->syslog)
         buf_puts(out, "    log /dev/log len 4096 daemon\n    log-tag wherry-ingress\n");
     put_binds(machine, scheme, secure ? 443 : 80, secure ? tls : "", out);
@@ -183,6 +187,7 @@ static void put_frontend(const struct routes *routes, const struct haproxy_machi
     buf_puts(out, find_route);
     if (!secure)
         buf_puts(out, to_https);
+    haproxy_relay_put_sender(out);
     buf_puts(out, "    use_backend %[capture.req.hdr(0)]\n");
     put_next(scheme, !settings->syslog, out);
 }
@@ -202,6 +207,7 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
     buf_puts(out, global);
     put_frontend(routes, machine, false, out);
     put_frontend(routes, machine, true, out);
+    haproxy_relay_put_frontend(machine, out);
 }
 
 static char *target_of(const struct route *route, size_t number)

@@ -5,7 +5,8 @@
  *     Host header ─ hosts.map ─► declared host ─ routes.map ─► BACKEND|SCHEME|TEXT
  *          └─ http.map, https.map ─► BACKEND     a shortcut for hosts with only one route
  *
- * Each route has a backend "rN" whose servers are its tasks. Redirects and paused sites share the
+ * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_relay.h).
+ * Redirects and paused sites share the
  * backends "redirect" and "paused", which take target and message from TEXT. Users' texts were
  * checked by store/route.h. Files are named relative to HAProxy's folder. Pure.
  */
@@ -28,7 +29,7 @@ struct haproxy_machine {
 
 /* A task as a server of a backend. */
 struct haproxy_server {
-    char name[200]; /* "shop.web.2:NODE:MARK"; other options give another name */
+    char name[200]; /* "shop.web.2:NODE:MARK:TASK"; other options give another name */
     char line[200]; /* address and options, without the weight */
     int weight;
 };
@@ -43,9 +44,11 @@ void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK]);
 void haproxy_put_front(const struct routes *routes, const struct haproxy_machine *machine,
                        struct buf *out);
 
-/* Append backend @number for @route, without servers. A NULL @route gives a spare backend, which
- * is the same text as that of a route without rules. Its page is the file "page-NUMBER". */
-void haproxy_put_backend(const struct route *route, size_t number, struct buf *out);
+/* Append the backends @number for @route, with its @n @servers. A NULL @route gives spare ones,
+ * which are the same text as those of a route without rules. Its page is the file "page-NUMBER".
+ * @jailed: HAProxy runs in its chroot. */
+void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
+                         const struct haproxy_server *servers, size_t n, struct buf *out);
 
 /* The tasks of @route that get requests. Free the array. */
 struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n);

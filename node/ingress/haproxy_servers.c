@@ -3,6 +3,7 @@
 #include "node/ingress/haproxy_sync.h"
 
 #include "base/base.h"
+#include "node/ingress/haproxy_relay.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -12,8 +13,7 @@
 
 /* A line of "show servers state". */
 struct present {
-    size_t backend;
-    const char *name, *address;
+    const char *backend, *name, *address;
     bool enabled;
     int weight;
     bool wanted;
@@ -32,47 +32,56 @@ static size_t read_present(char *text, struct present **ret)
     size_t n = 0;
     while (text) {
         char *f[FIELDS];
-        if (haproxy_split(strsep(&text, "\n"), " ", f, FIELDS) < FIELDS || f[BACKEND][0] != 'r')
+        if (haproxy_split(strsep(&text, "\n"), " ", f, FIELDS) < FIELDS ||
+            (f[BACKEND][0] != 'r' && f[BACKEND][0] != 't'))
             continue;
-        ARRAY_ADD(*ret, n) = (struct present){.backend = strtoul(f[BACKEND] + 1, NULL, 10),
+        ARRAY_ADD(*ret, n) = (struct present){.backend = f[BACKEND],
                                               .name = f[NAME],
                                               .address = f[ADDRESS],
                                               .enabled = atoi(f[ADMIN_STATE]) == 0,
-                                              .weight = atoi(f[WEIGHT])};
+                                              .weight = atoi(f[WEIGHT]),
+                                              .wanted = str_equal(f[NAME], HAPROXY_RELAY)};
     }
     return n;
 }
 
 /* --- tasks that serve ------------------------------------------------------------------------ */
 
-static int enable(const struct runtime *rt, size_t backend, const struct haproxy_server *server,
-                  bool sticky, const struct present *is, struct err *err)
+static int enable(const struct runtime *rt, const char *backend,
+                  const struct haproxy_server *server, bool sticky, const struct present *is,
+                  struct err *err)
 {
     int rv = 0;
     if (!is)
-        rv = haproxy_tell(rt, "New server registered", err, "add server r%zu/%s %s weight %d",
+        rv = haproxy_tell(rt, "New server registered", err, "add server %s/%s %s weight %d",
                           backend, server->name, server->line, server->weight);
     else if (is->weight != server->weight)
-        rv = haproxy_tell(rt, "", err, "set server r%zu/%s weight %d", backend, server->name,
+        rv = haproxy_tell(rt, "", err, "set server %s/%s weight %d", backend, server->name,
                           server->weight);
     if (rv < 0 || (is && is->enabled))
         return rv;
     /* An added server has no cookie until they are all computed again. */
-    if (sticky && haproxy_tell(rt, "", err, "enable dynamic-cookie backend r%zu", backend) < 0)
+    if (sticky && haproxy_tell(rt, "", err, "enable dynamic-cookie backend %s", backend) < 0)
         return err->code;
-    return haproxy_tell(rt, "", err, "enable server r%zu/%s", backend, server->name);
+    return haproxy_tell(rt, "", err, "enable server %s/%s", backend, server->name);
 }
 
-static int enable_route(const struct runtime *rt, size_t backend, const struct route *route,
-                        struct present *present, size_t present_n, struct err *err)
+/* @kind is the first letter of the backend's name. */
+static int enable_route(const struct runtime *rt, char kind, size_t number,
+                        const struct route *route, bool weighted, struct present *present,
+                        size_t present_n, struct err *err)
 {
     size_t n;
     int rv = 0;
     cleanup_free struct haproxy_server *servers = haproxy_servers(route, &n);
+    cleanup_free char *backend = str_printf("%c%zu", kind, number);
     for (size_t i = 0; i < n; i++) {
         struct present *is = NULL;
+        if (!weighted)
+            servers[i].weight = 0;
         for (size_t k = 0; k < present_n && !is; k++)
-            if (present[k].backend == backend && strcmp(present[k].name, servers[i].name) == 0)
+            if (str_equal(present[k].backend, backend) &&
+                strcmp(present[k].name, servers[i].name) == 0)
                 is = &present[k];
         if (is)
             is->wanted = true;
@@ -117,18 +126,21 @@ static bool hang_up(pid_t pid, const char *address)
     return allowed;
 }
 
-static void drop(const struct runtime *rt, pid_t pid, const struct present *server, bool lost)
+/* Returns false if the server still has connections: a later sync deletes it. */
+static bool drop(const struct runtime *rt, pid_t pid, const struct present *server, bool lost)
 {
-    struct err busy; /* it still has connections: a later sync deletes it */
-    if (haproxy_tell(rt, "Server deleted", &busy, "del server r%zu/%s", server->backend,
-                     server->name) < 0 &&
-        lost && !hang_up(pid, server->address))
-        haproxy_tell(rt, "", &busy, "shutdown sessions server r%zu/%s", server->backend,
+    struct err busy;
+    if (haproxy_tell(rt, "Server deleted", &busy, "del server %s/%s", server->backend,
+                     server->name) == 0)
+        return true;
+    if (lost && !hang_up(pid, server->address))
+        haproxy_tell(rt, "", &busy, "shutdown sessions server %s/%s", server->backend,
                      server->name);
+    return false;
 }
 
 int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
-                         const struct routes *routes, struct err *err)
+                         const struct routes *routes, struct haproxy_usage *usage, struct err *err)
 {
     cleanup_buf struct buf state = BUF_INIT;
     cleanup_free struct present *present = NULL;
@@ -136,17 +148,23 @@ int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends
     if (rv < 0)
         return rv;
     size_t n = read_present(state.data, &present);
-    for (size_t i = 0; i < backends->n; i++)
-        if (backends->items[i].route &&
-            enable_route(rt, i, backends->items[i].route, present, n, err) < 0)
+    bool has_relay = false, dropped = true; /* a process of 0.9.0 serves on if its reload failed */
+    for (size_t i = 0; i < n; i++)
+        has_relay |= str_equal(present[i].name, HAPROXY_RELAY);
+    for (size_t i = 0; i < backends->n; i++) {
+        const struct route *route = backends->items[i].route;
+        if (route && has_relay && enable_route(rt, 't', i, route, true, present, n, err) < 0)
             rv = err->code;
+        if (route && enable_route(rt, 'r', i, route, !has_relay, present, n, err) < 0)
+            rv = err->code;
+    }
     for (size_t i = 0; i < n; i++)
         if (!present[i].wanted && present[i].enabled &&
-            haproxy_tell(rt, "", err, "disable server r%zu/%s", present[i].backend,
-                         present[i].name) < 0)
+            haproxy_tell(rt, "", err, "disable server %s/%s", present[i].backend, present[i].name) <
+                0)
             rv = err->code;
     for (size_t i = 0; i < n; i++)
         if (!present[i].wanted)
-            drop(rt, backends->pid, &present[i], is_lost(routes, &present[i]));
-    return rv;
+            dropped &= drop(rt, backends->pid, &present[i], is_lost(routes, &present[i]));
+    return !dropped && haproxy_usage_read(rt, usage, err) < 0 ? err->code : rv;
 }

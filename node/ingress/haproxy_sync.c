@@ -3,20 +3,22 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/ingress/haproxy_relay.h"
 
 enum {
     SPARE_BACKENDS = 32,
     PAYLOAD_MAX = 8192, /* bytes of a map in one command */
 };
 
-static const char *const map_names[HAPROXY_MAPS] = {"routes.map", "hosts.map", "acme.map",
-                                                    "http.map", "https.map"};
+static const char *const map_names[HAPROXY_MAPS] = {
+    "relay.map", "turns.map", "routes.map", "hosts.map", "acme.map", "http.map", "https.map"};
 
 /* One sync. */
 struct sync {
     const struct runtime *rt;
     const struct routes *routes;
     const struct buf *challenges;
+    struct haproxy_usage *usage;
     struct buf front;
     char front_mark[HAPROXY_MARK];
 };
@@ -74,7 +76,7 @@ static struct haproxy_backend backend_for(const struct route *route)
 {
     struct haproxy_backend backend = {.route = route};
     cleanup_buf struct buf text = BUF_INIT;
-    haproxy_put_backend(route, 0, &text);
+    haproxy_put_backend(route, 0, true, NULL, 0, &text);
     haproxy_mark(text.data, text.len, backend.rules);
     if (route)
         backend.address = str_printf("%s%s%s", route->spec->host, str_or_empty(route->spec->path),
@@ -108,9 +110,28 @@ static bool assign(struct haproxy_backends *backends, const struct route *route)
 
 /* --- maps ------------------------------------------------------------------------------------ */
 
+static void put_relay_map(const struct haproxy_backends *backends, enum haproxy_map map,
+                          struct buf *out)
+{
+    for (size_t i = 0; i < backends->n; i++) {
+        const struct haproxy_backend *backend = &backends->items[i];
+        size_t n;
+        if (map == HAPROXY_ADDRESSES && backend->address)
+            haproxy_relay_put_address(backend->address, i, out);
+        if (map != HAPROXY_TURNS || !backend->route)
+            continue;
+        cleanup_free struct haproxy_server *servers = haproxy_servers(backend->route, &n);
+        haproxy_relay_put_turns(servers, n, i, out);
+    }
+}
+
 static void put_map(const struct sync *s, const struct haproxy_backends *backends,
                     enum haproxy_map map, struct buf *out)
 {
+    if (map == HAPROXY_ADDRESSES || map == HAPROXY_TURNS) {
+        put_relay_map(backends, map, out);
+        return;
+    }
     if (map == HAPROXY_ACME)
         buf_puts(out, str_or_empty(s->challenges->data));
     for (size_t i = 0; i < s->routes->n; i++) {
@@ -157,6 +178,7 @@ static int replace_map(const struct runtime *rt, const char *name, const char *l
 static int sync_maps(const struct sync *s, const struct haproxy_backends *backends,
                      struct haproxy_memory *memory, struct err *err)
 {
+    int rv = 0;
     for (enum haproxy_map map = 0; map < HAPROXY_MAPS; map++) {
         cleanup_buf struct buf lines = BUF_INIT;
         char mark[HAPROXY_MARK];
@@ -166,10 +188,11 @@ static int sync_maps(const struct sync *s, const struct haproxy_backends *backen
             continue;
         memory->maps[map][0] = '\0';
         if (replace_map(s->rt, map_names[map], str_or_empty(lines.data), err) < 0)
-            return err->code;
-        str_fill(memory->maps[map], HAPROXY_MARK, mark);
+            rv = err->code;
+        else
+            str_fill(memory->maps[map], HAPROXY_MARK, mark);
     }
-    return 0;
+    return rv;
 }
 
 /* --- a new process --------------------------------------------------------------------------- */
@@ -184,10 +207,7 @@ static int write_files(const struct sync *s, const struct haproxy_backends *back
         size_t n = 0;
         cleanup_free struct haproxy_server *servers = route ? haproxy_servers(route, &n) : NULL;
         cleanup_free char *page = str_printf("page-%zu", i);
-        haproxy_put_backend(route, i, &config);
-        for (size_t k = 0; k < n; k++)
-            buf_printf(&config, "    server %s %s weight %d\n", servers[k].name, servers[k].line,
-                       servers[k].weight);
+        haproxy_put_backend(route, i, !s->routes->cluster.ingress.syslog, servers, n, &config);
         if (route && route->page.len > 0 && haproxy_write(s->rt, page, &route->page, err) < 0)
             return err->code;
     }
@@ -247,16 +267,17 @@ static int sync_all(const struct sync *s, struct haproxy_memory *memory, struct 
         *memory = (struct haproxy_memory){.pid = backends.pid};
     if (save_backends(s->rt, &backends, err) < 0)
         return err->code;
-    if (haproxy_sync_servers(s->rt, &backends, s->routes, err) < 0)
+    if (haproxy_sync_servers(s->rt, &backends, s->routes, s->usage, err) < 0)
         rv = err->code;
     return sync_maps(s, &backends, memory, err) < 0 ? err->code : rv;
 }
 
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
-                 const struct routes *routes, const struct buf *challenges, struct err *err)
+                 const struct routes *routes, const struct buf *challenges,
+                 struct haproxy_usage *usage, struct err *err)
 {
     struct haproxy_machine machine = haproxy_machine();
-    struct sync s = {.rt = rt, .routes = routes, .challenges = challenges};
+    struct sync s = {.rt = rt, .routes = routes, .challenges = challenges, .usage = usage};
     haproxy_put_front(routes, &machine, &s.front);
     haproxy_mark(s.front.data, s.front.len, s.front_mark);
     int rv = sync_all(&s, memory, err);

@@ -14,8 +14,11 @@
 #define WHERRY_NODE_INGRESS_HAPROXY_SYNC_H
 
 #include "node/ingress/haproxy.h"
+#include "node/ingress/haproxy_usage.h"
 
 enum haproxy_map {
+    HAPROXY_ADDRESSES, /* these two come before the maps that lead to a new route */
+    HAPROXY_TURNS,
     HAPROXY_ROUTES,
     HAPROXY_HOSTS,
     HAPROXY_ACME,
@@ -51,17 +54,19 @@ struct haproxy_backends {
 };
 
 /* Start HAProxy if need be, and give it @routes and @challenges (lines "HOST THUMBPRINT"). After a
- * failure as much as possible is served. */
+ * failure as much as possible is served. Fills the empty @usage. */
 int haproxy_sync(const struct runtime *rt, struct haproxy_memory *memory,
-                 const struct routes *routes, const struct buf *challenges, struct err *err);
+                 const struct routes *routes, const struct buf *challenges,
+                 struct haproxy_usage *usage, struct err *err);
 
 /* Serve just these @n certificates. One that HAProxy refuses leaves the host's earlier one. */
 int haproxy_sync_certificates(const struct runtime *rt, const struct haproxy_certificate *wanted,
                               size_t n, struct err *err);
 
-/* Give each backend the tasks of its route. Requests that other servers are answering finish. */
+/* Give each backend the tasks of its route. Requests that other servers are answering finish:
+ * they are counted in the empty @usage. */
 int haproxy_sync_servers(const struct runtime *rt, const struct haproxy_backends *backends,
-                         const struct routes *routes, struct err *err);
+                         const struct routes *routes, struct haproxy_usage *usage, struct err *err);
 
 /* Read the file "backends"; there are none without it. Any thread. */
 void haproxy_backends_init(struct haproxy_backends *backends, const struct runtime *rt);

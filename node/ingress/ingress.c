@@ -9,6 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/haproxy_sync.h"
+#include "node/task/drain.h"
 #include "store/route.h"
 
 #include <sys/resource.h>
@@ -39,6 +40,8 @@ struct ingress {
     bool in_use;           /* there are routes, or a HAProxy to end */
     bool sites_due;        /* certificates are to be read again */
     bool due, running, stopping;
+    int64_t index;              /* of the state at the last sync */
+    struct haproxy_usage usage; /* … and what it found */
     struct err problem;
 };
 
@@ -48,6 +51,8 @@ struct ingress_job {
     struct haproxy_memory memory;
     struct haproxy_certificate *certificates; /* NULL: they stay as they are */
     size_t certificates_n;
+    int64_t index;
+    struct haproxy_usage usage;
     struct err err;
 };
 
@@ -132,12 +137,12 @@ static void work(void *arg)
         haproxy_remove(rt, &job->err);
         return;
     }
-    haproxy_sync(rt, &job->memory, &job->routes, &job->ingress->challenges, &job->err);
+    haproxy_sync(rt, &job->memory, &job->routes, &job->ingress->challenges, &job->usage, &job->err);
     if (job->memory.pid && job->certificates)
         haproxy_sync_certificates(rt, job->certificates, job->certificates_n, &job->err);
 }
 
-static void note_result(struct ingress *ingress, const struct ingress_job *job)
+static void note_result(struct ingress *ingress, struct ingress_job *job)
 {
     if (job->err.code != 0 && strcmp(job->err.msg, ingress->problem.msg) != 0)
         log_warn("ingress", "%s", job->err.msg);
@@ -145,6 +150,10 @@ static void note_result(struct ingress *ingress, const struct ingress_job *job)
         log_info("ingress", "working again");
     ingress->problem = job->err;
     ingress->memory = job->memory;
+    ingress->index = job->index;
+    haproxy_usage_release(&ingress->usage);
+    ingress->usage = job->usage;
+    job->usage = (struct haproxy_usage){0};
     ingress->in_use = job->routes.n > 0 || job->err.code != 0 || ingress->due;
     ingress->sites_due |= job->err.code != 0;
     watch_process(ingress, job->memory.pid);
@@ -163,6 +172,7 @@ static void done(void *arg)
     for (size_t i = 0; i < job->certificates_n; i++)
         seal_wipe(&job->certificates[i].pem);
     free(job->certificates);
+    haproxy_usage_release(&job->usage);
     routes_release(&job->routes);
     free(job);
 }
@@ -180,7 +190,8 @@ static void on_timer(uv_timer_t *timer)
     if (ingress->running || store_count(d->store, TABLE_CLUSTER) == 0)
         return; /* the job's end, or the state's arrival, wakes us */
     struct ingress_job *job = mem_alloc(1, sizeof(*job));
-    *job = (struct ingress_job){.ingress = ingress, .memory = ingress->memory};
+    *job = (struct ingress_job){
+        .ingress = ingress, .memory = ingress->memory, .index = store_index(d->store)};
     if (is_wanted(d))
         routes_init(&job->routes, d);
     if (ingress->sites_due)
@@ -227,8 +238,32 @@ void ingress_free(struct ingress *ingress)
     unwatch(ingress);
     if (ingress->running)
         return; /* done() calls again */
+    haproxy_usage_release(&ingress->usage);
     buf_release(&ingress->challenges);
     uv_close((uv_handle_t *)&ingress->timer, free_closed);
+}
+
+bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
+                          struct drain_message *answer)
+{
+    struct ingress *ingress = d->ingress;
+    if (!ingress || !ingress->in_use)
+        return true;
+    if (ingress->index < question->index)
+        return false;
+    const struct task_usage *usage = haproxy_usage_find(&ingress->usage, question->task_id);
+    if (!usage)
+        return true;
+    if (usage->requests > 0) /* count again for the next question */
+        sync_within(ingress, GATHER_MS);
+    answer->requests = usage->requests;
+    answer->stream_ports =
+        (struct bytes){mem_alloc(usage->stream_ports_n, 2), 2 * usage->stream_ports_n};
+    for (size_t i = 0; i < usage->stream_ports_n; i++) {
+        answer->stream_ports.data[2 * i] = (unsigned char)(usage->stream_ports[i] >> 8);
+        answer->stream_ports.data[2 * i + 1] = (unsigned char)usage->stream_ports[i];
+    }
+    return true;
 }
 
 bool ingress_serves(const struct ingress *ingress)

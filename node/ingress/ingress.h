@@ -13,6 +13,7 @@
 #include <stdbool.h>
 
 struct daemon;
+struct drain_message;
 struct ingress;
 
 /* Begin, on a member that is not a witness. */
@@ -24,6 +25,10 @@ void ingress_free(struct ingress *ingress);
 /* These tables changed (mask of 1 << enum table); 0: which members are reached may have. @ingress
  * may be NULL, here and below. */
 void ingress_on_change(struct ingress *ingress, unsigned tables);
+
+/* A drain_ingress_cb (node/task/drain.h). */
+bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
+                          struct drain_message *answer);
 
 /* True while HAProxy runs here. */
 bool ingress_serves(const struct ingress *ingress);

@@ -16,10 +16,10 @@ static void set_percents(struct route *route)
 {
     int64_t given = 0, sum = 0;
     for (size_t i = 0; i < route->shares_n; i++)
-        given += route->shares[i].spec->weight > 0 ? route->shares[i].spec->weight : 0;
+        given += route->shares[i].weight > 0 ? route->shares[i].weight : 0;
     for (size_t i = 0; i < route->shares_n; i++) {
         struct route_share *share = &route->shares[i];
-        int64_t weight = share->spec->weight ? share->spec->weight : 100 - given;
+        int64_t weight = share->weight ? share->weight : 100 - given;
         share->percent = weight > 0 ? weight : 0;
         sum += share->percent;
     }
@@ -31,10 +31,27 @@ static void set_percents(struct route *route)
     }
 }
 
+static void leave_out_silent(struct route *route)
+{
+    bool others = false;
+    for (size_t i = 0; i < route->shares_n; i++)
+        for (size_t k = 0; k < route->shares[i].tasks_n; k++)
+            others |= route->shares[i].percent > 0 && !route->shares[i].tasks[k].silent;
+    for (size_t i = 0; i < route->shares_n && others; i++) {
+        struct route_share *share = &route->shares[i];
+        size_t kept = 0;
+        for (size_t k = 0; k < share->tasks_n; k++)
+            if (!share->tasks[k].silent)
+                share->tasks[kept++] = share->tasks[k];
+        share->tasks_n = kept;
+    }
+}
+
 void route_weigh(struct route *route)
 {
     double scale = 0; /* weight for each percent, as much as the busiest task allows */
     set_percents(route);
+    leave_out_silent(route);
     for (size_t i = 0; i < route->shares_n; i++) {
         const struct route_share *share = &route->shares[i];
         if (share->percent == 0 || share->tasks_n == 0)
@@ -109,9 +126,11 @@ static void open_page(struct daemon *d, struct route *route)
 
 /* --- tasks ----------------------------------------------------------------------------------- */
 
-static bool reaches(struct daemon *d, const struct node *node)
+static enum reachability reachability(struct daemon *d, const struct node *node)
 {
-    return d->witness ? node->status == NODE_UP : netsync_reaches(d->task->netsync, node);
+    if (d->witness)
+        return node->status == NODE_UP ? PEER_REACHABLE : PEER_LOST;
+    return netsync_reachability(d->task->netsync, node);
 }
 
 /* Its first address that machines have a route to: a macvlan network is closed to its own host. */
@@ -133,13 +152,17 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     struct route_task *to = &share->tasks[share->tasks_n];
     struct in_addr parsed;
     if (task->desired != DESIRED_RUN || task->state != TASK_RUNNING ||
-        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 || !reaches(d, &node) ||
+        store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
+        reachability(d, &node) == PEER_LOST ||
         (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
         return;
     const char *address = routed_address(d->store, task->network_task ? &holder : task);
     if (!*address && share->service->spec.options.network_host)
         address = str_or_empty(node.id == d->id ? d->listen : node.address);
-    *to = (struct route_task){.id = task->id, .slot = task->slot, .node_id = node.id};
+    *to = (struct route_task){.id = task->id,
+                              .slot = task->slot,
+                              .node_id = node.id,
+                              .silent = reachability(d, &node) == PEER_SILENT};
     str_fill(to->address, sizeof(to->address), address);
     to->address[strcspn(to->address, ":")] = '\0';
     share->tasks_n += inet_pton(AF_INET, to->address, &parsed) == 1;
@@ -164,6 +187,7 @@ static void add_shares(struct routes *routes, struct daemon *d, const struct ser
         struct route_share *share = &routes->shares[routes->shares_n++];
         *share = all;
         share->spec = &service->spec.routes[i];
+        share->weight = route_weight_of(service, share->spec);
         share->tasks = mem_copy(all.tasks, all.tasks_n * sizeof(*all.tasks));
     }
     free(all.tasks);
@@ -177,7 +201,7 @@ static void find_lost(struct routes *routes, struct daemon *d)
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     routes->lost = mem_alloc(n, sizeof(*routes->lost));
     for (size_t i = 0; i < n; i++)
-        if (nodes[i].status == NODE_DOWN && !reaches(d, &nodes[i]))
+        if (reachability(d, &nodes[i]) != PEER_REACHABLE)
             routes->lost[routes->lost_n++] = nodes[i].id;
     record_free_list(&node_type, nodes, n);
 }

@@ -24,13 +24,15 @@ enum {
 struct route_task {
     int64_t id, slot, node_id;
     char address[INET_ADDRSTRLEN];
-    int weight; /* among all tasks of the route; 0: it gets no requests */
+    bool silent; /* its node does not answer pings */
+    int weight;  /* among all tasks of the route; 0: it gets no requests */
 };
 
 /* One service's part in a route. */
 struct route_share {
     const struct service *service;
     const struct route_spec *spec;
+    int64_t weight; /* as in the spec, unless it is overridden */
     int64_t percent;
     struct route_task *tasks;
     size_t tasks_n;
@@ -52,7 +54,7 @@ struct routes {
     struct route *items; /* by host and path */
     size_t n;
     struct cluster cluster;
-    int64_t *lost; /* members that are down and out of reach */
+    int64_t *lost; /* members that are out of reach, or silent */
     size_t lost_n;
     struct service *services;
     size_t services_n;
@@ -68,7 +70,8 @@ void routes_release(struct routes *routes);
 #define cleanup_routes __attribute__((cleanup(routes_release)))
 
 /* Set the percent of each share and the weight of each task. A service's percentage holds however
- * many tasks it has; that of a service without any goes to the others. Pure. */
+ * many tasks it has; that of a service without any goes to the others. Tasks of silent
+ * nodes are taken out of the shares, unless no other task would get requests. Pure. */
 void route_weigh(struct route *route);
 
 /* Append the users in @len bytes of an htpasswd file to @out, one a line. ERR_INVALID names the

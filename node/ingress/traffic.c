@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api_ingress.h"
+#include "node/ingress/haproxy_relay.h"
 #include "node/ingress/haproxy_sync.h"
 
 /* --- the log --------------------------------------------------------------------------------- */
@@ -34,7 +35,11 @@ static void add_request(char *line, struct ingress_log_reply *reply)
     int64_t seconds = strtoll(f[TIME], &dot, 10);
     if (*dot != '.' || seconds <= 0 || seconds > UINT32_MAX)
         return;
-    f[SERVER][strcspn(f[SERVER], ":<")] = '\0'; /* or "<NOSRV>" */
+    if (str_starts(f[SERVER], HAPROXY_RELAY "=")) /* followed by the task, or by "-" */
+        f[SERVER] += strlen(HAPROXY_RELAY "=");
+    if (str_equal(f[SERVER], none))
+        f[SERVER]++;
+    f[SERVER][strcspn(f[SERVER], ":<=")] = '\0'; /* or "<NOSRV>" */
     LIST_ADD(reply->requests) =
         (struct access_info){.at_ms = seconds * 1000 + atoi(dot + 1),
                              .client = str_copy(f[CLIENT]),
@@ -83,6 +88,7 @@ static const struct series {
     size_t column;
     const char *label;
     bool milliseconds;
+    bool of_tasks; /* from the backend tN, not from rN */
 } series[] = {
     {"requests_total", "counter", "Responses sent by this node, by route and status.", .column = 39,
      .label = ",code=\"1xx\""},
@@ -93,7 +99,7 @@ static const struct series {
     {"requests_active", "gauge", "Requests and WebSocket connections in progress.", .column = 4},
     {"received_bytes_total", "counter", "Request bytes received.", .column = 8},
     {"sent_bytes_total", "counter", "Response bytes sent.", .column = 9},
-    {"tasks", "gauge", "Tasks that this node sends requests to.", .column = 19},
+    {"tasks", "gauge", "Tasks that this node sends requests to.", .column = 19, .of_tasks = true},
     {"response_seconds", "gauge", "Task response time, averaged over the last 1024 requests.",
      .column = 60, .milliseconds = true},
 };
@@ -107,7 +113,8 @@ static void put_series(const struct series *s, const struct haproxy_backends *ba
                    s->help, s->name, s->type);
     for (char *rest = copy; rest;) {
         char *f[COLUMNS], *end;
-        if (haproxy_split(strsep(&rest, "\n"), ",", f, COLUMNS) < COLUMNS || f[0][0] != 'r')
+        if (haproxy_split(strsep(&rest, "\n"), ",", f, COLUMNS) < COLUMNS ||
+            f[0][0] != (s->of_tasks ? 't' : 'r'))
             continue;
         size_t number = strtoul(f[0] + 1, &end, 10);
         if (*end || number >= backends->n || !backends->items[number].in_use)

@@ -12,6 +12,7 @@
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
+#include "node/task/drain.h"
 #include "node/task/hooks.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
@@ -28,8 +29,8 @@ enum {
     DELAY_MAX_MS = 60000,
     WINDOW_DEFAULT_MS = 10000,
     GRACE_DEFAULT_MS = 10000,
-    DRAIN_DEFAULT_MS = 500, /* all members have stopped sending connections by then */
-    EXIT_UNKNOWN = 137,     /* killed: its shim or its machine was */
+    DRAIN_REQUESTS = -1, /* of drain_ms(): as long as its requests take */
+    EXIT_UNKNOWN = 137,  /* killed: its shim or its machine was */
     EXIT_NOT_STARTED = 127,
     FILES_AGAIN_MS = 5000,
     UNHEARD_SAID_MS = 2000,   /* a shorter wait needs no word */
@@ -73,6 +74,7 @@ void agent_free(struct agent *a)
     agent_problem_release(&a->problem);
     hooks_release(a);
     slot_gate_reset(a);
+    drain_release(a);
     free(a->netns);
     free(a);
 }
@@ -542,12 +544,16 @@ static int64_t drain_ms(const struct agent *a)
 {
     struct service service;
     bool job = mode_is_job(a->spec.mode);
-    if (a->row_gone || job || a->task.addresses_n == 0 || a->spec.drain_ms < 0 ||
+    bool reached = a->task.addresses_n > 0 || a->task.network_task || a->spec.routes_n > 0;
+    if (a->row_gone || job || !reached || a->spec.drain_ms < 0 ||
         store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &service) < 0)
         return 0;
     bool stops = service.removed || service.stopped;
     record_release(&service_type, &service);
-    return stops ? 0 : a->spec.drain_ms ? a->spec.drain_ms : DRAIN_DEFAULT_MS;
+    if (stops || a->spec.drain_ms)
+        return stops ? 0 : a->spec.drain_ms;
+    /* A halted task is still in the state, so no node stops sending to it. */
+    return a->task.desired == DESIRED_END ? DRAIN_REQUESTS : DRAIN_BLIND_MS;
 }
 
 static void begin_end(struct agent *a)
@@ -563,7 +569,11 @@ static void begin_end(struct agent *a)
     }
     int64_t drain = drain_ms(a);
     a->phase = AGENT_DRAIN;
-    a->due_ms = clock_boot_ms() + drain;
+    a->due_ms = clock_boot_ms();
+    if (drain == DRAIN_REQUESTS)
+        drain_begin(a);
+    else
+        a->due_ms += drain;
 }
 
 /* Boot time until which a task of a single service may run here; 0: it may not. */
@@ -847,7 +857,7 @@ static void step_work(struct agent *a, int64_t now)
         }
         break;
     case AGENT_DRAIN:
-        if (now >= a->due_ms && hooks_pre_stop(a, grace_ms(a)))
+        if (now >= a->due_ms && drain_step(a) && hooks_pre_stop(a, grace_ms(a)))
             begin_stop(a, AGENT_STOP);
         else if (!a->busy && now >= a->poll_ms)
             agent_look(a);

@@ -38,7 +38,7 @@ enum agent_phase {
     AGENT_DELAY, /* until due_ms, then START, or CREATE when its namespace is gone */
     AGENT_RETRY, /* until due_ms, then FETCH: something before the start failed */
     AGENT_DONE,  /* complete or failed: it never runs again */
-    AGENT_DRAIN, /* gets no new connections; signalled at due_ms */
+    AGENT_DRAIN, /* gets no new connections; signalled at due_ms, if its drain is over */
     AGENT_STOP,  /* signalled; killed at due_ms */
     AGENT_REMOVE,
     AGENT_GONE, /* nothing of it is left here */
@@ -77,6 +77,7 @@ struct agent {
 
     struct slot_gate gate;
     struct hooks *hooks; /* under way (hooks.h), or NULL */
+    struct drain *drain; /* DRAIN: waits for requests (drain.h); NULL: only for due_ms */
 
     /* Health: see health.c. */
     struct health_spec check; /* the spec's, completed from the image */

@@ -5,11 +5,14 @@
 #ifndef WHERRY_NODE_TASK_DAEMON_PARTS_H
 #define WHERRY_NODE_TASK_DAEMON_PARTS_H
 
+#include "node/task/drain.h"
+
 struct task_parts {
     struct reconcile *reconcile;
     struct lease *lease;          /* to run tasks of single services */
     struct container_poll *looks; /* at the containers of tasks; reconcile makes and ends it */
     struct netsync *netsync;
+    drain_ingress_cb ask_ingress;
     struct report *report;
     struct standalone *standalone; /* containers of no stack */
     struct mount_watch *mount_watch;

@@ -38,6 +38,14 @@ bool netpath_reaches(const struct netpath *path, const struct node *node)
     return node->status != NODE_DOWN || (path && (path->up || path->plain));
 }
 
+bool netpath_judge_silence(struct netpath *path, bool connected)
+{
+    const bool before = path->silent;
+    path->silent = !path->up && !path->plain && path->ways[NETPROBE_TUNNEL].lost > 0 &&
+                   path->ways[NETPROBE_PLAIN].answered == 0 && (path->ever_answered || !connected);
+    return path->silent != before;
+}
+
 unsigned netpath_loss(const struct netpath_way *way)
 {
     unsigned lost = 0;
@@ -169,6 +177,7 @@ bool netpath_answered(struct netpath *path, const struct netprobe_answer *answer
     if (!way->waiting || way->number != answer->number)
         return false;
     note(way, false);
+    path->ever_answered = true;
     way->rtt_ms = (double)(now_ns - way->sent_ns) / 1e6;
     bool changed = answer->kind == NETPROBE_SIZE && size_answered(path);
     return judge(path, now_ms) || changed;

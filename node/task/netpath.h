@@ -32,6 +32,13 @@ enum {
     NETPATH_HISTORY = 32,    /* rounds that the share of lost ones is of */
 };
 
+/* Whether to send to the tasks of a node. */
+enum reachability {
+    PEER_LOST,   /* the leader has it as down, and it does not answer us */
+    PEER_SILENT, /* it does not answer us: only where no other task can serve */
+    PEER_REACHABLE,
+};
+
 /* One way, or one size. */
 struct netpath_way {
     uint16_t number; /* of the ping that is under way */
@@ -46,8 +53,10 @@ struct netpath_way {
 struct netpath {
     uint32_t peer;
     struct netpath_way ways[NETPROBE_KINDS];
-    bool up;           /* the tunnel */
-    bool plain;        /* plain routes can be taken */
+    bool up;    /* the tunnel */
+    bool plain; /* plain routes can be taken */
+    bool ever_answered;
+    bool silent;       /* see netpath_judge_silence() */
     int64_t since_ms;  /* that this is so; 0: from the start */
     uint16_t full;     /* what a packet may have in the tunnel by our own link */
     uint16_t mtu;      /* what gets through; 0: full */
@@ -89,6 +98,11 @@ bool netpath_answered(struct netpath *path, const struct netprobe_answer *answer
 /* True when what runs on @node can be reached: the state has it as up, or it is its daemon alone
  * that is away, and pings are answered. @path may be NULL: nothing is known of the way. */
 bool netpath_reaches(const struct netpath *path, const struct node *node);
+
+/* After a round: set path->silent. A peer is silent when neither way works any more. One that has
+ * never answered is silent from its first lost ping, unless its daemon is @connected to ours: then
+ * a firewall may drop only the pings. Returns true if that changed. */
+bool netpath_judge_silence(struct netpath *path, bool connected);
 
 /* Lost ones of the last NETPATH_HISTORY, in percent. */
 unsigned netpath_loss(const struct netpath_way *way);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "cluster/api/api.h"
+#include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
 #include "node/task/netpath.h"
@@ -105,6 +106,8 @@ static void on_round(uv_timer_t *timer)
         const struct netpath before = paths->list[i];
         changed |= netpath_round(&paths->list[i], clock_wall_ms());
         changed |= before.up != paths->list[i].up;
+        changed |= netpath_judge_silence(&paths->list[i],
+                                         bus_is_connected(paths->daemon->bus, before.peer));
         tell(paths, &before, &paths->list[i]);
     }
     read_members(paths);
@@ -136,6 +139,7 @@ static void on_answers(uv_poll_t *poll, int status, int events)
         const struct netpath before = *path;
         changed |= netpath_answered(path, &answer, clock_mono_ns(), clock_wall_ms());
         changed |= before.up != path->up;
+        changed |= path->silent && netpath_judge_silence(path, true);
         tell(paths, &before, path);
     }
     if (changed)

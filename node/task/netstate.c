@@ -323,6 +323,7 @@ static void add_remotes(struct netstate *net, const struct task *tasks, size_t n
 struct serving {
     const struct task **tasks;
     size_t n;
+    const struct netpaths *paths;
 };
 
 enum rank {
@@ -348,9 +349,10 @@ static int compare_serving(const void *a, const void *b)
     return (*x)->id < (*y)->id ? -1 : (*x)->id > (*y)->id;
 }
 
-static struct serving find_serving(const struct netstate *net, const struct task *tasks, size_t n)
+static struct serving find_serving(const struct netstate *net, const struct netpaths *paths,
+                                   const struct task *tasks, size_t n)
 {
-    struct serving serving = {.tasks = mem_alloc(n, sizeof(*serving.tasks))};
+    struct serving serving = {.tasks = mem_alloc(n, sizeof(*serving.tasks)), .paths = paths};
     for (size_t i = 0; i < n; i++)
         if (tasks[i].desired == DESIRED_RUN && tasks[i].state == TASK_RUNNING &&
             tasks[i].addresses_n > 0 && is_reached(net, tasks[i].node_id))
@@ -359,11 +361,25 @@ static struct serving find_serving(const struct netstate *net, const struct task
     return serving;
 }
 
-/* The best tasks of one service, down to @worst: *@ret_n of them from here on. Docker connects to a
+/* A new array of the @n @tasks without those of silent nodes; of all, if that would leave none. */
+static const struct task **without_silent(const struct serving *serving, const struct task **tasks,
+                                          size_t n, size_t *ret_n)
+{
+    const struct task **kept = mem_copy(tasks, n * sizeof(*tasks));
+    size_t kept_n = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct netpath *path = netpaths_find(serving->paths, (uint32_t)tasks[i]->node_id);
+        if (!path || !path->silent)
+            kept[kept_n++] = tasks[i];
+    }
+    *ret_n = kept_n > 0 ? kept_n : n;
+    return kept;
+}
+
+/* A new array of the best tasks of one service, down to @worst. Docker connects to a
  * container whatever its check says, so the check of an image excludes none. */
-static const struct task *const *serving_of(const struct serving *serving,
-                                            const struct service *service, enum rank worst,
-                                            size_t *ret_n)
+static const struct task **serving_of(const struct serving *serving, const struct service *service,
+                                      enum rank worst, size_t *ret_n)
 {
     const int64_t service_id = service->id;
     size_t low = 0, high = serving->n;
@@ -380,8 +396,7 @@ static const struct task *const *serving_of(const struct serving *serving,
                      rank_of(serving->tasks[high]) <= worst;
          high++)
         worst = rank_of(serving->tasks[high]);
-    *ret_n = high - low;
-    return serving->tasks + low;
+    return without_silent(serving, serving->tasks + low, high - low, ret_n);
 }
 
 /* What a published port leads to: its first address of a family that is ours. */
@@ -408,7 +423,7 @@ static void add_publish(struct netstate *net, const struct service *service,
                         const struct port_spec *port, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service, RANK_HEALTHY, &n);
+    cleanup_free const struct task **tasks = serving_of(serving, service, RANK_HEALTHY, &n);
     struct network_publish *p = &net->publishes[net->state.publishes_n];
     struct network_backend *backends = mem_alloc(2 * n, sizeof(*backends));
     *p = (struct network_publish){.protocol =
@@ -441,7 +456,7 @@ static void add_service(struct netstate *net, const struct service *service,
                         const struct task_address *address, bool six, const struct serving *serving)
 {
     size_t n;
-    const struct task *const *tasks = serving_of(serving, service, RANK_STARTING, &n);
+    cleanup_free const struct task **tasks = serving_of(serving, service, RANK_STARTING, &n);
     struct network_service *s = &net->services[net->state.services_n];
     *s = (struct network_service){0};
     if (!read_address(net, address, six, &s->address))
@@ -513,7 +528,7 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     add_endpoints(net, reconcile_agents(d->task->reconcile));
     add_peers(net, d->store, paths);
     add_remotes(net, tasks, tasks_n);
-    struct serving serving = find_serving(net, tasks, tasks_n);
+    struct serving serving = find_serving(net, paths, tasks, tasks_n);
     add_services(net, d->store, &serving);
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);

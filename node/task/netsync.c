@@ -46,8 +46,9 @@ struct netsync {
     bool put_off;      /* a change of services waits for the next job */
     uint64_t burst_at; /* since when changes of services alone are counted */
     unsigned burst;
-    bool disturbed;                /* others changed something since the last job began */
-    int64_t generation;            /* asked for */
+    bool disturbed;     /* others changed something since the last job began */
+    int64_t generation; /* asked for */
+    int64_t applied_index;
     struct network_memory *memory; /* of the job that runs */
     struct netpaths *paths;        /* NULL before the first time that all was in place */
     struct net_job *kept;          /* the last one, if the next may do the same again */
@@ -140,6 +141,7 @@ static void done(void *arg)
     struct netsync *n = job->netsync;
     n->running = false;
     if (!n->stopping) {
+        n->applied_index = job->index;
         note_error(n, &job->err);
         note_held(n, job->net.conflict[0] ? job->net.conflict
                      : job->net.held[0]   ? job->net.held
@@ -302,10 +304,17 @@ void netsync_describe(const struct netsync *n, struct network_status_reply *repl
     netpaths_describe(n->paths, reply);
 }
 
-bool netsync_reaches(const struct netsync *n, const struct node *node)
+int64_t netsync_applied_index(const struct netsync *n)
 {
-    return node->id == n->daemon->id ||
-           netpath_reaches(netpaths_find(n->paths, (uint32_t)node->id), node);
+    return n->applied_index;
+}
+
+enum reachability netsync_reachability(const struct netsync *n, const struct node *node)
+{
+    const struct netpath *path = netpaths_find(n->paths, (uint32_t)node->id);
+    if (node->id != n->daemon->id && !netpath_reaches(path, node))
+        return PEER_LOST;
+    return path && path->silent ? PEER_SILENT : PEER_REACHABLE;
 }
 
 const char *netsync_error(const struct netsync *n)

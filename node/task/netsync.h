@@ -11,6 +11,8 @@
 #ifndef WHERRY_NODE_TASK_NETSYNC_H
 #define WHERRY_NODE_TASK_NETSYNC_H
 
+#include "node/task/netpath.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -39,8 +41,11 @@ void netsync_on_change(struct netsync *n, unsigned tables);
  * becomes of each container is told by reconcile_on_network(). */
 int64_t netsync_request(struct netsync *n);
 
-/* True when what runs on @node can be reached from here: its tasks serve. */
-bool netsync_reaches(const struct netsync *n, const struct node *node);
+/* The index of the state that the last application was made from, whether or not all went well. */
+int64_t netsync_applied_index(const struct netsync *n);
+
+/* Whether what runs on @node can be reached from here. */
+enum reachability netsync_reachability(const struct netsync *n, const struct node *node);
 
 /* Why the last attempt failed, "" if it did not. Borrowed. */
 const char *netsync_error(const struct netsync *n);

@@ -25,10 +25,10 @@ void dns_forward(const struct dns_asker *asker, const ldns_pkt *query, ldns_rr_l
     ldns_rr_list_deep_free(aliases);
 }
 
-bool netsync_reaches(const struct netsync *n, const struct node *node)
+enum reachability netsync_reachability(const struct netsync *n, const struct node *node)
 {
     (void)n;
-    return node->status == NODE_UP;
+    return node->status == NODE_UP ? PEER_REACHABLE : PEER_LOST;
 }
 
 struct dns_forwards *dns_forwards_new(struct dns *dns)

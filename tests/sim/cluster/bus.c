@@ -261,7 +261,8 @@ static void open_parcel(struct member *m, const struct parcel *p)
     case BUS_BOOK:
         addresses_on_message(m->d->reach->addresses, p->from, p->data, p->len);
         break;
-    case BUS_FLOATING: /* needs a machine */
+    case BUS_FLOATING: /* these need a machine */
+    case BUS_DRAIN:
         break;
     case BUS_CLOCK:
         clocks_on_message(m->d->member->clocks, p->from, p->data, p->len);

@@ -8,6 +8,7 @@
 #include "node/task/agent.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/drain.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
@@ -156,6 +157,23 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 {
     (void)p, (void)kind, (void)body, (void)request_id, (void)timeout_ms, (void)cb, (void)arg;
     fail();
+}
+static bool has_requests; /* while it drains */
+static bool draining;
+void drain_begin(struct agent *a)
+{
+    (void)a;
+    draining = true;
+}
+bool drain_step(struct agent *a)
+{
+    (void)a;
+    return !draining || !has_requests;
+}
+void drain_release(struct agent *a)
+{
+    (void)a;
+    draining = has_requests = false;
 }
 void health_begin(struct agent *a)
 {
@@ -605,6 +623,21 @@ static void a_running_task_drains_before_it_is_asked(void **state)
     ends(p, SIGNAL, 0);
     looked(p, CONTAINER_EXITED, 0);
     is_gone(p);
+    play_end(p);
+}
+
+static void without_a_drain_time_a_task_is_stopped_when_its_requests_are_done(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){0});
+    run_it(p);
+    in_service = has_requests = true;
+    desire_end(p);
+    assert_int_equal(p->agent->phase, AGENT_DRAIN);
+    assert_int_equal(job, NO_JOB);
+    has_requests = false;
+    pass_ms(p, 1);
+    ends(p, SIGNAL, 0);
     play_end(p);
 }
 
@@ -1252,6 +1285,7 @@ int main(void)
         cmocka_unit_test(a_reboot_is_no_failure),
         cmocka_unit_test(damaged_files_are_made_anew_at_once),
         cmocka_unit_test(a_running_task_drains_before_it_is_asked),
+        cmocka_unit_test(without_a_drain_time_a_task_is_stopped_when_its_requests_are_done),
         cmocka_unit_test(nobody_takes_over_from_a_service_that_stops),
         cmocka_unit_test(a_held_task_gets_ready_and_waits),
         cmocka_unit_test(a_held_task_that_is_not_needed_goes),

@@ -28,10 +28,10 @@ struct play {
 
 static struct play play;
 
-bool netsync_reaches(const struct netsync *n, const struct node *node)
+enum reachability netsync_reachability(const struct netsync *n, const struct node *node)
 {
     (void)n;
-    return node->status == NODE_UP;
+    return node->status == NODE_UP ? PEER_REACHABLE : PEER_LOST;
 }
 
 /* Nobody is asked but the test's own. */

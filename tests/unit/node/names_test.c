@@ -54,10 +54,14 @@ static const struct in_addr nobody;
 
 static struct name_answer found;
 
-static bool is_up(void *arg, const struct node *node)
+static int64_t silent_node;
+
+static enum reachability is_up(void *arg, const struct node *node)
 {
     (void)arg;
-    return node->status == NODE_UP;
+    if (node->status != NODE_UP)
+        return PEER_LOST;
+    return node->id == silent_node ? PEER_SILENT : PEER_REACHABLE;
 }
 
 /* How many addresses @name has for @from; -1: the cluster does not know it. */
@@ -103,6 +107,24 @@ static void healthy_tasks_of_the_askers_stack_answer(void **state)
     assert_int_equal(count(w, asker, "web.2.app"), 1);
     assert_int_equal(count(w, asker, "web.3"), 0); /* known, not healthy */
     assert_int_equal(count(w, asker, "tasks.db"), 0);
+}
+
+static void tasks_of_a_silent_node_are_an_answer_only_if_there_is_no_other(void **state)
+{
+    struct world *w = *state;
+    const int64_t other = add_node(w, "n2");
+    struct in_addr asker = address_of(w, run_task(w, "app.web", 1, HEALTH_NONE));
+    report(w, other,
+           (struct task_observation){.task_id = place(w, "app.web", 2, other).id,
+                                     .state = TASK_RUNNING,
+                                     .run = 1,
+                                     .sequence = 1});
+    assert_int_equal(count(w, asker, "tasks.web"), 2);
+    silent_node = other;
+    assert_int_equal(count(w, asker, "tasks.web"), 1);
+    assert_string_equal(found.items[0].node, "n1");
+    assert_int_equal(count(w, asker, "web.2"), 1);
+    silent_node = 0;
 }
 
 static void a_service_has_one_address(void **state)
@@ -289,6 +311,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(healthy_tasks_of_the_askers_stack_answer),
         TEST(a_service_has_one_address),
+        TEST(tasks_of_a_silent_node_are_an_answer_only_if_there_is_no_other),
         TEST(with_dnsrr_a_name_is_its_tasks),
         TEST(addresses_have_names),
         TEST(members_have_names),

@@ -52,6 +52,39 @@ static void begin(struct netpath *path)
     netpath_set_full(path, 1450);
 }
 
+static bool is_silent_after(struct netpath *path, const struct world *world, int rounds,
+                            bool connected)
+{
+    run_for(path, world, rounds);
+    netpath_judge_silence(path, connected);
+    return path->silent;
+}
+
+static void a_peer_is_silent_while_neither_way_works(void **state)
+{
+    (void)state;
+    const struct world fine = {true, true, 1450}, plain = {false, true, 1450}, dead = {0};
+    struct netpath path;
+    begin(&path);
+    assert_false(is_silent_after(&path, &fine, 10, true));
+    assert_false(is_silent_after(&path, &fine, 10, false)); /* its daemon restarts */
+    assert_false(is_silent_after(&path, &dead, 2, false));
+    assert_false(is_silent_after(&path, &plain, 10, false));
+    assert_true(is_silent_after(&path, &dead, 3, true));
+    assert_false(is_silent_after(&path, &fine, 1, false));
+}
+
+static void a_peer_that_never_answered_is_silent_unless_its_daemon_is_connected(void **state)
+{
+    (void)state;
+    const struct world dead = {0};
+    struct netpath path;
+    begin(&path);
+    assert_false(is_silent_after(&path, &dead, 1, false)); /* the first ping is under way */
+    assert_true(is_silent_after(&path, &dead, 1, false));
+    assert_false(is_silent_after(&path, &dead, 10, true));
+}
+
 static void plain_routes_are_taken_when_they_are_sure(void **state)
 {
     (void)state;
@@ -171,6 +204,8 @@ static void a_late_answer_counts_no_more(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_peer_is_silent_while_neither_way_works),
+        cmocka_unit_test(a_peer_that_never_answered_is_silent_unless_its_daemon_is_connected),
         cmocka_unit_test(plain_routes_are_taken_when_they_are_sure),
         cmocka_unit_test(a_spare_tunnel_is_asked_seldom_and_losses_are_seen),
         cmocka_unit_test(a_plain_route_that_loses_large_packets_is_none),

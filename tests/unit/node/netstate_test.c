@@ -97,6 +97,15 @@ static void tasks_serve_while_their_daemon_alone_is_away(void **state)
     assert_int_equal(serving(w, 1), 2);
 }
 
+static void tasks_of_a_silent_node_serve_only_if_no_other_does(void **state)
+{
+    struct world *w = *state;
+    ways[2].silent = ways[3].silent = true;
+    assert_int_equal(serving(w, 4), 1);
+    ways[1].silent = true;
+    assert_int_equal(serving(w, 4), 3);
+}
+
 static void our_own_serve_whatever_the_state_says_of_us(void **state)
 {
     struct world *w = *state;
@@ -210,6 +219,7 @@ int main(void)
         TEST(tasks_serve_while_their_daemon_alone_is_away),
         TEST(a_machine_has_the_address_of_one_that_is_lost),
         TEST(a_task_that_was_given_up_has_no_way_to_it),
+        TEST(tasks_of_a_silent_node_serve_only_if_no_other_does),
         TEST(our_own_serve_whatever_the_state_says_of_us),
         TEST(without_a_living_member_it_refuses),
         TEST(a_subnet_that_contains_a_node_is_disabled),

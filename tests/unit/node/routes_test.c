@@ -3,6 +3,7 @@
 #include "node/ingress/routes.h"
 
 #include "base/base.h"
+#include "node/ingress/haproxy_relay.h"
 
 #include <setjmp.h>
 
@@ -11,10 +12,10 @@
 /* The percentage of requests that the second of two services gets; -1: neither gets any. */
 static int second_gets(int64_t weight, size_t tasks, int64_t second_weight, size_t second_tasks)
 {
-    struct route_task all[2][50];
-    struct route_spec specs[] = {{.weight = weight}, {.weight = second_weight}};
-    struct route_share shares[] = {{.spec = &specs[0], .tasks = all[0], .tasks_n = tasks},
-                                   {.spec = &specs[1], .tasks = all[1], .tasks_n = second_tasks}};
+    struct route_task all[2][50] = {0};
+    struct route_share shares[] = {
+        {.weight = weight, .tasks = all[0], .tasks_n = tasks},
+        {.weight = second_weight, .tasks = all[1], .tasks_n = second_tasks}};
     int sums[2] = {0};
     route_weigh(&(struct route){.shares = shares, .shares_n = 2});
     for (size_t i = 0; i < 2; i++)
@@ -50,11 +51,49 @@ static void weights_need_not_add_up(void **state)
     assert_int_equal(second_gets(-1, 1, -1, 1), 50);
 }
 
+static void tasks_of_a_silent_node_get_requests_only_if_no_other_would(void **state)
+{
+    (void)state;
+    for (int64_t canary = -1; canary <= 5; canary += 6) {
+        struct route_task tasks[] = {{.silent = true}, {0}};
+        struct route_share shares[] = {{.tasks = &tasks[0], .tasks_n = 1},
+                                       {.weight = canary, .tasks = &tasks[1], .tasks_n = 1}};
+        route_weigh(&(struct route){.shares = shares, .shares_n = 2});
+        assert_int_equal(shares[0].tasks_n, canary < 0);
+        assert_int_equal(tasks[1].weight > 0, canary > 0);
+    }
+}
+
+static void turns_follow_the_weights_and_are_spread_out(void **state)
+{
+    (void)state;
+    const struct haproxy_server servers[] = {
+        {"a", .weight = 256}, {"b", .weight = 256}, {"c", .weight = 57}};
+    cleanup_buf struct buf even = BUF_INIT, map = BUF_INIT;
+    char order[101] = "";
+    int canary = 0;
+    haproxy_relay_put_turns(servers, 2, 7, &even);
+    assert_string_equal(even.data, "r7 2\n0:r7 a\n1:r7 b\n");
+    haproxy_relay_put_turns(servers, 3, 7, &map);
+    char *rest = map.data;
+    assert_string_equal(strsep(&rest, "\n"), "r7 100");
+    while (*rest) {
+        const char *line = strsep(&rest, "\n");
+        order[atoi(line)] = line[strlen(line) - 1];
+        canary += line[strlen(line) - 1] == 'c';
+    }
+    assert_int_equal(strlen(order), 100);
+    assert_int_equal(canary, 10);
+    assert_null(strstr(order, "cc"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_share_holds_for_any_number_of_tasks),
         cmocka_unit_test(others_stand_in_unless_their_weight_is_zero),
+        cmocka_unit_test(tasks_of_a_silent_node_get_requests_only_if_no_other_would),
+        cmocka_unit_test(turns_follow_the_weights_and_are_spread_out),
         cmocka_unit_test(weights_need_not_add_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

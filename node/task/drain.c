@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/drain.h"
+
+#include "base/base.h"
+#include "base/container/vm_options.h"
+#include "base/log.h"
+#include "base/reason.h"
+#include "cluster/bus/bus.h"
+#include "node/common/daemon.h"
+#include "node/common/job.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/netsync.h"
+#include "node/task/open_requests.h"
+#include "node/task/reconcile.h"
+#include "runtime/net/tcp_connections.h"
+
+enum {
+    LEVEL_ANSWERS = 10, /* nodes below it ignore the question */
+    ANSWER_MS = 3000,   /* a node that is silent for so long counts as down */
+    POLL_MIN_MS = 20,
+    POLL_MAX_MS = 200,
+    REPORT_AFTER_MS = 1000, /* a shorter wait is not worth a change of the state */
+};
+
+/* A node that may send to the task. */
+struct sender {
+    int64_t id;
+    int64_t until_ms; /* boot time until which its next answer is waited for */
+    bool stopped;     /* it sends nothing new */
+    int64_t requests;
+};
+
+struct drain {
+    int64_t began_ms;
+    int64_t index;
+    struct sender *senders;
+    size_t senders_n;
+    uint8_t stream_ports[(UINT16_MAX + 1) / 8];
+    struct open_requests open;
+    bool blind; /* the task's connections cannot be seen */
+    bool over, reported;
+
+    /* The job's, while it runs. */
+    struct tcp_connection *connections;
+    size_t connections_n;
+    struct err err;
+};
+
+/* --- questions and answers ------------------------------------------------------------------- */
+
+static void send_message(struct daemon *d, int64_t to, const struct drain_message *message)
+{
+    cleanup_buf struct buf data = BUF_INIT;
+    record_encode(&drain_message_type, message, &data);
+    if (to == d->id)
+        drain_on_message(d, to, data.data, data.len);
+    else /* a lost one is asked again */
+        bus_send(d->bus, to, BUS_DRAIN, false, data.data, data.len);
+}
+
+static void on_question(struct daemon *d, int64_t from, const struct drain_message *question)
+{
+    cleanup_of(drain_message) struct drain_message answer = {.is_answer = true,
+                                                             .task_id = question->task_id};
+    if (netsync_applied_index(d->task->netsync) >= question->index &&
+        d->task->ask_ingress(d, question, &answer))
+        send_message(d, from, &answer);
+}
+
+static void on_answer(struct drain *drain, int64_t from, const struct drain_message *answer)
+{
+    for (size_t i = 0; i < drain->senders_n; i++)
+        if (drain->senders[i].id == from)
+            drain->senders[i] = (struct sender){.id = from,
+                                                .until_ms = clock_boot_ms() + ANSWER_MS,
+                                                .stopped = true,
+                                                .requests = answer->requests};
+    for (size_t i = 0; i + 1 < answer->stream_ports.len; i += 2) {
+        const unsigned port =
+            (unsigned)answer->stream_ports.data[i] << 8 | answer->stream_ports.data[i + 1];
+        drain->stream_ports[port / 8] |= (uint8_t)(1U << port % 8);
+    }
+}
+
+void drain_on_message(struct daemon *d, int64_t from, const void *data, size_t len)
+{
+    cleanup_of(drain_message) struct drain_message message = {0};
+    struct err err;
+    if (d->witness || d->stopping ||
+        record_decode(&drain_message_type, data, len, false, &message, &err) < 0)
+        return;
+    if (!message.is_answer) {
+        on_question(d, from, &message);
+        return;
+    }
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
+        if (a->task_id == message.task_id && a->drain)
+            on_answer(a->drain, from, &message);
+}
+
+/* Ask those whose answer is not final. Returns true if all have stopped sending. */
+static bool ask_senders(const struct agent *a, int64_t now)
+{
+    const struct drain_message question = {.task_id = a->task_id, .index = a->drain->index};
+    bool stopped = true;
+    for (size_t i = 0; i < a->drain->senders_n; i++) {
+        struct sender *sender = &a->drain->senders[i];
+        if (!sender->stopped || sender->requests > 0)
+            send_message(a->daemon, sender->id, &question);
+        if (now >= sender->until_ms)
+            *sender = (struct sender){.id = sender->id, .stopped = true};
+        stopped &= sender->stopped;
+    }
+    return stopped;
+}
+
+/* --- the task's connections ------------------------------------------------------------------ */
+
+static void poll_later(struct agent *a, int64_t now)
+{
+    const int64_t delay = POLL_MIN_MS + (now - a->drain->began_ms) / 4;
+    a->due_ms = now + (delay < POLL_MAX_MS ? delay : POLL_MAX_MS);
+}
+
+static void decide(struct agent *a, size_t busy_connections)
+{
+    struct drain *drain = a->drain;
+    const int64_t now = clock_boot_ms(), elapsed = now - drain->began_ms;
+    bool busy = busy_connections > 0;
+    for (size_t i = 0; i < drain->senders_n; i++)
+        busy |= drain->senders[i].requests > 0;
+    drain->over = !busy && (!drain->blind || elapsed >= DRAIN_BLIND_MS);
+    if (!drain->over)
+        poll_later(a, now);
+    if (busy && !drain->reported && elapsed >= REPORT_AFTER_MS) {
+        cleanup_free char *text =
+            str_printf("finishing its requests, for up to %ds", OPEN_REQUEST_MS / 1000);
+        drain->reported = true;
+        log_info("node", "%s: %s", a->id, text);
+        agent_say(a, TASK_RUNNING, REASON_STOPPING, text);
+    }
+}
+
+static void read_connections(void *arg)
+{
+    const struct agent *a = arg;
+    struct drain *drain = a->drain;
+    drain->connections_n = 0;
+    tcp_connections_read(a->netns, &drain->connections, &drain->connections_n, &drain->err);
+}
+
+static void on_connections(void *arg)
+{
+    struct agent *a = arg;
+    struct drain *drain = a->drain;
+    cleanup_free struct tcp_connection *connections = steal(&drain->connections);
+    size_t n = 0;
+    a->busy = false;
+    if (a->daemon->stopping)
+        return;
+    if (drain->err.code != 0) {
+        log_warn("node", "%s: cannot list its connections: %s", a->id, drain->err.msg);
+        drain->blind = true;
+    }
+    for (size_t i = 0; i < drain->connections_n; i++) {
+        const uint16_t port = connections[i].client_port;
+        if (!(drain->stream_ports[port / 8] & 1U << port % 8))
+            connections[n++] = connections[i];
+    }
+    decide(a,
+           open_requests_update(&drain->open, connections, n, clock_boot_ms() - drain->began_ms));
+    agent_step(a);
+}
+
+/* --- for the agent --------------------------------------------------------------------------- */
+
+void drain_begin(struct agent *a)
+{
+    struct drain *drain = a->drain = mem_alloc(1, sizeof(*drain));
+    struct node *nodes;
+    size_t n;
+    drain->began_ms = clock_boot_ms();
+    drain->index = a->task.modified_index;
+    drain->blind = a->spec.options.network_host || options_have_vm(&a->spec.options);
+    store_list(a->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n; i++) {
+        const int64_t patience = nodes[i].level >= LEVEL_ANSWERS ? ANSWER_MS : DRAIN_BLIND_MS;
+        if (!nodes[i].witness && nodes[i].status == NODE_UP)
+            LIST_ADD(drain->senders) =
+                (struct sender){.id = nodes[i].id, .until_ms = drain->began_ms + patience};
+    }
+    record_free_list(&node_type, nodes, n);
+}
+
+bool drain_step(struct agent *a)
+{
+    const struct drain *drain = a->drain;
+    const int64_t now = clock_boot_ms();
+    if (!drain)
+        return true;
+    if (!drain->over && now - drain->began_ms >= OPEN_REQUEST_MS) {
+        log_info("node", "%s: stopping it with requests under way, after %ds", a->id,
+                 OPEN_REQUEST_MS / 1000);
+        a->drain->over = true;
+    }
+    if (drain->over)
+        return true;
+    if (!ask_senders(a, now)) {
+        poll_later(a, now);
+    } else if (a->health == HEALTH_UNHEALTHY) { /* it may never respond */
+        a->drain->over = true;
+    } else if (drain->blind) {
+        decide(a, 0);
+    } else {
+        a->busy = true;
+        jobs_run(a->daemon->jobs, read_connections, on_connections, a);
+    }
+    return drain->over;
+}
+
+void drain_release(struct agent *a)
+{
+    if (!a->drain)
+        return;
+    open_requests_release(&a->drain->open);
+    free(a->drain->senders);
+    free(steal(&a->drain));
+}

@@ -1,0 +1,151 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A request runs once and is answered: when its task fails, when its task is replaced, and when most
+# nodes are lost. With LONG: the limit of a drain, and a reboot without a majority.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/ingress/lib.sh
+. "$top/tests/e2e/lib/ingress/lib.sh"
+begin requests 3
+load busybox 1 2 3
+gates=$LAB_RUN/gates
+mkdir "$gates"
+libraries=$(for folder in /usr /lib /lib64; do [ ! -e $folder ] || echo -n "$folder:$folder:ro, "; done)
+
+shop() { # shop VERSION REPLICAS [DEPLOY-OPTION...]
+    w 1 deploy "${@:3}" -f "$(compose shop <<YAML
+services:
+  web:
+    image: demo/busybox:1
+    init: true
+    command: /usr/bin/python3 -S /app.py
+    environment: {VERSION: v$1}
+    volumes: [$libraries "$top/tests/e2e/lib/ingress/app.py:/app.py:ro", "$gates:/gates:ro"]
+    ports: ["8080:80"]
+    deploy: {replicas: $2, update_config: {order: start-first, monitor: 100ms}}
+    x-wherry:
+      probe: {tcp: {port: 80}}
+      ingress:
+        - {host: shop.test, port: 80, allow-http: true}
+        - {host: sticky.test, port: 80, sticky: true}
+  client: {image: demo/busybox:1, init: true, command: sleep 9999, deploy: {placement: {constraints: [node.hostname == n3]}}}
+YAML
+)"
+}
+serves() { shows "^wherry_ingress_tasks.route=.shop.test.. $2\$" in_host "$1" curl -s http://127.0.0.1:7480/metrics 2>/dev/null; } # serves N TASKS
+runs() { w 1 logs shop.web | grep -c "ran [A-Z]* $1\$"; }
+ran() { echo "it ran $(runs "$2") times"; [ "$(runs "$2")" = "$1" ]; } # ran TIMES PATH
+
+# --- a task fails ---------------------------------------------------------------------------------
+
+test_case "a site with three tasks is deployed" shop 1 3
+soon serves 1 3
+soon status_is 200 1 https://shop.test/
+soon status_is 200 1 https://sticky.test/
+# fails RUNS HOST PATH WARM-UP-REQUESTS CURL-OPTION...: the last request on a connection gets a 502
+fails() {
+    local urls=()
+    [ "$4" = 0 ] || urls=("https://$2/ok[1-$4]")
+    shows "^502$" ask 1 -w '\n%{http_code}\n' "${@:5}" "${urls[@]}" "https://$2$3" && soon ran "$1" "$3" &&
+        shows "$2$3 502 .* shop.web.[123]$" w 1 ingress log "$2"
+}
+for version in http1.1 http2; do
+    for before in 0 6; do
+        for how in die reset; do
+            what="by $version, after $before others, that gets no response ($how)"
+            test_case "a POST $what runs once" fails 1 shop.test "/$how/post-$version-$before" $before --$version -d pay=1
+            test_case "a GET $what runs twice" fails 2 shop.test "/$how/get-$version-$before" $before --$version
+        done
+    done
+done
+test_case "a GET with a body runs once" fails 1 shop.test /die/body 3 -X GET -d query
+test_case "a GET without a sticky cookie runs twice" fails 2 sticky.test /die/new 0
+test_case "a GET with a sticky cookie runs twice" fails 2 sticky.test /die/known 2 -b ''
+test_case "a POST with a sticky cookie runs once" fails 1 sticky.test /die/order 2 -b '' -d pay=1
+head -c 3000000 /dev/zero >"$LAB_RUN/upload"
+test_case "an upload that the task has read runs once" fails 1 shop.test /die/upload 0 -T "$LAB_RUN/upload"
+test_case "a task sees the client of a POST" answers "for=$PREFIX.254$" 1 https://shop.test/ -d x
+test_case "the client of a POST does not learn the task's name" not answers wherry-task 1 https://shop.test/ -d x
+test_case "a GET that crashes tasks leaves one of three" fails 2 shop.test /crash 0
+test_case "the next POST finds the task that is left" status_is 200 1 https://shop.test/ -d x
+
+# --- a task is replaced ---------------------------------------------------------------------------
+
+shop 1 1 >/dev/null
+version=1
+# survives NAME COMMAND...: the command's request to /hold/NAME is answered by a task that is being replaced
+survives() {
+    "${@:2}" >"$LAB_RUN/held" 2>&1 &
+    soon ran 1 "/hold/$1" && shop $((version + 1)) 1 -d && soon shows "finishing its requests" w 1 ps shop.web
+    touch "$gates/$1"
+    wait $!
+    shows "^v$version " cat "$LAB_RUN/held"
+}
+settled() { shop $version 1 && [ "$(tasks 1 shop.web | jq '[.[] | select(.state == "running")] | length')" = 1 ] && serves 1 1 && serves 2 1; }
+update_case() {
+    soon settled >/dev/null
+    test_case "an update waits for $1" survives "${@:2}"
+    version=$((version + 1))
+}
+update_case "a POST through the ingress" post ask 2 https://shop.test/hold/post -d pay=1
+update_case "a request to a published port" port curl -sS --noproxy '*' "http://$PREFIX.2:8080/hold/port"
+update_case "a request to the service's address" name w 1 exec shop.client wget -qO- http://web/hold/name
+
+soon settled >/dev/null
+waits() { cat "$LAB_RUN"/[123].log | grep -c "finishing its requests"; }
+before=$(waits)
+exec {idle}<>"/dev/tcp/$PREFIX.2/8080" {socket}<>"/dev/tcp/$PREFIX.2/80"
+printf 'GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n' >&$idle
+printf 'GET /socket HTTP/1.1\r\nHost: shop.test\r\nConnection: upgrade\r\nUpgrade: test\r\n\r\n' >&$socket
+test_case "a client keeps a connection open" timeout 60 grep -m1 for= <&$idle
+test_case "another has a websocket" timeout 60 grep -m1 "^HTTP/1.1 101" <&$socket
+sleep 0.1 # the kernel must see that the client spoke last, as it does with a pong
+echo pong >&$socket
+ask 1 https://shop.test/ >/dev/null
+version=$((version + 1))
+soon settled >/dev/null
+test_case "an update does not wait for idle connections or websockets" test "$(waits)" = "$before"
+exec {idle}>&- {socket}>&-
+
+if [ -n "${LONG:-}" ]; then
+    ask 2 https://shop.test/hold/never -i -d pay=1 >"$LAB_RUN/never" &
+    never=$!
+    soon ran 1 /hold/never >/dev/null
+    version=$((version + 1))
+    test_case "an update ends although a request does not" shop $version 1
+    wait $never
+    test_case "the request that outlasts the drain gets a 502" grep "^HTTP/2 502" "$LAB_RUN/never"
+fi
+
+# --- most nodes are lost --------------------------------------------------------------------------
+
+shop $version 3 >/dev/null
+soon serves 3 3
+on_n3() { tasks 3 shop.web | jq -e 'any(.node == "n3" and .state == "running")'; }
+test_case "n3 has one of the tasks" on_n3
+client=$(pids_in 3 "t$(tasks 3 shop.client | jq '.[0].id')" | head -1)
+in_client() { nsenter -t "$client" -n "$@"; }
+names_are() { [ "$(in_client busybox nslookup -type=a tasks.web 169.254.1.1 | grep -c '^Name:')" = "$1" ]; }
+all_answered() { [ "$("$@" -sS -m 20 --noproxy '*' -H 'Connection: close' --fail-early | grep -c "^v$version ")" = 12 ]; }
+address=$(in_client busybox nslookup -type=a web 169.254.1.1 | awk '/^Address/ {last = $2} END {print last}')
+test_case "the name lists three tasks" soon names_are 3
+host_cut 1
+host_cut 2
+test_case "without a leader, the ingress leaves out silent nodes" soon serves 3 1
+test_case "without a leader, the name lists only the task that answers" names_are 1
+test_case "without a leader, the published port answers every connection" all_answered curl "http://$PREFIX.3:8080/[1-12]"
+test_case "without a leader, the service's address answers every connection" all_answered in_client curl "http://$address/[1-12]"
+if [ -n "${LONG:-}" ]; then
+    host_kill 3
+    host_boot 3
+    test_case "after a reboot without a majority, the site answers" soon status_is 200 3 http://shop.test/
+    test_case "after that reboot, the ingress leaves out silent nodes" soon serves 3 1
+    test_case "after that reboot, the port answers every connection" all_answered curl "http://$PREFIX.3:8080/[1-12]"
+fi
+daemon_kill 1
+daemon_kill 2
+host_heal 1
+host_heal 2
+test_case "nodes that answer again get requests, even without their daemons" soon serves 3 3
+test_case "HAProxy took every command" not grep "HAProxy rejected" "$LAB_RUN"/[123].log
+finish
