@@ -70,7 +70,7 @@ static void sieve_init(struct sieve *s, struct tenant *tenant, struct verdict *v
         if (!is_meant(task) || !lookup_node(lookup, task->node_id, &place))
             continue;
         s->tasks[place]++;
-        s->stays[place] |= ties_are_as_in(tenant, lookup_spec(lookup, tenant->service, task));
+        s->stays[place] |= colocation_are_as_in(tenant, lookup_spec(lookup, tenant->service, task));
     }
 }
 
@@ -167,7 +167,7 @@ static bool has_unrecorded_home(const struct sieve *s, const struct host_path *r
 /* Set s->keep to the homes that the service has for @use. */
 static struct homes find_own_homes(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = ties_path(s->tenant->lookup, use->path);
+    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
     struct homes homes = {0};
     size_t place;
     keep_none(s);
@@ -210,7 +210,7 @@ static void keep_one_home(struct sieve *s, struct homes *homes)
 /* Returns false when the service has no home for @use. */
 static bool stay_home(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = ties_path(s->tenant->lookup, use->path);
+    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
     struct homes homes = find_own_homes(s, use);
     if (homes.n == 0 && homes.left) {
         /* A new constraint moves it once the data is there too. */
@@ -278,7 +278,7 @@ static void follow_overlapping(struct sieve *s, const struct path_use *use)
 
 static void refuse_state(struct sieve *s, const struct path_use *use, enum path_state state)
 {
-    const struct host_path *row = ties_path(s->tenant->lookup, use->path);
+    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) != state;
     refuse_others(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = state},
@@ -288,7 +288,7 @@ static void refuse_state(struct sieve *s, const struct path_use *use, enum path_
 /* A node that is down or hangs counts too: an empty directory must not stand in for its data. */
 static void prefer_data(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = ties_path(s->tenant->lookup, use->path);
+    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
     int64_t shared = host_path_shared_identity(row);
     struct verdict why = {.refusal = REFUSED_PATH_DATA, .path = use->path};
     find_own_homes(s, use);
@@ -310,7 +310,7 @@ static void prefer_data(struct sieve *s, const struct path_use *use)
 /* Better a directory that somebody prepared than a new one. */
 static void prefer_existing(struct sieve *s, const struct path_use *use)
 {
-    const struct host_path *row = ties_path(s->tenant->lookup, use->path);
+    const struct host_path *row = colocation_path(s->tenant->lookup, use->path);
     for (size_t i = 0; i < s->view->nodes_n; i++)
         s->keep[i] = state_on(s, row, i) > PATH_MISSING && is_usable(&s->view->nodes[i]);
     prefer(s, (struct verdict){.refusal = REFUSED_PATH, .path = use->path, .state = PATH_MISSING},
@@ -324,10 +324,11 @@ static void apply_own_rules(struct sieve *s)
     bool bound = spec_has_affinity(s->spec);
     cleanup_free bool *homeless = mem_alloc(n, sizeof(bool));
     for (size_t i = 0; i < n && bound; i++)
-        homeless[i] = ties_path_is_local(s->tenant->lookup, &uses[i]) && !stay_home(s, &uses[i]);
+        homeless[i] =
+            colocation_path_is_local(s->tenant->lookup, &uses[i]) && !stay_home(s, &uses[i]);
     for (size_t i = 0; i < n; i++)
         if (homeless[i])
-            follow_homes(s, ties_path(s->tenant->lookup, uses[i].path), true);
+            follow_homes(s, colocation_path(s->tenant->lookup, uses[i].path), true);
     for (size_t i = 0; i < n; i++) {
         if (uses[i].create)
             continue;
@@ -393,7 +394,7 @@ static void follow_tasks(struct sieve *s, const struct tenant *peer, bool finish
         if ((finished ? task->state == TASK_COMPLETE : !task_is_terminal(task->state)) &&
             lookup_node(peer->lookup, task->node_id, &place) &&
             remains(s->view, spec, task, &s->view->nodes[place]) &&
-            ties_are_as_in(peer, lookup_spec(peer->lookup, peer->service, task)))
+            colocation_are_as_in(peer, lookup_spec(peer->lookup, peer->service, task)))
             s->keep[place] = true;
     }
     for (size_t i = 0; i < s->view->nodes_n; i++)
@@ -413,7 +414,7 @@ static void apply_ties(struct sieve *s)
 {
     struct tenant *tenant = s->tenant, **group = tenant->group;
     for (size_t i = 0; i < tenant->uses.n && spec_has_affinity(s->spec); i++)
-        if (ties_path_is_local(tenant->lookup, &tenant->uses.list[i]))
+        if (colocation_path_is_local(tenant->lookup, &tenant->uses.list[i]))
             follow_overlapping(s, &tenant->uses.list[i]);
     for (int finished = 0; finished <= 1; finished++)
         for (size_t i = 0; i < tenant->group_n && count_open(s, false) > 1; i++)
@@ -438,7 +439,7 @@ static struct awaited_report awaited_by(const struct tenant *tenant)
         return (struct awaited_report){0};
     for (size_t i = 0; i < tenant->uses.n; i++) {
         const char *path = tenant->uses.list[i].path;
-        const struct host_path *row = ties_path(tenant->lookup, path);
+        const struct host_path *row = colocation_path(tenant->lookup, path);
         for (size_t k = 0; k < view->nodes_n; k++) {
             const struct node *node = &view->nodes[k];
             if (node->status == NODE_UP && !node->witness &&
@@ -503,7 +504,7 @@ bool affinity_writes_locally(const struct tenant *tenant)
 {
     for (size_t i = 0; i < tenant->uses.n; i++)
         if (path_use_gives_home(&tenant->service->spec, &tenant->uses.list[i]) &&
-            ties_path_is_local(tenant->lookup, &tenant->uses.list[i]))
+            colocation_path_is_local(tenant->lookup, &tenant->uses.list[i]))
             return true;
     return false;
 }

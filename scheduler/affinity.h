@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * affinity - the nodes that a service's host paths, devices and ties (ties.h) leave it.
+ * affinity - the nodes that a service's host paths, devices and ties (colocation.h) leave it.
  *
  * Of the nodes that meet its constraints and have its volumes, each rule keeps some:
  *
@@ -19,7 +19,7 @@
 #ifndef WHERRY_SCHEDULER_AFFINITY_H
 #define WHERRY_SCHEDULER_AFFINITY_H
 
-#include "scheduler/ties.h"
+#include "scheduler/colocation.h"
 
 enum {
     PATH_REPORT_WAIT_MS = 10000, /* a changed service waits so long for all nodes to report */

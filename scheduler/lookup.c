@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/lookup.h"
-#include "scheduler/ties.h"
+#include "scheduler/colocation.h"
 
 #include "base/base.h"
 #include "store/storage.h"

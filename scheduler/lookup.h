@@ -33,7 +33,7 @@ struct lookup {
     struct service_tasks **by_name; /* by stack id, then by name */
     const struct revision **revisions;
     struct volume_home *volumes;
-    struct tenants *tenants;           /* filled as it is asked (ties.h) */
+    struct tenants *tenants;           /* filled as it is asked (colocation.h) */
     const struct service **companions; /* services with a spec.network_of */
     size_t companions_n;
     const struct task **tasks;   /* memory of all service_tasks.tasks */

@@ -2,8 +2,8 @@
 /*
  * stack_home - choose a node not only for a task, but for what has to or should follow it.
  *
- * The first task of a group (ties.h) decides for the whole group. And a stack whose data is on
- * several nodes fails when any of them does, so new data goes where the stack's other data is or
+ * The first task of a group (colocation.h) decides for the whole group. And a stack whose data is
+ * on several nodes fails when any of them does, so new data goes where the stack's other data is or
  * can be. This is only a preference among the nodes that fit: it never makes a task wait.
  */
 #ifndef WHERRY_SCHEDULER_STACK_HOME_H

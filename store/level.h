@@ -26,7 +26,8 @@ enum {
     LEVEL_FIRST = 8,
 };
 
-/* --- release.c: what this build knows --------------------------------------------------------- */
+/* --- known_level.c: what this build knows
+ * --------------------------------------------------------- */
 
 extern const unsigned short LEVEL_KNOWN;
 

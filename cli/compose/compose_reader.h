@@ -446,7 +446,7 @@ void compose_settle_job(struct reader *r, struct compose_draft *draft);
 /* compose_generic.c: a list of generic resources, into @spec */
 void compose_read_generic(struct reader *r, const struct yaml *value, struct spec *spec);
 
-/* compose_update.c: x-wherry.update, a mapping or a boolean */
+/* compose_auto_update.c: x-wherry.update, a mapping or a boolean */
 void compose_read_auto_update(struct reader *r, const struct yaml *value, void *object);
 
 /* compose_health.c: under x-wherry */

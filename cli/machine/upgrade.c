@@ -4,7 +4,7 @@
 #include "base/reason.h"
 #include "cli/common/commands.h"
 #include "cli/machine/binaries.h"
-#include "cli/machine/bundle.h"
+#include "cli/machine/offline_bundle.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 

@@ -214,7 +214,7 @@ static void work_offer(void *arg)
     struct work *w = arg;
     const struct files_request *r = w->request;
     struct files_offer_reply *reply = w->reply;
-    reply->listed = image_files_have(w->daemon->runtime, r->digest);
+    reply->listed = image_fileset_have(w->daemon->runtime, r->digest);
     reply->missing = mem_alloc(r->blobs_n, sizeof(*reply->missing));
     for (size_t i = 0; i < r->blobs_n; i++)
         if (image_blob_size(w->daemon->runtime, r->blobs[i].digest) != r->blobs[i].size)
@@ -243,7 +243,7 @@ static void work_put(void *arg)
         blobs[i].size = r->blobs[i].size;
     }
     if (fd >= 0)
-        image_files_put(w->daemon->runtime, r->digest, fd, blobs, r->blobs_n, &w->err);
+        image_fileset_put(w->daemon->runtime, r->digest, fd, blobs, r->blobs_n, &w->err);
     else
         err_set(&w->err, ERR_NOTFOUND, "the upload no longer exists; try again");
 }
@@ -257,7 +257,7 @@ static void work_fetch(void *arg)
 {
     struct work *w = arg;
     const struct files_request *r = w->request;
-    image_files_fetch(w->daemon->runtime, r->digest, on_progress, w, &w->err);
+    image_fileset_fetch(w->daemon->runtime, r->digest, on_progress, w, &w->err);
 }
 
 void api_files_fetch(struct api_call *c, const void *request)
@@ -313,8 +313,8 @@ static void work_compare_volume(void *arg)
     volume_files_update(rt, &w->volume, on_progress, w, &ignored);
     if (r->list.len > 0)
         fileset_parse((const char *)r->list.data, r->list.len, &files->set, &w->err);
-    else if (image_files_fetch(rt, r->digest, on_progress, w, &w->err) == 0)
-        image_files_open(rt, r->digest, files, &w->err);
+    else if (image_fileset_fetch(rt, r->digest, on_progress, w, &w->err) == 0)
+        image_fileset_open(rt, r->digest, files, &w->err);
     if (w->err.code == 0) {
         cleanup_fileset struct fileset kept = {0};
         files_stamp_read_for(stamp, r->checkout, &files->set, &old, &kept);

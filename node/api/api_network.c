@@ -3,8 +3,8 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/api/api.h"
-#include "node/api/route_check.h"
 #include "node/api/subnet_check.h"
+#include "node/api/subnet_routes.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
 #include "node/dns/records.h"
@@ -54,7 +54,7 @@ void api_network_create(struct api_call *c, const void *request)
         .name = r->name, .full = true, .prefix = r->subnet, .prefix6 = r->subnet6, .lan = r->lan};
     c->work = mem_alloc(1, sizeof(change));
     record_copy(&change_network_create_type, &change, c->work);
-    route_check(c, "", &network, 1, on_routes_checked, c);
+    subnet_routes_check(c, "", &network, 1, on_routes_checked, c);
 }
 
 void api_network_remove(struct api_call *c, const void *request)

@@ -3,13 +3,13 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
-#include "node/api/docker_plan.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
-#include "node/api/route_check.h"
+#include "node/api/socket_access.h"
 #include "node/api/subnet_check.h"
+#include "node/api/subnet_routes.h"
 #include "node/auth/isolation.h"
-#include "node/auth/sharing.h"
+#include "node/auth/shared_access.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/route_report.h"
@@ -142,9 +142,9 @@ static int resolve_contents(struct deploying *w, struct err *err)
 static void warn_of_access(struct deploying *w)
 {
     struct api_call *c = w->call;
-    docker_plan_warn(&w->request, &w->reply);
+    socket_access_warn(&w->request, &w->reply);
     if (c->caller.token.stacks_n == 0) /* the warnings name other stacks */
-        sharing_warn(c->daemon->store, &w->request, &w->reply.warnings, &w->reply.warnings_n);
+        shared_access_warn(c->daemon->store, &w->request, &w->reply.warnings, &w->reply.warnings_n);
 }
 
 /* --- deploy ----------------------------------------------------------------------------------- */
@@ -227,7 +227,8 @@ static bool may_run(struct api_call *c, const struct deploy_request *r)
     struct err err = {0};
     if (speccheck(r, &err) == 0 && route_report_check(r, &err) == 0 &&
         subnet_check_deploy(c->daemon, r, &err) == 0 &&
-        (c->caller.token.stacks_n > 0 || sharing_check_new_types(c->daemon->store, r, &err) == 0))
+        (c->caller.token.stacks_n > 0 ||
+         shared_access_check_new_types(c->daemon->store, r, &err) == 0))
         return true;
     api_fail(c, &err);
     return false;
@@ -267,7 +268,7 @@ static bool isolate(struct api_call *c, const void *request, struct deploy_reque
     struct err err = {0};
     record_copy(&deploy_request_type, request, ret);
     if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0 &&
-        docker_plan_resolve(c->daemon->store, ret, &err) == 0)
+        socket_access_resolve(c->daemon->store, ret, &err) == 0)
         return true;
     api_fail(c, &err);
     return false;
@@ -288,8 +289,8 @@ void api_deploy(struct api_call *c, const void *request)
     struct deploying *w = deploying_new(c, &isolated, revision);
     find_left(c->daemon, &w->request, &w->reply);
     warn_of_access(w);
-    route_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n, on_routes,
-                w);
+    subnet_routes_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n,
+                        on_routes, w);
 }
 
 /* --- plan ------------------------------------------------------------------------------------- */
@@ -314,7 +315,7 @@ static void work_plan(void *arg)
             return;
     path_survey_apply(&p->survey, p->state);
     stack_plan(p->state, &p->change, p->deploying->request.brief, &p->reply, &p->err);
-    docker_plan_describe(&p->deploying->request, &p->reply);
+    socket_access_describe(&p->deploying->request, &p->reply);
 }
 
 static void done_plan(void *arg)
@@ -410,8 +411,8 @@ void api_plan(struct api_call *c, const void *request)
         return;
     struct deploying *w = deploying_new(c, &isolated, 0);
     warn_of_access(w);
-    route_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n,
-                on_plan_routes, w);
+    subnet_routes_check(c, w->request.name, w->request.own_networks, w->request.own_networks_n,
+                        on_plan_routes, w);
 }
 
 /* --- the rest --------------------------------------------------------------------------------- */

@@ -8,7 +8,7 @@
 #include "node/auth/address_rights.h"
 #include "node/auth/host_access.h"
 #include "node/auth/isolation.h"
-#include "node/auth/sharing.h"
+#include "node/auth/shared_access.h"
 #include "runtime/image/image.h"
 #include "store/route.h"
 #include "store/store.h"
@@ -220,9 +220,9 @@ static int check_spec(struct store *store, const struct caller *caller, const ch
     if (rv == 0)
         rv = isolation_check(store, caller, stack, spec, err);
     if (rv == 0)
-        rv = sharing_check_spec(store, stack, name, spec, err);
+        rv = shared_access_check_spec(store, stack, name, spec, err);
     if (rv == 0)
-        rv = sharing_check_rollback(store, stack, name, spec, err);
+        rv = shared_access_check_rollback(store, stack, name, spec, err);
     if (rv == 0)
         rv = address_rights_check_hosts(store, caller, stack, spec, err);
     return rv < 0 ? rv : rights_check_secrets(store, caller, name, spec, err);
@@ -350,7 +350,7 @@ static int check_own_volume(struct store *store, const struct caller *caller, co
         return ERR_DENIED;
     /* Files that a deploy sends are written into the volume. */
     return *str_or_empty(volume->files)
-               ? sharing_check_volume(store, stack, str_or_empty(volume->name), err)
+               ? shared_access_check_volume(store, stack, str_or_empty(volume->name), err)
                : 0;
 }
 
@@ -416,8 +416,8 @@ static int check_by_hand(struct store *store, const struct caller *caller, int k
         return check_subnets(store, network->network.name, network->network.prefix,
                              network->network.prefix6, err);
     if (kind == CHANGE_CONTENT_ADD)
-        return sharing_check_content(store, add->content.kind, str_or_empty(add->content.base),
-                                     err);
+        return shared_access_check_content(store, add->content.kind,
+                                           str_or_empty(add->content.base), err);
     return 0;
 }
 
@@ -522,7 +522,7 @@ int rights_check_enter(struct store *store, const struct caller *caller, const s
         return err_set(err, ERR_DENIED, "running a privileged command requires the admin role");
     struct err why;
     if (host_access_check(store, spec, task->service, &why) == 0 &&
-        sharing_check_spec(store, task->stack, task->service, spec, &why) == 0)
+        shared_access_check_spec(store, task->stack, task->service, spec, &why) == 0)
         return 0;
     return err_set(err, ERR_DENIED, "accessing this container requires the admin role: %.180s",
                    why.msg);
@@ -532,7 +532,7 @@ int rights_check_enter(struct store *store, const struct caller *caller, const s
 
 char **rights_reserved_images(struct store *store, const struct caller *caller)
 {
-    return is_admin(caller) ? NULL : sharing_reserved_images(store);
+    return is_admin(caller) ? NULL : shared_access_reserved_images(store);
 }
 
 int rights_check_image_name(struct store *store, const struct caller *caller, const char *name,
@@ -547,5 +547,5 @@ int rights_check_image_name(struct store *store, const struct caller *caller, co
 int rights_check_push(struct store *store, const struct caller *caller, const char *name,
                       struct err *err)
 {
-    return is_admin(caller) ? 0 : sharing_check_repository(store, name, err);
+    return is_admin(caller) ? 0 : shared_access_check_repository(store, name, err);
 }

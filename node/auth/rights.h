@@ -14,7 +14,7 @@
  *
  * A token that is for some stacks only sees no others: what it asks for of them is not there. Bind
  * mounts reach everything on a machine, its keys too, and so do some options of containers
- * (host_access.h): only an admin deploys them, or what leads into them (sharing.h).
+ * (host_access.h): only an admin deploys them, or what leads into them (shared_access.h).
  *
  * Pure functions of their arguments and the store. Loop thread.
  */

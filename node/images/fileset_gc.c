@@ -6,7 +6,7 @@
 #include "cluster/api/api_files.h"
 #include "node/common/daemon.h"
 #include "node/common/volume_files.h"
-#include "runtime/image/image_files.h"
+#include "runtime/image/image_fileset.h"
 
 static void add_digest(struct fileset_gc *care, const char *digest)
 {
@@ -76,7 +76,7 @@ bool fileset_gc_work(const struct fileset_gc *care, struct daemon *d)
     for (size_t i = 0; i < care->volumes_n; i++)
         failed += volume_files_update(d->runtime, &care->volumes[i], on_progress, d, &err) < 0;
     for (size_t i = 0; care->keeper && i < care->digests_n && on_progress(d, ""); i++)
-        failed += image_files_fetch(d->runtime, care->digests[i], on_progress, d, &err) < 0;
+        failed += image_fileset_fetch(d->runtime, care->digests[i], on_progress, d, &err) < 0;
     if (failed > 0)
         log_info("image", "%zu sets of deployed files have not been fetched yet: %s", failed,
                  err.msg);

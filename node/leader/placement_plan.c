@@ -56,7 +56,7 @@ static void warn_of_split(const struct subject *s, const struct path_use *use,
                           const struct host_path *row, bool has_data)
 {
     const struct spec *spec = &s->tenant->service->spec;
-    if (!spec_has_affinity(spec) || !ties_path_is_local(s->tenant->lookup, use))
+    if (!spec_has_affinity(spec) || !colocation_path_is_local(s->tenant->lookup, use))
         return;
     if (use->writable && s->nodes_n > 1) {
         LIST_ADD(s->reply->warnings) = str_printf(
@@ -79,7 +79,7 @@ static void warn_of_split(const struct subject *s, const struct path_use *use,
 static void describe_path(const struct subject *s, const struct path_use *use)
 {
     const struct lookup *lookup = s->tenant->lookup;
-    const struct host_path *row = ties_path(lookup, use->path);
+    const struct host_path *row = colocation_path(lookup, use->path);
     cleanup_buf struct buf text = BUF_INIT;
     size_t data = list_nodes(s->view, row, PATH_DATA, "has data", &text);
     size_t present = data + list_nodes(s->view, row, PATH_SPECIAL, "exists", &text) +
@@ -94,7 +94,7 @@ static void describe_path(const struct subject *s, const struct path_use *use)
     if (host_path_shared_identity(row) != 0)
         buf_puts(&text, "; the nodes share it");
     else if (s->nodes_n > 0 && path_use_gives_home(&s->tenant->service->spec, use) &&
-             ties_path_is_local(lookup, use))
+             colocation_path_is_local(lookup, use))
         buf_printf(&text, "; its tasks stay on %s", s->nodes.data);
     cleanup_free char *detail = str_printf("%s: %s", use->path, str_or_empty(text.data));
     add(s->reply, "path", s->title, s->nodes.data, detail);

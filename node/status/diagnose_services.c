@@ -7,7 +7,7 @@
 #include "node/status/diagnose_slots.h"
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
-#include "runtime/image/format/image_version.h"
+#include "runtime/image/format/image_tag_version.h"
 
 /* One service, looked at. */
 struct looked {

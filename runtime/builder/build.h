@@ -61,7 +61,7 @@ struct build {
     struct buf agent_input;
 };
 
-/* --- build_command.c --- */
+/* --- buildah_run.c --- */
 
 /* Append a word to @words. Free its items with image_strings_free(). */
 void build_word(struct build_words *words, const char *fmt, ...)

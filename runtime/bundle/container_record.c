@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/reason.h"
 #include "runtime/bundle/container_check.h"
-#include "runtime/bundle/container_json.h"
+#include "runtime/bundle/container_spec_json.h"
 #include "runtime/common/internal.h"
 
 #include <jansson.h>

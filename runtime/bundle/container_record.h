@@ -2,8 +2,8 @@
 /*
  * container_record - a container's spec on disk, so that it can be started after any restart.
  *
- * containers/ID/spec.json: the object of container_json.h, with "version" and "image_digest", the
- * manifest the image's name stood for when the container was made.
+ * containers/ID/spec.json: the object of container_spec_json.h, with "version" and "image_digest",
+ * the manifest the image's name stood for when the container was made.
  */
 #ifndef WHERRY_RUNTIME_BUNDLE_CONTAINER_RECORD_H
 #define WHERRY_RUNTIME_BUNDLE_CONTAINER_RECORD_H

@@ -9,7 +9,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "runtime/common/internal.h"
-#include "runtime/image/image_files.h"
+#include "runtime/image/image_fileset.h"
 #include "runtime/image/image_tree.h"
 #include "runtime/image/image_whiteout.h"
 #include "runtime/image/index/index.h"

@@ -10,7 +10,7 @@
 #define WHERRY_RUNTIME_IMAGE_IMAGE_NEWER_H
 
 #include "runtime/image/format/image_name.h"
-#include "runtime/image/format/image_version.h"
+#include "runtime/image/format/image_tag_version.h"
 
 #include <stdatomic.h>
 

@@ -169,7 +169,7 @@ static int keep_aside(int dir, const char *name, const struct fileset_entry *e, 
 static int rewrite(struct merge *m, int dir, int fd, const struct fileset_entry *e, bool conflict,
                    struct err *err)
 {
-    int rv = image_files_read(m->new, e, -1, err);
+    int rv = image_fileset_read(m->new, e, -1, err);
     if (rv == 0 && conflict) {
         cleanup_close int copy = open_part(dir);
         struct stat st;
@@ -179,7 +179,7 @@ static int rewrite(struct merge *m, int dir, int fd, const struct fileset_entry 
             return rv;
         rv = fsync(copy) < 0 ? err_errno(err, errno, "sync") : keep_aside(dir, PART_NAME, e, err);
     }
-    if (rv < 0 || (rv = image_files_read(m->new, e, fd, err)) < 0)
+    if (rv < 0 || (rv = image_fileset_read(m->new, e, fd, err)) < 0)
         return rv;
     return ftruncate(fd, e->size) < 0 ? err_errno(err, errno, "truncate") : sync_one(m, fd, err);
 }
@@ -205,7 +205,7 @@ static int make_part(struct merge *m, int dir, const struct fileset_entry *e, st
         like.st_uid = st.st_uid;
         like.st_gid = st.st_gid;
     }
-    int rv = image_files_read(m->new, e, fd, err);
+    int rv = image_fileset_read(m->new, e, fd, err);
     if (rv == 0)
         rv = set_owner(fd, &like, err);
     return rv < 0 ? rv : sync_one(m, fd, err);

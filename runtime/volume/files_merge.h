@@ -15,7 +15,7 @@
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_MERGE_H
 #define WHERRY_RUNTIME_VOLUME_FILES_MERGE_H
 
-#include "runtime/image/image_files.h"
+#include "runtime/image/image_fileset.h"
 
 enum files_change {
     FILES_WRITTEN,

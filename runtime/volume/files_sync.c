@@ -196,8 +196,8 @@ static int bring(struct runtime *rt, const struct files_sync *sync, struct err *
     bool newer =
         sync->only_empty && files_count(sync->folder, 1) > 0 && !files_stamp_is(sync->stamp, "");
     struct err why = {0};
-    if (image_files_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
-        image_files_open(rt, sync->digest, files, &why) < 0)
+    if (image_fileset_fetch(rt, sync->digest, sync->progress, sync->arg, &why) < 0 ||
+        image_fileset_open(rt, sync->digest, files, &why) < 0)
         return newer || (sync->stamp && files_stamp_is(sync->stamp, sync->digest))
                    ? 0
                    : err_set_from(err, &why, why.code, "%s", why.msg);

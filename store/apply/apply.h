@@ -217,7 +217,7 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
 void volume_deploy(struct apply *apply, const struct stack *stack,
                    const struct deploy_volume *given);
 
-/* --- apply_slot_data.c --------------------------------------------------------------------- */
+/* --- apply_slot_volumes.c --------------------------------------------------------------------- */
 
 /* Give @task, a new one of @service on @node, the generation of its slot volumes. */
 void slot_data_place(struct apply *apply, const struct service *service, const struct node *node,

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api.h"
-#include "node/docker/swarm/swarm_part.h"
+#include "node/docker/swarm/swarm_spec_part.h"
 #include "store/route.h"
 
 static const struct swarm_part *const tables[] = {swarm_container_parts, swarm_file_parts,

@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "runtime/bundle/container_json.h"
+#include "runtime/bundle/container_spec_json.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -11,7 +11,7 @@
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "node/auth/rights.h"
-#include "node/auth/sharing.h"
+#include "node/auth/shared_access.h"
 
 #define OPTIONS(json) "{'options': {" json "}}"
 #define MOUNT(json)   "{'mounts': [{" json "}]}"
@@ -526,7 +526,7 @@ static size_t count_warnings(struct world *w, const char *json)
     cleanup_of(deploy_request) struct deploy_request request = {0};
     cleanup_of(deploy_reply) struct deploy_reply reply = {0};
     parse(&deploy_request_type, json, &request);
-    sharing_warn(w->store, &request, &reply.warnings, &reply.warnings_n);
+    shared_access_warn(w->store, &request, &reply.warnings, &reply.warnings_n);
     return reply.warnings_n;
 }
 
@@ -564,7 +564,7 @@ static int check_new_types(struct world *w, const char *json)
 {
     cleanup_of(deploy_request) struct deploy_request request = {0};
     parse(&deploy_request_type, json, &request);
-    return sharing_check_new_types(w->store, &request, NULL);
+    return shared_access_check_new_types(w->store, &request, NULL);
 }
 
 static void a_volume_gets_no_type_while_another_service_mounts_it(void **state)

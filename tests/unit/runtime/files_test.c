@@ -38,7 +38,7 @@ static int store(const char *meanwhile)
                 assert_ok(files_scan_read(&scan, &scan.set.entries[k], on_piece, &fd, &err));
     }
     str_fill(stored, sizeof(stored), scan.digest);
-    int rv = image_files_put(lab_rt, stored, fd, blobs, scan.blobs_n, &err);
+    int rv = image_fileset_put(lab_rt, stored, fd, blobs, scan.blobs_n, &err);
     files_scan_release(&scan);
     return rv;
 }
@@ -153,11 +153,11 @@ static void wrong_content_is_noticed(void **state)
     (void)state;
     shell("echo before >ours/f");
     assert_int_equal(store("echo behind >ours/f"), ERR_CONFLICT);
-    assert_false(image_files_have(lab_rt, stored));
+    assert_false(image_fileset_have(lab_rt, stored));
     assert_ok(store("true"));
     shell("echo broken >../data/images/blobs/sha256/$(sha256sum <ours/f | cut -c1-64)");
     assert_int_equal(bring(10), ERR_CORRUPT);
-    assert_false(image_files_have(lab_rt, stored));
+    assert_false(image_fileset_have(lab_rt, stored));
     shell("[ -z \"$(ls -A theirs)\" ]");
     deploy("true");
     shell("diff -r ours theirs");

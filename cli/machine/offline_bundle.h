@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bundle - one file with all that machines without a way out need. It is a tar archive of a folder:
+ * offline_bundle - one file with all that machines without a way out need. It is a tar archive of a
+ * folder:
  *
  *     format         "wherry bundle 1"
  *     SHA256SUMS     of all other files
@@ -13,8 +14,8 @@
  *
  * Whoever made it decides what runs as root on the machines.
  */
-#ifndef WHERRY_CLI_MACHINE_BUNDLE_H
-#define WHERRY_CLI_MACHINE_BUNDLE_H
+#ifndef WHERRY_CLI_MACHINE_OFFLINE_BUNDLE_H
+#define WHERRY_CLI_MACHINE_OFFLINE_BUNDLE_H
 
 struct cli;
 struct err;
@@ -23,7 +24,7 @@ struct err;
 #define BUNDLE_SINCE_HELP "base of a delta bundle, if it is not in the same directory"
 
 /* Unpack the bundle at @path into the folder @root, and check it. If it is a difference
- * (bundle_delta.h), @since is its base, or NULL. */
+ * (offline_bundle_delta.h), @since is its base, or NULL. */
 int bundle_unpack(const char *path, const char *since, const char *root, struct err *err);
 
 /* Load the images of an unpacked bundle, deploy its stack, and wait until that runs. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bundle_delta - a bundle as its difference to an earlier one, the base. Both are compared as
- * tokens (base/delta/gzip_tokens.h), so a change inside a compressed layer stays small.
+ * offline_bundle_delta - a bundle as its difference to an earlier one, the base. Both are compared
+ * as tokens (base/delta/gzip_tokens.h), so a change inside a compressed layer stays small.
  *
  *     "wherry bundle difference 1\n"
  *     the digest of the base, that of the result, and the base's file name, a line each
@@ -10,8 +10,8 @@
  *
  * Numbers are little-endian. Blocking.
  */
-#ifndef WHERRY_CLI_MACHINE_BUNDLE_DELTA_H
-#define WHERRY_CLI_MACHINE_BUNDLE_DELTA_H
+#ifndef WHERRY_CLI_MACHINE_OFFLINE_BUNDLE_DELTA_H
+#define WHERRY_CLI_MACHINE_OFFLINE_BUNDLE_DELTA_H
 
 #include <stdbool.h>
 

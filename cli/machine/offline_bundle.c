@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/machine/bundle.h"
+#include "cli/machine/offline_bundle.h"
 
 #include "base/base.h"
 #include "base/file.h"
@@ -7,7 +7,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/image_transfer.h"
 #include "cli/container/untar.h"
-#include "cli/machine/bundle_delta.h"
+#include "cli/machine/offline_bundle_delta.h"
 #include "cli/machine/script.h"
 #include "cli/service/project.h"
 

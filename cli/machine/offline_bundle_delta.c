@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/machine/bundle_delta.h"
+#include "cli/machine/offline_bundle_delta.h"
 
 #include "base/base.h"
 #include "base/delta/chunks.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/image/image_files.h"
+#include "runtime/image/image_fileset.h"
 
 #include "base/base.h"
 #include "base/file.h"
@@ -34,7 +34,7 @@ static int read_manifest(struct runtime *rt, const char *digest, struct image_ma
     return rv;
 }
 
-bool image_files_have(struct runtime *rt, const char *digest)
+bool image_fileset_have(struct runtime *rt, const char *digest)
 {
     cleanup_free struct image_manifest *m = mem_alloc(1, sizeof(*m));
     struct index_image row;
@@ -48,11 +48,11 @@ bool image_files_have(struct runtime *rt, const char *digest)
     return true;
 }
 
-int image_files_fetch(struct runtime *rt, const char *digest, image_progress_cb progress, void *arg,
-                      struct err *err)
+int image_fileset_fetch(struct runtime *rt, const char *digest, image_progress_cb progress,
+                        void *arg, struct err *err)
 {
     cleanup_free char *name = str_printf(FILESET_NAME "@%s", str_or_empty(digest));
-    if (image_files_have(rt, digest))
+    if (image_fileset_have(rt, digest))
         return 0;
     int rv = image_pull(rt, name, NULL, progress, arg, err);
     if (rv == ERR_NOTFOUND)
@@ -84,7 +84,7 @@ static int install(struct runtime *rt, const char *digest, const struct image_li
     cleanup_free struct image_files *files = mem_alloc(1, sizeof(*files));
     cleanup_free char *name = str_printf(FILESET_NAME "@%s", str_or_empty(digest));
     const struct image_manifest *m = &files->manifest;
-    int rv = image_files_open(rt, digest, files, err);
+    int rv = image_fileset_open(rt, digest, files, err);
     fileset_release(&files->set);
     for (size_t i = 0; i <= m->layers_n && rv == 0; i++) {
         const struct image_blob *blob = i < m->layers_n ? &m->layers[i] : &m->config;
@@ -95,8 +95,8 @@ static int install(struct runtime *rt, const char *digest, const struct image_li
     return rv < 0 ? rv : image_fetch_install(rt, digest, name, NULL, listener, err);
 }
 
-int image_files_put(struct runtime *rt, const char *digest, int fd, const struct image_blob *blobs,
-                    size_t n, struct err *err)
+int image_fileset_put(struct runtime *rt, const char *digest, int fd,
+                      const struct image_blob *blobs, size_t n, struct err *err)
 {
     const struct image_listener listener = {.label = "files"};
     cleanup_free char *ingest = str_printf("%s/images/ingest/load-XXXXXX", rt->data_dir);
@@ -119,8 +119,8 @@ int image_files_put(struct runtime *rt, const char *digest, int fd, const struct
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-int image_files_open(struct runtime *rt, const char *digest, struct image_files *ret,
-                     struct err *err)
+int image_fileset_open(struct runtime *rt, const char *digest, struct image_files *ret,
+                       struct err *err)
 {
     cleanup_buf struct buf list = BUF_INIT;
     char found[DIGEST_TEXT];
@@ -139,8 +139,8 @@ int image_files_open(struct runtime *rt, const char *digest, struct image_files 
     return fileset_parse(list.data, list.len, &ret->set, err);
 }
 
-int image_files_read(const struct image_files *files, const struct fileset_entry *entry, int fd,
-                     struct err *err)
+int image_fileset_read(const struct image_files *files, const struct fileset_entry *entry, int fd,
+                       struct err *err)
 {
     char found[DIGEST_TEXT];
     if (entry->size == 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/auth/sharing.h"
+#include "node/auth/shared_access.h"
 
 #include "base/base.h"
 #include "base/reason.h"
@@ -61,7 +61,7 @@ static bool mounts_volume(const struct service *service, const struct spec *spec
     return false;
 }
 
-bool sharing_stack_owns(struct store *store, const char *stack, const char *name)
+bool shared_access_stack_owns(struct store *store, const char *stack, const char *name)
 {
     cleanup_of(volume) struct volume volume = {0};
     cleanup_of(stack) struct stack owner = {0};
@@ -72,12 +72,13 @@ bool sharing_stack_owns(struct store *store, const char *stack, const char *name
     return str_starts(name, stack) && name[strlen(stack)] == '_';
 }
 
-int sharing_check_volume(struct store *store, const char *stack, const char *name, struct err *err)
+int shared_access_check_volume(struct store *store, const char *stack, const char *name,
+                               struct err *err)
 {
     struct service *users;
     size_t n;
     int rv = 0;
-    const bool own = sharing_stack_owns(store, stack, name);
+    const bool own = shared_access_stack_owns(store, stack, name);
     volume_users_list(store, name, &users, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
         const bool same_stack = str_equal(users[i].stack, stack);
@@ -127,13 +128,13 @@ static int check_network(struct store *store, const char *stack, const char *ser
     return rv;
 }
 
-int sharing_check_spec(struct store *store, const char *stack, const char *service,
-                       const struct spec *spec, struct err *err)
+int shared_access_check_spec(struct store *store, const char *stack, const char *service,
+                             const struct spec *spec, struct err *err)
 {
     int rv = 0;
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))
-            rv = sharing_check_volume(store, stack, spec->mounts[i].source, err);
+            rv = shared_access_check_volume(store, stack, spec->mounts[i].source, err);
     return rv < 0 ? rv : check_network(store, stack, service, spec, err);
 }
 
@@ -144,8 +145,8 @@ static bool shares_slots(const struct service *service, const struct spec *spec,
     return !service->removed;
 }
 
-int sharing_check_rollback(struct store *store, const char *stack, const char *service,
-                           const struct spec *spec, struct err *err)
+int shared_access_check_rollback(struct store *store, const char *stack, const char *service,
+                                 const struct spec *spec, struct err *err)
 {
     cleanup_of(service) struct service old = {0};
     if (spec->update.failure != FAILURE_ROLLBACK ||
@@ -163,7 +164,7 @@ int sharing_check_rollback(struct store *store, const char *stack, const char *s
 static bool is_for_admins(struct store *store, const struct service *service)
 {
     return host_access_check(store, &service->spec, service->name, NULL) < 0 ||
-           sharing_check_spec(store, service->stack, service->name, &service->spec, NULL) < 0;
+           shared_access_check_spec(store, service->stack, service->name, &service->spec, NULL) < 0;
 }
 
 static bool is_version_of(const char *source, const char *base)
@@ -185,8 +186,8 @@ static bool uses_content(const struct spec *spec, enum content_kind kind, const 
     return found;
 }
 
-int sharing_check_content(struct store *store, enum content_kind kind, const char *base,
-                          struct err *err)
+int shared_access_check_content(struct store *store, enum content_kind kind, const char *base,
+                                struct err *err)
 {
     struct service *services;
     size_t n;
@@ -219,7 +220,7 @@ static bool follows(const char *image, const struct image_ref *pushed)
 }
 
 /* A pushed tag wins over its registry, so the next update would run the pusher's program. */
-int sharing_check_repository(struct store *store, const char *name, struct err *err)
+int shared_access_check_repository(struct store *store, const char *name, struct err *err)
 {
     struct image_ref pushed;
     struct service *services;
@@ -239,7 +240,7 @@ int sharing_check_repository(struct store *store, const char *name, struct err *
     return rv;
 }
 
-char **sharing_reserved_images(struct store *store)
+char **shared_access_reserved_images(struct store *store)
 {
     struct service *services;
     size_t n, found = 0;
@@ -281,8 +282,8 @@ static bool gains_type(struct store *store, const char *stack, const struct depl
             str_equal(owner.name, stack));
 }
 
-int sharing_check_new_types(struct store *store, const struct deploy_request *request,
-                            struct err *err)
+int shared_access_check_new_types(struct store *store, const struct deploy_request *request,
+                                  struct err *err)
 {
     int rv = 0;
     for (size_t i = 0; i < request->own_volumes_n && rv == 0; i++) {
@@ -336,8 +337,8 @@ static char *volume_warning(struct store *store, const struct deploy_request *re
     return text;
 }
 
-void sharing_warn(struct store *store, const struct deploy_request *request, char ***warnings,
-                  size_t *warnings_n)
+void shared_access_warn(struct store *store, const struct deploy_request *request, char ***warnings,
+                        size_t *warnings_n)
 {
     for (size_t i = 0; i < request->services_n; i++) {
         const struct spec *spec = &request->services[i].spec;

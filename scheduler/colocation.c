@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "scheduler/ties.h"
+#include "scheduler/colocation.h"
 
 #include "scheduler/companion.h"
 
@@ -13,7 +13,7 @@ static int compare_paths(const void *a, const void *b)
     return strcmp(x->path, y->path);
 }
 
-const struct host_path *ties_path(const struct lookup *lookup, const char *path)
+const struct host_path *colocation_path(const struct lookup *lookup, const char *path)
 {
     struct tenants *tenants = lookup->tenants;
     size_t n = lookup->view->paths_n;
@@ -29,11 +29,11 @@ const struct host_path *ties_path(const struct lookup *lookup, const char *path)
     return found ? *found : NULL;
 }
 
-bool ties_path_is_local(const struct lookup *lookup, const struct path_use *use)
+bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use)
 {
     if (use->kind == PATH_KIND_SYSTEM)
         return false;
-    const struct host_path *row = ties_path(lookup, use->path);
+    const struct host_path *row = colocation_path(lookup, use->path);
     for (size_t i = 0; row && i < row->statuses_n; i++)
         if (row->statuses[i].state == PATH_SPECIAL)
             return false;
@@ -149,7 +149,7 @@ static const char *shared_path(const struct tenant *a, const struct tenant *b)
         for (size_t k = 0; k < b->uses.n; k++) {
             const struct path_use *x = &a->uses.list[i], *y = &b->uses.list[k];
             if ((x->writable || y->writable) && host_paths_overlap(x->path, y->path) &&
-                ties_path_is_local(a->lookup, x) && ties_path_is_local(a->lookup, y))
+                colocation_path_is_local(a->lookup, x) && colocation_path_is_local(a->lookup, y))
                 return strlen(x->path) > strlen(y->path) ? x->path : y->path;
         }
     return NULL;
@@ -251,7 +251,7 @@ static bool mounts_source(const struct spec *spec, const struct mount_spec *moun
     return false;
 }
 
-bool ties_are_as_in(const struct tenant *tenant, const struct spec *old)
+bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old)
 {
     const struct spec *spec = &tenant->service->spec;
     if (old == spec)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/bundle/container_json.h"
+#include "runtime/bundle/container_spec_json.h"
 
 #include "base/base.h"
 #include "runtime/bundle/container_spec.h"

@@ -4,7 +4,7 @@
 #include "base/base64.h"
 #include "base/container/signals.h"
 #include "node/docker/common/swarm_id.h"
-#include "node/docker/swarm/swarm_part.h"
+#include "node/docker/swarm/swarm_spec_part.h"
 
 #include <ctype.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * swarm_part - one part of a ServiceSpec: where it stands, how it is shown and how it is read.
+ * swarm_spec_part - one part of a ServiceSpec: where it stands, how it is shown and how it is read.
  * Only for the files behind swarm_spec.h.
  */
-#ifndef WHERRY_NODE_DOCKER_SWARM_SWARM_PART_H
-#define WHERRY_NODE_DOCKER_SWARM_SWARM_PART_H
+#ifndef WHERRY_NODE_DOCKER_SWARM_SWARM_SPEC_PART_H
+#define WHERRY_NODE_DOCKER_SWARM_SWARM_SPEC_PART_H
 
 #include "node/docker/swarm/swarm_spec.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/api/docker_plan.h"
+#include "node/api/socket_access.h"
 
 #include "base/base.h"
 #include "cluster/api/api.h"
 #include "store/docker_access.h"
 
-int docker_plan_resolve(struct store *store, struct deploy_request *request, struct err *err)
+int socket_access_resolve(struct store *store, struct deploy_request *request, struct err *err)
 {
     for (size_t i = 0; i < request->services_n; i++)
         if (docker_access_resolve(store, &request->services[i].spec, err) < 0)
@@ -13,7 +13,7 @@ int docker_plan_resolve(struct store *store, struct deploy_request *request, str
     return 0;
 }
 
-void docker_plan_warn(const struct deploy_request *request, struct deploy_reply *reply)
+void socket_access_warn(const struct deploy_request *request, struct deploy_reply *reply)
 {
     for (size_t i = 0; i < request->services_n; i++) {
         const struct deploy_spec *service = &request->services[i];
@@ -26,7 +26,7 @@ void docker_plan_warn(const struct deploy_request *request, struct deploy_reply 
     }
 }
 
-void docker_plan_describe(const struct deploy_request *request, struct plan_reply *plan)
+void socket_access_describe(const struct deploy_request *request, struct plan_reply *plan)
 {
     for (size_t i = 0; i < request->services_n; i++) {
         const struct deploy_spec *service = &request->services[i];

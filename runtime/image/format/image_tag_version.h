@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_version - tags as versions. Pure; any thread.
+ * image_tag_version - tags as versions. Pure; any thread.
  *
  * A tag is text with groups of numbers in it: "4.0.15.2941-ls290", "RELEASE.2025-01-20T14-49-07Z".
  * Only tags of the same form are compared: the same text, and as many numbers in each group. So
@@ -11,8 +11,8 @@
  * major step from "2.1.0-pg16". Build numbers ("-r3", "-ls290") and Alpine's minor version are
  * patches. Commit hashes are ignored, and architectures ("arm64v8") are text.
  */
-#ifndef WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_VERSION_H
-#define WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_VERSION_H
+#ifndef WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_TAG_VERSION_H
+#define WHERRY_RUNTIME_IMAGE_FORMAT_IMAGE_TAG_VERSION_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "runtime/image/format/image_version.h"
+#include "runtime/image/format/image_tag_version.h"
 
 #include "base/base.h"
 #include "runtime/image/format/image_name.h"

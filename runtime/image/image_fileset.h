@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * image_files - file sets (base/fileset.h) in the image store.
+ * image_fileset - file sets (base/fileset.h) in the image store.
  *
  * A set is listed as the image FILESET_NAME@DIGEST, with blobs but no unpacked layers. It is given
  * to other machines, kept, checked and pruned like any image. Blocking; any thread.
  */
-#ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FILES_H
-#define WHERRY_RUNTIME_IMAGE_IMAGE_FILES_H
+#ifndef WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
+#define WHERRY_RUNTIME_IMAGE_IMAGE_FILESET_H
 
 #include "base/fileset.h"
 #include "runtime/image/image_store.h"
@@ -22,24 +22,24 @@ struct image_files {
 bool image_is_files(const struct image_manifest *manifest);
 
 /* True when the set @digest is listed here and none of its blobs is missing. */
-bool image_files_have(struct runtime *rt, const char *digest);
+bool image_fileset_have(struct runtime *rt, const char *digest);
 
 /* Get the set @digest from other machines, unless it is here. No registry is asked. */
-int image_files_fetch(struct runtime *rt, const char *digest, image_progress_cb progress, void *arg,
-                      struct err *err);
+int image_fileset_fetch(struct runtime *rt, const char *digest, image_progress_cb progress,
+                        void *arg, struct err *err);
 
 /* Verify and store the @n @blobs that lie end to end in the file @fd, then list the set @digest,
  * durably. Its other blobs must be here already. */
-int image_files_put(struct runtime *rt, const char *digest, int fd, const struct image_blob *blobs,
-                    size_t n, struct err *err);
+int image_fileset_put(struct runtime *rt, const char *digest, int fd,
+                      const struct image_blob *blobs, size_t n, struct err *err);
 
 /* Read the list of the set @digest, which is here. The caller releases ret->set. */
-int image_files_open(struct runtime *rt, const char *digest, struct image_files *ret,
-                     struct err *err);
+int image_fileset_open(struct runtime *rt, const char *digest, struct image_files *ret,
+                       struct err *err);
 
 /* Append the content of @entry to @fd, or only verify it if @fd is -1. A damaged pack is deleted,
  * so that the next fetch replaces it. */
-int image_files_read(const struct image_files *files, const struct fileset_entry *entry, int fd,
-                     struct err *err);
+int image_fileset_read(const struct image_files *files, const struct fileset_entry *entry, int fd,
+                       struct err *err);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ties - which services depend on each other's node, and the groups that this makes.
+ * colocation - which services depend on each other's node, and the groups that this makes.
  *
  * It is worked out when first asked for and kept for one plan, so a service without mounts, devices
  * or the host's network costs nothing.
  */
-#ifndef WHERRY_SCHEDULER_TIES_H
-#define WHERRY_SCHEDULER_TIES_H
+#ifndef WHERRY_SCHEDULER_COLOCATION_H
+#define WHERRY_SCHEDULER_COLOCATION_H
 
 #include "scheduler/lookup.h"
 
@@ -68,13 +68,13 @@ void tenant_find_group(struct tenant *tenant);
 struct tie tie_between(const struct tenant *a, const struct tenant *b);
 
 /* True when a task of @old, an earlier spec of @tenant, already had all that ties it now. */
-bool ties_are_as_in(const struct tenant *tenant, const struct spec *old);
+bool colocation_are_as_in(const struct tenant *tenant, const struct spec *old);
 
 /* The row of the clean @path; NULL if there is none. */
-const struct host_path *ties_path(const struct lookup *lookup, const char *path);
+const struct host_path *colocation_path(const struct lookup *lookup, const char *path);
 
 /* False for what binds nobody: system paths, sockets, and files that the nodes share. */
-bool ties_path_is_local(const struct lookup *lookup, const struct path_use *use);
+bool colocation_path_is_local(const struct lookup *lookup, const struct path_use *use);
 
 /* True when @tenant mounts a named volume that is still to get its home. */
 bool tenant_has_new_volume(const struct tenant *tenant);

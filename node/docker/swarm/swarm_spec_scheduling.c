@@ -2,7 +2,7 @@
 /* The parts of a ServiceSpec that say how many tasks run, where, and how they are replaced. */
 #include "base/base.h"
 #include "node/docker/common/swarm_id.h"
-#include "node/docker/swarm/swarm_part.h"
+#include "node/docker/swarm/swarm_spec_part.h"
 
 enum {
     ALL_AT_ONCE = 10000, /* as the Compose reader stores a parallelism of 0 */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bundle: write the file that bundle.h describes. */
-#include "cli/machine/bundle.h"
+#include "cli/machine/offline_bundle.h"
 
 #include "base/base.h"
 #include "base/file.h"
@@ -10,8 +10,8 @@
 #include "cli/common/commands.h"
 #include "cli/common/image_transfer.h"
 #include "cli/machine/binaries.h"
-#include "cli/machine/bundle_delta.h"
 #include "cli/machine/cluster_file.h"
+#include "cli/machine/offline_bundle_delta.h"
 #include "cli/machine/script.h"
 #include "cli/mounts/local_mounts_internal.h"
 #include "cli/service/project.h"

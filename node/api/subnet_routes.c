@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/api/route_check.h"
+#include "node/api/subnet_routes.h"
 
 #include "base/base.h"
 #include "base/netip.h"
@@ -176,8 +176,9 @@ static void add_new_subnets(struct store *store, const char *stack,
             LIST_ADD(request->subnets) = str_copy(subnets[i]);
 }
 
-void route_check(struct api_call *c, const char *stack, const struct deploy_network *networks,
-                 size_t n, route_check_cb cb, void *arg)
+void subnet_routes_check(struct api_call *c, const char *stack,
+                         const struct deploy_network *networks, size_t n, route_check_cb cb,
+                         void *arg)
 {
     struct daemon *d = c->daemon;
     cleanup_of(network_routes_request) struct network_routes_request request = {0};
