@@ -294,7 +294,8 @@ int zone_load(const char *name, struct zone *ret_zone, struct err *err)
     if (!*name || strcmp(name, "UTC") == 0)
         return 0;
     if (!zone_name_is_valid(name))
-        return err_set(err, ERR_INVALID, "invalid time zone name '%.64s'", name);
+        return err_set(err, ERR_INVALID,
+                       "invalid time zone name '%.64s': use one such as Europe/Berlin", name);
     cleanup_free char *path = str_printf(ZONES_DIR "/%s", name);
     if (file_read(path, FILE_BYTES_MAX, &data, err) < 0)
         return err_set(err, ERR_NOTFOUND,

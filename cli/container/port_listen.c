@@ -50,7 +50,8 @@ int port_listen(const char *address, const struct port_pair *pair, struct port_l
     snprintf(port, sizeof(port), "%d", pair->local);
     int rv = getaddrinfo(address, port, &hints, &found);
     if (rv != 0)
-        return err_set(err, ERR_INVALID, "--address %.80s: %s", address, gai_strerror(rv));
+        return err_set(err, ERR_INVALID, "cannot resolve --address %.80s: %s", address,
+                       gai_strerror(rv));
     int fd = listen_on(found);
     freeaddrinfo(found);
     if (fd == -EADDRINUSE)

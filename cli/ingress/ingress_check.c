@@ -68,7 +68,7 @@ static void check_dns(struct checking *c)
         report(c, false, "dns", NULL, "%s has no DNS record: add an A record for each node",
                c->host);
     else if (rv != 0)
-        report(c, false, "dns", NULL, "%s: %s", c->host, gai_strerror(rv));
+        report(c, false, "dns", NULL, "cannot resolve %s: %s", c->host, gai_strerror(rv));
     if (rv != 0)
         return;
     for (const struct addrinfo *a = found; a && c->addresses_n < ADDRESSES_MAX; a = a->ai_next) {

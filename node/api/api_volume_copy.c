@@ -57,7 +57,9 @@ static bool is_named(struct api_call *c, const char *volume)
 {
     if (volume_name_ok(str_or_empty(volume)))
         return true;
-    api_fail_with(c, ERR_INVALID, "invalid volume name '%.140s'", str_or_empty(volume));
+    api_fail_with(c, ERR_INVALID,
+                  "invalid volume name '%.100s': use letters, digits, '_', '.' and '-'",
+                  str_or_empty(volume));
     return false;
 }
 

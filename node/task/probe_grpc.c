@@ -109,7 +109,7 @@ static int take_data(struct grpc_answer *a, const unsigned char *data, size_t le
 {
     if (flags & FLAG_PADDED) {
         if (len < 1 || data[0] > len - 1)
-            return err_set(err, ERR_FAILED, "gRPC: malformed frame");
+            return err_set(err, ERR_FAILED, "gRPC: invalid HTTP/2 response");
         len -= 1 + (size_t)data[0];
         data++;
     }
@@ -125,7 +125,7 @@ static int take_frame(struct grpc_answer *a, unsigned type, unsigned flags, unsi
 {
     int rv = 0;
     if (++a->frames > FRAMES_MAX)
-        return err_set(err, ERR_FAILED, "gRPC: too many frames without a response");
+        return err_set(err, ERR_FAILED, "gRPC: the server keeps sending, but not a health status");
     switch (type) {
     case TYPE_DATA:
         if (stream == STREAM)

@@ -54,12 +54,14 @@ static int put_address(const char *name, struct buf *out, struct err *err)
     char text[INET6_ADDRSTRLEN];
     int rv = getaddrinfo(name, NULL, &hints, &found);
     if (rv != 0)
-        return err_set(err, ERR_UNAVAILABLE, "addr=%.100s: %s", name, gai_strerror(rv));
+        return err_set(err, ERR_UNAVAILABLE, "cannot resolve addr=%.100s: %s", name,
+                       gai_strerror(rv));
     rv =
         getnameinfo(found->ai_addr, found->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST);
     freeaddrinfo(found);
     if (rv != 0)
-        return err_set(err, ERR_UNAVAILABLE, "addr=%.100s: %s", name, gai_strerror(rv));
+        return err_set(err, ERR_UNAVAILABLE, "cannot resolve addr=%.100s: %s", name,
+                       gai_strerror(rv));
     buf_printf(out, "addr=%s", text);
     return 0;
 }

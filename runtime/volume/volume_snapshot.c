@@ -37,7 +37,9 @@ static char *parent_of(const struct runtime *rt, const char *volume)
 static int check_names(const char *volume, const char *name, struct err *err)
 {
     if (!volume_name_ok(volume))
-        return err_set(err, ERR_INVALID, "invalid volume name '%.140s'", volume);
+        return err_set(err, ERR_INVALID,
+                       "invalid volume name '%.100s': use letters, digits, '_', '.' and '-'",
+                       volume);
     if (!volume_name_ok(name))
         return err_set(err, ERR_INVALID,
                        "invalid snapshot name '%.140s': expected 1 to 128 letters, digits, '_', "
@@ -256,7 +258,9 @@ int volume_snapshots(struct runtime *rt, const char *volume, struct volume_snaps
     *ret = NULL;
     *ret_n = 0;
     if (volume && !volume_name_ok(volume))
-        return err_set(err, ERR_INVALID, "invalid volume name '%.140s'", volume);
+        return err_set(err, ERR_INVALID,
+                       "invalid volume name '%.100s': use letters, digits, '_', '.' and '-'",
+                       volume);
     if (volume) {
         add_of(rt, volume, ret, ret_n);
     } else {

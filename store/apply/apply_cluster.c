@@ -30,7 +30,8 @@ static int check_backup(const struct backup_policy *given, struct err *err)
     if (*schedule && !str_equal(schedule, "off") && cron_parse(schedule, &cron, err) < 0)
         return err_wrap(err, "backup schedule");
     if (*zone && (strlen(zone) > TIME_ZONE_MAX || !zone_name_is_valid(zone)))
-        return err_set(err, ERR_INVALID, "invalid time zone name '%.64s'", zone);
+        return err_set(err, ERR_INVALID,
+                       "invalid time zone name '%.64s': use one such as Europe/Berlin", zone);
     if (given->keep < 0 || given->keep > BACKUP_KEEP_MAX)
         return err_set(err, ERR_INVALID,
                        "the number of backups to keep must be 1 to %d, not %" PRId64,

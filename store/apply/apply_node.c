@@ -124,7 +124,9 @@ static int node_validate(const struct node *node, struct err *err)
         node->memory_bytes > MEMORY_BYTES_MAX)
         return err_set(err, ERR_INVALID, "node %s reported an invalid capacity", name);
     if (strlen(str_or_empty(node->backup_error)) >= sizeof(((struct err *)0)->msg))
-        return err_set(err, ERR_INVALID, "node %s reported a backup error that is too long", name);
+        return err_set(err, ERR_INVALID,
+                       "node %s sent an invalid report: its backup error message is too long",
+                       name);
     if (!resources_are_valid(node->resources, node->resources_n))
         return err_set(err, ERR_INVALID, "node %s reported invalid resources", name);
     return 0;

@@ -72,8 +72,9 @@ static int check_slot(struct apply *apply, const struct service *service,
         row_decode(TABLE_TASK, stmt, &task);
         bool runs = task.desired != DESIRED_END && task.job_id == change->job_id;
         if (runs && ++others > (change->beside ? 1 : 0))
-            rv = err_set(err, ERR_CONFLICT, "%s.%s.%" PRId64 " already has a task: %" PRId64,
-                         service->stack, service->name, slot, task.id);
+            rv =
+                err_set(err, ERR_CONFLICT, "%s.%s.%" PRId64 " already has a task, with ID %" PRId64,
+                        service->stack, service->name, slot, task.id);
     }
     return rv;
 }

@@ -86,6 +86,14 @@ broken unhealthy-update 'rolled back' 'rolled back: .*health check' \
 broken no-path waiting "$LAB_DATA/nowhere" "volumes: [{type: bind, source: $LAB_DATA/nowhere, target: /v}]"
 broken no-device waiting '/dev/nosuch' 'devices: [/dev/nosuch]'
 
+emptied() { # emptied NAME DIRECTORY: the row's data is deleted while it is stopped
+    w 1 exec "app.$1.1" touch /v/rows && w 1 stop "app.$1" && rm -r "$2" && w 1 start --detach "app.$1"
+}
+mkdir "$LAB_DATA/disk" && touch "$LAB_DATA/disk/rows"
+became no-volume waiting 'app_gone.* has held data.*start-empty' "volumes: [gone:/v], $(on n2)"
+step 'emptied no-volume "$LAB_DATA/2/volumes/app_gone"'
+became no-directory waiting "$LAB_DATA/disk" "volumes: ['$LAB_DATA/disk:/v'], $(on n2)"
+step 'emptied no-directory "$LAB_DATA/disk"'
 became lost-data '' 'started without its data.* on n3.* -> .*wherry volume recover' 'volumes: [/data]'
 step 'w 1 move app.lost-data.1 n3 2>&1; w 1 exec app.lost-data.1 touch /data/rows'
 became lost-volume waiting 'its volume app_data is on n3, which is down' "volumes: [data:/data], $(on n3)"
@@ -115,7 +123,7 @@ deploy() { # deploy SERVICES [OPTION...]
     w 1 deploy "${@:2}" -f "$(compose app <<YAML
 name: app
 x-base: &base {image: "demo/busybox:1", pull_policy: never, command: [sleep, "100000"], stop_grace_period: 0s}
-volumes: {data: {}, flag: {}, once: {}}
+volumes: {data: {}, flag: {}, gone: {}, once: {}}
 services:
 $1
 YAML

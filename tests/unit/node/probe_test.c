@@ -190,7 +190,7 @@ static void grpc_answers(void **state)
         {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\1\0\0\0\0"), "compressed or too long"},
         {ANSWER(SETTINGS HEADERS "\0\0\5\0\0\0\0\0\1\0\xff\0\0\0"), "compressed or too long"},
         {ANSWER(SETTINGS HEADERS "\0\0\5\0\1\0\0\0\1\0\0\0\0\2"), "truncated response"},
-        {ANSWER(SETTINGS HEADERS "\0\0\1\0\10\0\0\0\1\7"), "malformed"},
+        {ANSWER(SETTINGS HEADERS "\0\0\1\0\10\0\0\0\1\7"), "invalid HTTP/2"},
         {ANSWER("HTTP/1.1 400 Bad Request\r\n\r\n"), "does not support cleartext HTTP/2"},
         {ANSWER(HEADERS), "does not support cleartext HTTP/2"},
         {ANSWER(SETTINGS "\0"), "closed without a response"},
@@ -216,7 +216,7 @@ static void frames_without_end(void **state)
         buf_append(&answer, SETTINGS, 9);
     struct server s = {.answer = answer.data, .len = answer.len};
     assert_int_equal(ask(&s, PROBE_GRPC, 20000, &err), ERR_FAILED);
-    assert_non_null(strstr(err.msg, "too many frames"));
+    assert_non_null(strstr(err.msg, "not a health status"));
     buf_release(&answer);
 }
 
