@@ -7,7 +7,9 @@
 scripts = $(patsubst %,tests/%.sh,$(1))
 LONG_cluster = $(call scripts,fault/kills fault/nemesis fault/power fault/disk fault/repair fault/fulldisk \
   fault/fulldisk_stop e2e/cluster/twenty)
-LONG_services = $(call scripts,e2e/volumes/identity fault/single fault/reboots fault/daemon_kills e2e/security/ways_out)
+LONG_storage = $(call scripts,e2e/volumes/storage_random e2e/volumes/storage e2e/volumes/identity)
+LONG_churn = $(call scripts,e2e/cluster/churn)
+LONG_services = $(call scripts,fault/single fault/reboots fault/daemon_kills e2e/security/ways_out)
 LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_long)
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \
   e2e/ingress/requests)
@@ -19,7 +21,7 @@ LONG_release = $(call scripts,e2e/machines/download)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster services runtime images ingress ui vm boot machines release
+SCRIPT_PARTS = cluster storage churn services runtime images ingress ui vm boot machines release
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # What a part runs after its scripts.

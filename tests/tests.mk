@@ -67,14 +67,14 @@ COUNTS = $(CURDIR)/build/counts
 TIMES = $(CURDIR)/build/times
 # In check-long alone.
 ONLY_LONG = tests/e2e/builds/build_long.sh tests/e2e/machines/download.sh tests/e2e/machines/machine_long.sh tests/e2e/cluster/twenty.sh
-ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh)
+ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh) tests/e2e/volumes/storage_random.sh tests/e2e/cluster/churn.sh
 E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/cgroup2.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/stranger fault/linear fault/writer \
   fault/rundriver fault/rulechurn unit/runtime/container_test)
 # Those that take longest begin first, so that none of them goes on alone in the end.
-LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
+LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e/services/breakages e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
   e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
 
 .PHONY: check check-scripts check-computed check-san check-layers check-symbols check-tidy check-e2e check-fault check-vm
