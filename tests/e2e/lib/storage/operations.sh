@@ -150,7 +150,14 @@ undo_lost_node() { node_boot "$1" && all_up; }
 # The node keeps its identity, but its data disk is a new one. Then the old disk is put back.
 swap_in_empty_disk() { mv "$LAB_DATA/disk-$1" "$LAB_DATA/old-disk-$1" && disk_new "$1"; }
 op_new_disk() { power_off "$1" && swap_in_empty_disk "$1" && node_boot "$1" && all_up; }
-undo_new_disk() { power_off "$1" && mv "$LAB_DATA/old-disk-$1" "$LAB_DATA/disk-$1" && node_boot "$1" && all_up; }
+
+# What a task has written to the new disk moves away first, since that disk is discarded.
+leave_node() { [ "$(node_of "$1")" != "$2" ] || w "$(asked)" move --timeout 100s "$1.app.1" "n$(next_node "$2")"; }
+undo_new_disk() {
+    local status=0
+    each leave_node "$1" || status=1
+    power_off "$1" && mv "$LAB_DATA/old-disk-$1" "$LAB_DATA/disk-$1" && node_boot "$1" && all_up && return $status
+}
 
 # restore_cluster [N]: all nodes are installed again, and the cluster is restored from a backup. They keep
 # their data disks, except for node N.
