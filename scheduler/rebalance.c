@@ -8,6 +8,7 @@
 #include "scheduler/supervise.h"
 
 #include "base/mem.h"
+#include "store/storage.h"
 
 /* True while a task is on its way somewhere. One that ends again and again goes nowhere. */
 static bool is_moving(const struct planner *planner, const struct task *task)
@@ -63,9 +64,12 @@ static bool may_move(const struct service *service)
         service->stopped || rollout_is_paused(service) || spec->options.network_host ||
         service_is_companion(service))
         return false;
-    for (size_t i = 0; i < spec->mounts_n; i++)
-        if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        enum storage_class class = storage_of_mount(&spec->mounts[i], NULL);
+        /* What a task writes to a copied file stays on its node. */
+        if (class == STORAGE_VOLUME || (class == STORAGE_COPY && !spec->mounts[i].read_only))
             return false;
+    }
     return true;
 }
 

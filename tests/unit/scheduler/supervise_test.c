@@ -568,6 +568,29 @@ static void nothing_moves_where_it_is_not_wanted(void **state)
     world_free(w);
 }
 
+static void a_task_that_may_write_to_a_project_file_is_not_rebalanced(void **state)
+{
+    (void)state;
+    struct world *w = world_of(2, 6);
+    struct service *web = &w->services[0];
+    struct mount_spec file = {
+        .kind = MOUNT_BIND,
+        .source = "./config.json",
+        .target = "/config.json",
+        .digest = "sha256:0000000000000000000000000000000000000000000000000000000000000000"};
+    web->spec.mounts = &file;
+    web->spec.mounts_n = 1;
+    world_node(w, 4000, 1000);
+    settle(w);
+    assert_int_equal(count_on(w, web, 3), 0);
+    file.read_only = true;
+    settle(w);
+    assert_int_equal(count_on(w, web, 3), 2);
+    web->spec.mounts = NULL;
+    web->spec.mounts_n = 0;
+    world_free(w);
+}
+
 static void single_tasks_of_many_services_are_shared_out(void **state)
 {
     (void)state;
@@ -615,6 +638,7 @@ int main(void)
         cmocka_unit_test(tasks_of_a_lost_node_wait_as_long_as_they_are_told),
         cmocka_unit_test(a_node_that_joins_gets_its_share),
         cmocka_unit_test(nothing_moves_where_it_is_not_wanted),
+        cmocka_unit_test(a_task_that_may_write_to_a_project_file_is_not_rebalanced),
         cmocka_unit_test(single_tasks_of_many_services_are_shared_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
