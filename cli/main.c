@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wherry - the table of commands. Each is described and carried out in a file of its own. */
-#include "base/log.h"
 #include "base/mem.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -21,7 +20,6 @@ static const struct help_line help[] = {COMMAND_GROUPS(HEADING, X){0}};
 
 static int run_daemon(const struct daemon_options *options, struct err *err)
 {
-    log_never_block();
     return node_run(
         &(struct node_options){.name = options->name,
                                .data_dir = options->data_dir,

@@ -653,6 +653,7 @@ int node_run(const struct node_options *options, struct err *err)
         return err_set(err, ERR_DENIED, "the daemon must run as root: try 'sudo wherry node'");
     mem_tune();
     log_open(options->log_json ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT);
+    log_never_block();
     sd_notify_take();
     sd_notify_send("STATUS=Starting: loading stored state\n");
     struct daemon *d = core_new();
