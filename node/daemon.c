@@ -60,13 +60,13 @@
 #include "node/registry/replication.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
-#include "node/task/drain.h"
 #include "node/task/lease.h"
 #include "node/task/mount_watch.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
 #include "node/task/standalone.h"
+#include "node/task/task_drain.h"
 #include "node/tidy.h"
 #include "node/trust/certs.h"
 #include "node/trust/keys.h"
@@ -215,7 +215,7 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
         floating_ip_on_message(d->floating, from, data, len);
         break;
     case BUS_DRAIN:
-        drain_on_message(d, from, data, len);
+        task_drain_on_message(d, from, data, len);
         break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);

@@ -9,7 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/haproxy_sync.h"
-#include "node/task/drain.h"
+#include "node/task/task_drain.h"
 #include "store/route.h"
 
 #include <sys/resource.h>

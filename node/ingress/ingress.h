@@ -26,7 +26,7 @@ void ingress_free(struct ingress *ingress);
  * may be NULL, here and below. */
 void ingress_on_change(struct ingress *ingress, unsigned tables);
 
-/* A drain_ingress_cb (node/task/drain.h). */
+/* A drain_ingress_cb (node/task/task_drain.h). */
 bool ingress_answer_drain(struct daemon *d, const struct drain_message *question,
                           struct drain_message *answer);
 

@@ -12,12 +12,12 @@
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
-#include "node/task/drain.h"
 #include "node/task/hooks.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
+#include "node/task/task_drain.h"
 #include "node/task/task_files.h"
 #include "runtime/container/update.h"
 
@@ -74,7 +74,7 @@ void agent_free(struct agent *a)
     agent_problem_release(&a->problem);
     hooks_release(a);
     slot_gate_reset(a);
-    drain_release(a);
+    task_drain_release(a);
     free(a->netns);
     free(a);
 }
@@ -571,7 +571,7 @@ static void begin_end(struct agent *a)
     a->phase = AGENT_DRAIN;
     a->due_ms = clock_boot_ms();
     if (drain == DRAIN_REQUESTS)
-        drain_begin(a);
+        task_drain_begin(a);
     else
         a->due_ms += drain;
 }
@@ -857,7 +857,7 @@ static void step_work(struct agent *a, int64_t now)
         }
         break;
     case AGENT_DRAIN:
-        if (now >= a->due_ms && drain_step(a) && hooks_pre_stop(a, grace_ms(a)))
+        if (now >= a->due_ms && task_drain_step(a) && hooks_pre_stop(a, grace_ms(a)))
             begin_stop(a, AGENT_STOP);
         else if (!a->busy && now >= a->poll_ms)
             agent_look(a);

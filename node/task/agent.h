@@ -77,7 +77,7 @@ struct agent {
 
     struct slot_gate gate;
     struct hooks *hooks; /* under way (hooks.h), or NULL */
-    struct drain *drain; /* DRAIN: waits for requests (drain.h); NULL: only for due_ms */
+    struct drain *drain; /* DRAIN: waits for requests (task_drain.h); NULL: only for due_ms */
 
     /* Health: see health.c. */
     struct health_spec check; /* the spec's, completed from the image */

@@ -5,7 +5,7 @@
 #ifndef WHERRY_NODE_TASK_DAEMON_PARTS_H
 #define WHERRY_NODE_TASK_DAEMON_PARTS_H
 
-#include "node/task/drain.h"
+#include "node/task/task_drain.h"
 
 struct task_parts {
     struct reconcile *reconcile;

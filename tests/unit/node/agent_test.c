@@ -8,11 +8,11 @@
 #include "node/task/agent.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
-#include "node/task/drain.h"
 #include "node/task/lease.h"
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
+#include "node/task/task_drain.h"
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -160,17 +160,17 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 }
 static bool has_requests; /* while it drains */
 static bool draining;
-void drain_begin(struct agent *a)
+void task_drain_begin(struct agent *a)
 {
     (void)a;
     draining = true;
 }
-bool drain_step(struct agent *a)
+bool task_drain_step(struct agent *a)
 {
     (void)a;
     return !draining || !has_requests;
 }
-void drain_release(struct agent *a)
+void task_drain_release(struct agent *a)
 {
     (void)a;
     draining = has_requests = false;

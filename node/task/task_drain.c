@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/task/drain.h"
+#include "node/task/task_drain.h"
 
 #include "base/base.h"
 #include "base/container/vm_options.h"
@@ -53,7 +53,7 @@ static void send_message(struct daemon *d, int64_t to, const struct drain_messag
     cleanup_buf struct buf data = BUF_INIT;
     record_encode(&drain_message_type, message, &data);
     if (to == d->id)
-        drain_on_message(d, to, data.data, data.len);
+        task_drain_on_message(d, to, data.data, data.len);
     else /* a lost one is asked again */
         bus_send(d->bus, to, BUS_DRAIN, false, data.data, data.len);
 }
@@ -82,7 +82,7 @@ static void on_answer(struct drain *drain, int64_t from, const struct drain_mess
     }
 }
 
-void drain_on_message(struct daemon *d, int64_t from, const void *data, size_t len)
+void task_drain_on_message(struct daemon *d, int64_t from, const void *data, size_t len)
 {
     cleanup_of(drain_message) struct drain_message message = {0};
     struct err err;
@@ -174,7 +174,7 @@ static void on_connections(void *arg)
 
 /* --- for the agent --------------------------------------------------------------------------- */
 
-void drain_begin(struct agent *a)
+void task_drain_begin(struct agent *a)
 {
     struct drain *drain = a->drain = mem_alloc(1, sizeof(*drain));
     struct node *nodes;
@@ -192,7 +192,7 @@ void drain_begin(struct agent *a)
     record_free_list(&node_type, nodes, n);
 }
 
-bool drain_step(struct agent *a)
+bool task_drain_step(struct agent *a)
 {
     const struct drain *drain = a->drain;
     const int64_t now = clock_boot_ms();
@@ -218,7 +218,7 @@ bool drain_step(struct agent *a)
     return drain->over;
 }
 
-void drain_release(struct agent *a)
+void task_drain_release(struct agent *a)
 {
     if (!a->drain)
         return;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * drain - a task that is being replaced finishes its requests before it gets its stop signal.
+ * task_drain - a task that is being replaced finishes its requests before it gets its stop signal.
  *
  * Its node asks every node whether that has stopped sending to the task, and how many requests its
  * ingress still has there. For published ports and service addresses it watches the task's own
@@ -8,8 +8,8 @@
  *
  * Nodes keep no state for a question: it is repeated until the answer is final. Loop thread.
  */
-#ifndef WHERRY_NODE_TASK_DRAIN_H
-#define WHERRY_NODE_TASK_DRAIN_H
+#ifndef WHERRY_NODE_TASK_TASK_DRAIN_H
+#define WHERRY_NODE_TASK_TASK_DRAIN_H
 
 #include "base/record/record.h"
 
@@ -36,16 +36,16 @@ typedef bool (*drain_ingress_cb)(struct daemon *d, const struct drain_message *q
                                  struct drain_message *answer);
 
 /* Begin to drain the task of @a, whose row says that it is to end. Sets a->drain. */
-void drain_begin(struct agent *a);
+void task_drain_begin(struct agent *a);
 
-/* Go on. True when the task may be stopped, as always without drain_begin(). Otherwise a->due_ms is
- * set, or a job has begun. */
-bool drain_step(struct agent *a);
+/* Go on. True when the task may be stopped, as always without task_drain_begin(). Otherwise
+ * a->due_ms is set, or a job has begun. */
+bool task_drain_step(struct agent *a);
 
 /* Free a->drain, if there is one. No job may be under way. */
-void drain_release(struct agent *a);
+void task_drain_release(struct agent *a);
 
 /* A BUS_DRAIN came from node @from. */
-void drain_on_message(struct daemon *d, int64_t from, const void *data, size_t len);
+void task_drain_on_message(struct daemon *d, int64_t from, const void *data, size_t len);
 
 #endif
