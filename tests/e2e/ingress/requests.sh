@@ -81,7 +81,7 @@ survives() {
     wait $!
     shows "^v$version " cat "$LAB_RUN/held"
 }
-settled() { shop $version 1 && [ "$(tasks 1 shop.web | jq '[.[] | select(.state == "running")] | length')" = 1 ] && serves 1 1 && serves 2 1; }
+settled() { shop "$version" 1 && [ "$(tasks 1 shop.web | jq '[.[] | select(.state == "running")] | length')" = 1 ] && serves 1 1 && serves 2 1; }
 update_case() {
     soon settled >/dev/null
     test_case "an update waits for $1" survives "${@:2}"
@@ -127,14 +127,14 @@ client=$(pids_in 3 "t$(tasks 3 shop.client | jq '.[0].id')" | head -1)
 in_client() { nsenter -t "$client" -n "$@"; }
 names_are() { [ "$(in_client busybox nslookup -type=a tasks.web 169.254.1.1 | grep -c '^Name:')" = "$1" ]; }
 all_answered() { [ "$("$@" -sS -m 20 --noproxy '*' -H 'Connection: close' --fail-early | grep -c "^v$version ")" = 12 ]; }
-address=$(in_client busybox nslookup -type=a web 169.254.1.1 | awk '/^Address/ {last = $2} END {print last}')
+web_address=$(in_client busybox nslookup -type=a web 169.254.1.1 | awk '/^Address/ {last = $2} END {print last}')
 test_case "the name lists three tasks" soon names_are 3
 host_cut 1
 host_cut 2
 test_case "without a leader, the ingress leaves out silent nodes" soon serves 3 1
 test_case "without a leader, the name lists only the task that answers" names_are 1
 test_case "without a leader, the published port answers every connection" all_answered curl "http://$PREFIX.3:8080/[1-12]"
-test_case "without a leader, the service's address answers every connection" all_answered in_client curl "http://$address/[1-12]"
+test_case "without a leader, the service's address answers every connection" all_answered in_client curl "http://$web_address/[1-12]"
 if [ -n "${LONG:-}" ]; then
     host_kill 3
     host_boot 3
