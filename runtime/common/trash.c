@@ -155,7 +155,7 @@ static bool is_nearly_full(const char *path)
 int trash_remove(struct trash *trash, const char *path, struct err *err)
 {
     uint64_t id;
-    if (measure(AT_FDCWD, path, SMALL_ENTRIES) >= 0 || is_nearly_full(path))
+    if (!trash || measure(AT_FDCWD, path, SMALL_ENTRIES) >= 0 || is_nearly_full(path))
         return file_remove_tree(path, err);
     random_bytes(&id, sizeof(id));
     cleanup_free char *target = str_printf("%s/%016" PRIx64, trash->dir, id);

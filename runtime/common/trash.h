@@ -18,7 +18,7 @@ struct trash *trash_open(const char *data_dir);
 void trash_close(struct trash *trash);
 
 /* Make the tree at @path disappear, as file_remove_tree() does. It is deleted before this returns
- * if it is small, if its file system is nearly full, or if it is on another file system. */
+ * if it is small, if its file system is nearly full or another one, or if @trash is NULL. */
 int trash_remove(struct trash *trash, const char *path, struct err *err);
 
 #endif
