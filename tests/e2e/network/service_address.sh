@@ -63,7 +63,7 @@ deployed() { w 1 deploy -f "$file" >/dev/null && wait_for 20 "an answer" get app
 # Ask without a pause while COMMAND runs; none of the answers may be missing.
 unnoticed() {
     local out
-    w 1 exec app.client sh -c 'rm -f /stop; n=0; bad=0; until [ -e /stop ]; do n=$((n+1)); wget -q -O /dev/null http://web/ 2>/dev/null || bad=$((bad+1)); done; echo $n $bad' >"$LAB_RUN/asked" &
+    w 1 exec app.client sh -c 'rm -f /stop; n=0; bad=0; until [ -e /stop ] && [ $n -gt 20 ]; do n=$((n+1)); wget -q -O /dev/null http://web/ 2>/dev/null || bad=$((bad+1)); done; echo $n $bad' >"$LAB_RUN/asked" &
     local asking=$!
     sleep 1
     "$@" || { w 1 exec app.client touch /stop; return 1; }

@@ -160,6 +160,23 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 }
 static bool has_requests; /* while it drains */
 static bool draining;
+/* These tasks have no anonymous volumes. */
+bool slot_gate_holds(struct agent *a)
+{
+    (void)a;
+    return false;
+}
+
+void slot_gate_step(struct agent *a)
+{
+    (void)a;
+}
+
+void slot_gate_reset(struct agent *a)
+{
+    (void)a;
+}
+
 void task_drain_begin(struct agent *a)
 {
     (void)a;
