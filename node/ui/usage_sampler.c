@@ -72,6 +72,13 @@ static const struct counters *counters_before(const struct sampler *s, int64_t t
     return NULL;
 }
 
+static bool is_removed(const struct sampler *s, const struct series *series)
+{
+    cleanup_of(service) struct service service = {0};
+    return s->daemon->store &&
+           store_find(s->daemon->store, TABLE_SERVICE, series->service, &service) < 0;
+}
+
 static void note(struct sampler *s)
 {
     int64_t at_ms = s->now.at_ms;
@@ -91,7 +98,7 @@ static void note(struct sampler *s)
             usage_samples_add(&series->samples, &series->sum);
             machine.rx_bytes += series->sum.rx_bytes;
             machine.tx_bytes += series->sum.tx_bytes;
-        } else if (at_ms - series->sum.at_ms > DAY_MS) {
+        } else if (at_ms - series->sum.at_ms > DAY_MS || is_removed(s, series)) {
             drop(s, i);
         }
     }

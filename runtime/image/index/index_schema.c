@@ -83,7 +83,7 @@ int index_set_up(struct index *index, struct err *err)
                        "PRAGMA locking_mode=EXCLUSIVE;"
                        "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA foreign_keys=ON;"
                        "PRAGMA cache_size=-256; PRAGMA trusted_schema=OFF;"
-                       "PRAGMA wal_autocheckpoint=200;",
+                       "PRAGMA wal_autocheckpoint=200; PRAGMA temp_store=MEMORY;",
                        err);
     if (rv < 0 || (rv = read_version(index, &version, err)) < 0)
         return rv;

@@ -160,6 +160,7 @@ void propose_change(struct propose *p, enum change_kind kind, const void *body,
 }
 static bool has_requests; /* while it drains */
 static bool draining;
+
 /* These tasks have no anonymous volumes. */
 bool slot_gate_holds(struct agent *a)
 {
