@@ -202,7 +202,7 @@ void propose_flush(struct consensus *c)
 {
     while (is_due(c)) {
         if (!consensus_is_ready(c)) {
-            propose_give_up(c, ERR_NOTLEADER);
+            propose_give_up(c, c->phase == RUNNING ? ERR_NOTLEADER : ERR_CANCELED);
             return;
         }
         propose_batch(c);
