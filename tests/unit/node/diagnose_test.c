@@ -184,8 +184,8 @@ static void test_cluster(void **state)
                  "permanently lost\n"
                  "warning volume f: its data is on old, which has not joined since it was removed "
                  "or the cluster was restored ->"
-                 " join that node to the cluster, or restore the volume (see 'wherry help "
-                 "volume')\n"
+                 " join that node to the cluster, run 'wherry volume restore', or give the data up "
+                 "with 'wherry volume start-empty'\n"
                  "note member n2: drained: its tasks are moved to other nodes -> run 'wherry node"
                  " activate n2'\n");
 }
@@ -306,6 +306,7 @@ static void test_services(void **state)
     tasks[3].stack = "app";
     tasks[3].service = "fails";
     tasks[3].attempts = 5;
+    tasks[3].exit_code = 3;
     tasks[3].message = "exited with 3";
     struct job_run runs[] = {
         {.service_id = 7, .number = 2, .state = JOB_FAILED, .message = "it took too long"},
