@@ -103,10 +103,13 @@ static void test_a_program_that_takes_another_root(void **unused)
     (void)unused;
     begin((struct container_spec){.id = "jail"},
           "mkdir -p /srv/jail/bin && cp /bin/busybox /srv/jail/bin/ && "
-          "exec chroot /srv/jail /bin/busybox sleep 1000");
+          "exec chroot /srv/jail /bin/busybox sh -c ': >/entered; exec /bin/busybox sleep 1000'");
     struct container_file file = {0};
-    for (int i = 0; i < 500 && strcmp(file.kind, "file") != 0; i++)
-        assert_ok(container_look(lab_rt, "jail", "/srv/jail/bin/busybox", &file, &err));
+    for (int i = 0; i < 3000 && strcmp(file.kind, "file") != 0; i++) {
+        usleep(10000);
+        assert_ok(container_look(lab_rt, "jail", "/srv/jail/entered", &file, &err));
+    }
+    assert_string_equal(file.kind, "file");
     check_copies("jail");
     assert_ok(container_remove(lab_rt, "jail", &err));
 }
