@@ -10,7 +10,7 @@ name=storage-random
 # shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 
-has_new_level() { w 1 cluster inspect | jq -e ".[0].level > $previous_level"; }
+has_new_level() { w 1 status --json | jq -e ".[0].level > $previous_level"; }
 
 upgrade() {
     local n
