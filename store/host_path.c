@@ -194,7 +194,7 @@ bool host_path_is_outdated(const struct host_path *row, int64_t node_id, const c
         return false;
     for (size_t i = 0; i < row->homes_n; i++)
         if (!row->homes[i].held_data && str_equal(row->homes[i].node, node_name) &&
-            (seen->state == PATH_DATA || !seen->in_use))
+            (seen->state == PATH_DATA || (seen->state != PATH_MISSING && !seen->in_use)))
             return true;
     return seen->in_use && row->homes_n == 0;
 }

@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "store/level.h"
 #include "store/path_writers.h"
+#include "store/storage_mark.h"
 
 /* The row of the clean @path; a new one has no id yet. */
 static struct host_path load(struct apply *apply, const char *path)
@@ -152,6 +153,8 @@ static void observe(struct apply *apply, const struct node *node,
     cleanup_free char *path = host_path_clean(seen->path);
     cleanup_of(host_path) struct host_path row = load(apply, path);
     bool first = host_path_status(&row, node->id).state == PATH_UNKNOWN;
+    /* The power may fail between a write and its report, and the disk be absent afterwards. */
+    bool has_held = seen->state == PATH_DATA || storage_is_marked(apply->store, node->name, path);
     set_status(&row, (struct path_status){node->id, seen->state, seen->identity});
     for (size_t i = 0; i < writers->n; i++) {
         const struct path_writer *writer = &writers->list[i];
@@ -159,9 +162,10 @@ static void observe(struct apply *apply, const struct node *node,
             (first || !has_home(&row, writer->service, NULL)))
             add_home(apply, &row, writer->service, node->name);
     }
-    for (size_t i = 0; i < row.homes_n && seen->state == PATH_DATA; i++)
+    for (size_t i = 0; i < row.homes_n && has_held; i++)
         row.homes[i].held_data |= str_equal(row.homes[i].node, node->name);
-    if (seen->state != PATH_UNRESPONSIVE && !seen->in_use && !path_writers_have(writers, path))
+    if (seen->state != PATH_UNRESPONSIVE && seen->state != PATH_MISSING && !seen->in_use &&
+        !path_writers_have(writers, path))
         remove_homes_without_data(&row, node->name);
     save(apply, &row);
 }
