@@ -248,7 +248,7 @@ static void on_missing(struct agent *a, const struct slot_job *job)
         job->owner.slot != 0
             ? slot_data_name(job->owner.stack, job->owner.service, job->owner.slot, NULL)
             : str_printf("%s.%s", job->owner.stack, job->owner.service);
-    err_set_reason(&err, ERR_UNAVAILABLE, REASON_VOLUME_UNAVAILABLE, name,
+    err_set_reason(&err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
                    "its data is gone from %.40s (%.110s); restore it, or run 'wherry volume renew "
                    "%.60s'",
                    job->current.node, job->err.msg, name);
