@@ -95,7 +95,8 @@ soon settled >/dev/null
 waits() { cat "$LAB_RUN"/[123].log | grep -c "finishing its requests"; }
 before=$(waits)
 exec {idle}<>"/dev/tcp/$PREFIX.2/8080" {socket}<>"/dev/tcp/$PREFIX.2/80"
-printf 'GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n' >&$idle
+# In one segment, as browsers send it: the shell's own printf writes line by line.
+env printf 'GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n' >&$idle
 printf 'GET /socket HTTP/1.1\r\nHost: shop.test\r\nConnection: upgrade\r\nUpgrade: test\r\n\r\n' >&$socket
 test_case "a client keeps a connection open" timeout 60 grep -m1 for= <&$idle
 test_case "another has a websocket" timeout 60 grep -m1 "^HTTP/1.1 101" <&$socket
