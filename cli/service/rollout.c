@@ -24,7 +24,7 @@ struct evidence {
     int64_t ending;                    /* tasks that are to end and have not */
     int64_t steady;                    /* that serve, and have not ended since the first look */
     int64_t fresh;                     /* … of the newest revision */
-    bool again;                        /* one has started anew since then */
+    bool again;                        /* one has restarted since then */
     const struct task_info *ended;     /* one that has ended, and waits for its next run */
     const struct task_info *unhealthy; /* of the newest revision */
 };

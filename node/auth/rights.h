@@ -84,7 +84,7 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
 /* May it run commands in, and attach to, the container of @task, which runs @spec? A deployer may,
  * where it is no more than a deployer could have deployed: going into a container with the
  * machine's folders, devices or namespaces is to be on the machine. @privileged: with all
- * capabilities, which takes an admin. */
+ * capabilities, which requires admin. */
 int rights_check_enter(struct store *store, const struct caller *caller, const struct task *task,
                        const struct spec *spec, bool privileged, struct err *err);
 

@@ -22,7 +22,7 @@ int docker_filters_parse(const char *text, json_t **ret_filters, struct err *err
  * value) and ONE (one value that is not empty). */
 int docker_filters_check(const json_t *filters, const char *known, struct err *err);
 
-/* Read "80", "8000-8080" or "53/udp". *@ret_protocol is borrowed. False: @text is none of them. */
+/* Read "80", "8000-8080" or "53/udp". *@ret_protocol is borrowed. False if @text is invalid. */
 bool docker_port_range(const char *text, int *ret_first, int *ret_last, const char **ret_protocol);
 
 /* True when one of the values of @key matches @text. */
