@@ -27,7 +27,7 @@ enum {
     START_MS = 30000,
     END_MS = 5000,
     THREADS_MAX = 8,
-    CONNECTIONS_MAX = 20000, /* each takes about 33 kB while it is busy */
+    CONNECTIONS_MAX = 20000, /* each takes about 66 kB while it is busy */
     SPARE_FDS = 200,
     NOBODY = 65534,
 };

@@ -3,6 +3,7 @@
 #include "node/ingress/haproxy_config.h"
 
 #include "base/base.h"
+#include "node/ingress/haproxy_answer.h"
 #include "node/ingress/haproxy_relay.h"
 
 /* --- who may ask ----------------------------------------------------------------------------- */
@@ -85,7 +86,7 @@ static void put_auth(const struct route *route, size_t number, struct buf *list,
         number, users, login, route->spec->host);
 }
 
-static void put_limits(const struct route_rules *rules, struct buf *out)
+static void put_limits(const struct route_rules *rules, size_t number, struct buf *out)
 {
     for (size_t i = 0; i < rules->allow_n; i++)
         buf_printf(out, "    acl allowed src %s\n", rules->allow[i]);
@@ -93,11 +94,10 @@ static void put_limits(const struct route_rules *rules, struct buf *out)
         buf_puts(out, "    http-request deny unless allowed\n");
     if (rules->rate_limit)
         buf_printf(out,
-                   "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n"
-                   "    http-request track-sc0 src\n"
+                   "    http-request track-sc0 src table r%zu\n"
                    "    http-request deny deny_status 429 if { sc_http_req_rate(0) gt %" PRId64
                    " }\n",
-                   rules->rate_limit);
+                   number, rules->rate_limit);
     /* Bodies are streamed, not counted: one that does not state its length is refused. */
     if (rules->max_body_bytes)
         buf_printf(
@@ -140,7 +140,8 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
                    " if secure !{ res.hdr(strict-transport-security) -m found }\n",
                    rules->hsts);
     if (rules->compress) /* not text/event-stream, which would stall */
-        buf_puts(out, "    compression algo gzip\n"
+        buf_puts(out, "    filter compression\n"
+                      "    compression algo gzip\n"
                       "    compression type text/html text/plain text/css text/javascript text/xml"
                       " application/javascript application/json application/xml image/svg+xml\n");
 }
@@ -166,14 +167,43 @@ static void put_common(const struct route *route, size_t number, struct buf *out
         buf_printf(out, "    timeout server %" PRId64 "ms\n", route->spec->rules.timeout_ms);
 }
 
+bool haproxy_speaks_http2(const struct route *route)
+{
+    for (size_t i = 0; route && i < route->shares_n; i++)
+        if (route->shares[i].spec->protocol != ROUTE_HTTP)
+            return true;
+    return false;
+}
+
+static void put_tasks_backend(const struct route *route, size_t number,
+                              const struct haproxy_server *servers, size_t n, struct buf *out)
+{
+    /* abortonclose: rN only closes its side when it gives the request up. */
+    buf_printf(out, "backend t%zu\n    http-reuse never\n    option abortonclose\n", number);
+    /* After a reload, the old process of 2.6 counts no servers, but still uses them. */
+    if (!route || route->page.len == 0)
+        buf_puts(out, "    http-request return status 503 content-type text/plain hdr Retry-After 5"
+                      " string \"This site has no running task right now.\\n\""
+                      " if { nbsrv eq 0 } !{ stopping }\n");
+    if (route) {
+        put_common(route, number, out);
+        put_cookie(route->spec, out);
+    }
+    for (size_t i = 0; i < n; i++)
+        buf_printf(out, "    server %s %s weight %d\n", servers[i].name, servers[i].line,
+                   servers[i].weight);
+}
+
 void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
                          const struct haproxy_server *servers, size_t n, struct buf *out)
 {
+    const struct route_spec *spec = route ? route->spec : NULL;
+    const bool http2 = haproxy_speaks_http2(route);
     cleanup_buf struct buf rules = BUF_INIT;
     if (route) {
         if (route->guarded)
             buf_puts(&rules, guard);
-        put_limits(&route->spec->rules, &rules);
+        put_limits(&route->spec->rules, number, &rules);
         put_common(route, number, &rules);
         if (route->page.len > 0)
             buf_puts(&rules,
@@ -183,18 +213,19 @@ void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
         put_handling(route->spec, &rules);
     }
     buf_printf(out, "backend r%zu\n%s", number, str_or_empty(rules.data));
-    haproxy_relay_put_choice(route ? route->spec : NULL, number, jailed, out);
+    if (spec && spec->rules.rate_limit)
+        buf_puts(out, "    stick-table type ipv6 size 100k expire 2m store http_req_rate(1m)\n");
+    haproxy_relay_put_choice(spec, number, http2, out);
+    haproxy_relay_put_server(jailed, out);
     for (size_t i = 0; i < n; i++)
         buf_printf(out, "    server %s %s weight 0\n", servers[i].name, servers[i].line);
-    /* abortonclose: rN only closes its side when it gives the request up. */
-    buf_printf(out, "backend t%zu\n    http-reuse never\n    option abortonclose\n", number);
-    if (route) {
-        put_common(route, number, out);
-        put_cookie(route->spec, out);
+    if (!http2) {
+        buf_printf(out, "backend u%zu\n%s", number, str_or_empty(rules.data));
+        haproxy_relay_put_timeout(spec, "", out);
+        haproxy_relay_put_server(jailed, out);
     }
-    for (size_t i = 0; i < n; i++)
-        buf_printf(out, "    server %s %s weight %d\n", servers[i].name, servers[i].line,
-                   servers[i].weight);
+    haproxy_answer_put_filter(out); /* in uN, or in rN if there is none */
+    put_tasks_backend(route, number, servers, n, out);
 }
 
 /* --- servers --------------------------------------------------------------------------------- */

@@ -5,11 +5,14 @@
 #include "base/base.h"
 #include "base/base64.h"
 #include "base/digest.h"
+#include "node/ingress/haproxy_answer.h"
 #include "node/ingress/haproxy_relay.h"
 
 static const char global[] =
     "    noreuseport\n" /* never share the ports with another server */
     "    hard-stop-after 24h\n"
+    "    tune.bufsize 32768\n" /* limits headers; single sign-on exceeds the default of 16 kB */
+    "    tune.http.maxhdr 500\n"
     "    tune.ssl.cachesize 1000\n"             /* the default takes 4 MB when idle */
     "    tune.h2.initial-window-size 1048576\n" /* with the default, uploads from afar crawl */
     "    ssl-default-bind-curves X25519:P-256:P-384\n"
@@ -34,10 +37,22 @@ static const char global[] =
     "    retries 4\n"
     "    option redispatch 1\n"
     "    retry-on conn-failure\n"
+    "    http-error status 400 content-type text/plain"
+    " string \"The request is invalid, or its URL and headers exceed 31 kB.\\n\"\n"
+    "    http-error status 502 content-type text/plain string \"" HAPROXY_BAD_GATEWAY "\\n\"\n"
     "    http-error status 503 content-type text/plain hdr Retry-After 5"
-    " string \"This site has no running task right now.\\n\"\n"
+    " string \"This site is running, but does not accept connections right now.\\n\"\n"
     "\n"
     "backend redirect\n"
+    "    acl secure so_name -m str https\n"
+    "    acl secure var(txn.scheme) -m str https\n"
+    "    acl to_secure var(txn.to),field(3,|) -m beg https:\n"
+    "    acl has_port req.fhdr(host) -m reg :[0-9]+$\n"
+    "    acl usual_port req.fhdr(host) -m end :80 :443\n"
+    /* A router may forward another port. It says nothing about the other scheme's. */
+    "    http-request redirect prefix %[var(txn.to),field(3,|)]:%[req.fhdr(host),field(-1,:)]"
+    " code 308 if has_port !usual_port secure to_secure || has_port !usual_port !secure "
+    "!to_secure\n"
     "    http-request redirect prefix %[var(txn.to),field(3,|)] code 308\n"
     "backend paused\n"
     "    http-request return status 503 content-type 'text/plain; charset=utf-8'"
@@ -80,6 +95,23 @@ static const char behind_proxies[] =
     "    http-request set-header X-Real-IP %ci\n"
     "    http-request set-header X-Forwarded-Proto %[var(txn.scheme)]\n";
 
+/* Headers that a trusted proxy has set stay. The others were deleted before. */
+static void put_forwarded_host(bool trusts_proxies, bool secure, struct buf *out)
+{
+    const char *no_host = trusts_proxies ? " unless { req.fhdr(x-forwarded-host) -m found }" : "";
+    const char *no_port = trusts_proxies ? " unless { req.fhdr(x-forwarded-port) -m found }" : "";
+    buf_printf(out, "    http-request add-header X-Forwarded-Host %%[req.fhdr(host)]%s\n", no_host);
+    if (trusts_proxies && !secure)
+        buf_puts(out,
+                 "    http-request add-header X-Forwarded-Port"
+                 " %[req.fhdr(host),concat(:443),field(2,:),add(0)]"
+                 " if { var(txn.scheme) -m str https } !{ req.fhdr(x-forwarded-port) -m found }\n");
+    buf_printf(out,
+               "    http-request add-header X-Forwarded-Port"
+               " %%[req.fhdr(host),concat(:%d),field(2,:),add(0)]%s\n",
+               secure ? 443 : 80, no_port);
+}
+
 static const char find_site[] =
     "    http-request capture req.fhdr(host),field(1,:),rtrim(.),lower,capture-req(2),"
     "map(hosts.map) id 1\n"
@@ -98,8 +130,10 @@ static const char find_route[] =
     " { capture.req.hdr(1),concat(,txn.path,/?),map_beg(routes.map),set-var(txn.to),"
     "field(1,|),capture-req(0) -m found }\n";
 
+static const char to_syslog[] = "    log /dev/log len 4096 daemon\n    log-tag wherry-ingress\n";
+
 static const char to_https[] =
-    "    http-request redirect scheme https code 308"
+    "    http-request redirect prefix https://%[capture.req.hdr(2)] code 308"
     " if !{ var(txn.scheme) -m str https } { var(txn.to),field(2,|) -m str https }\n";
 
 void haproxy_mark(const void *data, size_t len, char out[HAPROXY_MARK])
@@ -159,6 +193,7 @@ static void put_next(const char *scheme, bool jailed, struct buf *out)
                "    http-request set-log-level silent\n"
                "    server next unix@%s/%s send-proxy-v2\n",
                scheme, jailed ? "" : "jail", scheme);
+    haproxy_answer_put_filter(out);
 }
 
 static void put_frontend(const struct routes *routes, const struct haproxy_machine *machine,
@@ -171,9 +206,10 @@ static void put_frontend(const struct routes *routes, const struct haproxy_machi
     /* The rest is for the relay: a request must not wait for it until an idle client leaves. */
     buf_printf(out, "    maxconn %d\n", machine->connections - machine->connections / 8);
     if (settings->syslog)
-        buf_puts(out, "    log /dev/log len 4096 daemon\n    log-tag wherry-ingress\n");
+        buf_puts(out, to_syslog);
     put_binds(machine, scheme, secure ? 443 : 80, secure ? tls : "", out);
     put_clients(settings, scheme, out);
+    put_forwarded_host(settings->trust_n > 0, secure, out);
     buf_printf(out,
                "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
                "    http-request allow if !{ path_beg /.well-known/ }"
@@ -188,6 +224,7 @@ static void put_frontend(const struct routes *routes, const struct haproxy_machi
     if (!secure)
         buf_puts(out, to_https);
     haproxy_relay_put_sender(out);
+    haproxy_answer_put_uploads(out);
     buf_puts(out, "    use_backend %[capture.req.hdr(0)]\n");
     put_next(scheme, !settings->syslog, out);
 }
@@ -204,6 +241,9 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
         buf_puts(out, "    chroot jail\n");
     if (needs_apr1(routes))
         buf_puts(out, "    lua-load-per-thread apr1.lua\n");
+    if (settings->syslog) /* for the lines that answer.lua writes */
+        buf_puts(out, to_syslog);
+    haproxy_answer_put_global(out);
     buf_puts(out, global);
     put_frontend(routes, machine, false, out);
     put_frontend(routes, machine, true, out);

@@ -5,8 +5,8 @@
  *     Host header ─ hosts.map ─► declared host ─ routes.map ─► BACKEND|SCHEME|TEXT
  *          └─ http.map, https.map ─► BACKEND     a shortcut for hosts with only one route
  *
- * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_relay.h).
- * Redirects and paused sites share the
+ * Each route has two backends, "rN" and "tN", whose servers are its tasks (haproxy_relay.h), and
+ * most have "uN" for uploads (haproxy_answer.h). Redirects and paused sites share the
  * backends "redirect" and "paused", which take target and message from TEXT. Users' texts were
  * checked by store/route.h. Files are named relative to HAProxy's folder. Pure.
  */
@@ -49,6 +49,9 @@ void haproxy_put_front(const struct routes *routes, const struct haproxy_machine
  * @jailed: HAProxy runs in its chroot. */
 void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
                          const struct haproxy_server *servers, size_t n, struct buf *out);
+
+/* Whether tasks of @route may speak HTTP/2. False for NULL. */
+bool haproxy_speaks_http2(const struct route *route);
 
 /* The tasks of @route that get requests. Free the array. */
 struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n);

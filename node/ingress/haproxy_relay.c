@@ -51,18 +51,26 @@ static void put_turn(size_t number, const char *condition, struct buf *out)
                number, number, number, condition);
 }
 
-void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool jailed,
+void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condition,
+                               struct buf *out)
+{
+    if (spec && spec->rules.timeout_ms) /* tN has the real one, which starts after connecting */
+        buf_printf(out, "    http-request set-timeout server %" PRId64 "ms%s\n",
+                   spec->rules.timeout_ms + CONNECT_ATTEMPTS_MS, condition);
+}
+
+void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
                               struct buf *out)
 {
     /* HAProxy cannot repeat a request whose body it has not buffered. */
     buf_puts(out, "    retries 1\n"
                   "    acl safe method GET HEAD OPTIONS\n"
                   "    acl body req.hdr_val(content-length) gt 0\n"
-                  "    acl body req.hdr(transfer-encoding) -m found\n"
-                  "    acl grpc req.hdr(content-type),field(1,+;) -m str application/grpc\n");
-    if (spec && spec->rules.timeout_ms) /* tN has the real one, which starts after connecting */
-        buf_printf(out, "    http-request set-timeout server %" PRId64 "ms if !safe !grpc\n",
-                   spec->rules.timeout_ms + CONNECT_ATTEMPTS_MS);
+                  "    acl body req.hdr(transfer-encoding) -m found\n");
+    buf_printf(out, "    acl grpc %s\n",
+               http2 ? "req.hdr(content-type),field(1,+;) -m str application/grpc"
+                     : "always_false");
+    haproxy_relay_put_timeout(spec, " if !safe !grpc", out);
     if (spec && *str_or_empty(spec->rules.sticky)) {
         /* Only tN can set the cookie. So a first visit starts at the relay, and may return there.
          */
@@ -80,6 +88,10 @@ void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool
         put_turn(number, "safe !body", out);
         put_turn(number, "grpc", out);
     }
+}
+
+void haproxy_relay_put_server(bool jailed, struct buf *out)
+{
     buf_printf(out,
                "    server " HAPROXY_RELAY " unix@%s/relay id 1 send-proxy-v2"
                " proxy-v2-options unique-id\n",

@@ -16,7 +16,7 @@
  * another task only if it cannot connect.
  *
  * gRPC takes the relay only when it cannot connect: HTTP/1.1 loses the status of a call that fails
- * before its first message.
+ * before its first message. haproxy_answer.h covers it, and failures in the middle of an upload.
  *
  * After a reload, the old process's requests reach the new process's relay, where backends have
  * other numbers. So the PROXY header names the route by a digest of its address (relay.map). Pure.
@@ -37,9 +37,17 @@ void haproxy_relay_put_sender(struct buf *out);
 void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct buf *out);
 
 /* Append the lines of backend r@number that choose between a task and the relay. @spec is NULL for
- * a spare backend. @jailed: HAProxy runs in its chroot. */
-void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool jailed,
+ * a spare backend. @http2: its tasks may speak HTTP/2. */
+void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
                               struct buf *out);
+
+/* Append the rule that gives relayed requests their timeout, if @spec has one. @condition is empty,
+ * or begins with " if". */
+void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condition,
+                               struct buf *out);
+
+/* Append the relay as a backend's server. @jailed: HAProxy runs in its chroot. */
+void haproxy_relay_put_server(bool jailed, struct buf *out);
 
 /* Append the lines of relay.map for backend @number, which serves @address. */
 void haproxy_relay_put_address(const char *address, size_t number, struct buf *out);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
+#include "node/ingress/haproxy_answer.h"
 #include "node/ingress/haproxy_relay.h"
 
 enum {
@@ -118,6 +119,8 @@ static void put_relay_map(const struct haproxy_backends *backends, enum haproxy_
         size_t n;
         if (map == HAPROXY_ADDRESSES && backend->address)
             haproxy_relay_put_address(backend->address, i, out);
+        if (map == HAPROXY_ADDRESSES && backend->route && !haproxy_speaks_http2(backend->route))
+            haproxy_answer_put_address(i, out);
         if (map != HAPROXY_TURNS || !backend->route)
             continue;
         cleanup_free struct haproxy_server *servers = haproxy_servers(backend->route, &n);
@@ -197,10 +200,18 @@ static int sync_maps(const struct sync *s, const struct haproxy_backends *backen
 
 /* --- a new process --------------------------------------------------------------------------- */
 
+static int write_script(const struct runtime *rt, const char *name, const char *text,
+                        struct err *err)
+{
+    cleanup_buf struct buf script = BUF_INIT;
+    buf_puts(&script, text);
+    return haproxy_write(rt, name, &script, err);
+}
+
 static int write_files(const struct sync *s, const struct haproxy_backends *backends,
                        struct err *err)
 {
-    cleanup_buf struct buf config = BUF_INIT, script = BUF_INIT, certificates = BUF_INIT;
+    cleanup_buf struct buf config = BUF_INIT, certificates = BUF_INIT;
     buf_puts(&config, s->front.data);
     for (size_t i = 0; i < backends->n; i++) {
         const struct route *route = backends->items[i].route;
@@ -217,8 +228,8 @@ static int write_files(const struct sync *s, const struct haproxy_backends *back
         if (haproxy_write(s->rt, map_names[map], &lines, err) < 0)
             return err->code;
     }
-    buf_puts(&script, haproxy_apr1_script);
-    if (haproxy_write(s->rt, "apr1.lua", &script, err) < 0 ||
+    if (write_script(s->rt, "apr1.lua", haproxy_apr1_script, err) < 0 ||
+        write_script(s->rt, "answer.lua", haproxy_answer_script, err) < 0 ||
         (!haproxy_read(s->rt, "certs.list", &certificates) &&
          haproxy_write(s->rt, "certs.list", &certificates, err) < 0))
         return err->code;

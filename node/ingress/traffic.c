@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/api/api_ingress.h"
+#include "node/ingress/haproxy_answer.h"
 #include "node/ingress/haproxy_relay.h"
 #include "node/ingress/haproxy_sync.h"
 
@@ -29,6 +30,8 @@ static void add_request(char *line, struct ingress_log_reply *reply)
     char none[] = "-"; /* a request that cannot be parsed has no captures */
     char *f[FIELDS] = {[BACKEND] = none, none, none}, *dot;
     if (haproxy_split(line, " ", f, FIELDS) <= PATH)
+        return;
+    if (str_equal(strchr(f[SERVER], '='), "=" HAPROXY_LOGGED))
         return;
     if (f[BACKEND][0] == 'r' && str_equal(f[SITE], none)) /* it took the shortcut */
         f[SITE] = f[HOST];
@@ -88,7 +91,7 @@ static const struct series {
     size_t column;
     const char *label;
     bool milliseconds;
-    bool of_tasks; /* from the backend tN, not from rN */
+    const char *backends; /* first letters of those to add up; NULL: rN and uN */
 } series[] = {
     {"requests_total", "counter", "Responses sent by this node, by route and status.", .column = 39,
      .label = ",code=\"1xx\""},
@@ -99,27 +102,32 @@ static const struct series {
     {"requests_active", "gauge", "Requests and WebSocket connections in progress.", .column = 4},
     {"received_bytes_total", "counter", "Request bytes received.", .column = 8},
     {"sent_bytes_total", "counter", "Response bytes sent.", .column = 9},
-    {"tasks", "gauge", "Tasks that this node sends requests to.", .column = 19, .of_tasks = true},
+    {"tasks", "gauge", "Tasks that this node sends requests to.", .column = 19, .backends = "t"},
     {"response_seconds", "gauge", "Task response time, averaged over the last 1024 requests.",
-     .column = 60, .milliseconds = true},
+     .column = 60, .milliseconds = true, .backends = "r"},
 };
 
 static void put_series(const struct series *s, const struct haproxy_backends *backends,
                        const char *table, struct buf *out)
 {
     cleanup_free char *copy = str_copy(table);
+    cleanup_free long long *sums = mem_alloc(backends->n, sizeof(*sums));
     if (s->help)
         buf_printf(out, "# HELP wherry_ingress_%s %s\n# TYPE wherry_ingress_%s %s\n", s->name,
                    s->help, s->name, s->type);
     for (char *rest = copy; rest;) {
         char *f[COLUMNS], *end;
-        if (haproxy_split(strsep(&rest, "\n"), ",", f, COLUMNS) < COLUMNS ||
-            f[0][0] != (s->of_tasks ? 't' : 'r'))
+        if (haproxy_split(strsep(&rest, "\n"), ",", f, COLUMNS) < COLUMNS || !f[0][0] ||
+            !strchr(s->backends ? s->backends : "ru", f[0][0]))
             continue;
         size_t number = strtoul(f[0] + 1, &end, 10);
-        if (*end || number >= backends->n || !backends->items[number].in_use)
+        if (!*end && number < backends->n)
+            sums[number] += atoll(f[s->column]);
+    }
+    for (size_t number = 0; number < backends->n; number++) {
+        const long long value = sums[number];
+        if (!backends->items[number].in_use)
             continue;
-        long long value = atoll(f[s->column]);
         buf_printf(out, "wherry_ingress_%s{route=\"%s\"%s} ", s->name,
                    backends->items[number].address, str_or_empty(s->label));
         if (s->milliseconds)

@@ -46,6 +46,9 @@ test_case "a redirect keeps path and query" soon answers '^location: https://new
 test_case "the old host is gone" soon status_is 404 1 http://blog.test/
 test_case "all without a reload" test "$(proxy_pid 1)" = "$pid"
 test_case "http leads to https" soon answers '^location: https://news.test/a\?b$' 1 "http://news.test/a?b"
+test_case "the redirect to https drops the port of http" answers '^location: https://news.test/a$' 1 http://news.test/a -H "Host: news.test:80"
+test_case "a redirect between https hosts keeps the port" answers '^location: https://news.test:8443/a$' 1 https://www.news.test/a -H "Host: www.news.test:8443"
+test_case "a redirect from http to another https host drops the port" answers '^location: https://news.test/a$' 1 http://www.news.test/a -H "Host: www.news.test:8080"
 test_case "an unknown name gets no certificate" says "curl: .35." ask 1 https://nobody.test/
 
 # --- rules ----------------------------------------------------------------------------------------
@@ -70,6 +73,7 @@ services:
         - {host: shop.test, path: /rare, rate-limit: 2}
         - {host: shop.test, path: /proxied, port: 81, proxy-protocol: true}
         - {host: shop.test, path: /tls, port: 443, protocol: https}
+        - {host: shop.test, path: /deaf, port: 82}
         - {host: sticky.test, sticky: true, hsts: true, maintenance-page: page}
         - http://*.apps.test
   next:
@@ -92,7 +96,7 @@ configs:
         server {
           listen 80; listen 81 proxy_protocol; listen 443 ssl;
           ssl_certificate /run/secrets/pem; ssl_certificate_key /run/secrets/pem;
-          return 200 "task=$$hostname uri=$$request_uri for=$$http_x_forwarded_for by=$$http_x_forwarded_proto proxied=$$proxy_protocol_addr\n";
+          return 200 "task=$$hostname uri=$$request_uri for=$$http_x_forwarded_for by=$$http_x_forwarded_proto proxied=$$proxy_protocol_addr at=$$http_x_forwarded_host,$$http_x_forwarded_port\n";
         }
       }
 YAML
@@ -120,9 +124,13 @@ test_case "nor other paths of a declared host" status_is 404 1 http://own.apps.t
 test_case "the task sees the client, whatever that claims" answers "for=$client by=https" 1 https://shop.test/ -H "X-Forwarded-For: 192.0.2.1"
 test_case "also where a host has only one route" answers "for=$client by=https " 1 https://sticky.test/ -H "X-Forwarded-For: 192.0.2.1" -H "X-Forwarded-Proto: x"
 test_case "whose rules hold too" answers "^strict-transport-security" 1 https://sticky.test/
+test_case "the task sees the host and port that the client asked for" answers "at=shop.test,443$" 1 https://shop.test/ -H "X-Forwarded-Host: x" -H "X-Forwarded-Port: 1"
+test_case "the task sees the port of a router in front" answers "at=shop.test:8443,8443$" 1 https://shop.test/ -H "Host: shop.test:8443"
+test_case "a port that nothing listens on is not called a missing task" answers "is running, but does not accept connections" 1 https://shop.test/deaf
 test_case "also by the PROXY protocol" answers "proxied=$client" 1 https://shop.test/proxied
 test_case "a task may speak TLS" answers uri=/tls 1 https://shop.test/tls
 test_case "auth asks for a password" status_is 401 1 https://shop.test/admin
+test_case "auth asks for a password before an upload" status_is 401 1 https://shop.test/admin --http1.1 -H "Expect: 100-continue" -d x
 for user in ann:one "bob:a password of some length"; do
     test_case "admits ${user%:*}" status_is 200 1 https://shop.test/admin -u "$user"
     test_case "but not with a wrong one" status_is 401 1 https://shop.test/admin -u "${user}x"
@@ -201,6 +209,7 @@ test_case "a client keeps its connection" shows "for=$client" ask_idle
 w 1 ingress set --trust "$client,198.51.100.0/24" >/dev/null
 test_case "a trusted proxy names client and scheme" soon answers "for=192.0.2.1 by=https" 1 http://shop.test/office \
     -H "X-Forwarded-For: 203.0.113.1, 192.0.2.1, 198.51.100.1" -H "X-Forwarded-Proto: https"
+test_case "a trusted proxy names the host, and its scheme gives the port" answers "at=outer.test,443$" 1 http://shop.test/ -H "X-Forwarded-Proto: https" -H "X-Forwarded-Host: outer.test"
 test_case "a connection from before the reload follows the new rules" shows "for=192.0.2.1 by=http " ask_idle
 exec {idle}>&-
 
@@ -216,6 +225,7 @@ test_case "it serves without the daemon" status_is 200 1 https://shop.test/
 daemon_start 1
 soon w 1 scale blog.web=0
 test_case "the next daemon feeds it: no task, 503" soon answers "^retry-after: 5" 1 https://news.test/
+test_case "the 503 page says that no task runs" answers "no running task" 1 https://news.test/
 test_case "in the same process" test "$(proxy_pid 1)" = "$pid"
 rm "$LAB_RUN/1/ingress/control"
 w 1 scale blog.web=1 >/dev/null

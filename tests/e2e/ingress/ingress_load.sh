@@ -90,6 +90,9 @@ touch "$LAB_RUN/enough"
 wait $talker
 test_case "the websocket stayed open" shows "^last" cat "$LAB_RUN/talk"
 test_case "and so did the events" kill $listener
+test_case "a gRPC call that crashes its task gets a 502, not REFUSED_STREAM" \
+    shows "^UNAVAILABLE .* 502" "${streams[@]}" call "$PREFIX.1" "$LAB_RUN/own.pem" Crash
+test_case "that call is in the log once" test "$(w 1 ingress log streams.test | grep -c "POST streams.test/test/Crash 502 .* streams.app.1$")" = 1
 
 if [ -n "${LONG:-}" ]; then
     load_start GET

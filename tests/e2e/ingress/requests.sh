@@ -64,6 +64,28 @@ test_case "a GET with a sticky cookie runs twice" fails 2 sticky.test /die/known
 test_case "a POST with a sticky cookie runs once" fails 1 sticky.test /die/order 2 -b '' -d pay=1
 head -c 3000000 /dev/zero >"$LAB_RUN/upload"
 test_case "an upload that the task has read runs once" fails 1 shop.test /die/upload 0 -T "$LAB_RUN/upload"
+head -c 30000000 /dev/zero >"$LAB_RUN/upload"
+# HTTP/2 may end with a reset after the response, which some versions of curl report instead.
+cut_short() { # cut_short PATH STATUS-PATTERN CURL-OPTION...
+    local i
+    for i in 1 2 3; do
+        ask 1 -T "$LAB_RUN/upload" -H Expect: "${@:3}" "https://shop.test$1-$i"
+        soon ran 1 "$1-$i" && soon logged_once "PUT shop.test$1-$i " && logged_once "PUT shop.test$1-$i $2 " || return 1
+    done
+}
+logged_once() { [ "$(w 1 ingress log shop.test | tee /dev/stderr | grep -cE "$1")" = 1 ]; }
+errors() { in_host 1 curl -s http://127.0.0.1:7480/metrics | awk '/^wherry_ingress_requests_total.route="shop.test",code="5xx"/ {print $2}'; }
+before=$(errors)
+for version in http1.1 http2; do
+    test_case "an upload by $version that the task aborts runs once and gets a 502" cut_short /abort/$version 502 --$version
+done
+test_case "aborted uploads count in the metrics" soon eval "[ \$(errors) = $((before + 6)) ]"
+test_case "an upload that the task refuses early runs once" cut_short /refuse/http2 "(413|502)" --http2
+test_case "a POST that only looks like gRPC runs once" fails 1 shop.test /die/grpc 0 -H "Content-Type: application/grpc" -d x
+for version in http1.1 http2; do
+    test_case "20 kB of cookies reach the task by $version" status_is 200 1 https://shop.test/ --$version -H "Cookie: c=$(printf %020000d 0)"
+    test_case "110 cookies reach the client by $version" answers "^set-cookie: c109=" 1 https://shop.test/cookies --$version
+done
 test_case "a task sees the client of a POST" answers "for=$PREFIX.254$" 1 https://shop.test/ -d x
 test_case "the client of a POST does not learn the task's name" not answers wherry-task 1 https://shop.test/ -d x
 test_case "a GET that crashes tasks leaves one of three" fails 2 shop.test /crash 0
@@ -95,8 +117,8 @@ soon settled >/dev/null
 waits() { cat "$LAB_RUN"/[123].log | grep -c "finishing its requests"; }
 before=$(waits)
 exec {idle}<>"/dev/tcp/$PREFIX.2/8080" {socket}<>"/dev/tcp/$PREFIX.2/80"
-# In one segment, as browsers send it: the shell's own printf writes line by line.
-env printf 'GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n' >&$idle
+# The shell's printf sends each line in a segment of its own.
+printf 'GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n' >&$idle
 printf 'GET /socket HTTP/1.1\r\nHost: shop.test\r\nConnection: upgrade\r\nUpgrade: test\r\n\r\n' >&$socket
 test_case "a client keeps a connection open" timeout 60 grep -m1 for= <&$idle
 test_case "another has a websocket" timeout 60 grep -m1 "^HTTP/1.1 101" <&$socket

@@ -15,18 +15,25 @@ class App(http.server.BaseHTTPRequestHandler):
         action, _, name = self.path[1:].partition("/")
         if action == "refuse":
             self.wfile.write(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+        if action in ("refuse", "abort"):  # without reading the body
+            self.close_connection = True
+            return
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if action == "crash":
             os._exit(1)
         if action == "reset":
             self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             os.close(self.connection.detach())
-        if action in ("die", "reset", "refuse"):
+        if action in ("die", "reset"):
             self.close_connection = True
             return
         if action == "socket":
             self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: test\r\n\r\n")
             self.rfile.read()
+            return
+        if action == "cookies":
+            cookies = b"".join(b"Set-Cookie: c%d=%s\r\n" % (i, b"x" * 150) for i in range(110))
+            self.wfile.write(b"HTTP/1.1 200 OK\r\n%sContent-Length: 0\r\n\r\n" % cookies)
             return
         while action == "hold" and not os.path.exists("/gates/" + name):
             time.sleep(0.1)

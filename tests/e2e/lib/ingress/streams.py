@@ -37,7 +37,8 @@ async def serve():
         async for message in socket:
             await socket.send(message)
 
-    methods = {"Echo": grpc.stream_stream_rpc_method_handler(echo_calls)}
+    methods = {"Echo": grpc.stream_stream_rpc_method_handler(echo_calls),
+               "Crash": grpc.stream_stream_rpc_method_handler(lambda *_: os._exit(1))}
     server = grpc.server(ThreadPoolExecutor(), [grpc.method_handlers_generic_handler("test", methods)])
     server.add_insecure_port("0.0.0.0:82")
     server.start()
@@ -58,12 +59,12 @@ async def talk(address, ca, until):
             await asyncio.sleep(0.2)
 
 
-async def call(address, ca):
+async def call(address, ca, method="Echo"):
     options = [("grpc.ssl_target_name_override", "streams.test"), ("grpc.enable_http_proxy", 0)]
     with open(ca, "rb") as file:
         channel = grpc.secure_channel(f"ipv4:{address}:443", grpc.ssl_channel_credentials(file.read()), options)
     try:
-        for answer in channel.stream_stream("/test/Echo")(iter([b"one", b"two"]), timeout=60):
+        for answer in channel.stream_stream("/test/" + method)(iter([b"one", b"two"]), timeout=60):
             print(answer.decode(), end=" ")
     except grpc.RpcError as error:
         print(error.code().name, error.details())
