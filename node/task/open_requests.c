@@ -6,6 +6,7 @@
 
 enum {
     CLIENT_GONE_RETRANSMITS = 4, /* about three seconds without an acknowledgement */
+    DELAYED_ACK_MS = 250,        /* the kernel holds one back for 200 ms at most */
 };
 
 enum request_state {
@@ -19,6 +20,7 @@ struct open_request {
     uint64_t id;
     enum request_state state;
     uint32_t segments_in, segments_out; /* at the last update */
+    uint32_t pause_ms;                  /* after which its response counts as complete */
 };
 
 static uint32_t limit_ms(const struct tcp_connection *c)
@@ -32,14 +34,29 @@ static uint32_t limit_ms(const struct tcp_connection *c)
     return OPEN_REQUEST_MS;
 }
 
+/* Both sides spoke within one tick: a quick response, or a request right after the last response.
+ */
+static bool client_spoke_last_in_tick(const struct tcp_connection *c)
+{
+    if (c->acked_ago_ms != c->received_ago_ms) /* a later acknowledgement was for a response */
+        return false;
+    if (c->response_late)
+        return true;
+    if (c->segments_in <= c->segments_out)
+        return false;
+    /* A request in several segments is acknowledged at once, so it never counts as late. It can
+     * only be told by its client, which has sent requests in the place of acknowledgements. That
+     * is a guess, so it does not hold for long. */
+    return c->received_ago_ms < (c->acks_in < c->segments_out ? OPEN_QUERY_MS : DELAYED_ACK_MS);
+}
+
 static bool client_spoke_last(const struct tcp_connection *c)
 {
     if (c->unread_bytes > 0 || c->segments_out == 0)
         return c->segments_in > 0;
     if (c->received_ago_ms != c->sent_ago_ms)
         return c->received_ago_ms < c->sent_ago_ms;
-    /* Both spoke within one tick. A later acknowledgement was for a response. */
-    return c->acked_ago_ms == c->received_ago_ms && c->segments_in > c->segments_out;
+    return client_spoke_last_in_tick(c);
 }
 
 static bool owes_response(const struct tcp_connection *c)
@@ -48,11 +65,23 @@ static bool owes_response(const struct tcp_connection *c)
     return just_opened || (client_spoke_last(c) && c->received_ago_ms < limit_ms(c));
 }
 
-static bool is_responding(const struct tcp_connection *c)
+/* Segments of earlier responses count too, which can only shorten it. */
+static uint32_t usual_pause_ms(const struct tcp_connection *c)
+{
+    if (c->segments_out <= c->segments_in || c->received_ago_ms <= c->sent_ago_ms)
+        return OPEN_PAUSE_MS;
+    const uint64_t twice =
+        2 * (uint64_t)(c->received_ago_ms - c->sent_ago_ms) / (c->segments_out - c->segments_in);
+    if (twice < OPEN_PAUSE_MS)
+        return OPEN_PAUSE_MS;
+    return twice < OPEN_STREAM_PAUSE_MS ? (uint32_t)twice : OPEN_STREAM_PAUSE_MS;
+}
+
+static bool is_responding(const struct tcp_connection *c, uint32_t pause_ms)
 {
     if (c->unacked_bytes > 0)
         return c->retransmits < CLIENT_GONE_RETRANSMITS;
-    return c->sent_ago_ms < OPEN_PAUSE_MS && c->received_ago_ms < limit_ms(c);
+    return c->sent_ago_ms < pause_ms && c->received_ago_ms < limit_ms(c);
 }
 
 static enum request_state next_state(const struct open_request *before,
@@ -63,14 +92,16 @@ static enum request_state next_state(const struct open_request *before,
         if (owes_response(c))
             return REQUEST_RECEIVED;
         /* Later, quick requests on one pooled connection after another would keep us waiting. */
-        return first_update && is_responding(c) ? REQUEST_RESPONDING : REQUEST_NONE;
+        return first_update && is_responding(c, before->pause_ms) ? REQUEST_RESPONDING
+                                                                  : REQUEST_NONE;
     case REQUEST_RECEIVED:
         if (c->segments_out != before->segments_out)
             return REQUEST_RESPONDING;
         return owes_response(c) ? REQUEST_RECEIVED : REQUEST_DONE;
     case REQUEST_RESPONDING:
-        return c->segments_in == before->segments_in && is_responding(c) ? REQUEST_RESPONDING
-                                                                         : REQUEST_DONE;
+        return c->segments_in == before->segments_in && is_responding(c, before->pause_ms)
+                   ? REQUEST_RESPONDING
+                   : REQUEST_DONE;
     case REQUEST_DONE:
         break;
     }
@@ -89,16 +120,19 @@ size_t open_requests_update(struct open_requests *requests, const struct tcp_con
     struct open_request *seen = mem_alloc(n, sizeof(*seen));
     size_t busy = 0;
     for (size_t i = 0; i < n; i++) {
-        const struct open_request fresh = {.id = now[i].id};
+        const struct open_request fresh = {.id = now[i].id, .pause_ms = usual_pause_ms(&now[i])};
         const struct open_request *before =
             requests->seen_n
                 ? bsearch(&fresh, requests->seen, requests->seen_n, sizeof(fresh), by_id)
                 : NULL;
-        const enum request_state state =
-            elapsed_ms >= limit_ms(&now[i])
-                ? REQUEST_DONE
-                : next_state(before ? before : &fresh, &now[i], !requests->started);
-        seen[i] = (struct open_request){now[i].id, state, now[i].segments_in, now[i].segments_out};
+        if (!before)
+            before = &fresh;
+        const enum request_state state = elapsed_ms >= limit_ms(&now[i])
+                                             ? REQUEST_DONE
+                                             : next_state(before, &now[i], !requests->started);
+        seen[i] =
+            (struct open_request){now[i].id, state, now[i].segments_in, now[i].segments_out,
+                                  state == REQUEST_RESPONDING ? before->pause_ms : OPEN_PAUSE_MS};
         busy += state == REQUEST_RECEIVED || state == REQUEST_RESPONDING;
     }
     if (n > 0)

@@ -10,8 +10,9 @@
  * OPEN_REQUEST_MS old, or OPEN_QUERY_MS on the ports of databases and brokers, where such messages
  * are usual.
  *
- * Not seen: a response that pauses for longer than OPEN_PAUSE_MS, and a request after which the
- * server has sent something else, as HTTP/2 and a TLS handshake do. Pure.
+ * A response may pause for OPEN_PAUSE_MS. One that was trickling when the drain began may pause for
+ * twice its average, up to OPEN_STREAM_PAUSE_MS. Not seen: a longer pause, and a request after
+ * which the server has sent something else, as HTTP/2 and a TLS handshake do. Pure.
  */
 #ifndef WHERRY_NODE_TASK_OPEN_REQUESTS_H
 #define WHERRY_NODE_TASK_OPEN_REQUESTS_H
@@ -26,6 +27,7 @@ enum {
     OPEN_REQUEST_MS = 30000,
     OPEN_QUERY_MS = 5000,
     OPEN_PAUSE_MS = 500,
+    OPEN_STREAM_PAUSE_MS = 3000,
 };
 
 /* Zeroed at first. */

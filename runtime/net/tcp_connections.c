@@ -5,6 +5,7 @@
 #include "runtime/net/netlink.h"
 #include "runtime/net/netns.h"
 
+#include <fcntl.h>
 #include <libmnl/libmnl.h>
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
@@ -17,6 +18,10 @@ enum {
     STATE_CLOSE_WAIT = 8,
     STATE_LAST_ACK = 9,
     STATE_LISTEN = 10,
+};
+
+enum {
+    HANDSHAKE_SEGMENTS = 2, /* that a server receives */
 };
 
 struct dump {
@@ -60,6 +65,7 @@ static void on_socket(const struct nlmsghdr *msg, void *arg)
            len < sizeof(info) ? len : sizeof(info));
     /* The client's FIN counts as an unread byte. */
     const bool fin = socket.idiag_state == STATE_CLOSE_WAIT || socket.idiag_state == STATE_LAST_ACK;
+    const uint32_t empty_in = info.tcpi_segs_in - info.tcpi_data_segs_in;
     LIST_ADD(dump->connections) = (struct tcp_connection){
         .id = (uint64_t)socket.id.idiag_cookie[1] << 32 | socket.id.idiag_cookie[0],
         .port = port,
@@ -71,7 +77,9 @@ static void on_socket(const struct nlmsghdr *msg, void *arg)
         .received_ago_ms = info.tcpi_last_data_recv,
         .sent_ago_ms = info.tcpi_last_data_sent,
         .acked_ago_ms = info.tcpi_last_ack_recv,
-        .retransmits = info.tcpi_retransmits};
+        .acks_in = empty_in > HANDSHAKE_SEGMENTS ? empty_in - HANDSHAKE_SEGMENTS : 0,
+        .retransmits = info.tcpi_retransmits,
+        .inode = socket.idiag_inode};
 }
 
 static int dump_family(struct netlink *nl, uint8_t family, struct dump *dump, struct err *err)
@@ -87,6 +95,45 @@ static int dump_family(struct netlink *nl, uint8_t family, struct dump *dump, st
     return netlink_dump_run(nl, on_socket, dump, err);
 }
 
+static bool is_tied(const struct tcp_connection *c)
+{
+    return c->segments_in > 0 && c->segments_out > 0 && c->received_ago_ms == c->sent_ago_ms;
+}
+
+static int by_inode(const void *left, const void *right)
+{
+    const struct tcp_connection *a = left, *b = right;
+    return (a->inode > b->inode) - (a->inode < b->inode);
+}
+
+/* Only /proc/net/tcp has the "pingpong" bit (get_tcp4_sock in the kernel). Takes @fd. */
+static void read_late_responses(int *fd, struct tcp_connection *connections, size_t n)
+{
+    enum {
+        INODE = 9,
+        QUICK_AND_PINGPONG = 14,
+    };
+    char line[512];
+    FILE *table = *fd < 0 ? NULL : fdopen(*fd, "r");
+    if (!table)
+        return;
+    *fd = -1;
+    while (fgets(line, sizeof(line), table)) {
+        char *rest, *field = strtok_r(line, " ", &rest);
+        struct tcp_connection key = {0};
+        for (int i = 0; field && i < QUICK_AND_PINGPONG; i++) {
+            if (i == INODE)
+                key.inode = (uint32_t)strtoul(field, NULL, 10);
+            field = strtok_r(NULL, " ", &rest);
+        }
+        struct tcp_connection *c =
+            field && key.inode ? bsearch(&key, connections, n, sizeof(key), by_inode) : NULL;
+        if (c && is_tied(c))
+            c->response_late = strtoul(field, NULL, 10) % 2 == 0;
+    }
+    fclose(table);
+}
+
 int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t *ret_n,
                          struct err *err)
 {
@@ -97,6 +144,8 @@ int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t 
     if (netns_enter(netns, &home, err) < 0)
         return err->code;
     const int rv = netlink_open(NETLINK_SOCK_DIAG, &nl, err);
+    cleanup_close int table = open("/proc/thread-self/net/tcp", O_RDONLY | O_CLOEXEC);
+    cleanup_close int table6 = open("/proc/thread-self/net/tcp6", O_RDONLY | O_CLOEXEC);
     netns_leave(home);
     if (rv < 0 || dump_family(nl, AF_INET, &dump, err) < 0 ||
         dump_family(nl, AF_INET6, &dump, err) < 0) {
@@ -107,6 +156,14 @@ int tcp_connections_read(const char *netns, struct tcp_connection **ret, size_t 
         const uint16_t port = dump.connections[i].port;
         if (dump.listening[port / 8] & 1U << port % 8)
             dump.connections[kept++] = dump.connections[i];
+    }
+    bool tied = false;
+    for (size_t i = 0; i < kept; i++)
+        tied |= is_tied(&dump.connections[i]);
+    if (tied) { /* reading these walks the sockets of all namespaces */
+        qsort(dump.connections, kept, sizeof(*dump.connections), by_inode);
+        read_late_responses(&table, dump.connections, kept);
+        read_late_responses(&table6, dump.connections, kept);
     }
     *ret = dump.connections;
     *ret_n = kept;

@@ -8,6 +8,7 @@
 #ifndef WHERRY_RUNTIME_NET_TCP_CONNECTIONS_H
 #define WHERRY_RUNTIME_NET_TCP_CONNECTIONS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -21,7 +22,12 @@ struct tcp_connection {
     /* Since data last came in, data last went out, and any acknowledgement came in. The kernel
      * counts these in ticks of 1 to 10 ms, and from the opening if there was none. */
     uint32_t received_ago_ms, sent_ago_ms, acked_ago_ms;
+    uint32_t acks_in;    /* segments without data, after the handshake */
     uint8_t retransmits; /* in a row */
+    /* The kernel has stopped holding acknowledgements back for a response, as it does when none
+     * comes in time. Only read where data last came in and went out in the same tick. */
+    bool response_late;
+    uint32_t inode;
 };
 
 /* Read those of the network namespace at @netns. Free *@ret. Fails on a kernel without tcp_diag. */
