@@ -154,6 +154,19 @@ void agent_say(struct agent *a, enum task_state state, int reason, const char *t
 /* What agent_say() said last, to be reported (again). */
 void agent_report(struct agent *a);
 
+/* How long the task may take to exit after its stop signal. */
+int64_t agent_grace_ms(const struct agent *a);
+
+/* The delay after @times earlier tries: @first, doubled each time up to @max. Later tries get some
+ * jitter, so that tasks that failed together are not retried together. */
+int64_t agent_backoff_ms(const struct agent *a, int64_t first, int64_t times, int64_t max);
+
+/* Something before the start failed with @err: wait, then begin again with the image. */
+void agent_retry_later(struct agent *a, const struct err *err);
+
+/* Let the tasks that share the network of @a start. */
+void agent_wake_companions(const struct agent *a);
+
 /* --- agent_jobs.c: the blocking parts ----------------------------------------------------------
  * Each begins a job and sets a->busy; what it found comes on the loop to its handler below, exactly
  * once, which goes on with agent_step(). */
