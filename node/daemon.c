@@ -494,6 +494,8 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
         d->fatal = *err;
     log_info("node", "shutting down; containers keep running");
     if (code == 0)
+        heartbeat_announce_stop(d->member->heartbeat);
+    if (code == 0)
         handover(d, stop_parts);
     else
         stop_parts(d);

@@ -3,8 +3,10 @@
 
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
+#include "scheduler/patience.h"
 
 #include "base/base.h"
+#include "store/written_file.h"
 
 /* The verdicts of one tenant while the rules are applied. The arrays have one entry a node. */
 struct sieve {
@@ -207,6 +209,16 @@ static void keep_one_home(struct sieve *s, struct homes *homes)
         s->keep[place] = true;
 }
 
+static void keep_to_homes(struct sieve *s, struct homes *homes, const char *path)
+{
+    if (homes->n > 1 && s->spec->replicas <= 1)
+        keep_one_home(s, homes);
+    /* Replicas that share the path with no other service spread, each with its node's files. */
+    int64_t limit = s->node_limit > 0 || s->tenant->follows ? s->node_limit : 1;
+    if (homes->n > 0 && !overflows(s, homes->n, limit))
+        refuse_others(s, home_is(path, homes->first), false);
+}
+
 /* Returns false when the service has no home for @use. */
 static bool stay_home(struct sieve *s, const struct path_use *use)
 {
@@ -219,13 +231,30 @@ static bool stay_home(struct sieve *s, const struct path_use *use)
         refuse_others(s, home_is(use->path, homes.left), false);
         return true;
     }
-    if (homes.n > 1 && s->spec->replicas <= 1)
-        keep_one_home(s, &homes);
-    /* Replicas that share the path with no other service spread, each with its node's files. */
-    int64_t limit = s->node_limit > 0 || s->tenant->follows ? s->node_limit : 1;
-    if (homes.n > 0 && !overflows(s, homes.n, limit))
-        refuse_others(s, home_is(use->path, homes.first), false);
+    keep_to_homes(s, &homes, use->path);
     return homes.n > 0;
+}
+
+static void stay_with_written_file(struct sieve *s, const struct mount_spec *mount)
+{
+    cleanup_free char *name = written_file_name(s->tenant->service->stack, mount->source);
+    const struct host_path *row = colocation_path(s->tenant->lookup, name);
+    struct homes homes = {0};
+    size_t place;
+    keep_none(s);
+    for (size_t i = 0; row && i < row->homes_n; i++) {
+        const struct path_home *home = &row->homes[i];
+        if (!str_equal(home->digest, mount->digest))
+            continue;
+        if (find_node(s->view, home->node, &place)) {
+            keep_home(s, &homes, place);
+        } else {
+            homes.n++;
+            homes.first = homes.first ? homes.first : home->node;
+        }
+    }
+    if (homes.n > 0)
+        keep_to_homes(s, &homes, row->path);
 }
 
 /* --- 2 and 5: the homes of others ------------------------------------------------------------- */
@@ -323,6 +352,9 @@ static void apply_own_rules(struct sieve *s)
     size_t n = s->tenant->uses.n;
     bool bound = spec_has_affinity(s->spec);
     cleanup_free bool *homeless = mem_alloc(n, sizeof(bool));
+    for (size_t i = 0; i < s->spec->mounts_n; i++)
+        if (written_file_may_have_home(s->spec, &s->spec->mounts[i]))
+            stay_with_written_file(s, &s->spec->mounts[i]);
     for (size_t i = 0; i < n && bound; i++)
         homeless[i] =
             colocation_path_is_local(s->tenant->lookup, &uses[i]) && !stay_home(s, &uses[i]);
@@ -364,16 +396,17 @@ const struct verdict *affinity_own_verdicts(struct tenant *tenant)
 
 /* --- 6 and 7: the services that it is tied to ------------------------------------------------- */
 
-/* False when @task of @spec is about to leave @node. */
-static bool remains(const struct view *view, const struct spec *spec, const struct task *task,
+/* False when @task of @service is about to leave @node. */
+static bool remains(const struct view *view, const struct service *service, const struct task *task,
                     const struct node *node)
 {
     if (task->desired == DESIRED_END || task->move_to != 0)
         return false;
     if (node->status == NODE_UP)
         return node->availability != AVAILABLE_DRAIN;
+    int64_t patience_ms = patience_of(view, service, task, node);
     return !task_is_terminal(task->state) &&
-           (spec->failover_ms < 0 || view->now_ms - node->status_ms < spec->failover_ms);
+           (patience_ms < 0 || view->now_ms - node->status_ms < patience_ms);
 }
 
 static bool could_hold_both(const struct node *node, const struct spec *a, const struct spec *b)
@@ -393,7 +426,7 @@ static void follow_tasks(struct sieve *s, const struct tenant *peer, bool finish
         const struct task *task = peer->tasks->tasks[i];
         if ((finished ? task->state == TASK_COMPLETE : !task_is_terminal(task->state)) &&
             lookup_node(peer->lookup, task->node_id, &place) &&
-            remains(s->view, spec, task, &s->view->nodes[place]) &&
+            remains(s->view, peer->service, task, &s->view->nodes[place]) &&
             colocation_are_as_in(peer, lookup_spec(peer->lookup, peer->service, task)))
             s->keep[place] = true;
     }

@@ -4,7 +4,7 @@
  *
  * Of the nodes that meet its constraints and have its volumes, each rule keeps some:
  *
- *     1. its own homes (store/host_path.h)
+ *     1. its own homes (store/host_path.h, store/written_file.h)
  *     2. the homes that other services have for the same paths
  *     3. those that have its paths and devices
  *     4. those where its paths have data

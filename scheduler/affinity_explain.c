@@ -2,6 +2,7 @@
 #include "scheduler/affinity_explain.h"
 
 #include "base/base.h"
+#include "store/written_file.h"
 
 void affinity_name_peer(const struct service *service, const struct service *peer, struct buf *out)
 {
@@ -63,6 +64,11 @@ static void advise(const struct tenant *tenant, const struct verdict *v, const c
 {
     if (v->refusal == REFUSED_PATH) {
         advise_on_path(tenant, v, node, out);
+    } else if (v->refusal == REFUSED_PATH_DATA && written_file_is_name(v->path)) {
+        buf_printf(out,
+                   "it changed a project file on %s: make that node available, or give up the "
+                   "changes with 'wherry path forget %.100s'",
+                   v->data_node, v->path);
     } else if (v->refusal == REFUSED_PATH_DATA) {
         buf_printf(out,
                    "the data in %.100s is on %s: make that node available, or copy the data and "

@@ -1,12 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/patience.h"
 
+#include "scheduler/slot_home.h"
+
 #include "base/base.h"
+#include "store/slot_data.h"
+
+static bool writes_host_path(const struct spec *spec)
+{
+    cleanup_path_uses struct path_uses uses = path_uses_of(spec);
+    for (size_t i = 0; i < uses.n; i++)
+        if (path_use_gives_home(spec, &uses.list[i]))
+            return true;
+    return false;
+}
+
+int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
+                    const struct node *node)
+{
+    if (service->spec.failover_ms != 0)
+        return service->spec.failover_ms;
+    if (view->upgrading)
+        return writes_host_path(&service->spec) ? -1 : SLOT_RESTART_WAIT_MS;
+    return node->planned_stop && slot_has_data(view, service, task->slot) ? SLOT_RESTART_WAIT_MS
+                                                                          : 0;
+}
 
 bool patience_holds(struct planner *planner, const struct service *service, const struct task *task,
                     const struct node *node)
 {
-    int64_t patience_ms = service->spec.failover_ms;
+    int64_t patience_ms = patience_of(planner->view, service, task, node);
     int64_t now_ms = planner->view->now_ms;
     int64_t until_ms;
     if (patience_ms == 0 || node->availability == AVAILABLE_DRAIN)

@@ -2,13 +2,22 @@
 /*
  * patience - how long the tasks of a lost node wait for it before they are placed elsewhere.
  *
- * Not at all, unless spec.failover_ms says otherwise. Counted from when the node was said to be
- * down. A node that is being emptied is not waited for.
+ * Counted from when the node was said to be down. A node that is being emptied is not waited for.
+ * Unless spec.failover_ms is set, tasks do not wait, except where that could cost data:
+ *
+ * - A daemon that was stopped on purpose is probably restarting, and its containers still run.
+ *   Tasks with slot volumes wait for a short time.
+ * - Until all nodes have feature level 10, the cluster does not know which tasks have slot volumes,
+ *   so all of them do that. Host paths have no homes yet, so their writers wait without a limit.
  */
 #ifndef WHERRY_SCHEDULER_PATIENCE_H
 #define WHERRY_SCHEDULER_PATIENCE_H
 
 #include "scheduler/planner.h"
+
+/* The time that @task of @service waits for @node, which is down; negative: without a limit. */
+int64_t patience_of(const struct view *view, const struct service *service, const struct task *task,
+                    const struct node *node);
 
 /* True while @task of @service waits for @node, which is down. Notes that it waits and until when,
  * and asks to be called again then. */

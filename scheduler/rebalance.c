@@ -66,7 +66,7 @@ static bool may_move(const struct service *service)
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++) {
         enum storage_class class = storage_of_mount(&spec->mounts[i], NULL);
-        /* What a task writes to a copied file stays on its node. */
+        /* A program may write to a copied file for the first time as it shuts down. */
         if (class == STORAGE_VOLUME || (class == STORAGE_COPY && !spec->mounts[i].read_only))
             return false;
     }
@@ -148,7 +148,8 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
 void rebalance(struct planner *planner)
 {
     const struct view *view = planner->view;
-    if (view->no_rebalance || planner->plan->steps_n > 0 || !is_quiet(planner))
+    /* While upgrading, it is not known which tasks have slot volumes. */
+    if (view->no_rebalance || view->upgrading || planner->plan->steps_n > 0 || !is_quiet(planner))
         return;
     for (size_t i = 0; i < view->services_n; i++)
         if (may_move(&view->services[i]) && move_one(planner, &planner->lookup.services[i]))

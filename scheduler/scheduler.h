@@ -56,6 +56,7 @@ struct view {
     const struct volume *volumes; /* for their homes */
     size_t volumes_n;
     bool paths_reported; /* false: some nodes are too old for that, and host paths are ignored */
+    bool upgrading;      /* some nodes are too old to say which tasks have data (patience.h) */
     const struct host_path *paths;
     size_t paths_n;
     const struct network *networks; /* no plan depends on them: for node/status */

@@ -26,6 +26,7 @@
 
 #include "base/err.h"
 #include "store/slot_data.h"
+#include "store/written_file.h"
 
 /* kind, number, body: CHANGE_NODE_ADD has the body struct change_node_add … */
 #define CHANGE_KINDS(X)                                                                            \
@@ -82,6 +83,7 @@
     X(TASK_RELEASE, 48, task_release)                                                              \
     X(PATH_REPORT, 110, path_report)                                                               \
     X(PATH_HOME, 111, path_home)                                                                   \
+    X(FILE_WRITTEN, 112, file_written)                                                             \
     X(JOB_START, 49, job_start)                                                                    \
     X(JOB_END, 50, job_end)                                                                        \
     X(CONTENT_ADD, 51, content_add)                                                                \
@@ -144,6 +146,7 @@ struct change_node_update {
 struct change_node_status {
     int64_t node_id;
     enum node_status status;
+    bool planned_stop FIELD(.since = 10);
 } RECORD(change_node_status);
 
 /* A member is taken out; its tasks are removed with it. Refused while it is up, unless forced. */

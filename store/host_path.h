@@ -48,12 +48,13 @@ struct path_home {
     char *service; /* "app.web"; it may have been removed since. "": set by a user before any ran */
     char *node;
     bool held_data; /* or a user chose it */
+    char *digest;   /* of a project file (written_file.h): the version that was changed */
 } RECORD(path_home);
 
 /* A row exists while it has a status or a home. */
 struct host_path {
     int64_t id;
-    char *path; /* as host_path_clean() returns it */
+    char *path; /* as host_path_clean() or written_file_name() returns it */
     struct path_status *statuses;
     size_t statuses_n;
     struct path_home *homes; /* the oldest first */
@@ -78,7 +79,8 @@ struct change_path_report {
 } RECORD(change_path_report);
 
 /* Make @node the only home of @path and of the paths inside it; with "", they have none. Refused
- * (ERR_CONFLICT) while a task mounts one of them on another node that is up. */
+ * (ERR_CONFLICT) while a task mounts one of them on another node that is up. The homes of a project
+ * file can only be removed. */
 struct change_path_home {
     char *path;
     char *node;

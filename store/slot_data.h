@@ -20,6 +20,7 @@
 enum {
     SLOT_DATA_LEVEL = 10,
     SLOT_TARGETS_MAX = 512,
+    SLOT_RESTART_WAIT_MS = 20000, /* for a node with the data whose daemon may only be restarting */
 };
 
 /* One generation of a slot's volumes. */

@@ -112,8 +112,10 @@ static const struct command path_forget = {
     .summary = "forget the home of a host path",
     .details = "Let the tasks that mount PATH, or a path inside it, start on any node that has\n"
                "it, and no longer wait for a node that is down. They still prefer a node where it\n"
-               "has data. No files are deleted.",
-    .examples = "  wherry path forget /srv/downloads\n",
+               "has data. No files are deleted.\n\n"
+               "For a project file that a program has changed, PATH is STACK:FILE.",
+    .examples = "  wherry path forget /srv/downloads\n"
+                "  wherry path forget shop:./conf.json\n",
     .words_min = 1,
     .words_max = 1,
     .run = run_home,

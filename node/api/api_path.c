@@ -7,6 +7,7 @@
 #include "node/leader/leader.h"
 #include "node/task/path_check.h"
 #include "store/level.h"
+#include "store/written_file.h"
 
 enum {
     CHECK_PATHS_MAX = 4096,
@@ -48,15 +49,26 @@ static int compare_paths(const void *a, const void *b)
     return strcmp(((const struct path_info *)a)->path, ((const struct path_info *)b)->path);
 }
 
+static void add_user(struct path_list_reply *reply, const struct path_info *key,
+                     const struct service *service)
+{
+    struct path_info *info =
+        bsearch(key, reply->paths, reply->paths_n, sizeof(*key), compare_paths);
+    if (info)
+        LIST_ADD(info->services) = str_printf("%s.%s", service->stack, service->name);
+}
+
 static void add_service(struct path_list_reply *reply, const struct service *service)
 {
-    cleanup_path_uses struct path_uses uses = path_uses_of(&service->spec);
-    for (size_t i = 0; i < uses.n; i++) {
-        const struct path_info key = {.path = uses.list[i].path};
-        struct path_info *info =
-            bsearch(&key, reply->paths, reply->paths_n, sizeof(key), compare_paths);
-        if (info)
-            LIST_ADD(info->services) = str_printf("%s.%s", service->stack, service->name);
+    const struct spec *spec = &service->spec;
+    cleanup_path_uses struct path_uses uses = path_uses_of(spec);
+    for (size_t i = 0; i < uses.n; i++)
+        add_user(reply, &(struct path_info){.path = uses.list[i].path}, service);
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        if (!written_file_may_have_home(spec, &spec->mounts[i]))
+            continue;
+        cleanup_free char *name = written_file_name(service->stack, spec->mounts[i].source);
+        add_user(reply, &(struct path_info){.path = name}, service);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/member/members.h"
+#include "store/written_file.h"
 
 static const char *plural(size_t n)
 {
@@ -39,8 +40,9 @@ static void say_paths(struct daemon *d, const struct node *node, struct buf *out
         if (here && host_path_shared_identity(&rows[i]) == 0)
             buf_printf(out,
                        "The data in %s is on %s: its tasks would wait until you run 'wherry path "
-                       "set-home' or 'wherry path forget'.\n",
-                       rows[i].path, node->name);
+                       "%sforget'.\n",
+                       rows[i].path, node->name,
+                       written_file_is_name(rows[i].path) ? "" : "set-home' or 'wherry path ");
     }
     record_free_list(&host_path_type, rows, n);
 }

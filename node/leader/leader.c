@@ -77,6 +77,7 @@ void view_read(struct store *store, int64_t now_ms, struct view *ret_view)
     store_list(store, TABLE_HOST_PATH, BY_NONE, 0, &paths, &view.paths_n);
     view.paths = paths;
     view.paths_reported = store_level(store) >= HOST_PATH_LEVEL;
+    view.upgrading = store_level(store) < SLOT_DATA_LEVEL;
     *ret_view = view;
 }
 

@@ -12,6 +12,7 @@
 #include "node/member/space.h"
 #include "node/peers/addresses.h"
 #include "node/peers/daemon_parts.h"
+#include "store/level.h"
 
 #include <sys/param.h>
 
@@ -34,6 +35,7 @@ struct beat {
     struct full *full; /* answers: all the leader knows of */
     size_t full_n;
     int64_t term, index; /* the sender's position; in answers only while it rests */
+    bool stopping;
 };
 static const struct field beat_fields[] = {
     FIELD_BOOL(struct beat, answer),
@@ -43,6 +45,7 @@ static const struct field beat_fields[] = {
     FIELD_LIST(struct beat, full, full_type),
     FIELD_INT(struct beat, term),
     FIELD_INT(struct beat, index),
+    FIELD_BOOL(struct beat, stopping),
 };
 static const struct record_type beat_type = RECORD_TYPE("beat", struct beat, beat_fields);
 
@@ -54,6 +57,12 @@ struct seen {
     bool reporting; /* a change of its status is under way */
     bool is_short;
     int64_t free_bytes;
+};
+
+/* A node has said that its daemon is stopping. */
+struct stop_notice {
+    int64_t id;
+    int64_t heard_ms;
 };
 
 struct heartbeat {
@@ -76,6 +85,9 @@ struct heartbeat {
     size_t full_n;
     bool was_synced;
     int64_t synced_ms; /* with was_synced: when our copy was last as far as the leader's */
+    bool stopping;
+    struct stop_notice *notices;
+    size_t notices_n;
     int handles;
 };
 
@@ -83,6 +95,7 @@ enum {
     JUDGE_MS = CONSENSUS_REST_MS,
     LATE_MS = 250,          /* a timer or a beat that is later than this was held up */
     ELECTION_MAX_MS = 1250, /* of the former leader's silence, which counts against it */
+    NOTICE_MS = 30000,      /* only the leader hears that a daemon is back, so notices expire */
 };
 
 static struct seen *seen_of(struct heartbeat *h, int64_t id)
@@ -94,6 +107,25 @@ static struct seen *seen_of(struct heartbeat *h, int64_t id)
     /* A new leader, and a new member, get one time to live. */
     h->seen[h->seen_n] = (struct seen){.id = id, .last_ms = clock_boot_ms()};
     return &h->seen[h->seen_n++];
+}
+
+static void note_stopping(struct heartbeat *h, int64_t id, bool stopping)
+{
+    for (size_t i = h->notices_n; i-- > 0;)
+        if (h->notices[i].id == id)
+            h->notices[i] = h->notices[--h->notices_n];
+    if (!stopping)
+        return;
+    h->notices = mem_resize(h->notices, h->notices_n + 1, sizeof(*h->notices));
+    h->notices[h->notices_n++] = (struct stop_notice){.id = id, .heard_ms = clock_boot_ms()};
+}
+
+static bool announced_stop(const struct heartbeat *h, int64_t id)
+{
+    for (size_t i = 0; i < h->notices_n; i++)
+        if (h->notices[i].id == id)
+            return clock_boot_ms() - h->notices[i].heard_ms < NOTICE_MS;
+    return false;
 }
 
 static void list_full(const struct heartbeat *h, struct beat *beat)
@@ -109,6 +141,7 @@ static void list_full(const struct heartbeat *h, struct beat *beat)
 static void send_beat(struct heartbeat *h, int64_t to, bool answer)
 {
     struct beat beat = {.answer = answer,
+                        .stopping = h->stopping,
                         .commit = consensus_commit_index(h->daemon->consensus),
                         .is_short = space_is_short(h->daemon),
                         .free_bytes = space_free_bytes(h->daemon)};
@@ -123,6 +156,14 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
     record_encode(&beat_type, &beat, &message);
     free(beat.full);
     bus_send(h->daemon->bus, to, BUS_HEARTBEAT, false, message.data, message.len);
+}
+
+static void send_to_all(struct heartbeat *h)
+{
+    int64_t ids[64];
+    size_t n = addresses_ids(h->daemon->reach->addresses, ids, ARRAY_SIZE(ids));
+    for (size_t i = 0; i < n; i++)
+        send_beat(h, ids[i], false);
 }
 
 static void on_beat_timer(uv_timer_t *timer)
@@ -140,10 +181,7 @@ static void on_beat_timer(uv_timer_t *timer)
         return;
     /* Whoever leads is to know that we live, also while raft has not told us of it yet: a member
      * with a new log has its containers still. */
-    int64_t ids[64];
-    size_t n = addresses_ids(h->daemon->reach->addresses, ids, ARRAY_SIZE(ids));
-    for (size_t i = 0; i < n; i++)
-        send_beat(h, ids[i], false);
+    send_to_all(h);
 }
 
 struct judgement {
@@ -176,6 +214,8 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
     log_info("leader", "node %s is %s", node->name, up ? "up" : "down");
     seen->reporting = true;
     struct change_node_status change = {.node_id = node->id, .status = up ? NODE_UP : NODE_DOWN};
+    change.planned_stop =
+        !up && announced_stop(h, node->id) && store_level(h->daemon->store) >= SLOT_DATA_LEVEL;
     struct judgement j = {.heartbeat = h, .id = node->id};
     propose_change(h->daemon->member->propose, CHANGE_NODE_STATUS, &change, NULL,
                    PROPOSE_TIMEOUT_MS, on_judged, mem_copy(&j, sizeof(j)));
@@ -260,6 +300,7 @@ static void on_closed(uv_handle_t *handle)
     if (--h->handles > 0)
         return;
     free(h->seen);
+    free(h->notices);
     record_free_list(&node_type, h->nodes, h->nodes_n);
     record_free_list(&full_type, h->full, h->full_n);
     free(h);
@@ -317,6 +358,7 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
     }
     int64_t now = clock_boot_ms();
     struct consensus_position position = {.term = beat.term, .index = beat.index};
+    note_stopping(h, from, beat.stopping);
     if (beat.answer && position.term != 0)
         follow_rest(h, from, position);
     if (beat.answer && from == consensus_leader(h->daemon->consensus)) {
@@ -343,6 +385,17 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
 void heartbeat_now(struct heartbeat *h)
 {
     on_beat_timer(&h->beat_timer);
+}
+
+void heartbeat_announce_stop(struct heartbeat *h)
+{
+    if (!h || !h->daemon->reach->addresses)
+        return;
+    h->stopping = true;
+    int64_t leader = consensus_leader(h->daemon->consensus);
+    if (leader != 0 && leader != h->daemon->id)
+        send_beat(h, leader, false); /* a large cluster has more nodes than get it below */
+    send_to_all(h);
 }
 
 bool heartbeat_is_short(const struct heartbeat *h, int64_t id)

@@ -8,6 +8,8 @@
  * live; that of the former leader began with its silence. A time-out counts only while the leader's
  * own loop was running, and beats that wait in a socket are read before anyone is judged.
  *
+ * A daemon that stops on purpose says so to every node, since any of them may lead next.
+ *
  * While raft rests (consensus.h) these beats stand in for its heartbeats: the leader sends its
  * answer unasked, twice a second, and the members' beats reply to it.
  */
@@ -50,6 +52,9 @@ int64_t heartbeat_unsynced_ms(struct heartbeat *h);
 
 /* Send one now: something about us changed. */
 void heartbeat_now(struct heartbeat *h);
+
+/* Tell all nodes that this daemon is stopping on purpose. NULL is fine. */
+void heartbeat_announce_stop(struct heartbeat *h);
 
 /* Whether the disk of member @id is full (space.h), and how much is free then, as far as the leader
  * knows. Of ourselves ask space.h. */

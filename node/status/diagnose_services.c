@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/status/diagnose_files.h"
 #include "node/status/diagnose_slots.h"
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
@@ -333,6 +334,7 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
     if (s->removed || (s->stopped && spec_is_solo(&s->spec)) || was_watched(view, s))
         return;
     diagnose_slots(view, s, to);
+    diagnose_files(view, s, to);
     if (s->stopped) {
         diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", name, start, "stopped manually");
         return;

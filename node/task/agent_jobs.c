@@ -11,6 +11,7 @@
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/docker_socket.h"
+#include "node/task/file_watch.h"
 #include "node/task/image_healthcheck.h"
 #include "node/task/reconcile.h"
 #include "node/task/stopped_logs.h"
@@ -30,6 +31,7 @@
 #include "store/docker_access.h"
 #include "store/options.h"
 #include "store/storage.h"
+#include "store/written_file.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
@@ -61,6 +63,7 @@ struct agent_job {
     struct stopped_log log;
     char *stack;
     struct service service; /* zeroed unless it mounts copies of files */
+    bool *written;          /* task_files.written */
     struct task_storage storage;
     struct task_files beside; /* borrows from the above */
     atomic_bool cancelled;
@@ -78,6 +81,7 @@ static void free_job(struct agent_job *job)
     free(job->volumes);
     record_release(&service_type, &job->service);
     free(job->stack);
+    free(job->written);
     task_storage_release(&job->storage);
     free(job->netns);
     free(job->run_dir);
@@ -113,6 +117,20 @@ static void read_volumes(struct agent_job *job, struct store *store)
     }
 }
 
+static void read_written_files(struct agent_job *job, const struct daemon *d)
+{
+    job->written = mem_alloc(job->spec.mounts_n, sizeof(bool));
+    for (size_t i = 0; i < job->spec.mounts_n; i++) {
+        const struct mount_spec *m = &job->spec.mounts[i];
+        if (!written_file_may_have_home(&job->spec, m))
+            continue;
+        cleanup_free char *name = written_file_name(job->stack, m->source);
+        cleanup_of(host_path) struct host_path row = {0};
+        job->written[i] = store_find(d->store, TABLE_HOST_PATH, name, &row) == 0 &&
+                          written_file_has_home(&row, m->digest, d->name);
+    }
+}
+
 static bool on_progress(void *arg, const char *text);
 
 static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job *), bool spec)
@@ -140,6 +158,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         for (size_t i = 0; i < job->spec.mounts_n && job->service.id == 0; i++)
             if (mount_travels(&job->spec.mounts[i]))
                 store_get(a->daemon->store, TABLE_SERVICE, a->task.service_id, &job->service);
+        read_written_files(job, a->daemon);
         job->owner = slot_owner_of(&a->task, &a->spec);
         job->beside = (struct task_files){.runtime = job->runtime,
                                           .service = &job->service,
@@ -148,6 +167,7 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
                                           .id = job->id,
                                           .spec = &job->spec,
                                           .volumes = job->volumes,
+                                          .written = job->written,
                                           .progress = on_progress,
                                           .arg = job};
         const struct agent *host = agent_host(a);
@@ -467,6 +487,7 @@ static void work_files(void *arg)
 
 static void done_files(struct agent_job *job)
 {
+    file_watch_on_start(job->agent->daemon->task->files, job->agent); /* they may be new ones */
     agent_on_filed(job->agent, &job->err);
 }
 
@@ -507,6 +528,7 @@ static void work_start(void *arg)
 static void done_start(struct agent_job *job)
 {
     health_learn(job->agent, &job->spec.health);
+    file_watch_on_start(job->agent->daemon->task->files, job->agent);
     agent_on_started(job->agent, &job->err);
 }
 
@@ -620,6 +642,7 @@ static void done_remove(struct agent_job *job)
 {
     if (job->keeps_log)
         stopped_logs_add(reconcile_kept_logs(job->agent->daemon->task->reconcile), &job->log);
+    file_watch_on_removed(job->agent->daemon->task->files, job->agent);
     agent_on_removed(job->agent, &job->err);
 }
 

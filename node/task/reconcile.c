@@ -9,6 +9,7 @@
 #include "node/member/heartbeat.h"
 #include "node/task/container_poll.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/file_watch.h"
 #include "node/task/netsync.h"
 #include "node/task/path_watch.h"
 #include "node/task/standalone.h"
@@ -193,6 +194,7 @@ static void add_agent(struct reconcile *r, const struct task *task)
     struct found *f = take_found(r, a->id);
     if (f) {
         agent_adopt(a, &f->state);
+        file_watch_on_start(r->daemon->task->files, a);
         free(f->id);
         f->id = NULL;
     } else {
@@ -378,6 +380,7 @@ struct reconcile *reconcile_new(struct daemon *d)
     r->survey = storage_survey_new(d);
     r->watch = storage_watch_new(d, r->survey);
     r->paths = path_watch_new(d);
+    d->task->files = file_watch_new(d);
     uv_timer_init(&d->loop, &r->timer);
     uv_fs_event_init(&d->loop, &r->exits);
     r->timer.data = r->exits.data = r;
@@ -405,6 +408,7 @@ void reconcile_stop(struct reconcile *r)
     storage_survey_free(steal(&r->survey));
     container_poll_end(steal(&r->daemon->task->looks));
     path_watch_free(steal(&r->paths));
+    file_watch_free(steal(&r->daemon->task->files));
     uv_close((uv_handle_t *)&r->timer, on_closed);
     uv_close((uv_handle_t *)&r->exits, on_closed);
 }

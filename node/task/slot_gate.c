@@ -323,6 +323,8 @@ static void copy_from(struct agent *a, const struct node *node, const struct slo
 static bool waits_for_node(const struct agent *a, const struct node *node)
 {
     int64_t patience_ms = a->spec.failover_ms;
+    if (patience_ms == 0 && node->planned_stop)
+        patience_ms = SLOT_RESTART_WAIT_MS;
     return node->id != 0 && node->availability != AVAILABLE_DRAIN && patience_ms != 0 &&
            (patience_ms < 0 || daemon_now_ms(a->daemon) - node->status_ms < patience_ms);
 }

@@ -4,9 +4,11 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/fileset.h"
+#include "base/reason.h"
 #include "node/common/volume_files.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
+#include "store/written_file.h"
 
 bool task_files_has(const struct task_files *task, size_t i)
 {
@@ -23,9 +25,23 @@ static int64_t modified_ms(const struct task_files *task, const char *digest)
     return 0;
 }
 
-static int take_copy(const struct task_files *task, const struct mount_spec *m, char **ret_folder,
-                     struct err *err)
+static int check_changes_kept(const struct task_files *task, const struct files_copy *copy,
+                              struct err *err)
 {
+    struct files_copy_check check = {.inotify_fd = -1};
+    files_copy_check(task->runtime, copy, &check);
+    if (check.written)
+        return 0;
+    cleanup_free char *name = written_file_name(copy->stack, copy->source);
+    return err_set_reason(err, ERR_UNAVAILABLE, REASON_STORAGE_MISSING, name,
+                          "its changes to %.70s are gone; to start without them, run "
+                          "'wherry path forget %.100s'",
+                          copy->source, name);
+}
+
+static int take_copy(const struct task_files *task, size_t i, char **ret_folder, struct err *err)
+{
+    const struct mount_spec *m = &task->spec->mounts[i];
     const struct files_copy copy = {.stack = task->stack,
                                     .source = str_or_empty(m->source),
                                     .digest = m->digest,
@@ -35,6 +51,8 @@ static int take_copy(const struct task_files *task, const struct mount_spec *m, 
                                     .modified_ms = modified_ms(task, m->digest),
                                     .progress = task->progress,
                                     .arg = task->arg};
+    if (task->written && task->written[i] && check_changes_kept(task, &copy, err) < 0)
+        return err->code;
     int rv = files_copy_take(task->runtime, &copy, ret_folder, err);
     return rv < 0 ? err_wrap(err, "%.80s", copy.source) : 0;
 }
@@ -85,7 +103,7 @@ int task_files_mount(const struct task_files *task, size_t i, char **ret_path, s
 {
     const struct mount_spec *m = &task->spec->mounts[i];
     cleanup_free char *folder = NULL;
-    int rv = mount_travels(m) ? take_copy(task, m, &folder, err)
+    int rv = mount_travels(m) ? take_copy(task, i, &folder, err)
                               : take_volume(task, m, &task->volumes[i], &folder, err);
     if (rv < 0)
         return rv;

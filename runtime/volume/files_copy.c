@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <pthread.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -78,14 +79,42 @@ static void set_times(const char *dir, int64_t modified_ms)
             set_time(root, set.entries[i - 1].path, seconds);
 }
 
+static bool has_changes(const char *dir, const char *digest);
+
+/* The copy that @copy's user has already, or else one with changes to its version; or NULL. */
+static char *find_inherited(struct runtime *rt, const struct files_copy *copy, const char *key)
+{
+    cleanup_free char *top = str_printf("%s/files", rt->data_dir);
+    char *found = NULL;
+    DIR *all = opendir(top);
+    if (!all)
+        return NULL;
+    bool used = false;
+    for (struct dirent *e; !used && (e = readdir(all));) {
+        if (!str_starts(e->d_name, key))
+            continue;
+        cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
+        cleanup_free char *user = str_printf("%s/users/%s", dir, copy->user);
+        used = file_exists(user);
+        if (used || (!found && has_changes(dir, copy->digest))) {
+            free(found);
+            found = steal(&dir);
+        }
+    }
+    closedir(all);
+    return found;
+}
+
 int files_copy_take(struct runtime *rt, const struct files_copy *copy, char **ret_folder,
                     struct err *err)
 {
     if (!fileset_is_digest(copy->digest))
         return err_set(err, ERR_INVALID, "its files were not uploaded");
     cleanup_free char *key = key_of(copy->stack, copy->source);
-    cleanup_free char *dir = str_printf("%s/files/%s%.*s", rt->data_dir, key, NAME_DIGITS,
-                                        copy->own ? copy->user : copy->digest + strlen("sha256:"));
+    cleanup_free char *dir = copy->writable ? find_inherited(rt, copy, key) : NULL;
+    if (!dir)
+        dir = str_printf("%s/files/%s%.*s", rt->data_dir, key, NAME_DIGITS,
+                         copy->own ? copy->user : copy->digest + strlen("sha256:"));
     cleanup_free char *users = str_printf("%s/users", dir);
     cleanup_free char *stamp = str_printf("%s/stamp", dir);
     cleanup_free char *data = str_printf("%s/data", dir);
@@ -140,6 +169,72 @@ static bool is_written(const char *dir, bool ever)
     return ever && files_count(data, set.n) == set.n; /* the set counts its top folder too */
 }
 
+static char *written_mark(const char *dir, const char *digest)
+{
+    return str_printf("%s/written/%.*s", dir, NAME_DIGITS, digest + strlen("sha256:"));
+}
+
+/* Is @dir a copy of @digest that a program has changed, even if it changed it back since? */
+static bool has_changes(const char *dir, const char *digest)
+{
+    cleanup_free char *stamp = str_printf("%s/stamp", dir);
+    cleanup_free char *noted = written_mark(dir, digest);
+    return files_stamp_is(stamp, digest) && (file_exists(noted) || is_written(dir, false));
+}
+
+static void watch(const char *dir, struct files_copy_check *check)
+{
+    cleanup_free char *stamp = str_printf("%s/stamp", dir);
+    cleanup_fileset struct fileset set = {0};
+    files_stamp_read(stamp, &set);
+    for (size_t i = 0; i < set.n; i++) {
+        if (set.entries[i].kind != FILESET_FILE)
+            continue;
+        cleanup_free char *path = str_printf("%s/data/%s", dir, set.entries[i].path);
+        int descriptor = inotify_add_watch(
+            check->inotify_fd, path, IN_MODIFY | IN_CLOSE_WRITE | IN_ONESHOT | IN_DONT_FOLLOW);
+        check->watched &= descriptor >= 0;
+        if (check->watches_n < FILES_COPY_WATCHES)
+            check->watches[check->watches_n] = descriptor;
+        check->watches_n++;
+    }
+}
+
+void files_copy_check(struct runtime *rt, const struct files_copy *copy,
+                      struct files_copy_check *check)
+{
+    cleanup_free char *top = str_printf("%s/files", rt->data_dir);
+    cleanup_free char *key = key_of(copy->stack, copy->source);
+    DIR *all = fileset_is_digest(copy->digest) ? opendir(top) : NULL;
+    check->watched = check->inotify_fd >= 0;
+    for (struct dirent *e; all && !check->written && (e = readdir(all));) {
+        cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
+        cleanup_free char *stamp = str_printf("%s/stamp", dir);
+        struct err err;
+        if (!str_starts(e->d_name, key) || !files_stamp_is(stamp, copy->digest))
+            continue;
+        check->exists = true;
+        if (check->inotify_fd >= 0)
+            watch(dir, check); /* first, so that no write falls between the two */
+        check->written = has_changes(dir, copy->digest);
+        if (!check->written)
+            continue;
+        cleanup_free char *noted = written_mark(dir, copy->digest);
+        if (mark(dir, "written", &err) < 0 || mark(dir, noted + strlen(dir) + 1, &err) < 0)
+            log_warn("volume", "%s", err.msg);
+    }
+    if (all)
+        closedir(all);
+}
+
+bool files_copy_check_has(const struct files_copy_check *check, int descriptor)
+{
+    bool found = check->watches_n > FILES_COPY_WATCHES;
+    for (size_t i = 0; i < check->watches_n && !found; i++)
+        found = check->watches[i] == descriptor;
+    return found;
+}
+
 char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
                          const char *digest)
 {
@@ -188,12 +283,14 @@ void files_copy_release(struct runtime *rt, const char *user)
     for (struct dirent *e; (e = readdir(all));) {
         cleanup_free char *dir = str_printf("%s/%s", top, e->d_name);
         cleanup_free char *gone = str_printf("%s/" GONE "%s-%s", top, user, e->d_name);
+        cleanup_free char *noted = str_printf("%s/written", dir);
         if (str_starts(e->d_name, GONE))
             trash_remove(rt->trash, dir, NULL);
         if (e->d_name[0] == '.' || str_starts(e->d_name, GONE))
             continue;
         pthread_mutex_lock(&users_lock);
-        bool unused = leave(rt, dir, user), written = unused && is_written(dir, true);
+        bool unused = leave(rt, dir, user);
+        bool written = unused && (file_exists(noted) || is_written(dir, true));
         /* Renamed first: half a copy with its stamp would pass for a whole one. */
         bool taken = unused && !written && rename(dir, gone) == 0;
         pthread_mutex_unlock(&users_lock);

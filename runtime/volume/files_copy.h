@@ -7,10 +7,12 @@
  *                                stamp       files_sync.h
  *                                users/ID    one for each container that mounts the copy
  *                                writable    some container may have written to it
+ *                                written/SET a program was seen to change this version
  *
  * KEY stands for the stack and the path in its Compose file. Containers share the copy of a set, so
  * VERSION is its digest; a container whose files change while it runs has its own, named by its id.
- * A copy is deleted with its last user, unless a program wrote to it. Blocking; any thread.
+ * A copy is deleted with its last user, unless a program wrote to it: then the next container that
+ * may write to that version gets it. Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_VOLUME_FILES_COPY_H
 #define WHERRY_RUNTIME_VOLUME_FILES_COPY_H
@@ -44,5 +46,26 @@ void files_copy_release(struct runtime *rt, const char *user);
  * frees it. */
 char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
                          const char *digest);
+
+enum {
+    FILES_COPY_WATCHES = 4,
+};
+
+struct files_copy_check {
+    int inotify_fd; /* in: gets a one-shot watch on each file, unless it is negative */
+    bool exists;
+    bool written;
+    bool watched; /* the next write will be an event */
+    int watches[FILES_COPY_WATCHES];
+    size_t watches_n; /* may be more than were kept */
+};
+
+/* Find out whether a program has changed a copy of @copy's stack, source and digest. If so, that is
+ * noted on disk, and the copy counts as written from then on. */
+void files_copy_check(struct runtime *rt, const struct files_copy *copy,
+                      struct files_copy_check *check);
+
+/* True when the inotify watch @descriptor may be one that @check added. Pure. */
+bool files_copy_check_has(const struct files_copy_check *check, int descriptor);
 
 #endif

@@ -184,6 +184,41 @@ int apply_path_report(struct apply *apply, const struct change_path_report *chan
     return 0;
 }
 
+/* Homes are kept for two versions of the file, so that a rollback finds its changes. */
+static void remove_old_versions(struct host_path *row, const char *digest)
+{
+    const char *previous = NULL;
+    for (size_t i = row->homes_n; i-- > 0;) {
+        const char *other = row->homes[i].digest;
+        if (str_equal(other, digest) || (previous && str_equal(other, previous)))
+            continue;
+        if (previous)
+            remove_home(row, i);
+        else
+            previous = other;
+    }
+}
+
+int apply_file_written(struct apply *apply, const struct change_file_written *change,
+                       struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_free char *name = written_file_name(change->stack, change->source);
+    if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0)
+        return err->code;
+    if (!written_file_is_name(name) || !fileset_is_digest(str_or_empty(change->digest)))
+        return err_set(err, ERR_INVALID, "invalid project file '%.150s'", name);
+    cleanup_of(host_path) struct host_path row = load(apply, name);
+    if (written_file_has_home(&row, change->digest, node.name))
+        return 0;
+    remove_old_versions(&row, change->digest);
+    LIST_ADD(row.homes) = (struct path_home){
+        .node = str_copy(node.name), .held_data = true, .digest = str_copy(change->digest)};
+    save(apply, &row);
+    apply_event(apply, "volume", name, "was changed on %s, where its tasks now stay", node.name);
+    return 0;
+}
+
 /* --- a user's choice -------------------------------------------------------------------------- */
 
 static bool is_up(struct apply *apply, int64_t node_id)
@@ -266,11 +301,30 @@ static size_t set_home(struct apply *apply, const char *path, const char *node)
     return found;
 }
 
+static int forget_file(struct apply *apply, const struct change_path_home *change, struct err *err)
+{
+    cleanup_of(host_path) struct host_path row = load(apply, change->path);
+    if (row.id == 0)
+        return err_set(err, ERR_NOTFOUND, "no such project file: %.150s (see 'wherry path ls')",
+                       row.path);
+    if (*str_or_empty(change->node))
+        return err_set(err, ERR_INVALID,
+                       "the changes to %.100s cannot be moved; copy them into the project with "
+                       "'wherry container cp', and deploy it again",
+                       row.path);
+    remove_homes(&row);
+    save(apply, &row);
+    apply_event(apply, "volume", row.path, "its home was forgotten");
+    return 0;
+}
+
 int apply_path_home(struct apply *apply, const struct change_path_home *change, struct err *err)
 {
     cleanup_of(node) struct node node = {0};
     cleanup_free char *path = host_path_clean(change->path);
     const char *name = str_or_empty(change->node);
+    if (written_file_is_name(change->path))
+        return forget_file(apply, change, err);
     if (*str_or_empty(change->path) != '/')
         return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be absolute",
                        str_or_empty(change->path));

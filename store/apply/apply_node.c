@@ -378,6 +378,7 @@ int apply_node_status(struct apply *apply, const struct change_node_status *chan
     if (node.status != change->status) {
         node.status = change->status;
         node.status_ms = apply->now_ms;
+        node.planned_stop = change->planned_stop;
         apply_put(apply, TABLE_NODE, &node);
         apply_event(apply, "node", node.name, "is %s", node_status_names[node.status]);
     }

@@ -212,6 +212,36 @@ static void who_beats_stays_up_and_is_answered(void **state)
     assert_int_equal(answers, 2 * 20000 / STEP_MS);
 }
 
+static void hear_stopping(int64_t from)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    record_encode(&beat_type, &(struct beat){.stopping = true}, &out);
+    heartbeat_on_message(beats, from, out.data, out.len);
+}
+
+static bool stop_was_planned(int64_t id)
+{
+    cleanup_of(node) struct node node = {0};
+    assert_int_equal(store_get(d.store, TABLE_NODE, id, &node), 0);
+    return node.planned_stop;
+}
+
+static void a_stop_is_planned_if_it_was_announced_and_the_daemon_has_not_come_back(void **state)
+{
+    (void)state;
+    must(world, CHANGE_LEVEL_RAISE, &(struct change_level_raise){LEVEL_KNOWN});
+    hear_stopping(2); /* before this node leads */
+    hear_stopping(3);
+    heartbeat_on_leader(beats, true);
+    live(500, "3");
+    live(3000, "");
+    assert_false(is_up(2) || is_up(3));
+    assert_true(stop_was_planned(2));
+    assert_false(stop_was_planned(3));
+    live(500, "2");
+    assert_false(stop_was_planned(2));
+}
+
 static void who_is_silent_is_down_and_comes_back(void **state)
 {
     (void)state;
@@ -346,6 +376,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(who_beats_stays_up_and_is_answered),
         TEST(who_is_silent_is_down_and_comes_back),
+        TEST(a_stop_is_planned_if_it_was_announced_and_the_daemon_has_not_come_back),
         TEST(the_judge_does_not_wait_for_its_next_beat),
         TEST(a_new_leader_gives_each_one_time_to_live),
         TEST(a_new_leader_raises_nobody_it_has_not_heard),

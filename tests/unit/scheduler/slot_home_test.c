@@ -80,6 +80,52 @@ static void tasks_fail_over_when_the_node_with_the_data_is_down(void **state)
     world_free(w);
 }
 
+/* The number of tasks that are created elsewhere in the next plan, @ms after n3 went down. */
+static size_t failovers_after(struct world *w, int64_t ms)
+{
+    struct plan plan;
+    size_t n = 0;
+    w->nodes[2].status = NODE_DOWN;
+    w->nodes[2].status_ms = w->now_ms - ms;
+    world_plan(w, &plan);
+    for (size_t i = 0; i < plan.steps_n; i++)
+        n += plan.steps[i].kind == STEP_CREATE;
+    plan_release(&plan);
+    return n;
+}
+
+static void only_tasks_with_data_wait_for_a_daemon_that_stopped_on_purpose(void **state)
+{
+    (void)state;
+    struct world *w = world_with_data();
+    world_settle(w);
+    assert_int_equal(failovers_after(w, 0), 2);
+    w->nodes[2].planned_stop = true;
+    assert_int_equal(failovers_after(w, SLOT_RESTART_WAIT_MS - 1), 0);
+    assert_int_equal(failovers_after(w, SLOT_RESTART_WAIT_MS), 2);
+    rows[0].unused = true;
+    assert_int_equal(failovers_after(w, 0), 1);
+    world_free(w);
+}
+
+static void during_an_upgrade_all_tasks_wait_and_host_path_writers_without_a_limit(void **state)
+{
+    (void)state;
+    struct mount_spec mount = {.kind = MOUNT_BIND, .source = S("/srv/db"), .target = S("/data")};
+    struct world *w = world_with_data();
+    world_settle(w);
+    w->slot_data_n = 0;
+    w->upgrading = true;
+    assert_int_equal(failovers_after(w, SLOT_RESTART_WAIT_MS - 1), 0);
+    assert_int_equal(failovers_after(w, SLOT_RESTART_WAIT_MS), 2);
+    w->services[0].spec.mounts = &mount;
+    w->services[0].spec.mounts_n = 1;
+    assert_int_equal(failovers_after(w, (int64_t)1000 * SLOT_RESTART_WAIT_MS), 0);
+    w->services[0].spec.mounts = NULL;
+    w->services[0].spec.mounts_n = 0;
+    world_free(w);
+}
+
 static void data_that_is_no_longer_mounted_binds_nobody(void **state)
 {
     (void)state;
@@ -97,6 +143,8 @@ int main(void)
         cmocka_unit_test(a_start_first_update_stays_with_the_data_and_never_overlaps),
         cmocka_unit_test(a_crash_loop_does_not_leave_the_data),
         cmocka_unit_test(tasks_fail_over_when_the_node_with_the_data_is_down),
+        cmocka_unit_test(only_tasks_with_data_wait_for_a_daemon_that_stopped_on_purpose),
+        cmocka_unit_test(during_an_upgrade_all_tasks_wait_and_host_path_writers_without_a_limit),
         cmocka_unit_test(data_that_is_no_longer_mounted_binds_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

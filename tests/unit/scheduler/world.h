@@ -47,6 +47,7 @@ struct world {
     size_t volumes_n;
     const struct slot_data *slot_data;
     size_t slot_data_n;
+    bool upgrading;
     struct job_run runs[64];
     size_t runs_n;
     struct outage outages[16];
@@ -130,6 +131,7 @@ static inline void world_plan(const struct world *w, struct plan *plan)
                         .volumes = w->volumes,
                         .volumes_n = w->volumes_n,
                         .slot_data = w->slot_data,
+                        .upgrading = w->upgrading,
                         .slot_data_n = w->slot_data_n,
                         .runs = w->runs,
                         .runs_n = w->runs_n,

@@ -14,6 +14,7 @@ shared    | volume | data:/data                   | yes | {data: {}}
 bind      | volume | data:/data                   | no  | {data: {driver_opts: {type: none, o: bind, device: DISK/bind}}}
 directory | volume | ./data:/data                 | no  | {}
 uploaded  | volume | ./data:/data                 | no  | {}
+file      | volume | ./data/journal:/data/journal | no  | {}
 path      | host   | DISK/path:/data              | no  | {}
 paths     | host   | DISK/paths:/data             | yes | {}
 anonymous | slot   | /data                        | no  | {}

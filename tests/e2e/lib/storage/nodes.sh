@@ -3,8 +3,8 @@
 # shellcheck disable=SC2154,SC2034,SC2016 # the files share variables, and run scripts elsewhere
 #
 # Nodes with their own disks, after tests/e2e/lib.sh. The nodes of a lab normally share this machine's
-# files. Here each has a mount namespace, in which $disk is its own ext4 file system. Its volumes are on
-# that disk too.
+# files. Here each has a mount namespace, in which $disk is its own ext4 file system. Its volumes and its
+# copies of project files are on that disk too.
 #
 #   begin_nodes NAME BINARIES     three nodes in a cluster, running the binaries in that directory
 #   node_boot N [late]            power on; with "late", the disk is not mounted yet
@@ -31,8 +31,8 @@ disk_new() {
 }
 
 disk_mount() {
-    on_node "$1" sh -ec 'mount -o loop "$1" "$2"; mkdir -p "$2/volumes" "$3"; mount --bind "$2/volumes" "$3"' - \
-        "$LAB_DATA/disk-$1" "$disk" "$LAB_DATA/$1/volumes"
+    on_node "$1" sh -ec 'mount -o loop "$1" "$2"; for dir in volumes files; do
+        mkdir -p "$2/$dir" "$3/$dir"; mount --bind "$2/$dir" "$3/$dir"; done' - "$LAB_DATA/disk-$1" "$disk" "$LAB_DATA/$1"
 }
 
 # The namespace drops the mounts of other labs, or it would keep their file systems busy.

@@ -18,7 +18,7 @@ stop_start      kept        kept        kept        check
 prune           kept        kept        kept        long
 redeploy        kept        kept        kept        check
 docker_api      kept        kept        kept        long
-daemon_restart  kept        kept        kept,told   long
+daemon_restart  kept        kept        kept        long
 rebalance       kept        kept        kept        long
 late_mount      waits       waits       waits,told  check
 reboot          kept        kept        kept,told   long
