@@ -5,6 +5,8 @@
 #include "base/clock.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
+#include "cli/machine/task_hold.h"
+#include "store/storage.h"
 
 #include <unistd.h>
 
@@ -23,6 +25,8 @@ static int await(struct machine *m, condition_cb holds, const void *arg, int64_t
             failed_ms = clock_boot_ms();
         else if (clock_boot_ms() - failed_ms >= steady_ms)
             return 0;
+        if (task_hold_is_interrupted())
+            return err_set(err, ERR_CANCELED, "interrupted");
         if (failed_ms > end_ms)
             return err_wrap(err, "after %s s", m->fleet->seconds);
     }
@@ -167,6 +171,37 @@ static bool may_have_volume(struct cli *cli, const struct task_info *t, const st
                      &ignored) == 0)
             return image.volumes_n > 0;
     return true;
+}
+
+static bool writes_unbound(const struct spec *spec)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (!spec->mounts[i].read_only &&
+            storage_of_mount(&spec->mounts[i], NULL) != STORAGE_VOLUME)
+            return true;
+    return false;
+}
+
+int restart_safety_has_unbound_data(struct machine *m, bool *ret_has, struct err *err)
+{
+    struct cli *cli = m->fleet->cli;
+    cleanup_of(task_list_reply) struct task_list_reply list = {0};
+    bool has = false;
+    if (cli_call(cli, "task.list", &(struct filter_request){0}, &list, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < list.tasks_n && !has; i++) {
+        const struct task_info *t = &list.tasks[i];
+        cleanup_of(service_info) struct service_info service = {0};
+        struct err ignored;
+        if (!str_equal(t->node, m->name) || !str_equal(t->desired, "run"))
+            continue;
+        has = cli_call(cli, "service.inspect", &(struct name_request){t->service}, &service,
+                       &ignored) < 0 ||
+              (!mode_is_global(service.spec.mode) &&
+               (writes_unbound(&service.spec) || may_have_volume(cli, t, &service.spec)));
+    }
+    *ret_has = has;
+    return 0;
 }
 
 static int move(struct machine *m, const struct task_info *t, struct err *err)

@@ -22,6 +22,10 @@ int restart_safety_note(struct cli *cli, struct service_list_reply *ret, struct 
 int restart_safety_vacate(struct machine *m, const struct service_list_reply *before,
                           struct err *err);
 
+/* Find out whether a task on @m may have data that does not keep it there in every release: in an
+ * anonymous volume, a VOLUME of its image, a host path or a project file. */
+int restart_safety_has_unbound_data(struct machine *m, bool *ret_has, struct err *err);
+
 /* After a restart: wait until @m is up, the services that were well @before are well, and both have
  * lasted for @steady_ms with the same daemon. The error names what is not so. */
 int restart_safety_await(struct machine *m, const struct service_list_reply *before,

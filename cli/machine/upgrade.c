@@ -7,6 +7,7 @@
 #include "cli/machine/offline_bundle.h"
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
+#include "cli/machine/task_hold.h"
 
 enum {
     STEADY_MS = 3000,
@@ -26,6 +27,7 @@ struct upgrade {
     const struct upgrade_options *options;
     struct binaries programs;
     struct service_list_reply before;
+    struct task_hold hold;
     struct machine *switched[FLEET_MAX];
     size_t switched_n;
 };
@@ -62,7 +64,8 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
         ssh_step(m, LIST("call", "backup", "--force", BACKUP), err) < 0)
         return err_wrap(err, "back up the cluster state");
     if (restart_safety_ask_key(m, err) < 0 || ssh_step(m, LIST("keep"), err) < 0 ||
-        (!o->no_drain && restart_safety_vacate(m, &u->before, err) < 0))
+        (!o->no_drain && restart_safety_vacate(m, &u->before, err) < 0) ||
+        task_hold_node(&u->hold, m, err) < 0)
         return err->code;
     machine_say(m, "restarting with %s", m->staged->version);
     if (ssh_step(m, LIST("switch", m->fleet->seconds), err) < 0)
@@ -70,6 +73,7 @@ static int upgrade_one(struct machine *m, void *arg, struct err *err)
     u->switched[u->switched_n++] = m;
     if (restart_safety_await(m, &u->before, o->steady_ms ? o->steady_ms : STEADY_MS, err) < 0)
         return err->code;
+    task_hold_release_node(&u->hold);
     machine_say(m, "upgraded to %s", m->facts.version);
     return 0;
 }
@@ -102,9 +106,12 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
     }
     while (u->switched_n > 0) {
         struct machine *m = u->switched[--u->switched_n];
+        /* The faulty node is held already. A hold that fails must not stop the rollback. */
+        if (m != faulty && task_hold_node(&u->hold, m, err) < 0)
+            cli_warn("tasks of %s may fail over: %s", m->name, err->msg);
         machine_say(m, "rolling back");
         if (ssh_step(m, LIST("back", m->fleet->seconds), err) < 0 ||
-            restart_safety_await(m, &none, 0, err) < 0)
+            restart_safety_await(m, &none, u->hold.paused_n > 0 ? STEADY_MS : 0, err) < 0)
             return err_wrap(err, "upgrade stopped, and %s could not be rolled back", m->name);
         machine_say(m, "rolled back to %s", m->facts.version);
     }
@@ -114,20 +121,31 @@ static int go_back(struct upgrade *u, struct machine *faulty, int64_t level, str
 }
 
 /* The leader goes last, so that it changes only once. */
+static int upgrade_each(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
+                        int64_t level, struct err *err)
+{
+    for (int leaders = 0; leaders <= 1; leaders++)
+        for (size_t i = 0; i < fleet->n; i++) {
+            struct machine *m = fleet->machines[i];
+            const struct node_info *member = cluster_access_member(a, m->name);
+            if (member && member->leader == leaders && machine_do(m, upgrade_one, u) < 0)
+                return task_hold_is_interrupted() ? err_set(err, ERR_CANCELED, "interrupted")
+                                                  : go_back(u, m, level, err);
+        }
+    return 0;
+}
+
 static int roll(struct fleet *fleet, const struct cluster_access *a, struct upgrade *u,
                 struct err *err)
 {
     int64_t level = 0;
     if (read_level(a->cli, &level, err) < 0 || restart_safety_note(a->cli, &u->before, err) < 0)
         return err->code;
-    for (int leaders = 0; leaders <= 1; leaders++)
-        for (size_t i = 0; i < fleet->n; i++) {
-            struct machine *m = fleet->machines[i];
-            const struct node_info *member = cluster_access_member(a, m->name);
-            if (member && member->leader == leaders && machine_do(m, upgrade_one, u) < 0)
-                return go_back(u, m, level, err);
-        }
-    return 0;
+    int rv = task_hold_begin(&u->hold, a->cli, level, err);
+    if (rv == 0)
+        rv = upgrade_each(fleet, a, u, level, err);
+    task_hold_end(&u->hold);
+    return rv;
 }
 
 static int choose(struct fleet *fleet, const struct cluster_access *a, int n, char **names,

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/machine/task_hold.h"
+
+#include "base/base.h"
+#include "cli/machine/restart_safety.h"
+#include "store/slot_data.h"
+
+static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
+static volatile sig_atomic_t received;
+
+static void on_signal(int number)
+{
+    received = number;
+}
+
+static int set_rebalance(struct cli *cli, bool on, struct err *err)
+{
+    const struct cluster_set_request request = {.set_rebalance = true, .rebalance = on};
+    return cli_call(cli, "cluster.set", &request, &(struct empty){0}, err);
+}
+
+static int set_availability(struct cli *cli, char *node, char *availability, struct err *err)
+{
+    cleanup_of(node_change_reply) struct node_change_reply reply = {0};
+    const struct node_set_request request = {
+        .name = node, .availability = availability, .yes = true};
+    return cli_call(cli, "node.set", &request, &reply, err);
+}
+
+int task_hold_begin(struct task_hold *hold, struct cli *cli, int64_t level, struct err *err)
+{
+    cleanup_of(cluster_info) struct cluster_info info = {0};
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+    *hold = (struct task_hold){.cli = cli};
+    for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
+        sigaction(signals[i], NULL, &hold->old_actions[i]);
+        if (hold->old_actions[i].sa_handler != SIG_IGN) /* as under nohup */
+            sigaction(signals[i], &action, NULL);
+    }
+    if (level >= SLOT_DATA_LEVEL)
+        return 0;
+    if (cli_call(cli, "cluster.inspect", &(struct empty){0}, &info, err) < 0)
+        return err->code;
+    hold->stopped_rebalancing = info.rebalance;
+    return info.rebalance ? set_rebalance(cli, false, err) : 0;
+}
+
+int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err)
+{
+    cleanup_of(node_list_reply) struct node_list_reply list = {0};
+    bool at_risk = false;
+    task_hold_release_node(hold);
+    if (restart_safety_has_unbound_data(m, &at_risk, err) < 0 ||
+        (at_risk && cli_call(hold->cli, "node.list", &(struct empty){0}, &list, err) < 0))
+        return err->code;
+    for (size_t i = 0; i < list.nodes_n; i++) {
+        const struct node_info *node = &list.nodes[i];
+        if (str_equal(node->name, m->name) || !str_equal(node->availability, "active") ||
+            str_equal(node->role, "witness"))
+            continue;
+        if (hold->paused_n == 0)
+            machine_say(m, "pausing the other nodes, so that its tasks stay with their data");
+        LIST_ADD(hold->paused) = str_copy(node->name); /* a call that fails may still take effect */
+        if (set_availability(hold->cli, node->name, (char[]){"pause"}, err) < 0)
+            return err_wrap(err, "pause %s", node->name);
+    }
+    return 0;
+}
+
+void task_hold_release_node(struct task_hold *hold)
+{
+    for (size_t i = 0; i < hold->paused_n; i++) {
+        cleanup_free char *node = hold->paused[i];
+        struct err err;
+        if (set_availability(hold->cli, node, (char[]){"active"}, &err) < 0)
+            cli_warn("%s is still paused (%s); run 'wherry node activate %s'", node, err.msg, node);
+    }
+    free(steal(&hold->paused));
+    hold->paused_n = 0;
+}
+
+bool task_hold_is_interrupted(void)
+{
+    return received != 0;
+}
+
+void task_hold_end(struct task_hold *hold)
+{
+    struct err err;
+    task_hold_release_node(hold);
+    if (hold->stopped_rebalancing && set_rebalance(hold->cli, true, &err) < 0)
+        cli_warn("rebalancing is still off (%s); run 'wherry cluster set rebalance=on'", err.msg);
+    for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
+        sigaction(signals[i], &hold->old_actions[i], NULL);
+    if (received != 0)
+        raise(received);
+}
