@@ -291,13 +291,11 @@ static bool is_loop(const ldns_rr_list *aliases, const ldns_rdf *name)
     return n >= ALIASES_MAX;
 }
 
-/* A name of one label or of our domain is ours or nobody's; and who may not go outside does not ask
- * there. */
+/* A name of our domain is ours or nobody's; and who may not go outside does not ask there. */
 static bool is_shut(const struct dns_asker *asker, const ldns_rdf *name)
 {
     cleanup_free char *text = text_of(name);
-    return ldns_dname_label_count(name) == 1 || (text && cut_domain(text)) ||
-           names_is_shut_in(asker->dns->names, asker->from.sin_addr);
+    return (text && cut_domain(text)) || names_is_shut_in(asker->dns->names, asker->from.sin_addr);
 }
 
 bool dns_answer(const struct dns_asker *asker, const ldns_pkt *query, ldns_rr_list **ret_aliases)

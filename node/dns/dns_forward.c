@@ -14,6 +14,7 @@ enum {
     QUERIES_MAX = 256,
     QUERIES_EACH_MAX = 64, /* of one asker: a task that asks without end leaves room for others */
     ASK_MS = 2000,         /* one resolver */
+    SEARCH_ASK_MS = 1000,  /* … in a search, which must not keep its asker long while offline */
     RESOLVERS_MAX = 3,
     REMEMBERED_MAX = 512,
     REMEMBERED_BYTES_MAX = 4096, /* of one answer */
@@ -36,8 +37,15 @@ struct query {
     ldns_pkt *asked; /* as it came to us */
     ldns_rr_list *aliases;
     ldns_rr *question;
+    /* A name of one label is searched for here and not by the container's resolv.conf, where
+     * musl would not find it, and glibc would go on to other servers with a service's name. */
+    bool searches;
+    struct search_list search;
+    size_t searched; /* names tried so far: one in each domain, then the label alone */
+    bool exists;     /* one of them does, without records of this type */
     char key[KEY_BYTES];
     struct sockaddr_storage resolvers[RESOLVERS_MAX];
+    char first_resolver[INET6_ADDRSTRLEN];
     size_t resolvers_n, tried;
     uint16_t id;
     uint8_t *wire; /* what they are asked, after two bytes for its length */
@@ -209,13 +217,31 @@ static void pass_on(struct query *q, const ldns_pkt *said)
     ldns_pkt_free(answer);
 }
 
+/* A search that finds nothing is no failure: most are for a service that is not deployed yet. */
 static void fail(struct query *q)
 {
-    ldns_pkt *answer = dns_answer_new(q->asked, LDNS_RCODE_SERVFAIL);
+    ldns_pkt *answer = dns_answer_new(q->asked, !q->searches ? LDNS_RCODE_SERVFAIL
+                                                : q->exists  ? LDNS_RCODE_NOERROR
+                                                             : LDNS_RCODE_NXDOMAIN);
     ldns_pkt_set_aa(answer, false);
     dns_send_packet(&q->asker, answer);
     ldns_pkt_free(answer);
     end(q);
+}
+
+static void search_next(struct query *q);
+
+/* Pass on what was @said and end, or go on with the search. */
+static void conclude(struct query *q, const ldns_pkt *said)
+{
+    bool exists = ldns_pkt_get_rcode(said) == LDNS_RCODE_NOERROR;
+    if (!q->searches || (exists && (ldns_pkt_ancount(said) > 0 || ldns_pkt_tc(said)))) {
+        pass_on(q, said);
+        end(q);
+        return;
+    }
+    q->exists |= exists;
+    search_next(q);
 }
 
 static bool answer_remembered(struct query *q)
@@ -230,7 +256,7 @@ static bool answer_remembered(struct query *q)
     age(ldns_pkt_answer(packet), seconds);
     age(ldns_pkt_authority(packet), seconds);
     age(ldns_pkt_additional(packet), seconds);
-    pass_on(q, packet);
+    conclude(q, packet);
     ldns_pkt_free(packet);
     return true;
 }
@@ -263,8 +289,7 @@ static bool take(struct query *q, const uint8_t *wire, size_t len)
     } else if (fine) {
         q->forwards->good = q->resolvers[q->tried - 1];
         remember(q, packet, wire, len);
-        pass_on(q, packet);
-        end(q);
+        conclude(q, packet);
     }
     ldns_pkt_free(packet);
     return fine;
@@ -399,7 +424,7 @@ static void ask_next(struct query *q)
     const struct sockaddr *resolver = (const struct sockaddr *)&q->resolvers[q->tried++];
     bool asked = q->asker.connection ? connect_tcp(q, resolver) : ask_by_udp(q, resolver);
     /* Where there is no way to it the next one's turn comes at once. */
-    uv_timer_start(&q->timer, on_time_out, asked ? ASK_MS : 0, 0);
+    uv_timer_start(&q->timer, on_time_out, !asked ? 0 : q->searches ? SEARCH_ASK_MS : ASK_MS, 0);
 }
 
 /* Who answered last is asked first. */
@@ -453,15 +478,52 @@ static bool make_wire(struct query *q)
 static void make_key(struct query *q)
 {
     char *name = ldns_rdf2str(ldns_rr_owner(q->question));
-    char server[INET6_ADDRSTRLEN] = "";
-    if (q->resolvers_n > 0)
-        uv_ip_name((const struct sockaddr *)&q->resolvers[0], server, sizeof(server));
     for (char *c = name; c && *c; c++)
         *c = (char)tolower((unsigned char)*c);
     snprintf(q->key, sizeof(q->key), "%s %d %d%d%d%d %s", str_or_empty(name),
              ldns_rr_get_type(q->question), ldns_pkt_edns(q->asked), ldns_pkt_edns_do(q->asked),
-             ldns_pkt_cd(q->asked), q->asker.connection != NULL, server);
+             ldns_pkt_cd(q->asked), q->asker.connection != NULL, q->first_resolver);
     free(name);
+}
+
+/* Find the answer to q->question. */
+static void resolve(struct query *q)
+{
+    make_key(q);
+    sort_resolvers(q);
+    free(steal(&q->wire));
+    q->tried = 0;
+    if (answer_remembered(q))
+        return;
+    if (make_wire(q))
+        ask_next(q);
+    else
+        fail(q);
+}
+
+/* The asker is told where its name was found by an alias. */
+static void search_next(struct query *q)
+{
+    const ldns_rdf *label = ldns_rr_owner(ldns_rr_list_rr(ldns_pkt_question(q->asked), 0));
+    ldns_rr *alias = NULL;
+    if (q->searched > q->search.n) {
+        fail(q);
+        return;
+    }
+    ldns_rr_free(ldns_rr_list_pop_rr(q->aliases));
+    while (!alias && q->searched++ < q->search.n) {
+        cleanup_free char *name = ldns_rdf2str(label);
+        cleanup_free char *line =
+            str_printf("%s %d IN CNAME %s%s.", str_or_empty(name), DNS_TTL_S, str_or_empty(name),
+                       q->search.domains[q->searched - 1]);
+        if (ldns_rr_new_frm_str(&alias, line, DNS_TTL_S, NULL, NULL) != LDNS_STATUS_OK)
+            alias = NULL;
+    }
+    if (alias)
+        ldns_rr_list_push_rr(q->aliases, alias);
+    ldns_rdf_deep_free(ldns_rr_owner(q->question));
+    ldns_rr_set_owner(q->question, ldns_rdf_clone(alias ? ldns_rr_rdf(alias, 0) : label));
+    resolve(q);
 }
 
 /* Give @q its handles, and its place among the others. */
@@ -502,13 +564,16 @@ void dns_forward(const struct dns_asker *asker, const ldns_pkt *query, ldns_rr_l
     dns_hold(asker);
     q->resolvers_n =
         resolvers_for(asker->dns->daemon, asker->from.sin_addr, q->resolvers, RESOLVERS_MAX);
-    make_key(q);
-    sort_resolvers(q);
+    if (q->resolvers_n > 0)
+        uv_ip_name((const struct sockaddr *)&q->resolvers[0], q->first_resolver,
+                   sizeof(q->first_resolver));
     begin(f, q);
-    if (answer_remembered(q))
-        end(q);
-    else if (!make_wire(q))
-        fail(q);
+    q->searches = n == 0 && ldns_dname_label_count(ldns_rr_owner(q->question)) == 1;
+    const ldns_rr_type type = ldns_rr_get_type(q->question);
+    if (q->searches && (type == LDNS_RR_TYPE_A || type == LDNS_RR_TYPE_AAAA))
+        resolvers_search_for(asker->dns->daemon, asker->from.sin_addr, &q->search);
+    if (q->searches)
+        search_next(q);
     else
-        ask_next(q);
+        resolve(q);
 }

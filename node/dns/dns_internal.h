@@ -71,7 +71,8 @@ ldns_pkt *dns_answer_new(const ldns_pkt *query, ldns_pkt_rcode code);
 bool dns_answer(const struct dns_asker *asker, const ldns_pkt *query, ldns_rr_list **ret_aliases);
 
 /* Ask others, in the asker's place. @aliases (owned here) are told before what they say of the name
- * that the last one stands for. */
+ * that the last one stands for. A name of one label is asked for in each of the node's search
+ * domains, then as it is. */
 void dns_forward(const struct dns_asker *asker, const ldns_pkt *query, ldns_rr_list *aliases);
 
 struct dns_forwards *dns_forwards_new(struct dns *dns);

@@ -52,10 +52,11 @@ struct question {
     char *labels[LABELS_MAX];
     size_t n;
     const char *service;
-    int64_t slot;      /* 0: any */
-    const char *stack; /* NULL: the asker's */
-    bool tasks;        /* its tasks, whatever its address */
-    int64_t port;      /* of "_PORT._PROTO."; 0: any */
+    int64_t slot;               /* 0: any */
+    const char *stack;          /* NULL: the asker's */
+    bool tasks;                 /* its tasks, whatever its address */
+    int64_t port;               /* of "_PORT._PROTO."; 0: any */
+    struct named_task narrowed; /* after ".NETWORK": the asker, as if it were only in that one */
 };
 
 static bool is_number(const char *s)
@@ -114,6 +115,7 @@ static size_t parse_port(struct question *q)
 struct meant {
     const struct named_service *services[SERVICES_MAX];
     size_t n;
+    const char *alias; /* that they were found by; else NULL */
 };
 
 static void add_meant(struct meant *meant, const struct named_service *service)
@@ -178,8 +180,10 @@ static void find_aliases(const struct names *names, const struct named_task *ask
     for (; low < names->aliases_n && strcmp(names->aliases[low].alias, alias) == 0; low++) {
         const struct named_alias *a = &names->aliases[low];
         if (a->service != SIZE_MAX && is_in(asker, a->network_id) &&
-            (!stack || strcmp(names->services[a->service].stack, stack) == 0))
+            (!stack || strcmp(names->services[a->service].stack, stack) == 0)) {
             add_meant(meant, &names->services[a->service]);
+            meant->alias = a->alias;
+        }
     }
 }
 
@@ -188,6 +192,7 @@ static void find_meant(const struct names *names, const struct named_task *asker
                        struct question *q, size_t first, struct meant *meant)
 {
     meant->n = 0;
+    meant->alias = NULL;
     if (!parse_service(q, first))
         return;
     const char *own = asker ? asker->stack : NULL;
@@ -276,16 +281,52 @@ static void add_unhealthy(const struct names *names, const struct named_task *as
         }
 }
 
+static bool has_alias(const struct names *names, size_t service, const char *alias,
+                      int64_t network_id)
+{
+    for (size_t i = 0; i < names->aliases_n; i++)
+        if (names->aliases[i].service == service && names->aliases[i].network_id == network_id &&
+            strcmp(names->aliases[i].alias, alias) == 0)
+            return true;
+    return false;
+}
+
+/* The address at which others reach the asker by @alias, or with NULL by its service's name. A
+ * macvlan network, where the service has no address, comes last. */
+static const struct named_address *own_address(const struct names *names,
+                                               const struct named_task *asker, const char *alias)
+{
+    const struct named_service *s = &names->services[asker->service];
+    const struct named_address *first = NULL;
+    for (size_t i = 0; i < asker->addresses_n; i++) {
+        const struct named_address *a = &asker->addresses[i];
+        if (alias && !has_alias(names, asker->service, alias, a->network_id))
+            continue;
+        for (size_t k = 0; k < s->addresses_n; k++)
+            if (s->addresses[k].network_id == a->network_id)
+                return a;
+        first = first ? first : a;
+    }
+    return first;
+}
+
 static void add_service(const struct names *names, const struct named_task *asker,
-                        const struct named_service *s, const struct question *q,
+                        const struct named_service *s, const struct question *q, const char *alias,
                         struct name_answer *ret)
 {
     const struct named_address *a = shared(asker, s->addresses, s->addresses_n);
-    if (q->slot || q->tasks || !a) {
+    const bool is_own = asker && asker->service == (size_t)(s - names->services) && !q->tasks &&
+                        (!q->slot || q->slot == asker->slot);
+    const struct named_address *own = is_own ? own_address(names, asker, alias) : NULL;
+    if (own && (q->slot || s->one_replica)) {
+        add_task(names, asker, own, 0, ret);
+    } else if (q->slot || q->tasks || !a) {
         const size_t before = ret->n;
         add_tasks(names, asker, s, q, false, ret);
         if (ret->n == before && (!q->tasks || s->image_check))
             add_unhealthy(names, asker, s, q->slot, ret);
+        if (ret->n == before && own) /* it runs before the state says so */
+            add_task(names, asker, own, 0, ret);
     } else if (ret->n < NAMES_MAX) {
         struct name_item *item = &ret->items[ret->n++];
         *item = (struct name_item){.address = a->address, .address6 = a->address6};
@@ -299,7 +340,7 @@ static int compare_node_name(const void *key, const void *node)
 }
 
 /* A member by its name, alone or before ".node". Names of members may have dots. */
-static bool find_node(const struct names *names, const char *whole, struct name_answer *ret)
+static const struct named_node *named_node(const struct names *names, const char *whole)
 {
     char name[NAME_BYTES];
     size_t len = strlen(whole);
@@ -307,10 +348,14 @@ static bool find_node(const struct names *names, const char *whole, struct name_
     str_fill(name, sizeof(name), whole);
     if (suffix)
         name[len - strlen(".node")] = '\0';
-    const struct named_node *node =
-        names->nodes_n
-            ? bsearch(name, names->nodes, names->nodes_n, sizeof(*names->nodes), compare_node_name)
-            : NULL;
+    return names->nodes_n ? bsearch(name, names->nodes, names->nodes_n, sizeof(*names->nodes),
+                                    compare_node_name)
+                          : NULL;
+}
+
+static bool find_node(const struct names *names, const char *whole, struct name_answer *ret)
+{
+    const struct named_node *node = named_node(names, whole);
     if (!node)
         return false;
     ret->items[0] = (struct name_item){.address = node->address};
@@ -366,10 +411,11 @@ static void find_container(const struct names *names, const struct named_task *a
 }
 
 /* What is meant by @name, after "tasks." if that is before it. */
-static bool find(struct names *names, const struct named_task *asker, const char *name,
-                 struct question *q, struct meant *meant)
+static bool find_plain(struct names *names, const struct named_task *asker, const char *name,
+                       struct question *q, struct meant *meant)
 {
     meant->n = 0;
+    meant->alias = NULL;
     if (!split(name, q))
         return false;
     const char *linked = find_link(names, asker, q->whole);
@@ -389,6 +435,62 @@ static bool find(struct names *names, const struct named_task *asker, const char
     return meant->n > 0;
 }
 
+static const char *network_name(const struct names *names, int64_t id)
+{
+    for (size_t i = 0; i < names->networks_n; i++)
+        if (names->networks[i].id == id)
+            return names->networks[i].name;
+    return "";
+}
+
+/* "NAME.NETWORK", for the network of the asker's @address. Fills @q only if it is found. */
+static bool find_in_network(struct names *names, const struct named_task *asker,
+                            struct named_address *address, struct question *q, struct meant *meant)
+{
+    cleanup_free char *suffix = str_printf(".%s", network_name(names, address->network_id));
+    if (!str_ends(q->whole, suffix))
+        return false;
+    cleanup_free char *name =
+        str_printf("%.*s", (int)(strlen(q->whole) - strlen(suffix)), q->whole);
+    struct question inner;
+    struct named_task narrowed = *asker;
+    size_t kept = 0;
+    narrowed.addresses = address;
+    narrowed.addresses_n = 1;
+    find_plain(names, &narrowed, name, &inner, meant);
+    for (size_t i = 0; i < meant->n; i++)
+        if (shares_network(names, &narrowed, meant->services[i]))
+            meant->services[kept++] = meant->services[i];
+    meant->n = kept;
+    if (kept == 0)
+        return false;
+    q->slot = inner.slot;
+    q->tasks = inner.tasks;
+    q->port = inner.port;
+    q->narrowed = narrowed;
+    return true;
+}
+
+/* What is meant by @name. If that ends in a network, *@asker is narrowed to it. Such a name hides
+ * no node and no record of the user's: a network may be called "lan". */
+static bool find(struct names *names, const struct named_task **asker, const char *name,
+                 struct question *q, struct meant *meant)
+{
+    const struct dns_record *records;
+    size_t n;
+    if (find_plain(names, *asker, name, q, meant))
+        return true;
+    if (!*asker || !strchr(q->whole, '.') || named_node(names, q->whole) ||
+        names_records(names, q->whole, &records, &n))
+        return false;
+    for (size_t i = 0; i < (*asker)->addresses_n; i++)
+        if (find_in_network(names, *asker, &(*asker)->addresses[i], q, meant)) {
+            *asker = &q->narrowed;
+            return true;
+        }
+    return false;
+}
+
 bool names_lookup(struct names *names, struct in_addr from, const char *name,
                   struct name_answer *ret)
 {
@@ -397,10 +499,10 @@ bool names_lookup(struct names *names, struct in_addr from, const char *name,
     ret->n = 0;
     names_refresh(names);
     const struct named_task *asker = find_asker(names, from);
-    if (!find(names, asker, name, &q, &meant))
+    if (!find(names, &asker, name, &q, &meant))
         return find_node(names, q.whole, ret);
     for (size_t i = 0; i < meant.n; i++)
-        add_service(names, asker, meant.services[i], &q, ret);
+        add_service(names, asker, meant.services[i], &q, meant.alias, ret);
     return true;
 }
 
@@ -412,7 +514,7 @@ bool names_services(struct names *names, struct in_addr from, const char *name,
     ret->n = 0;
     names_refresh(names);
     const struct named_task *asker = find_asker(names, from);
-    if (!find(names, asker, name, &q, &meant)) {
+    if (!find(names, &asker, name, &q, &meant)) {
         bool member = find_node(names, q.whole, ret); /* which has no ports of its own */
         ret->n = 0;
         return member;
@@ -430,7 +532,7 @@ bool names_tasks(struct names *names, struct in_addr from, const char *name,
     ret->n = 0;
     names_refresh(names);
     const struct named_task *asker = find_asker(names, from);
-    if (!find(names, asker, name, &q, &meant))
+    if (!find(names, &asker, name, &q, &meant))
         return find_node(names, q.whole, ret);
     for (size_t i = 0; i < meant.n; i++)
         add_tasks(names, asker, meant.services[i], &q, false, ret);
@@ -445,6 +547,14 @@ bool names_of(struct names *names, struct in_addr from, const struct in6_addr *a
     const struct named_owner *owner = names_owner(names, address);
     if (owner && !is_in(asker, owner->network_id))
         return false;
+    const size_t service = !owner                    ? SIZE_MAX
+                           : owner->task == SIZE_MAX ? owner->service
+                                                     : names->tasks[owner->task].service;
+    if (service != SIZE_MAX && names->services[service].container) {
+        snprintf(out, NAME_BYTES, "%s.%s", names->services[service].container,
+                 network_name(names, owner->network_id));
+        return true;
+    }
     if (owner && owner->task != SIZE_MAX) {
         task_name(names, &names->tasks[owner->task], out);
         return true;

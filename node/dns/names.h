@@ -7,6 +7,9 @@
  * one of them an alias                  as the service that has it, in that network n2, n2.node a
  * member
  *
+ * Each may be followed by ".NETWORK". As in Docker, a task that is its service's only replica gets
+ * its own address for its own names, so that it can listen on them.
+ *
  * Only what is in a network that the asker is in is answered. A name without a stack means the
  * asker's own; what its stack does not have, it finds in other stacks that share a network with it.
  * Who is no task (the machine itself) is in all networks, of no stack.

@@ -60,6 +60,7 @@ static void forget(struct names *names)
         free(names->services[i].stack);
         free(names->services[i].name);
         free(names->services[i].hostname);
+        free(names->services[i].container);
         free(names->services[i].addresses);
         record_free_list(&port_spec_type, names->services[i].ports, names->services[i].ports_n);
         record_free_list(&pair_type, names->services[i].links, names->services[i].links_n);
@@ -72,6 +73,8 @@ static void forget(struct names *names)
         free(names->aliases[i].alias);
     for (size_t i = 0; i < names->nodes_n; i++)
         free(names->nodes[i].name);
+    for (size_t i = 0; i < names->networks_n; i++)
+        free(names->networks[i].name);
     record_free_list(&dns_record_type, names->records, names->records_n);
     free(names->services);
     free(names->tasks);
@@ -130,12 +133,14 @@ static struct named_address *take_addresses(const struct task_address *from, siz
     return to;
 }
 
-/* A range of @id; one that is none is left out. */
-static void add_range(struct names *names, const char *prefix, int64_t id, bool internal)
+/* A range of @row; one that is none is left out. */
+static void add_range(struct names *names, const char *prefix, const struct network *row)
 {
-    struct named_network network = {.id = id, .internal = internal};
-    if (netprefix_parse(prefix, &network.range))
-        names->networks[names->networks_n++] = network;
+    struct named_network network = {.id = row->id, .internal = row->internal};
+    if (!netprefix_parse(str_or_empty(prefix), &network.range))
+        return;
+    network.name = lower(row->name);
+    names->networks[names->networks_n++] = network;
 }
 
 static void read_networks(struct names *names)
@@ -146,12 +151,12 @@ static void read_networks(struct names *names)
     store_list(names->store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
     names->networks = mem_alloc(2 * n + 1, sizeof(*names->networks));
     if (store_get(names->store, TABLE_CLUSTER, 1, &cluster) == 0) {
-        add_range(names, str_or_empty(cluster.pool), 0, false); /* what is not given out yet */
+        add_range(names, cluster.pool, &(struct network){0}); /* what is not given out yet */
         record_release(&cluster_type, &cluster);
     }
     for (size_t i = 0; i < n; i++) {
-        add_range(names, str_or_empty(rows[i].prefix), rows[i].id, rows[i].internal);
-        add_range(names, str_or_empty(rows[i].prefix6), rows[i].id, rows[i].internal);
+        add_range(names, rows[i].prefix, &rows[i]);
+        add_range(names, rows[i].prefix6, &rows[i]);
     }
     record_free_list(&network_type, rows, n);
 }
@@ -236,6 +241,9 @@ static void read_services(struct names *names)
         rows[i].spec.links_n = 0;
         s->image_check = rows[i].spec.health.image_check == IMAGE_CHECK_ON;
         s->hostname = steal(&rows[i].spec.hostname);
+        s->container = spec_is_solo(&rows[i].spec) ? lower(rows[i].spec.solo.name) : NULL;
+        s->one_replica = rows[i].spec.replicas <= 1 && rows[i].spec.mode != MODE_GLOBAL &&
+                         rows[i].spec.mode != MODE_GLOBAL_JOB;
         s->addresses = take_addresses(rows[i].addresses, rows[i].addresses_n, &s->addresses_n);
         take_aliases(names, &rows[i], &aliases, &aliases_n);
         names->services_n++;

@@ -16,7 +16,9 @@ struct named_address {
 struct named_service {
     int64_t id;
     char *stack, *name;
-    char *hostname;                  /* of its spec; may be NULL */
+    char *hostname;  /* of its spec; may be NULL */
+    char *container; /* the name of a standalone container; else NULL */
+    bool one_replica;
     struct named_address *addresses; /* that stand for its tasks */
     size_t addresses_n;
     struct port_spec *ports;
@@ -60,6 +62,7 @@ struct named_node {
 
 struct named_network {
     int64_t id;
+    char *name;                  /* in lower case; "": the cluster's pool */
     struct network_prefix range; /* one of IPv6 has a row of its own */
     bool internal;
 };

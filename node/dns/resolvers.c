@@ -75,3 +75,37 @@ size_t resolvers_for(const struct daemon *d, struct in_addr asker, struct sockad
         return n;
     return resolvers_of_text(text.data, out, max);
 }
+
+void resolvers_search_of_text(char *text, struct search_list *ret)
+{
+    static const char blanks[] = " \t\r";
+    ret->n = 0;
+    for (char *line; (line = strsep(&text, "\n"));) {
+        char *save = NULL;
+        line[strcspn(line, "#;")] = '\0';
+        const char *keyword = strtok_r(line, blanks, &save);
+        if (!str_equal(keyword, "search") && !str_equal(keyword, "domain"))
+            continue;
+        ret->n = 0;
+        for (char *word; ret->n < SEARCH_DOMAINS_MAX && (word = strtok_r(NULL, blanks, &save));) {
+            if (str_ends(word, "."))
+                word[strlen(word) - 1] = '\0';
+            if (*word && strlen(word) < SEARCH_DOMAIN_BYTES)
+                str_fill(ret->domains[ret->n++], SEARCH_DOMAIN_BYTES, word);
+        }
+    }
+}
+
+void resolvers_search_for(const struct daemon *d, struct in_addr asker, struct search_list *ret)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    char address[INET_ADDRSTRLEN];
+    ret->n = 0;
+    inet_ntop(AF_INET, &asker, address, sizeof(address));
+    for (const struct agent *a = d->task->reconcile ? reconcile_agents(d->task->reconcile) : NULL;
+         a; a = a->next)
+        if (a->spec.options.dns_search_n > 0 && has_address(a, address))
+            return;
+    if (file_read("/etc/resolv.conf", RESOLV_CONF_MAX, &text, NULL) == 0 && text.data)
+        resolvers_search_of_text(text.data, ret);
+}

@@ -24,6 +24,7 @@ struct play {
     uv_udp_t resolver;           /* whom it asks for other names */
     struct sockaddr_storage resolvers[2];
     size_t resolvers_n;
+    struct search_list search;
 };
 
 static struct play play;
@@ -43,6 +44,13 @@ size_t resolvers_for(const struct daemon *d, struct in_addr asker, struct sockad
     assert_true(max >= play.resolvers_n);
     memcpy(out, play.resolvers, sizeof(play.resolvers));
     return play.resolvers_n;
+}
+
+void resolvers_search_for(const struct daemon *d, struct in_addr asker, struct search_list *ret)
+{
+    (void)d;
+    (void)asker;
+    *ret = play.search;
 }
 
 /* --- the server ------------------------------------------------------------------------------- */
@@ -68,7 +76,7 @@ static void on_room(uv_handle_t *handle, size_t size, uv_buf_t *buf)
     *buf = uv_buf_init(room, sizeof(room));
 }
 
-/* Every name has address 192.0.2.7. */
+/* Every name has address 192.0.2.7, except in the domain "none". */
 static void on_asked(uv_udp_t *socket, ssize_t n, const uv_buf_t *buf, const struct sockaddr *from,
                      unsigned flags)
 {
@@ -85,7 +93,13 @@ static void on_asked(uv_udp_t *socket, ssize_t n, const uv_buf_t *buf, const str
     ldns_rdf_deep_free(ldns_rr_owner(rr));
     ldns_rr_set_owner(
         rr, ldns_rdf_clone(ldns_rr_owner(ldns_rr_list_rr(ldns_pkt_question(question), 0))));
-    ldns_pkt_push_rr(answer, LDNS_SECTION_ANSWER, rr);
+    cleanup_free char *name = ldns_rdf2str(ldns_rr_owner(rr));
+    if (str_ends(name, "none.")) {
+        ldns_pkt_set_rcode(answer, LDNS_RCODE_NXDOMAIN);
+        ldns_rr_free(rr);
+    } else {
+        ldns_pkt_push_rr(answer, LDNS_SECTION_ANSWER, rr);
+    }
     assert_int_equal(ldns_pkt2wire(&wire, answer, &len), LDNS_STATUS_OK);
     const uv_buf_t out = uv_buf_init((char *)wire, (unsigned)len);
     assert_int_equal(uv_udp_try_send(socket, &out, 1, from), len);
@@ -376,6 +390,25 @@ static void one_that_no_way_leads_to_costs_no_time(void **state)
     assert_true(clock_mono_ns() - before < 1500000000);
 }
 
+static void a_short_name_is_searched_for_after_the_clusters_own(void **state)
+{
+    (void)state;
+    struct sockaddr_in any;
+    uv_ip4_addr("127.0.0.1", 0, &any);
+    resolver_start((const struct sockaddr *)&any);
+    play.search = (struct search_list){{"none", "in..valid", "home.arpa"}, 3};
+    assert_answer("nas", "nas.home.arpa. 192.0.2.7");
+    assert_answer("nas", "nas.home.arpa. 192.0.2.7"); /* from the cache */
+    assert_answer("n1", "10.0.0.1");
+    assert_answer("www.example", "192.0.2.7");
+    play.search.n = 1;
+    assert_answer("nas", "192.0.2.7"); /* as it is */
+    ldns_pkt *answer = ask("none", LDNS_RR_TYPE_A, false, 0);
+    assert_int_equal(ldns_pkt_get_rcode(answer), LDNS_RCODE_NXDOMAIN);
+    assert_int_equal(ldns_pkt_ancount(answer), 0);
+    ldns_pkt_free(answer);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -390,6 +423,7 @@ int main(void)
         TEST(aliases_in_a_circle_are_told_once),
         TEST(a_resolver_may_have_ipv6),
         TEST(one_that_no_way_leads_to_costs_no_time),
+        TEST(a_short_name_is_searched_for_after_the_clusters_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

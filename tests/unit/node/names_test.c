@@ -305,6 +305,77 @@ static void an_answer_has_a_limit(void **state)
     assert_int_equal(count(w, nobody, "tasks.many.app"), NAMES_MAX);
 }
 
+/* The service "cache" in the networks default and lan, where it is also called "store". Its first
+ * task is placed, and has not said that it runs. */
+static struct task place_cache(struct world *w, int64_t replicas, enum endpoint_mode mode)
+{
+    char *alias[] = {"store"};
+    struct attachment in[] = {{.network = "default"},
+                              {.network = "lan", .full = true, .aliases = alias, .aliases_n = 1}};
+    struct deploy_service cache = {.name = "cache",
+                                   .spec = {.image = "i",
+                                            .replicas = replicas,
+                                            .endpoint_mode = mode,
+                                            .networks = in,
+                                            .networks_n = 2}};
+    must(w, CHANGE_NETWORK_CREATE, &(struct change_network_create){.network = {.name = "lan"}});
+    deploy_app(w, &cache, 1, false);
+    return get_task(w, place(w, "app.cache", 1, 1).id);
+}
+
+static bool resolves_to(struct world *w, struct in_addr asker, const char *name, const char *ip)
+{
+    return count(w, asker, name) == 1 && found.items[0].address.s_addr == address(ip).s_addr;
+}
+
+static void a_single_task_gets_its_own_address_for_its_own_names(void **state)
+{
+    struct world *w = *state;
+    cleanup_of(task) struct task task = place_cache(w, 1, ENDPOINT_DEFAULT);
+    const char *own = task.addresses[0].address;
+    struct in_addr other = address_of(w, run_task(w, "app.db", 1, HEALTH_NONE));
+    static const char *const names[] = {"cache", "cache.app", "app-cache-1", "cache.1"};
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        assert_true(resolves_to(w, address(own), names[i], own));
+    assert_true(resolves_to(w, address(own), "store", task.addresses[1].address));
+    assert_int_equal(count(w, other, "cache"), 1);
+    assert_false(resolves_to(w, other, "cache", own));
+}
+
+static void a_replica_gets_the_address_of_its_service(void **state)
+{
+    struct world *w = *state;
+    struct in_addr asker = address_of(w, run_task(w, "app.web", 1, HEALTH_NONE));
+    assert_int_equal(count(w, asker, "web"), 1);
+    assert_int_equal(found.items[0].address.s_addr, service_address(w, "app.web").s_addr);
+}
+
+static void with_dnsrr_a_task_finds_itself_before_it_is_reported(void **state)
+{
+    struct world *w = *state;
+    cleanup_of(task) struct task task = place_cache(w, 2, ENDPOINT_DNSRR);
+    const char *own = task.addresses[0].address;
+    assert_true(resolves_to(w, address(own), "cache", own));
+}
+
+static void a_name_may_end_in_a_network_of_the_asker(void **state)
+{
+    struct world *w = *state;
+    cleanup_of(task) struct task task = place_cache(w, 1, ENDPOINT_DEFAULT);
+    struct in_addr cache = address(task.addresses[0].address);
+    struct in_addr web = address_of(w, run_task(w, "app.web", 1, HEALTH_NONE));
+    assert_int_equal(count(w, cache, "web.app_default"), 1);
+    assert_int_equal(found.items[0].address.s_addr, service_address(w, "app.web").s_addr);
+    assert_int_equal(count(w, cache, "app-web-1.app_default"), 1);
+    assert_int_equal(found.items[0].address.s_addr, web.s_addr);
+    assert_true(resolves_to(w, cache, "cache.lan", task.addresses[1].address));
+    assert_int_equal(count(w, cache, "web.lan"), -1);
+    assert_int_equal(count(w, web, "cache.lan"), -1);
+    must(w, CHANGE_DNS_SET,
+         &(struct change_dns_set){.name = "cache.lan", .type = "A", .value = "192.168.1.20"});
+    assert_int_equal(count(w, cache, "cache.lan"), -1); /* the record answers */
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, world_teardown)
@@ -322,6 +393,10 @@ int main(void)
         TEST(who_is_in_no_stack_must_name_it),
         TEST(hostile_names_are_unknown),
         TEST(an_answer_has_a_limit),
+        TEST(a_single_task_gets_its_own_address_for_its_own_names),
+        TEST(a_replica_gets_the_address_of_its_service),
+        TEST(with_dnsrr_a_task_finds_itself_before_it_is_reported),
+        TEST(a_name_may_end_in_a_network_of_the_asker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

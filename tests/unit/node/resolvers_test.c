@@ -75,12 +75,30 @@ static void a_service_says_who(void **state)
     assert_int_equal(resolvers_of_agents(&asking, asker, out, 3), 0);
 }
 
+static void the_last_search_or_domain_line_counts(void **state)
+{
+    (void)state;
+    struct search_list list;
+    char both[] = "domain old.example\nsearch\thome.arpa. lan # note\r\n#search not.this\n";
+    char domain[] = "search a b\ndomain lan";
+    char root[] = "nameserver 127.0.0.53\nsearch .\n";
+    resolvers_search_of_text(both, &list);
+    assert_int_equal(list.n, 2);
+    assert_string_equal(list.domains[0], "home.arpa");
+    assert_string_equal(list.domains[1], "lan");
+    resolvers_search_of_text(domain, &list);
+    assert_int_equal(list.n, 1);
+    resolvers_search_of_text(root, &list);
+    assert_int_equal(list.n, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_machine_says_who),
         cmocka_unit_test(they_may_have_ipv6),
         cmocka_unit_test(a_service_says_who),
+        cmocka_unit_test(the_last_search_or_domain_line_counts),
     };
     return cmocka_run_group_tests_name("resolvers", tests, NULL, NULL);
 }
