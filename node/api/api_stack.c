@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
+#include "node/api/default_network.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
 #include "node/api/socket_access.h"
@@ -267,6 +268,7 @@ static bool isolate(struct api_call *c, const void *request, struct deploy_reque
 {
     struct err err = {0};
     record_copy(&deploy_request_type, request, ret);
+    default_network_add(c->daemon->store, ret);
     if (isolation_apply(c->daemon->store, &c->caller, ret, &err) == 0 &&
         socket_access_resolve(c->daemon->store, ret, &err) == 0)
         return true;

@@ -8,6 +8,7 @@
 #include "node/auth/address_rights.h"
 #include "node/auth/host_access.h"
 #include "node/auth/isolation.h"
+#include "node/auth/network_rights.h"
 #include "node/auth/shared_access.h"
 #include "runtime/image/image.h"
 #include "store/route.h"
@@ -390,7 +391,7 @@ static int check_deploy(struct store *store, const struct caller *caller,
         rv = check_own_network(store, stack, &change->own_networks[i], err);
     for (size_t i = 0; i < change->services_n && rv == 0; i++)
         rv = check_spec(store, caller, stack, &change->services[i], err);
-    return rv;
+    return rv < 0 ? rv : network_rights_check(store, caller, change, err);
 }
 
 /* What is of no stack, a deployer of all stacks may make and remove. */

@@ -188,9 +188,14 @@ int network_given_check(const struct deploy_network *given, struct err *err);
 int network_deploy(struct apply *apply, const struct stack *stack,
                    const struct deploy_network *given, struct err *err);
 
-/* Refuse (ERR_DENIED) a network of another stack than @stack_id. */
-int network_attach_check(const struct network *network, int64_t stack_id, const char *object,
-                         struct err *err);
+/* Refuse (ERR_DENIED) a network of another stack than @stack_id, unless it is attachable. From
+ * feature level 10 on that depends on who asks, and is left to node/auth/network_rights.h. */
+int network_attach_check(struct apply *apply, const struct network *network, int64_t stack_id,
+                         const char *object, struct err *err);
+
+/* Delete the networks of a stack that goes. From feature level 10 on, one that others still use
+ * stays until it is removed by hand, or until a stack defines it again. */
+void networks_delete_of_stack(struct apply *apply, int64_t stack_id);
 
 /* --- apply_endpoint.c ---------------------------------------------------------------------- */
 

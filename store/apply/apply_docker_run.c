@@ -128,7 +128,7 @@ static int find_network(struct apply *apply, const struct attachment *a, struct 
     cleanup_of(network) struct network network = {0};
     const char *name = str_or_empty(a->network);
     if (a->full && store_find(apply->store, TABLE_NETWORK, name, &network) == 0)
-        return network_attach_check(&network, 0, "the container", err);
+        return network_attach_check(apply, &network, 0, "the container", err);
     if (!a->full || !str_equal(name, SOLO_NETWORK))
         return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NETWORK, name,
                               "network %.130s not found", name);

@@ -7,10 +7,12 @@
 #include "base/base.h"
 #include "base/netip.h"
 #include "base/reason.h"
+#include "store/level.h"
 
 enum {
     NETWORKS_MAX = 20000,
     LINK_NAME_MAX = 15, /* IFNAMSIZ - 1 */
+    LEVEL_SHARED_NETWORKS = 10,
 };
 
 static int check_name(const char *name, struct err *err)
@@ -31,10 +33,17 @@ int network_given_check(const struct deploy_network *given, struct err *err)
     return rv;
 }
 
-int network_attach_check(const struct network *network, int64_t stack_id, const char *object,
-                         struct err *err)
+static bool has_stack(struct apply *apply, const struct network *network)
 {
-    if (network->stack_id == 0 || network->stack_id == stack_id || network->attachable)
+    cleanup_of(stack) struct stack stack = {0};
+    return store_get(apply->store, TABLE_STACK, network->stack_id, &stack) == 0;
+}
+
+int network_attach_check(struct apply *apply, const struct network *network, int64_t stack_id,
+                         const char *object, struct err *err)
+{
+    if (network->stack_id == 0 || network->stack_id == stack_id || network->attachable ||
+        store_level(apply->store) >= LEVEL_SHARED_NETWORKS)
         return 0;
     return err_set(err, ERR_DENIED,
                    "%s: network %s belongs to another stack; set 'attachable: true' on it there, "
@@ -188,9 +197,9 @@ static int settle_ipv6(struct apply *apply, struct network *network,
 static int redescribe(struct apply *apply, struct network *network, const struct stack *stack,
                       const struct deploy_network *given, struct err *err)
 {
-    if (network->stack_id == 0 &&
-        stack_may_adopt(apply, stack->name, MENTION_NETWORK, network->name, network->labels,
-                        network->labels_n)) {
+    if (network->stack_id == 0 ? stack_may_adopt(apply, stack->name, MENTION_NETWORK, network->name,
+                                                 network->labels, network->labels_n)
+                               : !has_stack(apply, network)) {
         network->stack_id = stack->id;
         apply_put(apply, TABLE_NETWORK, network);
     }
@@ -309,9 +318,29 @@ static char *task_in(struct apply *apply, const struct network *network)
     return user;
 }
 
+void networks_delete_of_stack(struct apply *apply, int64_t stack_id)
+{
+    const bool keeps = store_level(apply->store) >= LEVEL_SHARED_NETWORKS;
+    struct network *networks;
+    size_t n;
+    store_list(apply->store, TABLE_NETWORK, BY_STACK_ID, stack_id, &networks, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *user = keeps ? user_of(apply, &networks[i]) : NULL;
+        if (keeps && !user)
+            user = task_in(apply, &networks[i]);
+        if (user) {
+            apply_event(apply, "network", networks[i].name, "outlives its stack: %s uses it", user);
+            continue;
+        }
+        prefix_free(apply->store, &networks[i]);
+        apply_delete(apply, TABLE_NETWORK, networks[i].id);
+    }
+    record_free_list(&network_type, networks, n);
+}
+
 static int remove_network(struct apply *apply, const struct network *network, struct err *err)
 {
-    if (network->stack_id != 0)
+    if (has_stack(apply, network))
         return err_set_reason(
             err, ERR_DENIED, REASON_IN_USE, network->name,
             "network %s belongs to a stack and can only be removed with it, by 'wherry rm STACK'",

@@ -145,18 +145,6 @@ void service_mark_removed(struct apply *apply, struct service *service)
     apply_event(apply, "service", title, "is being removed");
 }
 
-static void delete_networks(struct apply *apply, int64_t stack_id)
-{
-    struct network *networks;
-    size_t n;
-    store_list(apply->store, TABLE_NETWORK, BY_STACK_ID, stack_id, &networks, &n);
-    for (size_t i = 0; i < n; i++) {
-        prefix_free(apply->store, &networks[i]);
-        apply_delete(apply, TABLE_NETWORK, networks[i].id);
-    }
-    record_free_list(&network_type, networks, n);
-}
-
 /* Does the statement find a row for @id? */
 static bool finds(struct apply *apply, enum sql_statement statement, int64_t id)
 {
@@ -173,7 +161,7 @@ void stack_collect(struct apply *apply, int64_t stack_id)
     if (finds(apply, SQL_SERVICE_OF_STACK, stack_id) ||
         store_get(apply->store, TABLE_STACK, stack_id, &stack) < 0)
         return;
-    delete_networks(apply, stack_id);
+    networks_delete_of_stack(apply, stack_id);
     apply_delete(apply, TABLE_STACK, stack_id);
     apply_event(apply, "stack", stack.name, "removed");
 }

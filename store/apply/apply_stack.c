@@ -232,7 +232,7 @@ static int check_references(struct deploy *deploy, const struct spec *spec, cons
                                   attachment->full ? name : attachment->network,
                                   attachment->full ? "; create it with 'wherry network create'"
                                                    : "");
-        int rv = network_attach_check(&network, deploy->stack.id, object, err);
+        int rv = network_attach_check(deploy->apply, &network, deploy->stack.id, object, err);
         record_release(&network_type, &network);
         if (rv < 0)
             return rv;

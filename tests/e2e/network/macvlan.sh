@@ -103,9 +103,9 @@ services:
 networks: {lan: {external: true}}
 YAML
 )
-test_case "not it alone" says "is only in macvlan networks; add a cluster network" w 1 deploy -f "$other"
+test_case "a service may name only an external macvlan network" w 1 deploy -f "$other"
 sed -i 's/\[lan\]/[lan, default]/' "$other"
-test_case "with another" w 1 deploy -f "$other"
+test_case "it has joined the default network too" w 1 plan --exit-code -f "$other"
 lan=$(w 1 ps other --json | jq -r '.[0].addresses[0]')
 test_case "it is on the link" wait_for 10 "an answer" get "$lan"
 finish
