@@ -134,7 +134,9 @@ static const struct command notify_add = {
     .details = "Each problem that 'wherry status' shows as broken or needing attention is sent\n"
                "once, with a suggested fix, and again when it is resolved. The URL and secret\n"
                "are encrypted with the cluster key. If URL is -, it is read from standard input.\n"
-               "Email with a password requires TLS.",
+               "Email with a password requires TLS. smtp:// uses STARTTLS; smtps:// and port 465\n"
+               "use TLS from the start. A path, as in smtp://HOST/n1.example.com, is the name\n"
+               "that a node greets the server with.",
     .examples = "  wherry notify add https://ntfy.sh/TOPIC\n"
                 "  wherry notify add --kind gotify --secret-stdin https://push.example.com\n"
                 "  wherry notify add --stack shop https://hooks.slack.com/services/KEY\n"

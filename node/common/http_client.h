@@ -30,14 +30,14 @@ struct http_client_request {
     const char *address; /* connect to this IP address, without DNS or a proxy */
     const char *mail_from;
     const char *const *mail_to; /* ends with NULL */
-    bool mail_plain;            /* smtp:// may go on if the server has no STARTTLS */
+    bool mail_plain;            /* smtp:// needs no TLS, nor without @ca a valid certificate */
     int64_t timeout_ms;         /* for all of it; 0: 30 s */
     const atomic_bool *cancel;  /* give up once this is true */
 };
 
 struct http_client_response {
     int status;
-    struct buf body;    /* at most 1 MiB */
+    struct buf body;    /* at most 1 MiB; of mail: the recipients that were refused, and why */
     struct buf headers; /* for http_client_header() */
 };
 

@@ -27,6 +27,7 @@ struct courier {
     struct change_notifier_mark mark; /* the last one proposed; notifier_id 0: none is to be */
     char *marker;
     struct err err;
+    struct notification_outcome outcome;
     courier_cb cb;
     void *arg;
 };
@@ -70,7 +71,7 @@ static void note(struct courier *c, enum delivery_state state, propose_cb cb)
     c->mark.expected_stamp = delivery->stamp;
     random_bytes(&delivery->stamp, sizeof(delivery->stamp));
     delivery->state = state;
-    delivery->at_ms = daemon_now_ms(c->daemon);
+    delivery->at_ms = daemon_now_ms(c->daemon) + c->outcome.retry_after_ms;
     propose(c, cb);
 }
 
@@ -96,6 +97,8 @@ static void on_sent(void *arg)
     struct delivery *delivery = &c->mark.delivery;
     if (c->err.code == ERR_UNKNOWN)
         err_wrap(&c->err, "it may not have been delivered");
+    if (c->outcome.partial)
+        c->err.code = ERR_UNKNOWN;
     log_write(c->err.code ? LOG_LEVEL_WARN : LOG_LEVEL_INFO, "notify", "'%s' to %s: %s",
               c->notice.title, c->notifier.name, c->err.code ? c->err.msg : "sent");
     if (c->mark.notifier_id == 0 || !c->daemon->consensus) {
@@ -134,8 +137,8 @@ static void work(void *arg)
         return;
     }
     set_marker(c->marker, c->notice.problems_n > 0);
-    notification_send(&c->notice, c->notifier.kind, &c->address, &c->err);
-    if (has_not_arrived(c))
+    notification_send(&c->notice, c->notifier.kind, &c->address, &c->outcome, &c->err);
+    if (has_not_arrived(c) && !c->outcome.partial)
         set_marker(c->marker, c->notice.problems_n == 0);
 }
 
@@ -164,6 +167,14 @@ static void on_noted(void *arg, const struct change_result *result)
         on_sent(c); /* takes the note back, should it be there */
     else
         end(c);
+}
+
+/* A time further ahead comes from a wrong clock. */
+bool delivery_is_paused(const struct notifier *notifier, int64_t now_ms)
+{
+    const int64_t left_ms = notifier->delivery.at_ms - now_ms;
+    return notifier->delivery.state == DELIVERY_RETRYING && left_ms > 0 &&
+           left_ms <= NOTICE_RETRY_AFTER_MAX_MS;
 }
 
 void delivery_send(struct daemon *d, const struct delivery_request *order)

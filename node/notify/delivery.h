@@ -6,7 +6,10 @@
  *
  * The note comes first, so no crash and no second member can send it twice. It is taken back when
  * the notice has certainly not arrived. The price: a member that dies between the note and the
- * request loses that notice. Loop thread.
+ * request loses that notice.
+ *
+ * After a server has asked for a pause, the note's time is the end of that pause, so that every
+ * node waits. Loop thread.
  */
 #ifndef WHERRY_NODE_NOTIFY_DELIVERY_H
 #define WHERRY_NODE_NOTIFY_DELIVERY_H
@@ -15,7 +18,8 @@
 
 struct daemon;
 
-/* The end; err->code is 0 when it arrived. Comes once, perhaps before delivery_send() returns. */
+/* The end; err->code is 0 when it arrived, and ERR_UNKNOWN when it must not be sent again although
+ * not everybody may have it. Comes once, perhaps before delivery_send() returns. */
 typedef void (*courier_cb)(void *arg, const struct err *err);
 
 /* Everything is copied. With neither @open nor @marker nothing is noted. */
@@ -27,6 +31,9 @@ struct delivery_request {
     courier_cb cb;
     void *arg;
 };
+
+/* True while the server of @notifier has asked to be left alone. */
+bool delivery_is_paused(const struct notifier *notifier, int64_t now_ms);
 
 /* Carry out @order. */
 void delivery_send(struct daemon *d, const struct delivery_request *order);

@@ -12,7 +12,15 @@
 #include "node/notify/alerts.h"
 
 enum {
-    NOTICE_TIMEOUT_MS = 10000
+    NOTICE_TIMEOUT_MS = 10000,
+    NOTICE_MAIL_TIMEOUT_MS = 30000, /* mail servers delay their greeting to deter spam */
+    NOTICE_RETRY_AFTER_MAX_MS = 3600000,
+};
+
+/* What an error of notification_send() cannot tell. */
+struct notification_outcome {
+    bool partial;           /* some recipients have it: the error names the others */
+    int64_t retry_after_ms; /* the server asked for this pause; 0: it did not */
 };
 
 /* Fill in the rest of @notice from its problems and resolved ones. With neither it is a test. */
@@ -23,8 +31,10 @@ void notification_write(struct notice *notice, const char *cluster, const char *
 int notification_check_address(enum notifier_kind kind, const struct notify_address *address,
                                char **ret_host, struct err *err);
 
-/* Send it; blocks. ERR_UNKNOWN: it may have arrived. After any other error it has not. */
+/* Send it; blocks. ERR_UNKNOWN: it may have arrived. After any other error it has not, unless
+ * the zeroed @outcome says otherwise. */
 int notification_send(const struct notice *notice, enum notifier_kind kind,
-                      const struct notify_address *address, struct err *err);
+                      const struct notify_address *address, struct notification_outcome *outcome,
+                      struct err *err);
 
 #endif

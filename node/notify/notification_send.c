@@ -99,6 +99,34 @@ static void form_matrix(struct form *f, const char *all)
     put_string(f, "{\"msgtype\": \"m.text\", \"m.mentions\": {}, \"body\": ", all, "}");
 }
 
+/* Telegram makes mentions and links of plain text, but not in a "pre" entity. Entities count UTF-16
+ * code units. */
+static int64_t utf16_length(const char *text)
+{
+    cleanup_buf struct buf quoted = BUF_INIT;
+    int64_t units = 0;
+    buf_put_json(&quoted, text); /* which replaces invalid UTF-8 */
+    json_t *sent = json_loads(quoted.data, JSON_DECODE_ANY, NULL);
+    for (const unsigned char *c = (const unsigned char *)str_or_empty(json_string_value(sent)); *c;
+         c++)
+        units += ((*c & 0xc0) != 0x80) + (*c >= 0xf0);
+    json_decref(sent);
+    return units;
+}
+
+static void form_telegram(struct form *f, const char *all)
+{
+    const int64_t length = utf16_length(f->notice->text);
+    end_path(f, "/sendMessage");
+    put_string(f, "{\"chat_id\": ", f->address->to[0],
+               ", \"link_preview_options\": {\"is_disabled\": true}");
+    buf_printf(&f->body,
+               ", \"entities\": [{\"type\": \"pre\", \"offset\": %" PRId64 ", \"length\": %" PRId64
+               "}]",
+               utf16_length(all) - length, length);
+    put_string(f, ", \"text\": ", all, "}");
+}
+
 /* RFC 2045, section 6.7. */
 static void put_quoted_printable(const char *text, struct buf *out)
 {
@@ -136,6 +164,7 @@ static void form_mail(struct form *f, const char **to)
                "Content-Transfer-Encoding: quoted-printable\r\n\r\n",
                f->notice->title, date, f->notice->id, strrchr(from, '@'));
     put_quoted_printable(f->notice->text, &f->body);
+    f->request.timeout_ms = NOTICE_MAIL_TIMEOUT_MS;
     f->request.mail_from = from;
     f->request.mail_to = to;
     f->request.mail_plain = !*user && !strchr(a->url, '@'); /* a password needs TLS */
@@ -178,10 +207,7 @@ static void fill(struct form *f, enum notifier_kind kind, const char **to)
         form_matrix(f, all);
         break;
     case NOTIFIER_TELEGRAM:
-        end_path(f, "/sendMessage");
-        put_string(f, "{\"chat_id\": ", a->to[0],
-                   ", \"link_preview_options\": {\"is_disabled\": true}");
-        put_string(f, ", \"text\": ", all, "}");
+        form_telegram(f, all);
         break;
     case NOTIFIER_MAIL:
         form_mail(f, to);
@@ -189,11 +215,36 @@ static void fill(struct form *f, enum notifier_kind kind, const char **to)
     }
 }
 
-static int judge_answer(const struct http_client_response *answer, struct err *err)
+/* Retry-After is in seconds, or a date (RFC 9110, section 10.2.3). */
+static int64_t retry_after_ms(const struct http_client_response *answer)
+{
+    const char *text = str_or_empty(http_client_header(answer, "Retry-After"));
+    struct tm date = {0};
+    double seconds = strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &date)
+                         ? difftime(timegm(&date), time(NULL))
+                         : strtod(text, NULL);
+    if (seconds * 1000 > NOTICE_RETRY_AFTER_MAX_MS)
+        return NOTICE_RETRY_AFTER_MAX_MS;
+    return seconds > 0 ? (int64_t)(seconds * 1000) : 0;
+}
+
+static int judge_mail(const struct http_client_response *answer,
+                      struct notification_outcome *outcome, struct err *err)
+{
+    outcome->partial = answer->body.len > 0;
+    if (!outcome->partial)
+        return 0;
+    return err_set(err, ERR_FAILED, "sent, but the server refused %.200s", answer->body.data);
+}
+
+static int judge_answer(const struct http_client_response *answer,
+                        struct notification_outcome *outcome, struct err *err)
 {
     char words[ANSWER_SHOWN] = "";
     if (answer->status / 100 == 2)
         return 0;
+    if (answer->status == 429 || answer->status == 503)
+        outcome->retry_after_ms = retry_after_ms(answer);
     if (answer->body.len > 0 && answer->body.data[0] != '<') /* a page says nothing in a line */
         str_fill(words, sizeof(words), answer->body.data);
     for (char *c = words; *c; c++)
@@ -206,7 +257,8 @@ static int judge_answer(const struct http_client_response *answer, struct err *e
 }
 
 int notification_send(const struct notice *notice, enum notifier_kind kind,
-                      const struct notify_address *address, struct err *err)
+                      const struct notify_address *address, struct notification_outcome *outcome,
+                      struct err *err)
 {
     cleanup_outgoing struct http_client_response answer = {0};
     cleanup_free const char **to = mem_alloc(address->to_n + 1, sizeof(*to));
@@ -224,5 +276,8 @@ int notification_send(const struct notice *notice, enum notifier_kind kind,
         free(f.headers[i]);
     buf_release(&f.url);
     buf_release(&f.body);
-    return rv < 0 || kind == NOTIFIER_MAIL ? rv : judge_answer(&answer, err);
+    if (rv < 0)
+        return rv;
+    return kind == NOTIFIER_MAIL ? judge_mail(&answer, outcome, err)
+                                 : judge_answer(&answer, outcome, err);
 }

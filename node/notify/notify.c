@@ -175,7 +175,8 @@ static void tell_findings(struct notify *n, const struct notifier *row,
     notify_describe(row, now_ms, &info);
     alerts_judge(row, health, now_ms, is_quiet(d, &row->rules), &w->sightings, &notice, &open);
     if (notice.problems_n + notice.resolved_n > 0) {
-        if (info.state != DELIVERY_SENDING && lane_enter(&w->findings))
+        if (info.state != DELIVERY_SENDING && !delivery_is_paused(row, now_ms) &&
+            lane_enter(&w->findings))
             delivery_send(d, &(struct delivery_request){row, &notice, &open, .cb = on_lane_free,
                                                         .arg = &w->findings});
     } else if (info.state == DELIVERY_RETRYING && w->sightings.seen_n <= open.alerts_n &&

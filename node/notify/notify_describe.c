@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
+#include "node/notify/delivery.h"
 #include "node/status/diagnose.h"
 #include "node/trust/notifiers.h"
 
@@ -21,7 +22,8 @@ void notify_describe(const struct notifier *n, int64_t now_ms, struct notifier_i
                                  .rules = n->rules,
                                  .state = n->delivery.state,
                                  .problem = n->delivery.problem,
-                                 .at_ms = n->delivery.at_ms,
+                                 .at_ms =
+                                     delivery_is_paused(n, now_ms) ? now_ms : n->delivery.at_ms,
                                  .alerts = n->delivery.alerts,
                                  .alerts_n = n->delivery.alerts_n};
     if (notifier_check_address(n, &err) == 0 && info.state == DELIVERY_SENDING &&

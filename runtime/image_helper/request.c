@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "runtime/image_helper/common/confine.h"
+#include "runtime/image_helper/mail.h"
 #include "runtime/image_helper/registry/settings.h"
 
 #include <curl/curl.h>
@@ -27,6 +28,7 @@ struct request {
     struct curl_slist *lines; /* headers, or recipients */
     struct curl_slist *connect_to;
     const char *unsent; /* of the mail */
+    struct mail_dialog dialog;
     struct sink headers;
     struct sink body;
     char error[CURL_ERROR_SIZE];
@@ -73,7 +75,8 @@ static void set_mail(struct request *r)
     bool plain = json_is_true(json_object_get(r->json, "mail_plain"));
     r->unsent = str_or_empty(text_of(r, "body"));
     curl_easy_setopt(r->curl, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-    curl_easy_setopt(r->curl, CURLOPT_USE_SSL, (long)(plain ? CURLUSESSL_TRY : CURLUSESSL_ALL));
+    mail_configure(r->curl, str_or_empty(text_of(r, "url")), plain, *str_or_empty(text_of(r, "ca")),
+                   &r->dialog);
     curl_easy_setopt(r->curl, CURLOPT_MAIL_FROM, text_of(r, "mail_from"));
     curl_easy_setopt(r->curl, CURLOPT_MAIL_RCPT, r->lines);
     curl_easy_setopt(r->curl, CURLOPT_UPLOAD, 1L);
@@ -130,8 +133,10 @@ static int explain(const struct request *r, CURLcode code, long status, struct e
         return err_set(err, ERR_TOOBIG, "the response is too large");
     curl_easy_getinfo(r->curl, CURLINFO_REQUEST_SIZE, &sent);
     bool perhaps = r->mail ? *r->unsent == '\0' && status < 400 : sent > 0;
-    return err_set(err, perhaps ? ERR_UNKNOWN : ERR_UNAVAILABLE, "%s",
-                   *r->error ? r->error : curl_easy_strerror(code));
+    const char *why = *r->error ? r->error : curl_easy_strerror(code);
+    if (r->mail && !perhaps)
+        return mail_explain(&r->dialog, code, why, err);
+    return err_set(err, perhaps ? ERR_UNKNOWN : ERR_UNAVAILABLE, "%s", why);
 }
 
 static int perform(struct request *r, struct err *err)
@@ -147,9 +152,15 @@ static int perform(struct request *r, struct err *err)
     else
         set_http(r);
     CURLcode code = curl_easy_perform(r->curl);
+    if (r->mail && mail_fall_back(r->curl, &r->dialog, code))
+        code = curl_easy_perform(r->curl);
     curl_easy_getinfo(r->curl, CURLINFO_RESPONSE_CODE, &status);
     if (code != CURLE_OK)
         return explain(r, code, status, err);
+    if (r->mail) {
+        buf_reset(&r->body.data);
+        buf_puts(&r->body.data, r->dialog.refused);
+    }
     buf_printf(&out, "answer %ld %zu %zu\n", status, r->headers.data.len, r->body.data.len);
     buf_append(&out, str_or_empty(r->headers.data.data), r->headers.data.len);
     buf_append(&out, str_or_empty(r->body.data.data), r->body.data.len);

@@ -24,6 +24,16 @@ test_case "mail without a recipient" says "requires a recipient: use --to" add "
 test_case "a recipient with a header in it" says "expected a single address" add --to $'a@b.test\nBcc: c@d.test' "smtp://$here:2525"
 test_case "hours that are none" says "22:00-07:00" add --quiet-hours 25-7 "$web/"
 
+try_mail() { add --replace --name try "$@" && w 1 notify test try; }
+test_case "mail without a password accepts a self-signed certificate" try_mail --to a@x.test "smtp://$here:2525"
+test_case "mail with a password does not" says "certificate" try_mail --to a@x.test -u me "smtp://$here:2525" <<<"pass word"
+test_case "port 465 starts with TLS" try_mail --to a@x.test --ca "$LAB_RUN/mail.pem" "smtp://$here:465"
+test_case "the URL's path is the name in EHLO" says "504 5.5.2 need a fully" try_mail --to a@x.test "smtp://$here:2525/short"
+test_case "a refused recipient is named" says "sent, but .* nobody@x.test: 550 5.1.1 no such user" \
+    try_mail --to nobody@x.test --to c@x.test "smtp://$here:2525"
+test_case "the other recipient gets the mail" got '.to == ["c@x.test"]'
+w 1 notify rm try >/dev/null
+
 add --kind ntfy --stack blog --secret-stdin "$web/topic" <<<tk_1
 add --stack blog "$web/message?token=hush"
 add --kind slack --stack blog - <<<"$web/slack"
@@ -41,6 +51,7 @@ test_case "secrets are on no disk and in no list" not grep -ra "token=hush" "$LA
 
 add --name all "$web/all"
 add --name mute --stack shop "$web/mute"
+add --name busy --stack shop "$web/busy"
 add --name other --stack sho "$web/other"
 add --name asleep --time-zone Asia/Tokyo --quiet-hours "$(TZ=Asia/Tokyo date -d '-1 hour' +%R)-$(TZ=Asia/Tokyo date -d '1 hour' +%R)" "$web/asleep"
 load busybox 1
@@ -66,7 +77,8 @@ form Gotify '.path == "/message?token=hush" and .body.priority == 8 and (.body.m
 form Slack '.path == "/slack" and (.body.text | test("&lt;!here&gt;"))'
 form Discord '.path == "/discord?wait=true" and .body.allowed_mentions.parse == [] and (.body.content | test("```[^`]*here[^`]*```"))'
 form Matrix '.method == "PUT" and (.path | test("^/_matrix/client/v3/rooms/%21room%3Ax.test/send/m.room.message/.")) and .body.msgtype == "m.text"'
-form Telegram '.path == "/bot1:key/sendMessage" and .body.chat_id == "-42" and .body.link_preview_options.is_disabled'
+form Telegram '.path == "/bot1:key/sendMessage" and .body.chat_id == "-42" and .body.link_preview_options.is_disabled and
+    (.body | .entities[0] as $e | $e.type == "pre" and $e.offset + $e.length == (.text | length) and (.text[$e.offset:] | test("here")))'
 form mail '.to == ["a@x.test", "b@x.test"] and .login and .subject == "Wherry: blog.web is broken" and (.body | test("<!here>`é"))'
 test_case "a message that may have arrived is not tried again" wait_for 20 "that" notifier mute '.state == "failed"'
 w 1 notify rm ntfy gotify slack discord matrix telegram mail
@@ -80,6 +92,8 @@ daemon_kill "$lost"
 test_case "the loss of the leader is told" wait_for 30 "it" told /all problems "n$lost: down for"
 daemon_start "$lost"
 test_case "and its return" wait_for 30 "it" told /all resolved "n$lost: down for"
+test_case "no node calls a server that has asked for a pause" told /busy problems shop.web 1
+w 1 notify rm busy >/dev/null
 test_case "the next leader has repeated nothing" eval 'told /all problems shop.web 1 && told /mute problems shop.web 1'
 
 touch "$LAB_RUN/refuse.$PREFIX".{1,2,3}

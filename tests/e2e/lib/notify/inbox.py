@@ -2,7 +2,8 @@
 """inbox.py ADDRESS FOLDER: takes HTTP at port 8025 and mail at 2525, and prints each as JSON.
 
 Requests from an address are refused while FOLDER/refuse.ADDRESS exists; /mute never answers.
-Mail offers STARTTLS with FOLDER/mail.pem.
+/busy asks for a pause. Mail offers STARTTLS with FOLDER/mail.pem, and port 465 starts with TLS.
+Like a strict relay it wants a full name or an address in EHLO, and it does not know nobody@.
 """
 import email
 import email.policy
@@ -32,7 +33,11 @@ class Web(http.server.BaseHTTPRequestHandler):
         if "json" in self.headers["Content-Type"]:
             body = json.loads(body)
         keep(method=self.command, path=self.path, headers=dict(self.headers), body=body)
-        if self.path != "/mute":
+        if self.path == "/busy":
+            self.send_response(429)
+            self.send_header("Retry-After", "600")
+            self.end_headers()
+        elif self.path != "/mute":
             self.send_response(204)
             self.end_headers()
 
@@ -40,6 +45,14 @@ class Web(http.server.BaseHTTPRequestHandler):
 
 
 class Mail:
+    async def handle_RCPT(self, server, session, envelope, recipient, options):
+        if "." not in session.host_name:
+            return "504 5.5.2 need a fully-qualified host name"
+        if recipient.startswith("nobody@"):
+            return "550 5.1.1 no such user"
+        envelope.rcpt_tos.append(recipient)
+        return "250 OK"
+
     async def handle_DATA(self, server, session, envelope):
         mail = email.message_from_bytes(envelope.content, policy=email.policy.strict)
         keep(path="mail", to=envelope.rcpt_tos, subject=mail["Subject"], body=mail.get_content(),
@@ -55,6 +68,7 @@ tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
 tls.load_cert_chain(f"{folder}/mail.pem", f"{folder}/mail.key")
 Controller(Mail(), address, 2525, server_hostname="inbox", ready_timeout=60, tls_context=tls,
            authenticator=log_in).start()
+Controller(Mail(), address, 465, server_hostname="inbox", ready_timeout=60, ssl_context=tls).start()
 socketserver.ThreadingTCPServer.allow_reuse_address = True
 web = socketserver.ThreadingTCPServer((address, 8025), Web)
 keep(path="ready")
