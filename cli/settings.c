@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/text_decode.h"
 #include "cli/common/cli.h"
 #include "cli/common/context.h"
 
@@ -110,6 +111,24 @@ static void cut_blanks(char *text)
         text[--len] = '\0';
 }
 
+/* A comment starts at a '#' after a blank. */
+static void cut_comment(char *text)
+{
+    for (char *at = text; *at; at++)
+        if (strchr(blanks, *at) && at[1] == '#') {
+            *at = '\0';
+            break;
+        }
+    cut_blanks(text);
+}
+
+/* In the values of these options " #" can be meant. */
+static bool takes_any_text(const char *key)
+{
+    return str_equal(key, "format") || str_equal(key, "env") || str_equal(key, "label") ||
+           str_equal(key, "build-arg");
+}
+
 /* "[volume ls]" */
 static int take_section(struct reader *r, char *name, size_t column, struct err *err)
 {
@@ -149,14 +168,18 @@ static int take_line(struct reader *r, char *line, struct err *err)
     cut_blanks(key);
     if (!*key || *key == '#')
         return 0;
-    if (*key == '[')
+    if (*key == '[') {
+        cut_comment(key);
         return take_section(r, key, column, err);
+    }
     char *equals = strchr(key, '=');
     if (!equals)
         return wrong(r, column, "expected KEY = VALUE", err);
-    char *value = equals + 1 + strspn(equals + 1, blanks);
     *equals = '\0';
     cut_blanks(key);
+    if (!takes_any_text(key))
+        cut_comment(equals + 1);
+    char *value = equals + 1 + strspn(equals + 1, blanks);
     if (check_key(r, key, column, err) < 0)
         return err->code;
     if (!*value)
@@ -166,13 +189,14 @@ static int take_line(struct reader *r, char *line, struct err *err)
 
 static int read_file(struct reader *r, const char *file, struct err *err)
 {
-    cleanup_buf struct buf text = BUF_INIT;
-    int rv = file_read(file, FILE_MAX, &text, err);
+    cleanup_buf struct buf saved = BUF_INIT, text = BUF_INIT;
+    int rv = file_read(file, FILE_MAX, &saved, err);
     r->file = file;
     r->line = 0;
     r->section = NULL;
     if (rv < 0)
         return rv;
+    text_decode(str_or_empty(saved.data), saved.len, &text);
     if (text.len > 0 && memchr(text.data, '\0', text.len))
         return err_set(err, ERR_INVALID, "%s: not a text file", file);
     char *rest = text.data;

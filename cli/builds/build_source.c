@@ -4,11 +4,11 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/text_decode.h"
 #include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
 #include "cli/builds/dockerignore.h"
 #include "cli/common/files_send.h"
-#include "cli/compose/yaml/text_encoding.h"
 #include "cli/text/units.h"
 
 #include <errno.h>
@@ -96,7 +96,7 @@ static int read_text(const char *path, char **ret, struct err *err)
     int rv = file_read(path, DOCKERFILE_BYTES_MAX, &bytes, err);
     if (rv < 0)
         return rv;
-    text_encoding_decode(bytes.data, bytes.len, &text);
+    text_decode(bytes.data, bytes.len, &text);
     if (strlen(str_or_empty(text.data)) != text.len)
         return err_set(err, ERR_INVALID, "%.150s is not a text file; save it as UTF-8", path);
     free(*ret);

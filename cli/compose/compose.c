@@ -33,6 +33,7 @@ static void reader_release(struct reader *r)
         free(d->depends_at);
         free(d->container_alias);
         free(d->network_container);
+        free(d->network_name);
     }
     free(r->drafts);
     compose_project_release(&r->project);
@@ -252,6 +253,8 @@ static int read_document(struct reader *r, const char *text, size_t len)
     }
     compose_merge_documents(r, &document);
     struct yaml *root = document.root;
+    if ((!root || root->kind == YAML_NULL) && r->options->over_n > 0)
+        root = yaml_new(&document, YAML_MAP, &(struct yaml){0});
     if (root) {
         compose_gather(r, root);
         compose_merge_named(r, &root);

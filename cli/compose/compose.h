@@ -35,6 +35,7 @@
 enum {
     COMPOSE_FILE_MAX = 1 << 20,  /* bytes of a Compose file or an env file */
     COMPOSE_ERRORS_MAX = 20,     /* kept; more are counted */
+    COMPOSE_WARNINGS_MAX = 256,  /* likewise, but past 20 only those that say something new */
     COMPOSE_SERVICES_MAX = 1000, /* in one file */
 };
 
@@ -42,6 +43,11 @@ struct compose_service {
     char *name;
     char *written; /* its name in the file, where that is another */
     struct spec spec;
+    /* What was cut off at a shell operator such as '&&'. Release 0.9.0 passed it as arguments. */
+    char **command_rest;
+    size_t command_rest_n;
+    char **entrypoint_rest;
+    size_t entrypoint_rest_n;
 } RECORD_AS(compose_service, "service");
 
 struct compose_project {
@@ -99,13 +105,15 @@ struct compose_note {
     int line; /* one-based, 0: the file as a whole */
     int column;
     char *text; /* "compose.yaml:3:5: services.web: unknown key 'imge' (did you mean 'image'?)" */
+    size_t message_at;  /* in @text, after the place */
+    const char *format; /* that the message was made from; static */
 };
 
 struct compose_errors {
     struct compose_note items[COMPOSE_ERRORS_MAX]; /* by position */
     size_t n;
     size_t more; /* errors that were not kept */
-    struct compose_note warnings[COMPOSE_ERRORS_MAX];
+    struct compose_note warnings[COMPOSE_WARNINGS_MAX];
     size_t warnings_n;
     size_t warnings_more;
 };

@@ -153,15 +153,16 @@ static void check_condition(struct reader *r, size_t service, size_t k)
     if (depends->condition != DEPENDS_COMPLETED || mode_is_job(spec->mode))
         return;
     bool given = draft->restart || draft->restart_policy;
-    const char *why = NULL;
-    if (spec->mode == MODE_GLOBAL)
-        why = "a global service";
-    else if (given && spec->restart.condition == RESTART_ANY)
-        why = "always restarted";
-    if (why) {
-        cleanup_free char *text =
-            str_printf("service '%.64s' never completes because it is %s", depends->service, why);
+    if (spec->mode == MODE_GLOBAL) {
+        cleanup_free char *text = str_printf(
+            "service '%.64s' never completes because it is a global service", depends->service);
         depends_error(r, service, k, text);
+    } else if (given && spec->restart.condition == RESTART_ANY) {
+        compose_warn(r, draft->restart_policy ? draft->restart_policy : draft->restart,
+                     "services.%s: is restarted only on failure, because service '%s' waits for it "
+                     "to complete",
+                     depends->service, p->services[service].name);
+        spec->restart.condition = RESTART_ON_FAILURE;
     } else if (!given) {
         spec->restart.condition = RESTART_NONE; /* once, as Docker Compose does it */
     }
@@ -254,9 +255,31 @@ static void warn_of_watchtower(struct reader *r, size_t i)
             "Watchtower cannot update services; add 'x-wherry: {update: true}' to them instead");
 }
 
+/* Once for all services: most files have a container_name in each. */
+static void warn_of_container_names(struct reader *r)
+{
+    const struct compose_draft *first = NULL;
+    size_t n = 0;
+    for (size_t i = 0; i < r->drafts_n; i++) {
+        const struct compose_draft *draft = &r->drafts[i];
+        if (draft->container_alias && !str_equal(draft->container_alias, draft->service->name) &&
+            n++ == 0)
+            first = draft;
+    }
+    if (!first)
+        return;
+    cleanup_free char *others =
+        n > 1 ? str_printf(", as does the container_name of %zu more", n - 1) : NULL;
+    compose_warn(r, first->container_name,
+                 "services.%s: containers are named automatically; '%.64s' becomes a network alias "
+                 "of the service%s",
+                 first->service->name, first->container_alias, str_or_empty(others));
+}
+
 void compose_check(struct reader *r)
 {
     struct compose_project *p = &r->project;
+    warn_of_container_names(r);
     compose_settle_lans(r);
     check_uses(r, &r->network_uses, r->networks, "networks", "network", "default");
     check_uses(r, &r->volume_uses, r->volumes, "volumes", "volume", NULL);

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
-#include "cli/compose/yaml/text_encoding.h"
+#include "base/text_decode.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -111,7 +111,7 @@ int compose_read_saved(const char *path, struct buf *text, struct err *err)
     cleanup_buf struct buf saved = BUF_INIT;
     int rc = file_read(path, COMPOSE_FILE_MAX, &saved, err);
     if (rc == 0)
-        text_encoding_decode(str_or_empty(saved.data), saved.len, text);
+        text_decode(str_or_empty(saved.data), saved.len, text);
     return rc;
 }
 
@@ -122,14 +122,16 @@ static int parse(struct reader *r, const struct buf *text, struct compose_file *
         compose_error_at(r->errs, file->name, error.line, error.column, "%s", error.msg);
         return ERR_INVALID;
     }
+    /* Projects ship override files that hold only comments. */
+    if (!file->document.root || file->document.root->kind == YAML_NULL)
+        file->document.root = yaml_new(&file->document, YAML_MAP, &(struct yaml){0});
     for (size_t i = 0; i < file->document.nodes_n; i++)
         file->document.nodes[i]->source = file;
     compose_merge_documents(r, &file->document);
     const struct yaml *root = file->document.root;
-    if (root && root->kind == YAML_MAP)
+    if (root->kind == YAML_MAP)
         return 0;
-    compose_error_at(r->errs, file->name, root ? root->line : 0, root ? root->column : 0, "%s",
-                     root ? "must be a mapping" : "the file is empty");
+    compose_error_at(r->errs, file->name, root->line, root->column, "must be a mapping");
     return ERR_INVALID;
 }
 

@@ -9,14 +9,30 @@
 enum {
     NOTE_MAX = 600, /* bytes of one message */
     UNSET_MAX = 64,
+    SIMILAR_WARNINGS_MAX = 40, /* that differ only in a name or a value */
 };
 
 /* --- messages ------------------------------------------------------------------------------ */
 
-/* Add a note unless its place is full or the same was said before. */
-static void note_add(struct compose_note *items, size_t *n, size_t *more, int line, int column,
-                     struct buf *text)
+/* Past 20 warnings, repetitions are only counted, so that they hide no other kind. */
+static bool has_room_for_warning(const struct compose_errors *errs, const char *message,
+                                 const char *format)
 {
+    size_t similar = 0;
+    for (size_t i = 0; i < errs->warnings_n && errs->warnings_n >= COMPOSE_ERRORS_MAX; i++) {
+        const struct compose_note *kept = &errs->warnings[i];
+        if (str_equal(kept->text + kept->message_at, message) ||
+            (kept->format == format && ++similar == SIMILAR_WARNINGS_MAX))
+            return false;
+    }
+    return errs->warnings_n < COMPOSE_WARNINGS_MAX;
+}
+
+/* Add @note with @text unless the same was said before; without @room it is only counted. */
+static void note_add(struct compose_note *items, size_t *n, size_t *more, bool room,
+                     struct compose_note note, struct buf *text)
+{
+    const int line = note.line, column = note.column;
     if (text->len > NOTE_MAX) {
         text->len = NOTE_MAX;
         while ((text->data[text->len] & 0xc0) == 0x80)
@@ -35,7 +51,7 @@ static void note_add(struct compose_note *items, size_t *n, size_t *more, int li
     for (size_t i = 0; i < *n; i++)
         if (strcmp(items[i].text, text->data) == 0)
             return;
-    if (*n == COMPOSE_ERRORS_MAX) {
+    if (!room) {
         (*more)++;
         return;
     }
@@ -44,7 +60,9 @@ static void note_add(struct compose_note *items, size_t *n, size_t *more, int li
                       (items[at - 1].line == line && items[at - 1].column > column)))
         at--;
     memmove(&items[at + 1], &items[at], (*n - at) * sizeof(*items));
-    items[at] = (struct compose_note){line, column, buf_take(text)};
+    note.message_at = note.message_at < text->len ? note.message_at : text->len;
+    note.text = buf_take(text);
+    items[at] = note;
     (*n)++;
 }
 
@@ -76,7 +94,8 @@ void compose_error(struct reader *r, const struct yaml *at, const char *fmt, ...
     const char *odd = at && at->text ? text_encoding_lookalike(at->text) : NULL;
     if (odd)
         buf_printf(&b, "; the value contains %s", odd);
-    note_add(r->errs->items, &r->errs->n, &r->errs->more, line, column, &b);
+    note_add(r->errs->items, &r->errs->n, &r->errs->more, r->errs->n < COMPOSE_ERRORS_MAX,
+             (struct compose_note){.line = line, .column = column}, &b);
 }
 
 void compose_warn(struct reader *r, const struct yaml *at, const char *fmt, ...)
@@ -86,11 +105,13 @@ void compose_warn(struct reader *r, const struct yaml *at, const char *fmt, ...)
     put_place(&b, file_at(at) ? file_at(at)->name : r->file, line, column);
     if (r->path_len > 0)
         buf_printf(&b, "%s: ", r->path);
+    struct compose_note note = {.line = line, .column = column, .message_at = b.len, .format = fmt};
     va_list args;
     va_start(args, fmt);
     buf_vprintf(&b, fmt, args);
     va_end(args);
-    note_add(r->errs->warnings, &r->errs->warnings_n, &r->errs->warnings_more, line, column, &b);
+    note_add(r->errs->warnings, &r->errs->warnings_n, &r->errs->warnings_more,
+             has_room_for_warning(r->errs, b.data + note.message_at, fmt), note, &b);
 }
 
 void compose_error_at(struct compose_errors *errs, const char *file, int line, int column,
@@ -102,7 +123,8 @@ void compose_error_at(struct compose_errors *errs, const char *file, int line, i
     va_start(args, fmt);
     buf_vprintf(&b, fmt, args);
     va_end(args);
-    note_add(errs->items, &errs->n, &errs->more, line, column, &b);
+    note_add(errs->items, &errs->n, &errs->more, errs->n < COMPOSE_ERRORS_MAX,
+             (struct compose_note){.line = line, .column = column}, &b);
 }
 
 static void notes_release(struct compose_note *items, size_t n)

@@ -148,6 +148,14 @@ struct compose_draft {
     char *container_alias;
     char *network_container; /* of network_mode: container:NAME */
     bool network_bridge;     /* network_mode: bridge */
+    char *network_name;      /* of network_mode: NETWORK */
+};
+
+/* Why a network or volume cannot be created. That is an error only if a service uses it. */
+struct compose_refusal {
+    const struct yaml *at;
+    char *path; /* of the key: "networks.lan.driver" */
+    char *text; /* NULL: it can be created */
 };
 
 /* What the top level says of a network, by the name that the file's services have for it. */
@@ -155,12 +163,15 @@ struct compose_network {
     char *key;
     bool external;
     const struct yaml *gateway_at, *options_at;
+    struct compose_refusal refusal;
+    bool ipv6_ignored; /* a macvlan network with enable_ipv6 */
     struct deploy_network network;
 };
 
 struct compose_volume {
     char *key;
     bool external;
+    struct compose_refusal refusal;
     char *source;                /* the relative path that it binds (compose_sources.h), or NULL */
     struct deploy_volume volume; /* its name is that of the row */
 };
@@ -340,6 +351,14 @@ void compose_section(struct reader *r, const struct yaml *node, const struct com
 void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
                      const struct compose_key *keys, size_t n);
 
+/* True when @name is a key directly under a service, its deploy, or its x-wherry. */
+bool compose_is_service_key(const char *name);
+bool compose_is_deploy_key(const char *name);
+bool compose_is_wherry_key(const char *name);
+
+/* True when one of the @n keys is called @name. */
+bool compose_has_key(const struct compose_key *keys, size_t n, const char *name);
+
 /* Note that the service of @draft uses @name. */
 void compose_use(struct compose_uses *uses, const struct compose_draft *draft, const char *name,
                  const struct yaml *at);
@@ -351,6 +370,10 @@ void compose_read_service(struct reader *r, const struct yaml *node, struct comp
 /* The value of its key @name alone. */
 void compose_read_service_key(struct reader *r, const char *name, const struct yaml *value,
                               struct compose_draft *draft);
+
+/* compose_command.c */
+void compose_read_command(struct reader *r, const struct yaml *value, void *object);
+void compose_read_entrypoint(struct reader *r, const struct yaml *value, void *object);
 
 /* compose_environment.c */
 void compose_read_environment(struct reader *r, const struct yaml *value, void *object);
@@ -380,8 +403,8 @@ void compose_settle_volumes_from(struct reader *r);
 
 /* compose_networks.c */
 void compose_read_attachments(struct reader *r, const struct yaml *value, void *object);
-/* "none", "host", "bridge", "service:NAME" or "container:NAME" (Compose, services, network_mode);
- * whose network it is, is looked up when all services are read (compose_check.c). */
+/* "none", "host", "bridge", a network, "service:NAME" or "container:NAME" (Compose, services,
+ * network_mode); whose network it is, is looked up when all services are read (compose_check.c). */
 void compose_read_network_mode(struct reader *r, const struct yaml *value, void *object);
 /* Services that are on the machines' own link alone are in the default network, too. */
 void compose_settle_lans(struct reader *r);
@@ -390,6 +413,10 @@ void compose_settle_subnets(struct reader *r);
 void compose_read_networks(struct reader *r, const struct yaml *value); /* of the top level */
 /* Attach to "default" what names no network, and add the container's name as an alias. */
 void compose_settle_networks(struct reader *r, struct compose_draft *draft);
+
+/* Note the first reason, the @owned text, why what is being read cannot be created. */
+void compose_refuse_if_used(struct reader *r, struct compose_refusal *refusal,
+                            const struct yaml *at, char *owned);
 
 /* compose_resources.c: what services use gets the names it has in the cluster, and the project the
  * list of it; contents are read. */
@@ -404,6 +431,10 @@ void compose_read_contents(struct reader *r, const struct yaml *value,
 /* Give the configs and secrets of all services the names they have in the cluster, and read those
  * that come with the file. */
 void compose_settle_contents(struct reader *r);
+
+/* compose_content_directory.c: give services each file of a config or secret that is a directory
+ * as one of its own. Call it before compose_settle_contents(). */
+void compose_expand_directories(struct reader *r);
 
 /* Add labels of the top level, sorted, to a list. */
 void compose_read_label_pairs(struct reader *r, const struct yaml *value, struct pair **list,

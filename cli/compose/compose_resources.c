@@ -34,6 +34,27 @@ static void names_used(const struct compose_uses *uses, char ***list, size_t *n)
     sort_unique(*list, n);
 }
 
+void compose_refuse_if_used(struct reader *r, struct compose_refusal *refusal,
+                            const struct yaml *at, char *owned)
+{
+    if (refusal->text)
+        free(owned);
+    else
+        *refusal = (struct compose_refusal){at, str_copy(r->path), owned};
+}
+
+static void report(struct reader *r, const struct compose_refusal *refusal)
+{
+    if (refusal->text)
+        compose_error(r, refusal->at, "%s: %s", refusal->path, refusal->text);
+}
+
+static void refusal_release(struct compose_refusal *refusal)
+{
+    free(refusal->path);
+    free(refusal->text);
+}
+
 /* --- networks ------------------------------------------------------------------------------ */
 
 static const struct compose_network *find_network(const struct reader *r, const char *key)
@@ -61,6 +82,8 @@ static void settle_networks(struct reader *r)
     names_used(&r->network_uses, &used, &n);
     for (size_t i = 0; i < n; i++) {
         const struct compose_network *def = find_network(r, used[i]);
+        if (def && !def->external)
+            report(r, &def->refusal);
         if (is_plain(def)) {
             compose_strings_add(&p->networks, &p->networks_n, str_copy(used[i]));
         } else if (!def->external) {
@@ -78,7 +101,7 @@ static void name_networks(struct reader *r)
         struct spec *spec = &r->project.services[i].spec;
         for (size_t k = 0; k < spec->networks_n; k++) {
             const struct compose_network *def = find_network(r, spec->networks[k].network);
-            if (!def || !def->network.full)
+            if (!def || !def->network.full || spec->networks[k].full)
                 continue;
             free(spec->networks[k].network);
             spec->networks[k].network = str_copy(def->network.name);
@@ -114,6 +137,8 @@ static void settle_volumes(struct reader *r)
     for (size_t i = 0; i < n; i++) {
         const struct compose_volume *def = find_volume(r, used[i]);
         char *name = volume_name(r, used[i]);
+        if (def && !def->external)
+            report(r, &def->refusal);
         bool plain = !def || (def->volume.options_n == 0 && def->volume.labels_n == 0);
         if (plain && !(def && def->external)) {
             compose_strings_add(&p->volumes, &p->volumes_n, steal(&name));
@@ -156,6 +181,7 @@ void compose_settle_resources(struct reader *r)
     compose_settle_sources(r);
     settle_volumes(r);
     name_volumes(r);
+    compose_expand_directories(r);
     compose_settle_contents(r);
 }
 
@@ -163,11 +189,13 @@ void compose_resources_release(struct reader *r)
 {
     for (size_t i = 0; i < r->network_defs_n; i++) {
         free(r->network_defs[i].key);
+        refusal_release(&r->network_defs[i].refusal);
         record_release(&deploy_network_type, &r->network_defs[i].network);
     }
     free(r->network_defs);
     for (size_t i = 0; i < r->volume_defs_n; i++) {
         free(r->volume_defs[i].key);
+        refusal_release(&r->volume_defs[i].refusal);
         free(r->volume_defs[i].source);
         record_release(&deploy_volume_type, &r->volume_defs[i].volume);
     }

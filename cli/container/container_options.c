@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/container/signals.h"
 #include "base/file.h"
+#include "base/text_decode.h"
 #include "cli/common/cli.h"
 #include "cli/compose/keys/compose_container.h"
 
@@ -235,14 +236,14 @@ static void add_variable(struct compose_env *env, const char *text)
 /* Lines KEY=VALUE as they are; KEY alone is this program's; "#" begins a comment. */
 static int add_file(struct compose_env *env, const char *path, struct err *err)
 {
-    cleanup_buf struct buf text = BUF_INIT;
-    int rv = file_read(path, ENV_FILE_MAX, &text, err);
+    cleanup_buf struct buf saved = BUF_INIT, text = BUF_INIT;
+    int rv = file_read(path, ENV_FILE_MAX, &saved, err);
     if (rv < 0)
         return err_wrap(err, "--env-file");
+    text_decode(str_or_empty(saved.data), saved.len, &text);
     char *rest = text.data;
     for (char *line; rest && (line = strsep(&rest, "\n"));) {
         line += strspn(line, " \t");
-        line[strcspn(line, "\r")] = '\0';
         if (*line && *line != '#')
             add_variable(env, line);
     }

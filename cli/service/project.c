@@ -24,7 +24,7 @@ static void print_notes(const struct compose_errors *errors)
     for (size_t i = 0; i < errors->warnings_n; i++)
         print_note("warning", errors->warnings[i].text);
     if (errors->warnings_more)
-        fprintf(stderr, "warning: %zu more warnings not shown\n", errors->warnings_more);
+        fprintf(stderr, "warning: %zu more like these not shown\n", errors->warnings_more);
     for (size_t i = 0; i < errors->n; i++)
         print_note("error", errors->items[i].text);
     if (errors->more)

@@ -11,6 +11,9 @@ enum {
     EXIT_NOT_FOUND = 127,
 };
 
+#define EXITS_CLEANLY                                                                              \
+    "exited with code 0 but should keep running (set 'restart: \"no\"' to let it exit)"
+
 /* What its tasks say of a service. */
 struct evidence {
     const struct task_info *failed;    /* ended for good */
@@ -114,11 +117,19 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
         note(&e->waiting, t);
 }
 
+/* Docker Compose lets a service without 'restart' exit, so its files rarely say so. */
+static const char *message_of(const struct task_info *t)
+{
+    bool exits_cleanly = t->run > 0 && t->exit_code == 0 && !is_state(t, "failed") &&
+                         legacy_task_reason(t->reason, t->message) == REASON_EXITED;
+    return exits_cleanly ? EXITS_CLEANLY : t->message;
+}
+
 static void give_reason(struct rollout *r, const struct task_info *t)
 {
     snprintf(r->reason, sizeof(r->reason), "%s%s%s: %s", t->name,
              *str_or_empty(t->node) ? " on " : "", str_or_empty(t->node),
-             has_message(t) ? t->message : t->state);
+             has_message(t) ? message_of(t) : t->state);
 }
 
 /* Stuck is what stays so for a while; the same reason goes on counting. */
@@ -181,10 +192,7 @@ static void judge_ended(struct rollout *r, struct evidence *e)
 /* How the last run of @t ended: also when the next one has begun. */
 static const char *last_end(const struct rollout *r, const struct task_info *t)
 {
-    return has_message(t) ? t->message
-           : *r->cause
-               ? why_of(r->cause)
-               : "exited with 0 but should keep running (set 'restart: \"no\"' to let it exit)";
+    return has_message(t) ? message_of(t) : *r->cause ? why_of(r->cause) : EXITS_CLEANLY;
 }
 
 static void judge_tasks(struct rollout *r, bool job, const struct evidence *e, int64_t now_ms)

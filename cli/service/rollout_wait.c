@@ -254,8 +254,8 @@ static int say_timeout(struct waiting *w, struct err *err)
     char after[UNITS_TEXT];
     for (size_t i = 0; i < w->request->names_n; i++) {
         const struct rollout *r = &w->rollouts[i];
-        if (r->verdict == VERDICT_GOING && r->reason[0])
-            cli_warn("%s", r->reason);
+        if (r->verdict == VERDICT_GOING && (r->reason[0] || r->cause[0]))
+            cli_warn("%s", r->reason[0] ? r->reason : r->cause);
     }
     return err_set(err, ERR_TIMEOUT,
                    "timed out after %s. %s continues in the background; run 'wherry why' to see "

@@ -61,8 +61,54 @@ static int check_service(struct cli *cli, const char *title, const struct spec *
     return 0;
 }
 
-int upgrade_check(struct cli *cli, const struct compose_project *project, struct err *err)
+/* Append @rest to @words if that gives @deployed. */
+static bool restore_rest(char ***words, size_t *n, char *const *rest, size_t rest_n,
+                         char *const *deployed, size_t deployed_n)
 {
+    if (rest_n == 0 || *n + rest_n != deployed_n)
+        return false;
+    for (size_t i = 0; i < deployed_n; i++)
+        if (!str_equal(deployed[i], i < *n ? (*words)[i] : rest[i - *n]))
+            return false;
+    for (size_t i = 0; i < rest_n; i++)
+        ARRAY_ADD(*words, *n) = str_copy(rest[i]);
+    return true;
+}
+
+static int keep_command(struct cli *cli, const char *stack, struct compose_service *s,
+                        struct err *err)
+{
+    cleanup_of(service_info) struct service_info deployed = {0};
+    cleanup_of(name_request) struct name_request request = {str_printf("%s.%s", stack, s->name)};
+    struct err failed;
+    int rv = cli_call(cli, "service.inspect", &request, &deployed, &failed);
+    if (rv < 0 && rv != ERR_NOTFOUND) {
+        *err = failed;
+        return rv;
+    }
+    if (rv < 0 || deployed.removed || str_equal(deployed.state, "failing") ||
+        str_equal(deployed.state, "failed"))
+        return 0;
+    bool kept = restore_rest(&s->spec.command, &s->spec.command_n, s->command_rest,
+                             s->command_rest_n, deployed.spec.command, deployed.spec.command_n);
+    kept |=
+        restore_rest(&s->spec.entrypoint, &s->spec.entrypoint_n, s->entrypoint_rest,
+                     s->entrypoint_rest_n, deployed.spec.entrypoint, deployed.spec.entrypoint_n);
+    if (kept)
+        cli_warn("%s keeps its whole command, because it already runs with it; quote the shell "
+                 "operator to confirm that, or remove it",
+                 request.name);
+    return 0;
+}
+
+int upgrade_check(struct cli *cli, struct compose_project *project, struct err *err)
+{
+    for (size_t i = 0; i < project->services_n; i++) {
+        struct compose_service *s = &project->services[i];
+        if (s->command_rest_n + s->entrypoint_rest_n > 0 &&
+            keep_command(cli, project->name, s, err) < 0)
+            return err->code;
+    }
     for (size_t i = 0; i < project->former_n; i++)
         for (size_t k = 0; k < project->services_n; k++) {
             const struct compose_service *former = &project->former[i],

@@ -3,7 +3,8 @@
  * upgrade_check - keep an unchanged file from leaving its data behind after an upgrade.
  *
  * Release 0.8.0 did not set COMPOSE_PROJECT_NAME, so it may have read other mounts from the same
- * file (compose_project.former).
+ * file (compose_project.former). Release 0.9.0 passed on what follows a shell operator in a
+ * command.
  */
 #ifndef WHERRY_CLI_SERVICE_UPGRADE_CHECK_H
 #define WHERRY_CLI_SERVICE_UPGRADE_CHECK_H
@@ -13,7 +14,8 @@ struct compose_project;
 struct err;
 
 /* Refuse (ERR_INVALID) to replace a deployed mount only because of that variable. Warns where it
- * changes a deployed environment, or a mount of a service that may have been removed. */
-int upgrade_check(struct cli *cli, const struct compose_project *project, struct err *err);
+ * changes a deployed environment, or a mount of a service that may have been removed. A service
+ * that runs with its whole command keeps it in @project. */
+int upgrade_check(struct cli *cli, struct compose_project *project, struct err *err);
 
 #endif

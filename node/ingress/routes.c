@@ -2,6 +2,7 @@
 #include "node/ingress/routes.h"
 
 #include "base/base.h"
+#include "base/text_decode.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
@@ -71,14 +72,15 @@ void route_weigh(struct route *route)
 
 int route_read_users(const char *text, size_t len, struct buf *out, struct err *err)
 {
-    cleanup_free char *copy = str_printf("%.*s", (int)len, str_or_empty(text));
-    char *rest = copy + (str_starts(copy, "\xef\xbb\xbf") ? 3 : 0);
+    cleanup_buf struct buf plain = BUF_INIT;
+    text_decode(str_or_empty(text), len, &plain);
+    char *rest = plain.data;
     int rv = 0, users = 0;
     for (int number = 1; rest; number++) {
         char *line = strsep(&rest, "\n");
         struct err why;
         line += strspn(line, " \t");
-        line[strcspn(line, " \t\r")] = '\0';
+        line[strcspn(line, " \t")] = '\0';
         if (*line == '\0' || *line == '#')
             continue;
         if (++users > ROUTE_LIST_MAX)

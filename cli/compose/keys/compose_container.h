@@ -49,7 +49,7 @@ void compose_read_cgroup(struct reader *r, const struct yaml *value, void *objec
 void compose_read_domainname(struct reader *r, const struct yaml *value, void *object);
 void compose_read_isolation(struct reader *r, const struct yaml *value, void *object);
 
-/* compose_service.c: a list as it is, or text split as a shell does. False for nothing. */
+/* compose_command.c: a list as it is, or text split as a shell does. False for nothing. */
 bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n);
 
 /* compose_hooks.c */

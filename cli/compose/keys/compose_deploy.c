@@ -321,6 +321,11 @@ static const struct compose_key deploy_keys[] = {
     {"endpoint_mode", .read = read_endpoint_mode},
 };
 
+bool compose_is_deploy_key(const char *name)
+{
+    return compose_has_key(deploy_keys, ARRAY_SIZE(deploy_keys), name);
+}
+
 void compose_read_deploy(struct reader *r, const struct yaml *value, void *object)
 {
     compose_section(r, value, deploy_keys, ARRAY_SIZE(deploy_keys), object);

@@ -34,6 +34,27 @@ static size_t distance(const char *a, const char *b)
     return rows[a_len % 3][b_len];
 }
 
+bool compose_has_key(const struct compose_key *keys, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(keys[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Where @name belongs, if it was put at another of the levels that people mix up; else NULL. */
+static const char *right_place(const struct reader *r, const char *name,
+                               const struct compose_key *keys, size_t n)
+{
+    if (!str_ends(str_or_empty(r->path), "x-wherry") && !compose_has_key(keys, n, "x-wherry") &&
+        !compose_has_key(keys, n, "replicas"))
+        return NULL;
+    return compose_is_service_key(name)  ? "directly under a service"
+           : compose_is_deploy_key(name) ? "under a service's deploy:"
+           : compose_is_wherry_key(name) ? "under a service's x-wherry:"
+                                         : NULL;
+}
+
 void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
                      const struct compose_key *keys, size_t n)
 {
@@ -46,17 +67,31 @@ void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
             meant = keys[i].name;
         }
     }
-    if (!meant && strcmp(name, "replicas") == 0)
-        compose_error(r, at, "unknown key 'replicas' (it belongs under a service's deploy:)");
+    const char *place = best > 1 ? right_place(r, name, keys, n) : NULL;
+    if (place)
+        compose_error(r, at, "unknown key '%s' (it belongs %s)", name, place);
     else if (meant)
         compose_error(r, at, "unknown key '%.64s' (did you mean '%s'?)", name, meant);
     else
         compose_error(r, at, "unknown key '%.64s'", name);
 }
 
-/* "x-" keys are the user's own, but for ours. */
+static bool has_wherry_key(const struct yaml *value)
+{
+    for (size_t i = 0; value->kind == YAML_MAP && i < value->n; i++)
+        if (compose_is_wherry_key(value->pairs[i].key->text))
+            return true;
+    return false;
+}
+
+/* "x-" keys are the user's own, but for ours, and for what was probably meant to be. */
 static void read_extension(struct reader *r, const struct yaml_pair *pair)
 {
+    const char *name = pair->key->text;
+    const size_t typos = strcasecmp(name, "x-wherry") == 0 ? 0 : distance(name, "x-wherry");
+    if (strcmp(name, "x-wherry") != 0 &&
+        (typos <= 1 || (typos <= 3 && has_wherry_key(pair->value))))
+        compose_warn(r, pair->key, "'%s' is ignored (did you mean 'x-wherry'?)", name);
     if (strcmp(pair->key->text, "x-wherry") != 0 || pair->value->kind == YAML_NULL)
         return;
     size_t before = compose_enter(r, "x-wherry");
@@ -71,14 +106,6 @@ static void refuse_later(struct reader *r, const struct yaml_pair *pair,
 {
     compose_error(r, pair->key, "'%s' is not supported yet%s%s", key->name, key->advice ? "; " : "",
                   str_or_empty(key->advice));
-}
-
-static bool is_known(const struct compose_key *keys, size_t n, const char *name)
-{
-    for (size_t i = 0; i < n; i++)
-        if (strcmp(keys[i].name, name) == 0)
-            return true;
-    return false;
 }
 
 static void settle_zero(const struct compose_key *key, int64_t *number)
@@ -214,7 +241,7 @@ void compose_section(struct reader *r, const struct yaml *node, const struct com
         return;
     for (size_t i = 0; i < node->n; i++) {
         const char *name = node->pairs[i].key->text;
-        if (str_starts(name, "x-") && !is_known(keys, n, name))
+        if (str_starts(name, "x-") && !compose_has_key(keys, n, name))
             read_extension(r, &node->pairs[i]);
         else
             read_key(r, &node->pairs[i], keys, n, object);

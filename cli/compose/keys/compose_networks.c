@@ -128,10 +128,12 @@ void compose_read_network_mode(struct reader *r, const struct yaml *value, void 
         draft->network_container = str_copy(text + strlen("container:"));
     else if (text && (strcmp(text, "bridge") == 0 || strcmp(text, "default") == 0))
         draft->network_bridge = true;
+    else if (text && strcmp(text, "none") != 0 && content_name_is_valid(text))
+        draft->network_name = steal(&text);
     else if (text && strcmp(text, "none") != 0)
         compose_error(r, value,
-                      "invalid network_mode '%.64s': expected host, none, service:NAME or "
-                      "container:NAME; to attach a network, use networks:",
+                      "invalid network_mode '%.64s': expected host, none, service:NAME, "
+                      "container:NAME or the name of a network",
                       text);
 }
 
@@ -153,12 +155,11 @@ void compose_settle_networks(struct reader *r, struct compose_draft *draft)
             "network_mode: nodes have no default bridge; using the stack's default network");
     if ((!draft->network_mode || draft->network_bridge) && spec->networks_n == 0)
         attach(r, draft, "default", draft->key);
+    if (draft->network_name)
+        LIST_ADD(spec->networks) =
+            (struct attachment){.network = str_copy(draft->network_name), .full = true};
     if (!draft->container_alias || strcmp(draft->container_alias, draft->service->name) == 0)
         return;
-    compose_warn(
-        r, draft->container_name,
-        "containers are named automatically; '%.64s' becomes a network alias of the service",
-        draft->container_alias);
     for (size_t i = 0; i < spec->networks_n; i++)
         compose_strings_add(&spec->networks[i].aliases, &spec->networks[i].aliases_n,
                             str_copy(draft->container_alias));
@@ -171,6 +172,11 @@ static struct deploy_network *network_of(void *object)
     return &((struct compose_network *)object)->network;
 }
 
+static struct compose_refusal *refusal_of(void *object)
+{
+    return &((struct compose_network *)object)->refusal;
+}
+
 static void read_driver(struct reader *r, const struct yaml *value, void *object)
 {
     cleanup_free char *text = compose_text(r, value);
@@ -178,10 +184,11 @@ static void read_driver(struct reader *r, const struct yaml *value, void *object
         network_of(object)->lan.on = true;
     else if (text && strcmp(text, "bridge") != 0 && strcmp(text, "default") != 0 &&
              strcmp(text, "overlay") != 0)
-        compose_error(r, value,
-                      "driver '%.64s' is not supported; use macvlan, bridge or overlay (the last "
-                      "two are equivalent)",
-                      text);
+        compose_refuse_if_used(
+            r, refusal_of(object), value,
+            str_printf("driver '%.64s' is not supported; use macvlan, bridge or overlay (the last "
+                       "two are equivalent)",
+                       text));
 }
 
 static void read_network_labels(struct reader *r, const struct yaml *value, void *object)
@@ -276,10 +283,10 @@ static void read_ranges(struct reader *r, const struct yaml *value, void *object
 
 static void read_ipam_driver(struct reader *r, const struct yaml *value, void *object)
 {
-    (void)object;
     cleanup_free char *text = compose_text(r, value);
     if (text && strcmp(text, "default") != 0)
-        compose_error(r, value, "'%.64s' must be default", text);
+        compose_refuse_if_used(r, refusal_of(object), value,
+                               str_printf("'%.64s' must be default", text));
 }
 
 static const struct compose_key ipam_keys[] = {
@@ -299,7 +306,9 @@ static void read_driver_opts(struct reader *r, const struct yaml *value, void *o
         compose_read_text(r, parent, &def->network.lan.parent);
     cleanup_free char *text = mode ? compose_text(r, mode) : NULL;
     if (text && strcmp(text, "bridge") != 0)
-        compose_error(r, mode, "macvlan_mode '%.40s' is not supported; use bridge", text);
+        compose_refuse_if_used(
+            r, &def->refusal, mode,
+            str_printf("macvlan_mode '%.40s' is not supported; use bridge", text));
 }
 
 /* What only the machines' own link has. MTU follows the path elsewhere, and a network between
@@ -309,15 +318,22 @@ static void settle_lan(struct reader *r, const struct yaml *at, struct compose_n
     struct deploy_network *network = &def->network;
     if (network->lan.on) {
         if (!*str_or_empty(network->prefix))
-            compose_error(
+            compose_refuse_if_used(r, &def->refusal, at,
+                                   str_copy("a macvlan network requires the subnet of the nodes' "
+                                            "physical network under ipam"));
+        if (network->internal)
+            compose_refuse_if_used(
+                r, &def->refusal, at,
+                str_copy("a macvlan network does not support internal: omit the gateway instead"));
+        if (network->ipv6) {
+            compose_warn(
                 r, at,
-                "a macvlan network requires the subnet of the nodes' physical network under ipam");
-        if (network->ipv6 || network->internal)
-            compose_error(
-                r, at, "a macvlan network does not support %s",
-                network->ipv6
-                    ? "enable_ipv6: its containers get the addresses that the link advertises"
-                    : "internal: omit the gateway instead");
+                "'enable_ipv6', the IPv6 subnet and 'ipv6_address' are ignored: containers "
+                "in a macvlan network get the IPv6 addresses that its routers advertise");
+            network->ipv6 = false;
+            def->ipv6_ignored = true;
+            free(steal(&network->prefix6));
+        }
         return;
     }
     if (def->options_at)
@@ -376,12 +392,16 @@ void compose_read_networks(struct reader *r, const struct yaml *value)
 
 /* --- both ---------------------------------------------------------------------------------- */
 
-static bool is_lan(const struct reader *r, const char *key)
+/* The macvlan network of this file that @attachment is to, or NULL. */
+static const struct compose_network *find_lan(const struct reader *r,
+                                              const struct attachment *attachment)
 {
-    for (size_t i = 0; i < r->network_defs_n; i++)
-        if (strcmp(r->network_defs[i].key, key) == 0)
-            return !r->network_defs[i].external && r->network_defs[i].network.lan.on;
-    return false;
+    for (size_t i = 0; i < r->network_defs_n && !attachment->full; i++) {
+        const struct compose_network *def = &r->network_defs[i];
+        if (strcmp(def->key, attachment->network) == 0 && !def->external && def->network.lan.on)
+            return def;
+    }
+    return NULL;
 }
 
 void compose_settle_lans(struct reader *r)
@@ -390,8 +410,12 @@ void compose_settle_lans(struct reader *r)
         struct compose_draft *draft = &r->drafts[i];
         const struct spec *spec = &draft->service->spec;
         size_t lans = 0;
-        for (size_t k = 0; k < spec->networks_n; k++)
-            lans += is_lan(r, spec->networks[k].network);
+        for (size_t k = 0; k < spec->networks_n; k++) {
+            const struct compose_network *lan = find_lan(r, &spec->networks[k]);
+            lans += lan != NULL;
+            if (lan && lan->ipv6_ignored)
+                free(steal(&spec->networks[k].address6));
+        }
         if (lans > 0 && lans == spec->networks_n)
             attach(r, draft, "default", draft->key);
     }

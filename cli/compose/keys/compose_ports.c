@@ -144,7 +144,9 @@ static bool add_port(struct reader *r, struct compose_draft *draft, const struct
     if (*seen && is_published(r, draft, at, &port, &clash))
         return !clash;
     if (spec->ports_n == COMPOSE_PORTS_MAX) {
-        compose_error(r, at, "too many ports (limit %d)", COMPOSE_PORTS_MAX);
+        compose_error(r, at,
+                      "too many ports (limit %d); use a smaller range, or 'network_mode: host'",
+                      COMPOSE_PORTS_MAX);
         return false;
     }
     *seen = port.published != 0;

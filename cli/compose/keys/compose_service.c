@@ -49,62 +49,6 @@ static void read_image(struct reader *r, const struct yaml *value, void *object)
     spec_of(draft)->image = steal(&text);
 }
 
-/* --- command and entrypoint ---------------------------------------------------------------- */
-
-static void warn_shell_words(struct reader *r, const struct yaml *value, char *const *words,
-                             size_t n)
-{
-    static const char *const shell[] = {"&&", "||", "|", ";", ">", ">>", "<", "&", "2>&1"};
-    for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < ARRAY_SIZE(shell); k++)
-            if (strcmp(words[i], shell[k]) == 0) {
-                compose_warn(r, value,
-                             "this is not run in a shell, so '%s' is passed as an argument; to use "
-                             "a shell, write [\"/bin/sh\", \"-c\", \"...\"]",
-                             shell[k]);
-                return;
-            }
-}
-
-bool compose_read_words(struct reader *r, const struct yaml *value, char ***ret, size_t *ret_n)
-{
-    if (value->kind == YAML_NULL)
-        return false;
-    if (value->kind == YAML_SCALAR) {
-        cleanup_free char *text = compose_text(r, value);
-        struct err err;
-        if (text && compose_split(text, ret, ret_n, &err) < 0)
-            compose_error(r, value, "%s; to avoid quoting, use a list: [\"program\", \"argument\"]",
-                          err.msg);
-        warn_shell_words(r, value, *ret, *ret_n);
-        return true;
-    }
-    if (!compose_is_list(r, value, "a string or a list"))
-        return true;
-    if (value->n > COMPOSE_WORDS_MAX) {
-        compose_error(r, value, "too many arguments (limit %d)", COMPOSE_WORDS_MAX);
-        return true;
-    }
-    for (size_t i = 0; i < value->n; i++) {
-        char *text = compose_text(r, value->items[i]);
-        if (text)
-            compose_strings_add(ret, ret_n, text);
-    }
-    return true;
-}
-
-static void read_command(struct reader *r, const struct yaml *value, void *object)
-{
-    struct spec *spec = spec_of(object);
-    spec->command_set = compose_read_words(r, value, &spec->command, &spec->command_n);
-}
-
-static void read_entrypoint(struct reader *r, const struct yaml *value, void *object)
-{
-    struct spec *spec = spec_of(object);
-    spec->entrypoint_set = compose_read_words(r, value, &spec->entrypoint, &spec->entrypoint_n);
-}
-
 /* --- plain texts --------------------------------------------------------------------------- */
 
 static void read_working_dir(struct reader *r, const struct yaml *value, void *object)
@@ -181,8 +125,8 @@ static const char realtime[] =
 static const struct compose_key service_keys[] = {
     {"x-wherry", .read = compose_read_wherry},
     {"image", .read = read_image},
-    {"command", .read = read_command},
-    {"entrypoint", .read = read_entrypoint},
+    {"command", .read = compose_read_command},
+    {"entrypoint", .read = compose_read_entrypoint},
     {"environment", .read = compose_read_environment},
     {"env_file", .read = compose_read_env_file},
     {"labels", .read = compose_read_labels},
@@ -288,6 +232,11 @@ static const struct compose_key service_keys[] = {
      .advice = "bind-mount /var/run/docker.sock to give the service the Docker API"},
     {"volumes_from", .state = KEY_NOTED}, /* compose_settle_volumes_from */
 };
+
+bool compose_is_service_key(const char *name)
+{
+    return compose_has_key(service_keys, ARRAY_SIZE(service_keys), name);
+}
 
 void compose_read_service_key(struct reader *r, const char *name, const struct yaml *value,
                               struct compose_draft *draft)

@@ -316,10 +316,11 @@ void compose_read_mounts(struct reader *r, const struct yaml *value, void *objec
 
 static void read_driver(struct reader *r, const struct yaml *value, void *object)
 {
-    (void)object;
+    struct compose_volume *def = object;
     cleanup_free char *text = compose_text(r, value);
     if (text && *text && strcmp(text, "local") != 0)
-        compose_error(r, value, "driver '%.64s' is not supported yet; use local", text);
+        compose_refuse_if_used(r, &def->refusal, value,
+                               str_printf("driver '%.64s' is not supported yet; use local", text));
 }
 
 static struct deploy_volume *volume_of(void *object)

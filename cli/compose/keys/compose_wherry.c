@@ -131,6 +131,11 @@ static const struct compose_key keys[] = {
     {"parallelism", .read = compose_read_job_parallelism},
 };
 
+bool compose_is_wherry_key(const char *name)
+{
+    return compose_has_key(keys, ARRAY_SIZE(keys), name);
+}
+
 void compose_read_wherry(struct reader *r, const struct yaml *value, void *object)
 {
     compose_section(r, value, keys, ARRAY_SIZE(keys), object);

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * text_encoding - a text file as an editor saved it, made plain UTF-8. Pure.
+ * text_encoding - characters and habits that make a YAML file invalid. Pure.
  */
 #ifndef WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
 #define WHERRY_CLI_COMPOSE_YAML_TEXT_ENCODING_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 struct buf;
 struct yaml_error;
-
-/* Append @len bytes to @out: UTF-16 as UTF-8, without a byte order mark, with CR LF and a lone CR
- * as LF. Bytes that are no text stay invalid, so that the reader can name their place. */
-void text_encoding_decode(const char *text, size_t len, struct buf *out);
 
 /* The name of the first character in @text that looks like a blank, a quote or nothing but is
  * another one, such as "a no-break space (U+00A0)"; NULL: there is none. */

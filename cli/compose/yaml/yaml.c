@@ -2,7 +2,9 @@
 #include "cli/compose/yaml/yaml.h"
 
 #include "base/base.h"
+#include "base/text_decode.h"
 #include "cli/compose/yaml/text_encoding.h"
+#include "cli/compose/yaml/yaml_indentation.h"
 #include "cli/text/utf8.h"
 
 #include <libfyaml.h>
@@ -38,6 +40,7 @@ static int fail(struct parser *p, int line, int column, const char *fmt, ...)
 {
     p->error->line = line;
     p->error->column = column;
+    p->error->syntax = false;
     va_list args;
     va_start(args, fmt);
     vsnprintf(p->error->msg, sizeof(p->error->msg), fmt, args);
@@ -260,6 +263,7 @@ static int library_error(struct parser *p)
              e->msg ? e->msg : "syntax error");
     else
         fail(p, 1, 1, "YAML: syntax error");
+    p->error->syntax = true;
     return ERR_INVALID;
 }
 
@@ -604,10 +608,12 @@ static void name_lookalike(char *text, struct yaml_error *error)
 int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error)
 {
     cleanup_buf struct buf plain = BUF_INIT;
-    text_encoding_decode(text, len, &plain);
+    text_decode(text, len, &plain);
     int rc = parse_plain(str_or_empty(plain.data), plain.len, ret, error);
     for (int i = 0; rc < 0 && i < MENDED_MAX && text_encoding_fix(&plain, error); i++)
         rc = parse_plain(plain.data, plain.len, ret, error);
+    if (rc < 0 && error->syntax)
+        yaml_indentation_explain(str_or_empty(plain.data), error);
     if (rc < 0)
         name_lookalike(plain.data, error);
     return rc;

@@ -67,9 +67,10 @@ struct yaml_error {
     int line;
     int column;
     char msg[240];
+    bool syntax; /* found by libfyaml */
 };
 
-/* Parse @len bytes, saved as text_encoding.h allows. Returns 0, or ERR_INVALID with @error filled
+/* Parse @len bytes, saved as text_decode.h allows. Returns 0, or ERR_INVALID with @error filled
  * and
  * *@ret untouched. */
 int yaml_parse(const char *text, size_t len, struct yaml_document *ret, struct yaml_error *error);

@@ -286,8 +286,8 @@ static void the_wrong_file_is_named(void **state)
           {"+d.yaml", "services: {a: {user: i}}"}},
          {"c.yaml:2:17: services.a: unknown key 'usr'"}},
         {{{"c.yaml", "services: {a: {image: i}}"}, {"+d.yaml", "a: [\n"}}, {"d.yaml:"}},
-        {{{"c.yaml", "services: {a: {image: i}}"}, {"+d.yaml", "# nothing\n"}},
-         {"d.yaml: the file is empty"}},
+        {{{"c.yaml", "services: {a: {image: i}}"}, {"+d.yaml", "[a]\n"}},
+         {"d.yaml:1:1: must be a mapping"}},
         {{{"c.yaml", "[a]"}, {"+d.yaml", "services: {a: {image: i}}"}},
          {"c.yaml:1:1: must be a mapping"}},
         {{{"app/c.yaml", "services: {a: {image: i}}"},
@@ -497,6 +497,39 @@ static int teardown(void **state)
     return rv;
 }
 
+static void an_empty_file_adds_nothing(void **state)
+{
+    (void)state;
+#define ONE "services: {a: {image: i}}\n"
+    static const struct scene scenes[] = {
+        {{{"c.yaml", ONE}, {"+d.yaml", "# put your changes here\n"}}, {"\"name\": \"a\""}},
+        {{{"c.yaml", ONE}, {"+d.yaml", "---\n"}, {"+e.yaml", "services:\n#  a:\n"}},
+         {"\"name\": \"a\""}},
+        {{{"c.yaml", ""}, {"+d.yaml", ONE}}, {"\"name\": \"a\""}},
+        {{{"c.yaml", ONE "include: [d.yaml]"}, {"d.yaml", ""}}, {"\"name\": \"a\""}},
+    };
+    check_scenes(scenes, ARRAY_SIZE(scenes));
+}
+
+static void each_file_of_a_directory_is_a_secret(void **state)
+{
+    (void)state;
+#define USING(path) "services: {a: {image: i, secrets: [s]}}\nsecrets: {s: {file: " path "}}"
+    static const struct scene scenes[] = {
+        {{{"c.yaml", USING("certs")}, {"certs/key.pem", "k"}, {"certs/old/my key", "o"}},
+         {"\"source\": \"app_s.key.pem\", \"target\": \"/run/secrets/s/key.pem\"",
+          "\"target\": \"/run/secrets/s/old/my key\"", "\"base\": \"app_s.key.pem\"",
+          "!\"base\": \"app_s\""}},
+    };
+    static const struct scene refused[] = {
+        {{{"c.yaml", USING("empty")}}, {"c.yaml:2:21: empty is an empty directory"}},
+        {{{"c.yaml", USING("loop")}}, {"c.yaml:2:21: loop: the directory is too large"}},
+    };
+    check_scenes(scenes, ARRAY_SIZE(scenes));
+    assert_int_equal(mkdir("empty", 0755) | mkdir("loop", 0755) | symlink(".", "loop/again"), 0);
+    check_refused(refused, ARRAY_SIZE(refused));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -512,6 +545,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(files_and_chains_are_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(growth_is_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(repetition_is_bounded, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_empty_file_adds_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_file_of_a_directory_is_a_secret, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

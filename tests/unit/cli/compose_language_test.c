@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What Docker Compose takes is taken here, and means the same. */
+#include "base/text_decode.h"
 #include "cli/compose/compose_reader.h"
-#include "cli/compose/yaml/text_encoding.h"
 
 #include "base/base.h"
 
@@ -171,7 +171,7 @@ static void files_are_read_as_saved(void **state)
     };
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         cleanup_buf struct buf out = BUF_INIT;
-        text_encoding_decode(rows[i].text, rows[i].len, &out);
+        text_decode(rows[i].text, rows[i].len, &out);
         assert_string_equal(out.data, rows[i].want);
     }
 }

@@ -340,7 +340,7 @@ static void keys_are_checked(void **state)
          "c.yaml:2:28: volumes.a.driver_opts: unknown option 'color'"},
         {"services: {w: {image: i}}\nnetworks: {a: {ipam: {config: [{ip_range: 10.0.0.0/24}]}}}",
          "c.yaml:2:12: networks.a: ip_range requires a subnet"},
-        {"services: {w: {image: i}}\nnetworks: {a: {driver: ipvlan}}",
+        {"services: {w: {image: i, networks: [a]}}\nnetworks: {a: {driver: ipvlan}}",
          "c.yaml:2:24: networks.a.driver: driver 'ipvlan' is not supported"},
         {"services: {w: {image: i, networks: [a]}}\nnetworks: {a: {driver: macvlan}}",
          "c.yaml:2:12: networks.a: a macvlan network requires the subnet of the nodes' physical "
@@ -388,8 +388,8 @@ static void values_are_checked(void **state)
                                     "say value"},
         {"restart: sometimes", "c.yaml:4:14: services.web.restart: 'sometimes' must be \"no\""},
         {"healthcheck: {test: [a]}", "c.yaml:4:25: services.web.healthcheck.test: a list must st"},
-        {"network_mode: macvlan", "c.yaml:4:19: services.web.network_mode: invalid network_mode "
-                                  "'macvlan': expected host, none, serv"},
+        {"network_mode: mac vlan", "c.yaml:4:19: services.web.network_mode: invalid network_mode "
+                                   "'mac vlan': expected host, none, serv"},
         {"network_mode: 'service:'", "c.yaml:4:19: services.web.network_mode: invalid network_mode "
                                      "'service:': expected host, none, s"},
         {"network_mode: service:web", "c.yaml:4:19: services.web: network_mode: service 'web' "
@@ -453,8 +453,8 @@ static void deploy_and_references_are_checked(void **state)
          "c.yaml:1:71: services.b.depends_on: dependency cycle between services: "
          "a -> b -> a"},
         {"services:\n  a:\n    image: i\n    depends_on: {b: {condition: "
-         "service_completed_successfully}}\n  b: {image: i, restart: always}",
-         "c.yaml:4:18: services.a.depends_on: service 'b' never completes because it is always"},
+         "service_completed_successfully}}\n  b: {image: i, deploy: {mode: global}}",
+         "c.yaml:4:18: services.a.depends_on: service 'b' never completes because it is a global"},
         {"scale: 2\n    deploy: {replicas: 3}", "c.yaml:4:12: services.web: scale and deploy.rep"},
         {"scale: 2\n    deploy: {mode: global}",
          "c.yaml:4:12: services.web: replicas cannot be set on a global service"},
@@ -512,7 +512,7 @@ static void yaml_is_checked(void **state)
     (void)state;
     static const struct form faults[] = {
         {"user: \"x", "c.yaml:4:12: YAML: double-quoted scalar without closing quote"},
-        {"services:\n\ta: b", "c.yaml:2:1: YAML: tab character may not be used"},
+        {"services:\n\ta: b", "c.yaml:2:2: wrong indentation: 'a:' is indented with a tab"},
         {"services: {a: *b}", "c.yaml:1:16: anchor '&b' is not defined before this alias"},
         {"services: &a {b: *a}", "c.yaml:1:19: alias '*a' is inside its own anchor"},
         {"services: {a: {image: i}}\n---\n- b", "c.yaml:3:1: must be a mapping"},

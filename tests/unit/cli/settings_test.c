@@ -158,12 +158,30 @@ static void who_answers_answers_all(void **state)
     assert_null(now.host);
 }
 
+static void comments_marks_and_line_ends_are_no_part_of_a_value(void **state)
+{
+    struct lift_options options = {0};
+    struct cli defaults = {0};
+    struct settings settings = {0};
+    struct err err;
+    (void)state;
+    assert_int_equal(read_text("\xef\xbb\xbf# first\rhost = unix:///a#b  # note\r[lift] # up\r\n"
+                               "timeout = 5m\t#long\nformat = {name} #{slot}\n",
+                               &options, &defaults, &settings, &err),
+                     0);
+    assert_string_equal(defaults.host, "unix:///a#b");
+    assert_int_equal(options.timeout_ms, 300000);
+    assert_string_equal(defaults.format, "{name} #{slot}");
+    settings_release(&settings);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_section_is_of_its_command),
         cmocka_unit_test(mistakes_have_a_place),
         cmocka_unit_test(who_answers_answers_all),
+        cmocka_unit_test(comments_marks_and_line_ends_are_no_part_of_a_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

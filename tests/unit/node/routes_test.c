@@ -87,6 +87,22 @@ static void turns_follow_the_weights_and_are_spread_out(void **state)
     assert_null(strstr(order, "cc"));
 }
 
+static void users_are_read_from_utf16_and_with_any_line_end(void **state)
+{
+    (void)state;
+#define HASH ":$2y$05$c4WoMPo3SXsafkva.HHa6uXQZWr7oboPiC2bT/r7q1BB8I2s0BRqC"
+    static const char text[] = "ann" HASH "\rbob" HASH "\r\n";
+    char wide[2 * sizeof(text)] = "\xff\xfe";
+    cleanup_buf struct buf plain = BUF_INIT, decoded = BUF_INIT;
+    struct err err;
+    for (size_t i = 0; text[i]; i++)
+        wide[2 + 2 * i] = text[i];
+    assert_int_equal(route_read_users(text, strlen(text), &plain, &err), 0);
+    assert_string_equal(plain.data, "ann" HASH "\nbob" HASH "\n");
+    assert_int_equal(route_read_users(wide, sizeof(wide), &decoded, &err), 0);
+    assert_string_equal(decoded.data, plain.data);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -95,6 +111,7 @@ int main(void)
         cmocka_unit_test(tasks_of_a_silent_node_get_requests_only_if_no_other_would),
         cmocka_unit_test(turns_follow_the_weights_and_are_spread_out),
         cmocka_unit_test(weights_need_not_add_up),
+        cmocka_unit_test(users_are_read_from_utf16_and_with_any_line_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * text_decode - convert a text file, as an editor saved it, to plain UTF-8. Pure.
+ */
+#ifndef WHERRY_BASE_TEXT_DECODE_H
+#define WHERRY_BASE_TEXT_DECODE_H
+
+#include <stddef.h>
+
+struct buf;
+
+/* Append @len bytes to @out: UTF-16 as UTF-8, without a byte order mark, with CR LF and a lone CR
+ * as LF. Bytes that are no text stay invalid, so that the reader can name their place. */
+void text_decode(const char *text, size_t len, struct buf *out);
+
+#endif
