@@ -3,6 +3,7 @@
 #include "base/reason.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
+#include "cli/common/current_project.h"
 #include "cli/common/filter.h"
 #include "cli/common/format.h"
 #include "cli/common/print_error.h"
@@ -164,6 +165,14 @@ static int choose(const struct service_list_reply *list, const char *name, bool 
         other = found;
         found = s;
     }
+    cleanup_free char *here =
+        other && !(is_stack && stacks) ? current_project_stack(name, NULL) : NULL;
+    for (size_t i = 0; here && i < list->services_n; i++)
+        if (str_equal(list->services[i].stack, here) &&
+            str_equal(short_name(&list->services[i]), name)) {
+            found = &list->services[i];
+            other = NULL;
+        }
     if (is_stack && stacks)
         *ret_name = str_copy(name);
     else if (other)

@@ -14,6 +14,7 @@ struct err;
 struct run_options {
     const char *node;
     bool detach, remove, interactive, tty;
+    bool service; /* of `wherry run` only */
     const char *name;
     struct arg_texts env, env_files, volumes, tmpfs, labels;
     const char *dir, *user, *entrypoint, *hostname, *network;

@@ -5,13 +5,17 @@
  */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/legacy_errors.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/container/container_attend.h"
 #include "cli/container/container_options.h"
+#include "cli/container/run_service.h"
+#include "cli/service/project.h"
 
 #include <ctype.h>
+#include <signal.h>
 #include <sys/random.h>
 #include <time.h>
 
@@ -53,24 +57,32 @@ static char *make_name(const char *image)
 /* --- deploy -------------------------------------------------------------------------------------
  */
 
-static int to_job(const struct run_options *o, struct spec *spec, struct err *err)
+static void to_job(const struct run_options *o, struct spec *spec)
 {
-    if (o->restart && strcmp(o->restart, "no") != 0)
-        return err_set(
-            err, ERR_INVALID,
-            "--restart is not supported for one-off commands; deploy a job if you need retries");
     spec->mode = MODE_REPLICATED_JOB;
     spec->replicas = 1;
     spec->restart.condition = RESTART_NONE;
-    if (o->node) {
-        LIST_ADD(spec->constraints) =
-            (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(o->node)};
-    }
     if (!o->network && !spec->options.network_host) {
         spec->networks = mem_alloc(1, sizeof(*spec->networks));
         spec->networks[0].network = str_copy("default");
         spec->networks_n = 1;
     }
+}
+
+static int send(struct cli *cli, const struct deploy_request *request, struct err *err)
+{
+    struct deploy_reply reply;
+    int rv = ERR_CONFLICT;
+    for (int i = 0; i < CONFLICTS_MAX && rv == ERR_CONFLICT; i++) {
+        if (i > 0)
+            nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000}, NULL);
+        rv = cli_call(cli, "stack.deploy", request, &reply, err);
+    }
+    if (rv < 0)
+        return rv;
+    for (size_t i = 0; i < reply.warnings_n; i++)
+        cli_warn("%s", reply.warnings[i]);
+    record_release(&deploy_reply_type, &reply);
     return 0;
 }
 
@@ -86,22 +98,10 @@ static int deploy(struct cli *cli, const char *name, const struct spec *spec, st
                                      .networks = networks,
                                      .networks_n = spec->networks_n && !spec->networks[0].full,
                                      .volumes = volumes};
-    struct deploy_reply reply;
     for (size_t i = 0; i < spec->mounts_n; i++)
         if (spec->mounts[i].kind == MOUNT_VOLUME && *str_or_empty(spec->mounts[i].source))
             volumes[request.volumes_n++] = spec->mounts[i].source;
-    int rv = ERR_CONFLICT;
-    for (int i = 0; i < CONFLICTS_MAX && rv == ERR_CONFLICT; i++) {
-        if (i > 0)
-            nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000}, NULL);
-        rv = cli_call(cli, "stack.deploy", &request, &reply, err);
-    }
-    if (rv < 0)
-        return rv;
-    for (size_t i = 0; i < reply.warnings_n; i++)
-        cli_warn("%s", reply.warnings[i]);
-    record_release(&deploy_reply_type, &reply);
-    return 0;
+    return send(cli, &request, err);
 }
 
 /* --- attend -------------------------------------------------------------------------------------
@@ -124,25 +124,56 @@ static void tell(struct one_off *r, const char *text)
     fprintf(stderr, "%s: %s\n", r->title, r->told);
 }
 
+static int reason_of(const struct task_info *t)
+{
+    return legacy_task_reason(t->reason, t->message);
+}
+
+static int status_not_run(const struct task_info *t)
+{
+    int reason = reason_of(t);
+    return reason == REASON_COMMAND_NOT_EXECUTABLE || reason_is_missing_command(reason)
+               ? container_not_started(reason)
+               : STATUS_NOT_RUN;
+}
+
 /* True when its member has been saying for a while that it cannot make its container. */
 static bool is_stuck(struct one_off *r, const struct task_info *t)
 {
-    if (t->run > 0 || !str_equal(t->state, "waiting") || !*str_or_empty(t->message)) {
-        if (!str_equal(t->state, "fetching") && !str_equal(t->state, "creating"))
-            r->stuck_since_ms = 0;
+    if (!str_equal(t->state, "waiting") || !*str_or_empty(t->message))
         return false;
-    }
     if (r->stuck_since_ms == 0)
         r->stuck_since_ms = clock_boot_ms();
     return clock_boot_ms() - r->stuck_since_ms >= STUCK_MS;
 }
 
-/* Its task, once that has a container. *@ret_failed: it has none, for good. */
+static volatile sig_atomic_t interrupted_by;
+
+static void on_interrupt(int number)
+{
+    interrupted_by = number;
+}
+
+/* A job that is abandoned while it waits would start later, when nobody expects it. A second signal
+ * ends this process at once. */
+static void catch_interrupts(bool on)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    struct sigaction action = {.sa_handler = on ? on_interrupt : SIG_DFL,
+                               .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
+    for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+        sigaction(numbers[i], &action, NULL);
+}
+
+/* Its task, once that has a container. *@ret_failed: it has none, for good. ERR_CANCELED after a
+ * signal. */
 static int await_task(struct one_off *r, struct task_info *ret, bool *ret_failed, struct err *err)
 {
     for (;;) {
         struct task_list_reply reply;
         bool found = false;
+        if (interrupted_by)
+            return err_set(err, ERR_CANCELED, "interrupted");
         if (cli_call(r->cli, "task.list", &(struct filter_request){.name = r->title}, &reply, err) <
             0)
             return err->code;
@@ -153,9 +184,10 @@ static int await_task(struct one_off *r, struct task_info *ret, bool *ret_failed
             bool over = str_equal(t->state, "failed") || str_equal(t->state, "complete");
             bool stuck = t->id != 0 && is_stuck(r, t);
             /* While it is starting, its log would count as ended. */
-            bool started = t->run > 0 && !str_equal(t->state, "starting");
+            bool started =
+                t->run > 0 && (str_equal(t->state, "running") || str_equal(t->state, "ended"));
             found = stuck || (t->id != 0 && (started || over));
-            *ret_failed = stuck || (over && t->run == 0);
+            *ret_failed = stuck || (over && (t->run == 0 || reason_is_failed_start(reason_of(t))));
             if (found)
                 record_copy(&task_info_type, t, ret);
             else
@@ -174,13 +206,22 @@ static int attend(struct one_off *r, bool *ret_detached, struct err *err)
         struct task_info task;
         bool failed = false;
         *ret_detached = false;
-        if (await_task(r, &task, &failed, err) < 0)
-            return err->code;
-        int rv = 0;
+        catch_interrupts(true);
+        int rv = await_task(r, &task, &failed, err);
+        catch_interrupts(false);
+        if (interrupted_by) {
+            if (rv == 0)
+                record_release(&task_info_type, &task);
+            r->withdrawn = true;
+            r->cli->exit_status = 128 + interrupted_by;
+            return 0;
+        }
+        if (rv < 0)
+            return rv;
         if (failed) {
             tell(r, task.message);
-            r->withdrawn = true;
-            r->cli->exit_status = STATUS_NOT_RUN;
+            r->withdrawn = task.run == 0 || !str_equal(task.state, "failed");
+            r->cli->exit_status = status_not_run(&task);
         } else {
             cleanup_free char *id = str_printf("t%lld", (long long)task.id);
             struct attended a = {.cli = r->cli,
@@ -229,6 +270,42 @@ static int check_name(struct cli *cli, char *title, struct err *err)
 /* --- the command --------------------------------------------------------------------------------
  */
 
+static int deploy_image(struct cli *cli, const struct run_options *o, const char *name,
+                        struct spec *spec, char **ret_title, struct err *err)
+{
+    *ret_title = str_printf(RUN_STACK ".%s", name);
+    to_job(o, spec);
+    if (o->name && check_name(cli, *ret_title, err) < 0)
+        return err->code;
+    return deploy(cli, name, spec, err);
+}
+
+/* The job's name always has a random part, so that it cannot replace a service of the stack. */
+static int deploy_service(struct cli *cli, const struct run_options *o, struct spec *spec,
+                          char **ret_title, struct err *err)
+{
+    cleanup_free char *stem = o->name ? str_copy(o->name) : str_printf("%.30s-run", spec->image);
+    cleanup_free char *name = make_name(stem);
+    struct compose_project project;
+    struct deploy_request request;
+    if (o->detach || o->network)
+        return err_set(err, ERR_INVALID, "%s cannot be used to run a service",
+                       o->detach ? "-d" : "--network");
+    if (run_service_load(cli, spec->image, name, spec, &project, err) < 0)
+        return err->code;
+    *ret_title = str_printf("%s.%s", project.name, name);
+    project_request(&project, &request);
+    int rv = send(cli, &request, err);
+    if (rv < 0 && err->reason == REASON_STACK_EXISTS)
+        err_set_reason(err, rv, REASON_STACK_EXISTS, project.name,
+                       "stack %s was deployed from another directory; run this there, or take the "
+                       "stack over with 'wherry deploy --adopt'",
+                       project.name);
+    project_request_release(&request);
+    compose_project_release(&project);
+    return rv;
+}
+
 static int run_run(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct run_options *o = options;
@@ -241,17 +318,22 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
         return err_set(err, ERR_INVALID,
                        "--rm and -d cannot be used together; with -d, remove the job later with "
                        "'wherry job rm'");
+    if (o->restart && strcmp(o->restart, "no") != 0)
+        return err_set(
+            err, ERR_INVALID,
+            "--restart is not supported for one-off commands; deploy a job if you need retries");
     if (container_check_terminal(!o->detach && o->interactive && o->tty, err) < 0 ||
         run_options_read(o, words_n, words, &request, err) < 0)
         return err->code;
     cleanup_free char *name = o->name ? str_copy(o->name) : make_name(request.spec.image);
-    cleanup_free char *title = str_printf(RUN_STACK ".%s", name);
+    cleanup_free char *title = NULL;
+    if (o->node)
+        LIST_ADD(request.spec.constraints) =
+            (struct constraint){.key = str_copy("node.hostname"), .value = str_copy(o->node)};
+    const bool service = o->service || run_service_is_meant(cli, words[0]);
+    int rv = service ? deploy_service(cli, o, &request.spec, &title, err)
+                     : deploy_image(cli, o, name, &request.spec, &title, err);
     struct one_off r = {.cli = cli, .title = title, .options = o};
-    int rv = to_job(o, &request.spec, err);
-    if (rv == 0 && o->name)
-        rv = check_name(cli, title, err);
-    if (rv == 0)
-        rv = deploy(cli, name, &request.spec, err);
     record_release(&container_create_request_type, &request);
     if (rv < 0)
         return rv;
@@ -260,7 +342,8 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
         return 0;
     }
     rv = attend(&r, &detached, err);
-    if (rv == 0 && (o->remove || r.withdrawn) && !detached)
+    /* A job that stayed in a service's stack would run again at 'wherry restart STACK'. */
+    if (rv == 0 && (o->remove || service || r.withdrawn) && !detached)
         rv = remove_job(&r, err);
     else if (rv == 0 && !detached && cli->exit_status != 0)
         mark_seen(&r);
@@ -269,7 +352,7 @@ static int run_run(struct cli *cli, const void *options, int words_n, char **wor
 
 const struct command command_run = {
     .name = "run",
-    .usage = "[-d] [--rm] [-it] [--name NAME] [--node NODE] [OPTION]... IMAGE [COMMAND...]",
+    .usage = "[-d] [--rm] [-it] [--name NAME] [--node NODE] [OPTION]... IMAGE|SERVICE [COMMAND...]",
     .summary = "run a one-off command anywhere in the cluster",
     .details = "Run a command in a container on any suitable node, show its output, forward\n"
                "signals to it and exit with its exit code (125 if it could not be started or the\n"
@@ -278,18 +361,24 @@ const struct command command_run = {
                "The command runs as a single-task job in the stack 'run'. It shows up in\n"
                "'wherry job ls' and 'wherry logs' until you remove it with 'wherry job rm' or\n"
                "--rm. If its node is lost, it restarts on another node.\n\n"
-               "It uses that stack's network, unless --network names one created by\n"
-               "'wherry network create' or a stack network with 'attachable: true'. Give volumes\n"
-               "by their full names, as listed by 'wherry volume ls'.",
+               "It uses that stack's network, unless --network names another. Give networks and\n"
+               "volumes by their full names, as listed by 'wherry network ls' and 'volume ls'.\n\n"
+               "Next to a Compose file, a SERVICE of it runs as with 'docker compose run': in its\n"
+               "stack, with its image, environment, mounts and networks, but not its ports. That\n"
+               "job is always removed afterwards. If there is also an image of that name, the\n"
+               "image runs unless you pass --service.",
     .examples = "  wherry run --rm alpine:3 echo hello\n"
                 "  wherry run --rm -it --node n2 alpine:3 sh\n"
                 "  wherry run --rm -it --network proxy alpine:3 wget -qO- http://web.shop/\n"
+                "  wherry run web ./manage.py migrate\n"
                 "  wherry run -d --name reindex -v shop_data:/data shop:4 reindex\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct run_options, ARG_FLAG, detach, 'd', "detach", NULL,
                        "run in the background and print the job name"),
             RUN_OPTIONS,
+            ARG_OPTION(struct run_options, ARG_FLAG, service, 0, "service", NULL,
+                       "run a service of the Compose file, even if an image has that name"),
             ARG_END,
         },
     .options_size = sizeof(struct run_options),

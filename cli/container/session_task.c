@@ -2,6 +2,7 @@
 #include "base/base.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
+#include "cli/common/current_project.h"
 #include "cli/container/session.h"
 
 /* How well a name fits. */
@@ -76,6 +77,13 @@ static int choose(const struct task_list_reply *list, const char *name, struct s
     if (!best) {
         *ret = container_target(name);
         return 0;
+    }
+    cleanup_free char *service = str_printf("%.*s", (int)strcspn(name, "."), name);
+    bool is_short = best_fit == FIT_SHORT_SERVICE || best_fit == FIT_SHORT_TASK;
+    cleanup_free char *here = rival && is_short ? current_project_stack(service, NULL) : NULL;
+    if (here) {
+        cleanup_free char *full = str_printf("%s.%s", here, name);
+        return choose(list, full, ret, err);
     }
     if (rival)
         return err_set(err, ERR_INVALID, "'%.60s' is ambiguous (%.80s or %.80s): use STACK.SERVICE",

@@ -121,7 +121,7 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
 static const char *message_of(const struct task_info *t)
 {
     bool exits_cleanly = t->run > 0 && t->exit_code == 0 && !is_state(t, "failed") &&
-                         legacy_task_reason(t->reason, t->message) == REASON_EXITED;
+                         reason_parse(t->reason) == REASON_EXITED;
     return exits_cleanly ? EXITS_CLEANLY : t->message;
 }
 

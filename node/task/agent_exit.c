@@ -15,6 +15,7 @@ enum {
     DELAY_MAX_MS = 60000,
     WINDOW_DEFAULT_MS = 10000,
     EXIT_UNKNOWN = 137, /* killed: its shim or its machine was */
+    EXIT_NOT_EXECUTABLE = 126,
     EXIT_NOT_STARTED = 127,
     EXIT_UNHEALTHY = 1, /* of a run that was ended for its health, and ended well */
 };
@@ -77,13 +78,19 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int 
     agent_say(a, TASK_WAITING, reason, message);
 }
 
+static int64_t failed_start_code(const struct err *err)
+{
+    return err->reason == REASON_COMMAND_NOT_EXECUTABLE ? EXIT_NOT_EXECUTABLE : EXIT_NOT_STARTED;
+}
+
 void agent_on_started(struct agent *a, const struct err *err)
 {
     if (err->code != 0 && spec_is_solo(&a->spec) && a->run == a->spec.solo.run) {
         cleanup_free char *message = str_printf(SOLO_NOT_STARTED "%s", err->msg);
-        a->exit_code = EXIT_NOT_STARTED;
+        a->exit_code = failed_start_code(err);
         agent_docker_run_rest(a, reason_of_failed_start(err), message);
-    } else if (err->code == ERR_NOTFOUND || err->code == ERR_CORRUPT) {
+    } else if ((err->code == ERR_NOTFOUND && err->reason != REASON_START_FAILED) ||
+               err->code == ERR_CORRUPT) {
         /* Its image or files went away under it, or a power cut emptied them: from the top, and at
          * first at once. */
         agent_retry_later(a, err);
@@ -94,7 +101,7 @@ void agent_on_started(struct agent *a, const struct err *err)
         agent_retry_later(a, err); /* it did not run, so its restart policy is not used up */
     } else if (err->code != 0) {
         agent_problem_on_start(&a->problem, clock_boot_ms());
-        on_run_ended(a, EXIT_NOT_STARTED, false, reason_of_failed_start(err), err->msg);
+        on_run_ended(a, failed_start_code(err), false, reason_of_failed_start(err), err->msg);
     } else {
         a->phase = AGENT_RUN;
         a->killed = false;

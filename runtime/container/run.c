@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "base/reason.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_record.h"
@@ -308,9 +309,11 @@ static int prepare(struct start *s, struct err *err)
     const struct container_options *options = &s->record.spec.options;
     const char *who =
         *str_or_empty(s->record.spec.user) ? s->record.spec.user : str_or_empty(s->image.user);
-    if ((rv = rootfs_user(s->root_fd, who, &user, err)) < 0 ||
-        (rv = rootfs_groups(s->root_fd, options->group_add, options->group_add_n, &user, err)) <
-            0 ||
+    if ((rv = rootfs_user(s->root_fd, who, &user, err)) == 0)
+        rv = rootfs_groups(s->root_fd, options->group_add, options->group_add_n, &user, err);
+    if (rv == ERR_NOTFOUND) /* unlike a missing image, this does not change with a retry */
+        err->reason = REASON_START_FAILED;
+    if (rv < 0 ||
         (rv = rootfs_mkdirs(s->root_fd, bundle_working_dir(&s->record.spec, &s->image), user.uid,
                             user.gid, s->base, err)) < 0 ||
         (rv = write_config(s, &user, err)) < 0 || (rv = oci_note(s->rt, s->id, s->oci, err)) < 0 ||

@@ -85,7 +85,7 @@ test_case "a subnet on the LAN overlaps" plan_error_is "subnet_overlap other_net
 test_case "exec of a missing command exits with 127" exits_with 127 exec app.good no-such-program
 test_case "exec of a file that is not executable exits with 126" exits_with 126 exec app.good /proc/version
 test_case "run of a missing command exits with 127" exits_with 127 run --rm demo/busybox:1 no-such-program
-test_case "run of a file that is not executable exits with 127, as released" exits_with 127 run --rm demo/busybox:1 /proc/version
+test_case "run of a file that is not executable exits with 126" exits_with 126 run --rm demo/busybox:1 /proc/version
 test_case "container run of a missing command exits with 127" exits_with 127 container run --rm demo/busybox:1 no-such-program
 test_case "events can be filtered by the kind certificate" exits_with 0 events --filter kind=certificate
 daemon_kill $((3 - node))

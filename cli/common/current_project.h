@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * current_project - the Compose project in the working directory, for commands that take a
+ * service's short name as Docker Compose does.
+ */
+#ifndef WHERRY_CLI_COMMON_CURRENT_PROJECT_H
+#define WHERRY_CLI_COMMON_CURRENT_PROJECT_H
+
+/* The stack of that project if it defines @service, in any profile; the caller frees it. NULL if it
+ * does not, or if there is no valid Compose file. Prints nothing. If @ret_image is not NULL, it
+ * gets the service's image as a new string, or NULL. */
+char *current_project_stack(const char *service, char **ret_image);
+
+#endif
