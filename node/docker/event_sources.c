@@ -2,9 +2,19 @@
 /* Where events come from. Each row of the state has a note of what was last told about it. */
 #include "node/docker/common/events.h"
 
-#include "node/docker/common/find.h"
+#include "base/container/signals.h"
+#include "base/legacy_errors.h"
+#include "base/reason.h"
 #include "node/docker/common/swarm_id.h"
+#include "node/docker/container/container.h"
 #include "node/docker/image/catalog.h"
+#include "node/docker/swarm/networks.h"
+
+#include <signal.h>
+
+enum {
+    EXIT_NODE_DOWN = 255, /* as Docker reports a container that was lost with its machine */
+};
 
 struct comparison {
     const struct docker_request *request;
@@ -25,13 +35,29 @@ static json_t *named_actor(const char *id, const char *name)
     return json_pack("{so s{so}}", "ID", docker_text(id), "Attributes", "name", docker_text(name));
 }
 
+json_t *docker_container_actor(const struct docker_request *q)
+{
+    return container_actor(q->daemon, q->container);
+}
+
+void docker_kill_event(const struct docker_request *q, const char *name)
+{
+    int number =
+        container_signal_number(str_or_empty(name ? name : q->container->spec.stop_signal));
+    json_auto_t *actor = docker_container_actor(q);
+    json_object_set_new(docker_get(actor, "Attributes"), "signal",
+                        json_sprintf("%d", number ? number : SIGTERM));
+    docker_event(q, "container", "kill", q->container->task.stack, actor);
+}
+
 void docker_container_event(const struct docker_request *q)
 {
-    static const char *const actions[] = {"kill", "stop", "restart", "pause", "unpause"};
+    static const char *const actions[] = {"stop",    "restart", "pause",
+                                          "unpause", "update",  "resize"};
     for (size_t i = 0; q->route && q->daemon->waiters && i < ARRAY_SIZE(actions); i++) {
         if (!str_equal(basename(q->route->path), actions[i]))
             continue;
-        json_auto_t *actor = container_actor(q->daemon, q->container);
+        json_auto_t *actor = docker_container_actor(q);
         docker_event(q, "container", actions[i], q->container->task.stack, actor);
     }
 }
@@ -74,10 +100,90 @@ static bool set(json_t *note, const char *key, int64_t value)
            json_object_set_new(note, key, json_integer(value)) == 0;
 }
 
+/* Record @action of a network or volume, whose @actor names the container of @note. */
+static void tell_use(const struct comparison *c, const json_t *note, const char *type,
+                     const char *action, const json_t *actor)
+{
+    if (c->before)
+        docker_event(c->request, type, action, docker_string(note, "stack"), actor);
+}
+
+static void tell_network(const struct comparison *c, const json_t *note, const char *action,
+                         const char *id, const json_t *network)
+{
+    json_auto_t *actor = json_pack(
+        "{ss s{ss ss ss}}", "ID", id, "Attributes", "container", docker_string(note, "actor.ID"),
+        "name", docker_string(network, "name"), "type", docker_string(network, "type"));
+    tell_use(c, note, "network", action, actor);
+}
+
+/* The container of @note is now in the networks of @task; NULL: in none. */
+static void compare_networks(const struct comparison *c, json_t *note, const struct task *task)
+{
+    struct daemon *d = c->request->daemon;
+    json_t *old = json_object_get(note, "networks"), *now = json_object(), *network;
+    const char *id;
+    for (size_t i = 0; task && i < task->addresses_n; i++) {
+        cleanup_of(network) struct network row = {0};
+        if (store_get(d->store, TABLE_NETWORK, task->addresses[i].network_id, &row) == 0)
+            json_object_set_new(now, swarm_id(d, TABLE_NETWORK, row.id).text,
+                                json_pack("{ss so}", "name", row.name, "type",
+                                          docker_text(docker_network_driver(&row))));
+    }
+    json_object_foreach (old, id, network) {
+        if (!json_object_get(now, id))
+            tell_network(c, note, "disconnect", id, network);
+    }
+    json_object_foreach (now, id, network) {
+        if (!json_object_get(old, id))
+            tell_network(c, note, "connect", id, network);
+    }
+    json_object_set_new(note, "networks", now);
+}
+
+static void tell_volumes(const struct comparison *c, const json_t *note, const char *action)
+{
+    const json_t *volume;
+    JSON_EACH (volume, json_object_get(note, "volumes")) {
+        json_auto_t *actor =
+            json_pack("{ss s{ss ss ss ss}}", "ID", docker_string(volume, "name"), "Attributes",
+                      "container", docker_string(note, "actor.ID"), "driver", "local",
+                      "destination", docker_string(volume, "target"), "read/write",
+                      docker_bool(volume, "rw") ? "true" : "false");
+        tell_use(c, note, "volume", action, actor);
+    }
+}
+
+static json_t *volumes_of(struct daemon *d, const struct docker_container *container)
+{
+    json_auto_t *mounts = docker_mounts_of(d, container);
+    json_t *volumes = json_array();
+    const json_t *mount;
+    JSON_EACH (mount, mounts)
+        if (*docker_string(mount, "Name"))
+            json_array_append_new(volumes,
+                                  json_pack("{ss ss sb}", "name", docker_string(mount, "Name"),
+                                            "target", docker_string(mount, "Destination"), "rw",
+                                            docker_bool(mount, "RW")));
+    return volumes;
+}
+
+static void tell_start(const struct comparison *c, json_t *note, const struct task *task)
+{
+    set(note, "running", true);
+    set(note, "health", HEALTH_NONE);
+    compare_networks(c, note, task);
+    tell_volumes(c, note, "mount");
+    tell(c, note, "start", NULL, NULL);
+}
+
 static void tell_end(const struct comparison *c, json_t *note, int64_t code)
 {
-    if (set(note, "running", false))
-        tell(c, note, "die", "exitCode", json_sprintf("%" PRId64, code));
+    if (!set(note, "running", false))
+        return;
+    compare_networks(c, note, NULL);
+    tell_volumes(c, note, "unmount");
+    tell(c, note, "die", "exitCode", json_sprintf("%" PRId64, code));
 }
 
 static void describe_task(const struct comparison *c, json_t *note, const struct task *task)
@@ -85,8 +191,10 @@ static void describe_task(const struct comparison *c, json_t *note, const struct
     json_auto_t *old = json_incref(docker_get(note, "actor.Attributes.name"));
     struct docker_container container;
     docker_container_of(c->request->daemon, task, &container);
-    if (!old || container.spec.image)
+    if (!old || container.spec.image) {
         json_object_set_new(note, "actor", container_actor(c->request->daemon, &container));
+        json_object_set_new(note, "volumes", volumes_of(c->request->daemon, &container));
+    }
     if (!old)
         tell(c, note, "create", NULL, NULL);
     else if (!json_equal(old, docker_get(note, "actor.Attributes.name")))
@@ -94,28 +202,45 @@ static void describe_task(const struct comparison *c, json_t *note, const struct
     docker_container_release(&container);
 }
 
+/* The task's row says what its node reported last, so it is "running" on a node that is down. */
+static void compare_run(const struct comparison *c, json_t *note, const struct task *task)
+{
+    bool down = docker_int(note, "down");
+    bool begun = task->state >= TASK_WAITING && task->state != TASK_STARTING;
+    /* A short run may begin and end between two reports. */
+    if (begun && set(note, "run", task->run)) {
+        tell_end(c, note, task->exit_code);
+        tell_start(c, note, task);
+    } else if (!down && task->state == TASK_RUNNING && task->desired != DESIRED_END &&
+               !docker_int(note, "running")) {
+        tell_start(c, note, task);
+    }
+    if (begun &&
+        legacy_task_reason(task->reason, str_or_empty(task->message)) == REASON_OUT_OF_MEMORY &&
+        set(note, "oom", task->run))
+        tell(c, note, "oom", NULL, NULL);
+    if (task->state != TASK_RUNNING || down)
+        tell_end(c, note, task->state == TASK_RUNNING ? EXIT_NODE_DOWN : task->exit_code);
+    if (!docker_int(note, "running"))
+        return;
+    compare_networks(c, note, task);
+    if (set(note, "health", task->health) && task->health >= HEALTH_HEALTHY)
+        tell(c, note,
+             task->health == HEALTH_HEALTHY ? "health_status: healthy" : "health_status: unhealthy",
+             NULL, NULL);
+}
+
 static void compare_task(const struct comparison *c, const struct task *task)
 {
     json_t *note = note_of(c, "container", task->id, task->stack);
     const json_t *service = note_of(c, "service", task->service_id, task->stack);
+    cleanup_free char *node = str_printf("node %" PRId64, task->node_id);
     bool changed = set(note, "service", docker_int(service, "index"));
+    changed |= set(note, "down", docker_int(json_object_get(c->now, node), "down"));
     if (!(set(note, "index", task->modified_index) || changed) || docker_int(note, "gone"))
         return;
     describe_task(c, note, task);
-    /* A short run may begin and end between two reports. */
-    if (task->state >= TASK_WAITING && task->state != TASK_STARTING &&
-        set(note, "run", task->run)) {
-        tell_end(c, note, task->exit_code);
-        set(note, "running", true);
-        set(note, "health", HEALTH_NONE);
-        tell(c, note, "start", NULL, NULL);
-    }
-    if (task->state != TASK_RUNNING)
-        tell_end(c, note, task->exit_code);
-    else if (set(note, "health", task->health) && task->health >= HEALTH_HEALTHY)
-        tell(c, note,
-             task->health == HEALTH_HEALTHY ? "health_status: healthy" : "health_status: unhealthy",
-             NULL, NULL);
+    compare_run(c, note, task);
     if (set(note, "gone", task->state == TASK_ENDED))
         tell(c, note, "destroy", NULL, NULL);
 }
@@ -152,9 +277,11 @@ static void compare_tables(const struct comparison *c, struct store *store)
     struct task *tasks;
     size_t n;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    for (size_t i = 0; i < n; i++)
-        compare_row(c, note_of(c, "node", nodes[i].id, ""), nodes[i].id, nodes[i].modified_index,
-                    NULL, nodes[i].name);
+    for (size_t i = 0; i < n; i++) {
+        json_t *note = note_of(c, "node", nodes[i].id, "");
+        set(note, "down", nodes[i].status != NODE_UP);
+        compare_row(c, note, nodes[i].id, nodes[i].modified_index, NULL, nodes[i].name);
+    }
     record_free_list(&node_type, nodes, n);
     store_list(store, TABLE_NETWORK, BY_NONE, 0, &networks, &n);
     for (size_t i = 0; i < n; i++)

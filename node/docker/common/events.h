@@ -3,7 +3,7 @@
  * events - Docker's events, and the journal that `docker events` reads.
  *
  * Most are found by comparing the state with what it was, so every member tells of the whole
- * cluster. What leaves no trace there (kill, pause, images) is told by the member that was called.
+ * cluster. What leaves no trace there (kill, exec, images) is told by the member that was called.
  * The journal begins with a member's first request and ends an hour after its last. Loop thread.
  */
 #ifndef WHERRY_NODE_DOCKER_COMMON_EVENTS_H
@@ -27,6 +27,12 @@ void docker_event(const struct docker_request *q, const char *type, const char *
 /* Record what has changed since @before, which is taken, and return the same for the next time.
  * With NULL nothing is recorded. */
 json_t *docker_events_compare(const struct docker_request *q, json_t *before);
+
+/* The actor of the events of q->container, as a new object. */
+json_t *docker_container_actor(const struct docker_request *q);
+
+/* Record that q->container is sent the signal @name. NULL: its stop signal. */
+void docker_kill_event(const struct docker_request *q, const char *name);
 
 /* @q has succeeded on q->container: record that, if it is an event. */
 void docker_container_event(const struct docker_request *q);

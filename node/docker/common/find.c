@@ -6,21 +6,14 @@
 #include "cluster/pki/identity.h"
 #include "node/docker/common/internal.h"
 #include "node/docker/common/swarm_id.h"
+#include "node/task/docker_socket.h"
 #include "node/task/standalone.h"
+#include "node/task/task_container.h"
 
 #define WATCHTOWER_LABEL "com.centurylinklabs.watchtower.enable"
 
 enum {
     ANSWER_MS = 5000, /* then the state alone speaks for a member */
-};
-
-struct docker_search {
-    struct docker_container *all;
-    size_t n;
-    size_t asked; /* members that have not answered yet */
-    docker_list_cb listed;
-    char *text;
-    docker_step_cb found;
 };
 
 void docker_id(struct daemon *d, const char *kind, int64_t number, char out[DOCKER_ID_TEXT])
@@ -71,7 +64,10 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
 {
     const struct task *t = &c->task;
     json_t *labels = docker_pairs(c->spec.labels, c->spec.labels_n);
-    json_object_set_new(labels, SOLO_NODE_LABEL, docker_text(c->node));
+    if (*c->node)
+        json_object_set_new(labels, SOLO_NODE_LABEL, docker_text(c->node));
+    if (*c->node && spec_is_solo(&c->spec) && c->spec.constraints_n == 0)
+        json_object_set_new(labels, DOCKER_SCHEDULED_LABEL, docker_text(c->node));
     if (t->id == 0 || spec_is_solo(&c->spec))
         return labels;
     cleanup_free char *service = swarm_service_name(t->stack, t->service, &c->spec);
@@ -148,7 +144,7 @@ static void take_info(struct docker_request *q, const struct container_info *inf
     struct docker_search *s = q->search;
     if (!standalone_is_id(str_or_empty(info->id))) {
         for (size_t i = 0; i < s->n; i++)
-            if (str_equal(s->all[i].local, info->id) && !s->all[i].info.id)
+            if (s->all[i].task.id && str_equal(s->all[i].local, info->id) && !s->all[i].info.id)
                 record_copy(&container_info_type, info, &s->all[i].info);
         return;
     }
@@ -160,6 +156,34 @@ static void take_info(struct docker_request *q, const struct container_info *inf
     str_fill(c->node, sizeof(c->node), str_or_empty(info->node));
     str_fill(c->local, sizeof(c->local), info->id);
     record_copy(&container_info_type, info, &c->info);
+}
+
+/* A container whose node was removed, and that no other node can take, still holds its name. */
+static void add_unscheduled(struct docker_request *q)
+{
+    struct store *store = q->daemon->store;
+    cleanup_of(stack) struct stack stack = {0};
+    struct service *services;
+    size_t n;
+    if (!caller_sees(&q->caller, SOLO_STACK) ||
+        store_find(store, TABLE_STACK, SOLO_STACK, &stack) < 0)
+        return;
+    store_list(store, TABLE_SERVICE, BY_STACK_ID, stack.id, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct service *s = &services[i];
+        cleanup_of(task) struct task task = {0};
+        if (s->removed || !spec_is_solo(&s->spec) || docker_run_task(store, s->id, &task) == 0)
+            continue;
+        struct docker_container *c = &ARRAY_ADD(q->search->all, q->search->n);
+        *c = (struct docker_container){
+            .task = {.service_id = s->id, .stack = str_copy(s->stack), .created_ms = s->created_ms},
+            .info.state = str_copy("created")};
+        record_copy(&spec_type, &s->spec, &c->spec);
+        str_fill(c->id, sizeof(c->id), s->spec.solo.id);
+        str_fill(c->name, sizeof(c->name), s->spec.solo.name);
+        str_fill(c->local, sizeof(c->local), s->spec.solo.name);
+    }
+    record_free_list(&service_type, services, n);
 }
 
 static void end_asking(struct docker_request *q);
@@ -187,6 +211,7 @@ static void ask_members(struct docker_request *q, docker_list_cb cb)
 {
     struct node *nodes;
     size_t n;
+    add_unscheduled(q);
     q->search->listed = cb;
     q->search->asked = 1;
     docker_after(q, 0, ANSWER_MS, end_asking);
@@ -234,12 +259,22 @@ int docker_find_now(struct docker_request *q, const char *text, struct docker_co
     return err_set(err, ERR_NOTFOUND, "No such container: %.200s", text);
 }
 
+/* Make @match, which is in the search, q->container, and go on. */
+static void take(struct docker_request *q, struct docker_container *match)
+{
+    docker_step_cb found = q->search->found;
+    struct docker_container *taken = mem_copy(match, sizeof(*match));
+    *match = (struct docker_container){0};
+    docker_find_release(q);
+    q->container = taken;
+    found(q);
+}
+
 /* False: none matches, and @q is not answered. */
 static bool choose(struct docker_request *q, bool by_prefix)
 {
     struct docker_search *s = q->search;
     struct docker_container *match = NULL;
-    docker_step_cb found = s->found;
     for (size_t i = 0; i < s->n && *s->text; i++) {
         if (by_prefix ? !str_starts(s->all[i].id, s->text) : !is_called(&s->all[i], s->text))
             continue;
@@ -249,30 +284,86 @@ static bool choose(struct docker_request *q, bool by_prefix)
         }
         match = &s->all[i];
     }
-    if (!match)
-        return false;
-    struct docker_container *taken = mem_copy(match, sizeof(*match));
-    *match = (struct docker_container){0};
-    docker_find_release(q);
-    q->container = taken;
-    found(q);
+    if (match)
+        take(q, match);
+    return match != NULL;
+}
+
+/* Scripts run "docker rm -f web-1" in case such a container exists, and must not hit a task that
+ * only has this host name. A task that mounts the socket may mean itself. */
+static bool accepts_hostname(const struct docker_request *q, const struct docker_container *c)
+{
+    static const char *const stopping[] = {"container.stop", "container.signal", "container.pause",
+                                           "container.remove"};
+    for (size_t i = 0; i < ARRAY_SIZE(stopping); i++)
+        if (str_equal(q->route->verb, stopping[i]))
+            return docker_socket_is_wanted(&c->spec);
     return true;
+}
+
+/* How well the host name of a task matches; 0: not at all. A task calls its own
+ * node, and during an update its slot has two tasks. */
+static int alias_rank(const struct docker_request *q, const struct docker_container *c,
+                      const char *text)
+{
+    const struct task *t = &c->task;
+    if (t->id == 0 || spec_is_solo(&c->spec) || t->desired == DESIRED_END)
+        return 0;
+    cleanup_free char *hostname = container_hostname(&c->spec, t);
+    if (!str_equal(hostname, text) || !accepts_hostname(q, c))
+        return 0;
+    bool here = t->node_id == q->daemon->id;
+    return 1 + 8 * (t->desired == DESIRED_RUN) + 4 * here +
+           2 * (here && docker_socket_is_wanted(&c->spec));
+}
+
+static bool same_slot(const struct task *a, const struct task *b)
+{
+    return a->service_id == b->service_id && a->slot == b->slot;
+}
+
+/* As choose(). */
+static bool choose_by_alias(struct docker_request *q)
+{
+    struct docker_search *s = q->search;
+    struct docker_container *match = NULL, *rival = NULL;
+    int best = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        int rank = alias_rank(q, &s->all[i], s->text);
+        if (rank > best) {
+            best = rank;
+            match = &s->all[i];
+            rival = NULL;
+        } else if (match && rank == best && !same_slot(&match->task, &s->all[i].task)) {
+            rival = &s->all[i];
+        }
+    }
+    if (rival)
+        docker_refuse(q, 400, "multiple containers match %s: use a full name, such as %s or %s",
+                      s->text, match->name, rival->name);
+    else if (match)
+        take(q, match);
+    return match != NULL;
 }
 
 static void on_all(struct docker_request *q, const struct docker_container *all, size_t n)
 {
     (void)all;
     (void)n;
-    if (!choose(q, false) && !choose(q, true))
+    if (!choose(q, false) && !choose_by_alias(q) && !choose(q, true))
         docker_refuse(q, 404, "No such container: %s", q->search->text);
 }
 
 void docker_find(struct docker_request *q, const char *text, docker_step_cb cb)
 {
-    char *wanted = str_copy(text + (*text == '/'));
+    cleanup_free char *wanted = str_copy(text + (*text == '/'));
     struct docker_search *s = search_new(q, wanted);
-    s->text = wanted;
+    s->text = str_copy(wanted);
     s->found = cb;
-    if (!choose(q, false))
-        ask_members(q, on_all);
+    if (choose(q, false))
+        return;
+    s = search_new(q, NULL);
+    s->text = steal(&wanted);
+    s->found = cb;
+    ask_members(q, on_all);
 }

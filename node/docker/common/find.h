@@ -7,6 +7,8 @@
  *     made by `docker run`                  as given       in the state: a service with one task
  *     a machine's own (standalone.h)        as given       by its member, which is asked
  *
+ * A task also answers to "shop.web.2" and to its host name.
+ *
  * Loop thread.
  */
 #ifndef WHERRY_NODE_DOCKER_COMMON_FIND_H
@@ -14,13 +16,16 @@
 
 #include "node/docker/common/request.h"
 
+/* Repeats SOLO_NODE_LABEL where that only reports the node, so a copy is not pinned there. */
+#define DOCKER_SCHEDULED_LABEL "wherry.scheduled-on"
+
 struct docker_container {
     char id[DOCKER_ID_TEXT];
-    char name[256];             /* without the slash */
-    char node[64];              /* with @local, what the verbs about containers take */
-    char local[40];             /* "t42", "c-cache" */
-    struct task task;           /* zeroed for a machine's own */
-    struct spec spec;           /* of a machine's own: only the image */
+    char name[256];   /* without the slash */
+    char node[64];    /* with @local, what the verbs about containers take; "": none yet */
+    char local[256];  /* "t42", "c-cache"; without a node its name */
+    struct task task; /* its id is 0 for a machine's own, and without a node */
+    struct spec spec; /* of a machine's own: only the image */
     struct container_info info; /* what its member said to docker_list(); else state is NULL */
 };
 

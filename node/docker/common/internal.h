@@ -5,7 +5,7 @@
 #ifndef WHERRY_NODE_DOCKER_COMMON_INTERNAL_H
 #define WHERRY_NODE_DOCKER_COMMON_INTERNAL_H
 
-#include "node/docker/common/request.h"
+#include "node/docker/common/find.h"
 
 struct docker {
     struct daemon *daemon;
@@ -15,6 +15,15 @@ struct docker {
     struct site *site; /* NULL: no port is wanted */
     uv_timer_t timer;
     struct docker_request *requests;
+};
+
+struct docker_search {
+    struct docker_container *all;
+    size_t n;
+    size_t asked; /* members that have not answered yet */
+    docker_list_cb listed;
+    char *text;
+    docker_step_cb found;
 };
 
 /* A request without rights. @r may be NULL. */

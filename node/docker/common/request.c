@@ -83,7 +83,7 @@ void docker_answer_bytes(struct docker_request *q, int status, const char *type,
 void docker_answer(struct docker_request *q, int status, json_t *json)
 {
     struct buf body = BUF_INIT;
-    if (status == 204 && q->container)
+    if (status < 300 && q->container)
         docker_container_event(q);
     put_line(&body, q->viewer ? docker_viewer_redact(json) : json);
     docker_answer_bytes(q, status, "application/json", &body);

@@ -22,7 +22,7 @@
 #define DOCKER_ENGINE_VERSION "28.3.0" /* the release of Docker that has DOCKER_API_MAX */
 
 enum {
-    DOCKER_API_MIN = 24, /* 1.24 */
+    DOCKER_API_MIN = 22, /* 1.22, which the skopeo of Debian 12 insists on */
     DOCKER_API_MAX = 51,
 };
 

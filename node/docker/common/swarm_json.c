@@ -59,6 +59,20 @@ json_t *swarm_map(const json_t *json, const char *path, struct err *err)
     return typed(json, path, JSON_OBJECT, err);
 }
 
+void swarm_expect_strings(const json_t *json, const char *path, struct err *err)
+{
+    json_t *all = docker_get(json, path), *item;
+    const char *key;
+    bool valid = true;
+    for (size_t i = 0; (item = json_array_get(all, i)); i++)
+        valid &= json_is_string(item) || json_is_null(item);
+    json_object_foreach (all, key, item) {
+        valid &= json_is_string(item) || json_is_null(item);
+    }
+    if (!valid)
+        swarm_refuse(err, "invalid JSON: the items of %s must be strings", path);
+}
+
 int swarm_choice(json_t *json, const char *path, const char *const *words, struct err *err)
 {
     const char *text = swarm_text(json, path, err);

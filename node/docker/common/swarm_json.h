@@ -28,6 +28,9 @@ bool swarm_flag(const json_t *json, const char *path, struct err *err);
 json_t *swarm_list(const json_t *json, const char *path, struct err *err);
 json_t *swarm_map(const json_t *json, const char *path, struct err *err);
 
+/* Refuse a list or an object at @path that has an item other than a string or null. */
+void swarm_expect_strings(const json_t *json, const char *path, struct err *err);
+
 /* The place of the text among @words; 0 when it is empty. */
 int swarm_choice(json_t *json, const char *path, const char *const *words, struct err *err);
 

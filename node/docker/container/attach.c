@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Attaching to a container, which may start later, and the size of its terminal. */
+#include "node/docker/common/events.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/logs.h"
@@ -45,6 +46,8 @@ static void on_attached(struct docker_request *q, const struct err *err, const v
                                  .ends_with_input = !once};
     if (tty)
         docker_detach_parse(docker_query(q, "detachKeys"), &relay.detach, NULL);
+    json_auto_t *actor = docker_container_actor(q);
+    docker_event(q, "container", "attach", q->container->task.stack, actor);
     struct docker_request *fork = fork_relay(q, &relay);
     docker_relay_connect(fork, q);
     docker_relay_start(fork, started);

@@ -39,14 +39,12 @@ int64_t docker_size(const char *text);
 
 /* --- container_mounts.c ----------------------------------------------------------------------- */
 
-/* Read the mounts, with the volumes that @image declares. */
+/* Read the mounts, with the volumes that @image declares. The VolumeOptions of volumes that need
+ * more than a name to be created are added to the object @volumes, by name. */
 int docker_mounts_read(struct docker_request *q, const struct image_record *image,
-                       struct spec *spec, struct err *err);
+                       struct spec *spec, json_t *volumes, json_t *warnings, struct err *err);
 
-/* Mounts. */
-json_t *docker_mounts_show(const struct spec *spec);
-
-/* The same for container @c, with the slot volumes of its task. */
+/* Mounts of container @c, with the slot volumes of its task. */
 json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c);
 
 /* --- container_network.c ---------------------------------------------------------------------- */
@@ -58,8 +56,22 @@ int docker_networks_read(struct docker_request *q, struct spec *spec, struct err
 int docker_endpoint_read(struct docker_request *q, const char *text, const json_t *endpoint,
                          struct spec *spec, struct err *err);
 
+/* Add to @warnings the settings of @endpoint that have no effect. */
+void docker_endpoint_warn(const json_t *endpoint, json_t *warnings);
+
+/* Where a single container is attached to the network @name, or NULL. Borrowed. */
+struct attachment *docker_attachment(const struct spec *spec, const char *name);
+
+/* "host" or "none" for a container with that network mode; else NULL. */
+const char *docker_network_mode(const struct docker_container *c);
+
 /* NetworkSettings. @exposed is Config.ExposedPorts. */
 json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed);
+
+/* --- top.c ------------------------------------------------------------------------------------ */
+
+/* The handler of GET /containers/{id}/top. */
+void docker_top(struct docker_request *q);
 
 /* --- container_inspect.c ---------------------------------------------------------------------- */
 

@@ -3,6 +3,8 @@
 #include "node/api/api_docker_run.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
+#include "node/docker/container/removed_networks.h"
+#include "node/docker/swarm/networks.h"
 #include "runtime/container/update.h"
 
 static void act(struct docker_request *q, enum solo_action action, const struct spec *spec,
@@ -111,15 +113,107 @@ static void update(struct docker_request *q)
         on_limited(q, NULL, NULL, NULL);
 }
 
+static bool is_connect(const struct docker_request *q)
+{
+    return str_ends(q->route->path, "/connect");
+}
+
+static bool is_stopped(const struct docker_container *c)
+{
+    return spec_is_solo(&c->spec) && c->spec.solo.run == 0;
+}
+
+static void on_rewired(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg)
+{
+    if (err) {
+        on_changed(q, err, reply, arg);
+        return;
+    }
+    json_t *warnings = json_array();
+    docker_endpoint_warn(docker_get(q->body, "EndpointConfig"), warnings);
+    docker_answer(q, 200, json_pack("{so}", "Warnings", warnings));
+}
+
+/* Portainer disconnects a stopped container from all its networks before it recreates it. */
+static void rewire_builtin(struct docker_request *q, const char *name)
+{
+    const struct docker_container *c = q->container;
+    bool in_it = str_equal(docker_network_mode(c), name);
+    if (in_it && (is_stopped(c) || (str_equal(name, "none") && !is_connect(q))))
+        on_rewired(q, NULL, NULL, NULL);
+    else if (!in_it && !is_connect(q))
+        docker_refuse(q, 409, "container %s is not connected to network %s", c->name, name);
+    else
+        docker_refuse(q, 403, "cannot %s network %s: recreate the container with another --network",
+                      is_connect(q) ? "connect to" : "disconnect from", name);
+}
+
+/* q->state is the spec with the endpoint that the client asks for. */
+static void on_replaced(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const struct docker_container *c = q->container;
+    const struct spec *wanted = q->state;
+    struct spec old = {.networks = docker_attachment(&c->spec, wanted->networks->network),
+                       .networks_n = 1};
+    if (err)
+        act(q, SOLO_CONNECT, &old, NULL);
+    on_rewired(q, err, reply, arg);
+}
+
+static void on_detached(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    if (err)
+        on_rewired(q, err, reply, arg);
+    else
+        act(q, SOLO_CONNECT, q->state, on_replaced);
+}
+
+/* Docker replaces the endpoint of a stopped container. Clients tell its refusals by their status.
+ */
+static void connect_again(struct docker_request *q, const struct attachment *old)
+{
+    const struct spec *wanted = q->state;
+    cleanup_of(network) struct network row = {0};
+    store_find(q->daemon->store, TABLE_NETWORK, old->network, &row);
+    if (!is_stopped(q->container) && str_equal(docker_network_driver(&row), "overlay"))
+        docker_refuse(q, 409, "container %s is already attached to network %s", q->container->name,
+                      old->network);
+    else if (!is_stopped(q->container))
+        docker_refuse(q, 403, "endpoint with name %s already exists in network %s",
+                      q->container->name, old->network);
+    else if (record_equal(&attachment_type, old, wanted->networks))
+        on_rewired(q, NULL, NULL, NULL);
+    else
+        act(q, SOLO_DISCONNECT, wanted, on_detached);
+}
+
+static void release_spec(struct docker_request *q)
+{
+    record_release(&spec_type, q->state);
+}
+
 static void rewire_found(struct docker_request *q)
 {
-    cleanup_of(spec) struct spec spec = {0};
-    struct err err;
-    if (docker_endpoint_read(q, q->name, docker_get(q->body, "EndpointConfig"), &spec, &err) < 0)
-        docker_fail(q, &err);
+    const char *builtin = docker_network_builtin(q->daemon, q->name);
+    const struct spec *had = &q->container->spec;
+    struct spec *wanted = docker_state(q, sizeof(*wanted), release_spec);
+    struct err err = {0};
+    if (builtin && !str_equal(builtin, SOLO_NETWORK))
+        return rewire_builtin(q, builtin);
+    if (!is_connect(q) && !docker_attachment(had, q->name) &&
+        docker_network_forget(q, q->name, on_rewired))
+        return;
+    if (docker_endpoint_read(q, q->name, docker_get(q->body, "EndpointConfig"), wanted, &err) < 0 ||
+        err.code)
+        return docker_fail(q, &err);
+    const struct attachment *old = docker_attachment(had, wanted->networks->network);
+    if (is_connect(q) && old)
+        connect_again(q, old);
     else
-        act(q, str_ends(q->route->path, "/connect") ? SOLO_CONNECT : SOLO_DISCONNECT, &spec,
-            on_changed);
+        act(q, is_connect(q) ? SOLO_CONNECT : SOLO_DISCONNECT, wanted, on_rewired);
 }
 
 static void rewire(struct docker_request *q)

@@ -4,6 +4,7 @@
 #include "base/list.h"
 #include "node/api/api_docker_run.h"
 #include "node/docker/container/container.h"
+#include "node/docker/container/removed_networks.h"
 
 enum {
     NS_PER_MS = 1000000,
@@ -68,6 +69,7 @@ static int read_key(const json_t *body, const struct key *k, struct spec *spec, 
 {
     const json_t *value = docker_get(body, k->path);
     void *at = (char *)spec + k->offset, *count = (char *)spec + k->count_offset;
+    swarm_expect_strings(body, k->path, err);
     if (k->kind == FIELD_KIND_STRING && json_is_string(value))
         *(char **)at = str_copy(json_string_value(value));
     else if (k->kind == FIELD_KIND_INT && json_is_integer(value))
@@ -150,6 +152,9 @@ int docker_config_read(const json_t *body, struct spec *spec, json_t *warnings, 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
         if (read_key(body, &keys[i], spec, err) < 0)
             return err->code;
+    swarm_expect_strings(body, "Env", err);
+    if (docker_get(body, "Env") && !json_is_array(docker_get(body, "Env")))
+        return err_set(err, ERR_INVALID, "invalid JSON: Env has the wrong type");
     read_environment(docker_get(body, "Env"), spec);
     read_health(docker_get(body, "Healthcheck"), &spec->health, err);
     docker_limits_read(host, &spec->limits, err);
@@ -215,6 +220,7 @@ json_t *docker_config_show(const struct spec *spec)
     }
     if (!spec_is_solo(spec))
         show_bindings(spec, host);
+    json_object_del(given, REMOVED_NETWORKS);
     json_object_update_recursive(config, given);
     if (*str_or_empty(spec->options.runtime)) /* an isolation rule may have changed it */
         json_object_set_new(host, "Runtime", json_string(spec->options.runtime));

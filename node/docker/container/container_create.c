@@ -1,19 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /containers/create: find the image on some member, make a spec, have it placed. */
+#include "base/container/signals.h"
 #include "base/list.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
+#include "node/docker/swarm/swarm_spec.h"
 #include "node/leader/pin_rules.h"
 
 struct creating {
     size_t asked; /* members that have not answered */
     bool found;
     json_t *warnings;
+    json_t *volumes; /* still to be created: see docker_mounts_read() */
+    struct change_solo_act change;
 };
+
+static void create_rest(struct docker_request *q);
 
 static void release(struct docker_request *q)
 {
-    json_decref(((struct creating *)q->state)->warnings);
+    struct creating *w = q->state;
+    json_decref(w->warnings);
+    json_decref(w->volumes);
+    record_release(&change_solo_act_type, &w->change);
 }
 
 /* The object at @key of @body, which is made if it is missing. */
@@ -36,6 +45,9 @@ static void inherit(json_t *body, const struct image_record *image)
     }
     for (size_t i = 0; i < image->exposed_n; i++)
         json_object_set_new(exposed, image->exposed[i], json_object());
+    if (!docker_get(body, "StopSignal") &&
+        container_signal_number(str_or_empty(image->stop_signal)))
+        json_object_set_new(body, "StopSignal", docker_text(image->stop_signal));
 }
 
 /* An entrypoint drops the image's command; [""] is no entrypoint. */
@@ -112,31 +124,72 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
         docker_answer(q, 201, json_pack("{ss sO}", "Id", s.spec.solo.id, "Warnings", w->warnings));
 }
 
+/* Create the next volume that has options, or else the container. One that exists is left alone. */
+static void create_next(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    struct creating *w = q->state;
+    void *next = json_object_iter(w->volumes);
+    struct err invalid = {0};
+    (void)reply;
+    (void)arg;
+    if (err && err->code != ERR_EXISTS)
+        return docker_fail(q, err);
+    if (!next)
+        return docker_call(q, "container.act", &w->change, on_created, NULL);
+    json_t *options = json_object_iter_value(next);
+    cleanup_of(volume_request) struct volume_request r = {
+        .volume = str_copy(json_object_iter_key(next)), .row_only = true};
+    cleanup_of(volume) struct volume row = {0};
+    swarm_volume_options(options, "DriverConfig.Name", "DriverConfig.Options", &r.options,
+                         &r.options_n, &invalid);
+    swarm_pairs(options, "Labels", &r.labels, &r.labels_n, &invalid);
+    json_object_del(w->volumes, r.volume);
+    if (store_find(q->daemon->store, TABLE_VOLUME, r.volume, &row) == 0)
+        docker_after(q, 0, 0, create_rest);
+    else if (invalid.code)
+        docker_fail(q, &invalid);
+    else
+        docker_call(q, "volume.create", &r, create_next, NULL);
+}
+
+static void create_rest(struct docker_request *q)
+{
+    create_next(q, NULL, NULL, NULL);
+}
+
+static void warn_of_networks(const json_t *body, const struct spec *spec, json_t *warnings)
+{
+    json_t *endpoints = docker_get(body, "NetworkingConfig.EndpointsConfig");
+    for (void *at = json_object_iter(endpoints); at; at = json_object_iter_next(endpoints, at))
+        docker_endpoint_warn(json_object_iter_value(at), warnings);
+    if (*docker_string(body, "MacAddress"))
+        json_array_append_new(warnings, json_string("Wherry ignores MacAddress"));
+    if (spec->networks_n == 0 && json_object_size(docker_get(body, "HostConfig.PortBindings")))
+        json_array_append_new(warnings,
+                              json_string("ports are not published in this network mode"));
+}
+
 static void create_from(struct docker_request *q, const struct image_record *image)
 {
     struct creating *w = q->state;
-    cleanup_of(change_solo_act) struct change_solo_act change = {.action = SOLO_CREATE};
-    struct spec *spec = &change.spec;
+    struct spec *spec = &w->change.spec;
     const char *name = docker_query(q, "name");
     struct err err = {0};
     w->found = true;
     inherit(q->body, image);
     if (docker_config_read(q->body, spec, w->warnings, &err) < 0 ||
         settle_command(q->body, image, spec, &err) < 0 || settle_image(image, spec, &err) < 0 ||
-        docker_mounts_read(q, image, spec, &err) < 0 || docker_networks_read(q, spec, &err) < 0 ||
-        err.code) {
+        docker_mounts_read(q, image, spec, w->volumes, w->warnings, &err) < 0 ||
+        docker_networks_read(q, spec, &err) < 0 || err.code) {
         /* At 404 the client would pull the image. */
         docker_refuse(q, 400, "%s", err.msg);
         return;
     }
-    if (*docker_string(q->body, "MacAddress"))
-        json_array_append_new(w->warnings, json_string("Wherry ignores MacAddress"));
-    if (spec->networks_n == 0 && json_object_size(docker_get(q->body, "HostConfig.PortBindings")))
-        json_array_append_new(w->warnings,
-                              json_string("ports are not published in this network mode"));
+    warn_of_networks(q->body, spec, w->warnings);
     spec->solo.name = str_copy(name + (*name == '/'));
     spec->solo.given = keep_given(q->body);
-    docker_call(q, "container.act", &change, on_created, NULL);
+    create_rest(q);
 }
 
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg);
@@ -148,14 +201,35 @@ static void ask(struct docker_request *q, char *node)
     docker_call(q, "image.inspect", &(struct image_request){name, node}, on_image, node ? NULL : q);
 }
 
-/* An image of another platform counts as missing, so the client pulls the right one. */
+/* An image of another platform counts as missing, so the client pulls the right one. @platform is
+ * "[OS/]ARCHITECTURE[/VARIANT]", or "OS". */
 static bool fits_platform(const char *platform, const struct image_record *image)
 {
-    const char *wanted = strstr(platform, "aarch64")  ? "arm64"
-                         : strstr(platform, "x86_64") ? "amd64"
-                                                      : platform;
-    return !*wanted || str_equal(wanted, "linux") ||
-           strstr(wanted, str_or_empty(image->architecture));
+    static const struct {
+        const char *name, *meaning;
+    } aliases[] = {{"aarch64", "arm64"}, {"x86_64", "amd64"}, {"x86-64", "amd64"},
+                   {"i386", "386"},      {"armhf", "arm"},    {"armel", "arm"}};
+    cleanup_free char *copy = str_copy(platform);
+    char *rest = copy;
+    const char *architecture = strsep(&rest, "/"), *variant = str_or_empty(image->variant);
+    if (strcasecmp(architecture, "linux") == 0)
+        architecture = str_or_empty(strsep(&rest, "/"));
+    for (size_t i = 0; i < ARRAY_SIZE(aliases); i++)
+        if (strcasecmp(architecture, aliases[i].name) == 0)
+            architecture = aliases[i].meaning;
+    if (*architecture && strcasecmp(architecture, str_or_empty(image->architecture)) != 0)
+        return false;
+    return !rest || !*rest || !*variant ||
+           str_equal(rest + (*rest == 'v'), variant + (*variant == 'v'));
+}
+
+/* Tools recreate a container from its own inspect, where the node's label was only a report. */
+static void drop_reported_node(json_t *labels)
+{
+    if (json_equal(json_object_get(labels, DOCKER_SCHEDULED_LABEL),
+                   json_object_get(labels, SOLO_NODE_LABEL)))
+        json_object_del(labels, SOLO_NODE_LABEL);
+    json_object_del(labels, DOCKER_SCHEDULED_LABEL);
 }
 
 /* @arg is set for this member, which is asked before the others. */
@@ -186,6 +260,9 @@ static void create(struct docker_request *q)
                                           "NetworkingConfig"};
     struct creating *w = docker_state(q, sizeof(*w), release);
     w->warnings = json_array();
+    w->volumes = json_object();
+    w->change.action = SOLO_CREATE;
+    drop_reported_node(docker_get(q->body, "Labels"));
     for (size_t i = 0; i < ARRAY_SIZE(objects); i++) {
         const json_t *value = docker_get(q->body, objects[i]);
         if (value && !json_is_object(value)) {

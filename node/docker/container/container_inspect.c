@@ -43,7 +43,9 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
         "{ss sb sb sb sb sb sI sI so so so}", "Status", status, "Running", runs || restarting,
         "Paused", paused, "Restarting", restarting, "OOMKilled", c->info.oom_killed, "Dead", dead,
         "Pid", (json_int_t)c->info.pid, "ExitCode", (json_int_t)(runs ? 0 : code), "Error",
-        dead ? json_sprintf("its node %s is down", c->node) : docker_text(failed ? message : ""),
+        dead        ? json_sprintf("its node %s is down", c->node)
+        : !*c->node ? json_string("waiting for a node: see 'wherry ps " SOLO_STACK "'")
+                    : docker_text(failed ? message : ""),
         "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
         docker_time(c->info.finished_ms));
     if (t->health != HEALTH_NONE || health_is_checked(&c->spec.health))
@@ -83,6 +85,13 @@ static void add_image(json_t *config, const struct spec *spec, const struct imag
     set_default(config, "WorkingDir", image->working_dir);
 }
 
+/* Compose waits for health only if this is set. Without a test it means the image's. */
+static void add_healthcheck(json_t *config, const struct docker_container *c)
+{
+    if (!docker_get(config, "Healthcheck") && c->task.health != HEALTH_NONE)
+        json_object_set_new(config, "Healthcheck", json_object());
+}
+
 json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
                               const struct image_record *image)
 {
@@ -93,6 +102,7 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
     json_object_del(config, "HostConfig");
     json_object_set_new(config, "Labels", docker_container_labels(d, c));
     set_default(config, "Hostname", hostname);
+    add_healthcheck(config, c);
     if (image)
         add_image(config, &c->spec, image);
     json_array_extend(args, docker_get(config, "Entrypoint"));
@@ -108,12 +118,12 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
         image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
     return json_pack("{ss so so so so so so sI ss ss ss s[] s{ss s{}} so so so so}", "Id", c->id,
                      "Name", json_sprintf("/%s", c->name), "Created",
-                     docker_time(t->id ? t->created_ms : c->info.started_ms), "Path", path, "Args",
-                     args, "State", show_state(d, c), "Image", docker_text(digest), "RestartCount",
-                     (json_int_t)(since > 0 && run > since ? run - since : 0), "Driver", "overlay2",
-                     "Platform", "linux", "LogPath", "", "ExecIDs", "GraphDriver", "Name",
-                     "overlay2", "Data", "HostConfig", host, "Config", config, "Mounts",
-                     docker_mounts_of(d, c), "NetworkSettings", net);
+                     docker_time(t->created_ms ? t->created_ms : c->info.started_ms), "Path", path,
+                     "Args", args, "State", show_state(d, c), "Image", docker_text(digest),
+                     "RestartCount", (json_int_t)(since > 0 && run > since ? run - since : 0),
+                     "Driver", "overlay2", "Platform", "linux", "LogPath", "", "ExecIDs",
+                     "GraphDriver", "Name", "overlay2", "Data", "HostConfig", host, "Config",
+                     config, "Mounts", docker_mounts_of(d, c), "NetworkSettings", net);
 }
 
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -140,7 +150,7 @@ static void on_info(struct docker_request *q, const struct err *err, const void 
 static void inspect(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    if (member_is_down(q->daemon, c))
+    if (!*c->node || member_is_down(q->daemon, c))
         on_image(q, NULL, NULL, NULL);
     else
         docker_call(q, "container.list", &(struct container_request){c->node, c->local}, on_info,

@@ -2,9 +2,11 @@
 /* Start, stop, restart, kill, pause, remove and prune. */
 #include "base/container/signals.h"
 #include "base/reason.h"
+#include "node/docker/common/events.h"
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/container/container.h"
+#include "node/docker/container/removed_networks.h"
 #include "node/docker/container/task_lifecycle.h"
 
 #include <signal.h>
@@ -60,7 +62,14 @@ static void on_first_start(struct docker_request *q, const struct err *err, cons
 static void start(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    if (c->task.stopped)
+    if (docker_networks_restore(q))
+        return;
+    if (!*c->node)
+        docker_refuse(q, 409, "cannot start %s: it is waiting for a node; see 'wherry ps %s'",
+                      c->name, SOLO_STACK);
+    else if (str_equal(docker_container_status(q->daemon, c), "dead"))
+        docker_refuse(q, 409, "cannot start %s: its node %s is down", c->name, c->node);
+    else if (c->task.stopped)
         docker_task_start(q);
     else if (spec_is_solo(&c->spec) ? c->spec.solo.run > 0 : !rests(q))
         docker_answer(q, 304, NULL);
@@ -99,8 +108,6 @@ static void end_run(struct docker_request *q, bool again)
     int64_t grace_ms;
     if (!read_grace(q, &grace_ms))
         return;
-    if (*docker_query(q, "signal"))
-        send_signal(q, NULL);
     docker_call(q, "container.stop",
                 &(struct container_stop_request){.node = c->node,
                                                  .container = c->local,
@@ -168,7 +175,8 @@ static void on_ending(struct docker_request *q, const struct err *err, const voi
 static void end_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    char *name = *str_or_empty(c->spec.stop_signal) ? c->spec.stop_signal : "TERM";
+    const char *given = docker_query(q, "signal"), *own = str_or_empty(c->spec.stop_signal);
+    cleanup_free char *name = str_copy(*given ? given : *own ? own : "TERM");
     if (mode_is_job(c->spec.mode) || task_is_terminal(c->task.state))
         refuse_task(q, is_removal(q) ? "rm" : "restart");
     else if (c->task.stopped && !is_removal(q))
@@ -192,6 +200,56 @@ static void stop_task(struct docker_request *q)
         docker_task_stop(q, grace_ms < 0 ? 0 : grace_ms == 0 ? -1 : grace_ms);
 }
 
+static void note_kill(struct docker_request *q, const char *signal)
+{
+    const struct docker_container *c = q->container;
+    if (c->task.id ? c->task.state == TASK_RUNNING : c->info.pid != 0)
+        docker_kill_event(q, signal);
+}
+
+static void stop_or_restart(struct docker_request *q)
+{
+    const char *signal = docker_query(q, "signal");
+    bool again = str_ends(q->route->path, "/restart");
+    note_kill(q, *signal ? signal : NULL);
+    if (!is_task(q->container))
+        end_run(q, again);
+    else if (again)
+        end_task(q);
+    else
+        stop_task(q);
+}
+
+/* The run may have ended, and the stop reports a node that is down. */
+static void on_signal_chosen(struct docker_request *q, const struct err *err, const void *reply,
+                             void *arg)
+{
+    (void)reply;
+    (void)arg;
+    if (err && err->code == ERR_DENIED)
+        docker_fail(q, err);
+    else
+        stop_or_restart(q);
+}
+
+/* The parameter signal is sent before the stop signal. */
+static void choose_signal(struct docker_request *q)
+{
+    struct docker_container *c = q->container;
+    cleanup_free char *name = str_copy(docker_query(q, "signal"));
+    int64_t grace_ms;
+    if (!read_grace(q, &grace_ms))
+        return;
+    if (!*name || (is_task(c) && mode_is_job(c->spec.mode)))
+        stop_or_restart(q);
+    else if (container_signal_number(name) == 0)
+        docker_refuse(q, 400, "invalid signal: %.40s", name);
+    else
+        docker_call(q, "container.signal",
+                    &(struct container_signal_request){c->node, c->local, name}, on_signal_chosen,
+                    NULL);
+}
+
 /* A task that has not begun yet is about to. */
 static void stop(struct docker_request *q)
 {
@@ -200,18 +258,14 @@ static void stop(struct docker_request *q)
         is_task(q->container) && !task_is_terminal(task->state) && !(task->stopped && task->ready);
     if (rests(q) && !waits)
         docker_answer(q, 304, NULL);
-    else if (is_task(q->container))
-        stop_task(q);
     else
-        end_run(q, false);
+        choose_signal(q);
 }
 
 static void restart(struct docker_request *q)
 {
-    if (is_task(q->container))
-        end_task(q);
-    else
-        end_run(q, true);
+    if (!docker_networks_restore(q))
+        choose_signal(q);
 }
 
 static void on_needs_run(struct docker_request *q, const struct err *err, const void *reply,
@@ -223,6 +277,15 @@ static void on_needs_run(struct docker_request *q, const struct err *err, const 
         docker_on_done(q, err, reply, arg);
 }
 
+static void on_signaled(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const char *name = docker_query(q, "signal");
+    if (!err)
+        docker_kill_event(q, *name ? name : "KILL");
+    on_needs_run(q, err, reply, arg);
+}
+
 /* After SIGKILL the restart policy does not bring a container back. */
 static void kill_it(struct docker_request *q)
 {
@@ -230,8 +293,9 @@ static void kill_it(struct docker_request *q)
     const char *name = docker_query(q, "signal");
     if (mode_is_job(c->spec.mode) || rests(q) ||
         (*name && container_signal_number(name) != SIGKILL))
-        send_signal(q, on_needs_run);
-    else if (is_task(c))
+        return send_signal(q, on_signaled);
+    note_kill(q, "KILL");
+    if (is_task(c))
         docker_task_stop(q, -1);
     else
         docker_call(q, "container.stop",
@@ -273,6 +337,8 @@ static void remove_it(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     docker_state(q, sizeof(size_t), NULL);
+    if (docker_flag(q, "force") && !docker_flag(q, "link") && !mode_is_job(c->spec.mode))
+        note_kill(q, "KILL");
     if (docker_flag(q, "link"))
         docker_refuse(q, 501,
                       "removing a link is not supported: recreate the container without it");
@@ -316,7 +382,7 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
         /* The labels and age of a machine's own container are not known here. */
         bool chosen = c.task.id ? !is_task(&c) && c.task.ready && c.task.created_ms < p->until_ms &&
                                       docker_filter_labels(q->filters, labels)
-                                : json_object_size(q->filters) == 0 && c.info.pid == 0;
+                                : json_object_size(q->filters) == 0 && c.info.id && c.info.pid == 0;
         if (chosen) {
             docker_call(q, "container.remove",
                         &(struct container_remove_request){c.node, c.local, false}, prune_next,

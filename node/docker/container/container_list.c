@@ -6,7 +6,7 @@
 
 static int64_t created_ms(const struct docker_container *c)
 {
-    return c->task.id ? c->task.created_ms : c->info.started_ms;
+    return c->task.created_ms ? c->task.created_ms : c->info.started_ms;
 }
 
 static char *age(int64_t ms)
@@ -71,16 +71,17 @@ static json_t *row_of(struct daemon *d, const struct docker_container *c, const 
         const char *word = docker_string(item, "");
         buf_printf(&command, strchr(word, ' ') ? " '%s'" : " %s", word);
     }
-    return json_pack("{ss s[s] ss ss so sI so sO ss so s{ss} s{sO} sO}", "Id", c->id, "Names",
-                     docker_string(all, "Name"), "Image", docker_string(all, "Config.Image"),
-                     "ImageID", docker_string(all, "Image"), "Command", docker_text(command.data),
-                     "Created", (json_int_t)(created_ms(c) / 1000), "Ports",
-                     ports_of(docker_get(all, "NetworkSettings.Ports")), "Labels",
-                     docker_get(all, "Config.Labels"), "State", docker_string(all, "State.Status"),
-                     "Status", status_text(d, c, docker_get(all, "State")), "HostConfig",
-                     "NetworkMode", docker_string(all, "HostConfig.NetworkMode"), "NetworkSettings",
-                     "Networks", docker_get(all, "NetworkSettings.Networks"), "Mounts",
-                     docker_get(all, "Mounts"));
+    json_t *row = json_pack(
+        "{ss s[s] ss ss so sI so sO ss so s{ss} s{sO} sO}", "Id", c->id, "Names",
+        docker_string(all, "Name"), "Image", docker_string(all, "Config.Image"), "ImageID",
+        docker_string(all, "Image"), "Command", docker_text(command.data), "Created",
+        (json_int_t)(created_ms(c) / 1000), "Ports",
+        ports_of(docker_get(all, "NetworkSettings.Ports")), "Labels",
+        docker_get(all, "Config.Labels"), "State", docker_string(all, "State.Status"), "Status",
+        status_text(d, c, docker_get(all, "State")), "HostConfig", "NetworkMode",
+        docker_string(all, "HostConfig.NetworkMode"), "NetworkSettings", "Networks",
+        docker_get(all, "NetworkSettings.Networks"), "Mounts", docker_get(all, "Mounts"));
+    return row;
 }
 
 static bool is(const json_t *filters, const char *key, const char *text)
@@ -116,8 +117,9 @@ static bool has_parts(const json_t *f, const json_t *row)
                    docker_filter(f, "network", DOCKER_ID,
                                  docker_string(json_object_iter_value(at), "NetworkID"));
     JSON_EACH (item, docker_get(row, "Mounts"))
-        volume |= is(f, "volume", docker_string(item, "Source")) ||
-                  is(f, "volume", docker_string(item, "Destination"));
+        volume |=
+            is(f, "volume", docker_string(item, docker_get(item, "Name") ? "Name" : "Source")) ||
+            is(f, "volume", docker_string(item, "Destination"));
     return network && volume && has_port(f, "publish", row, "PublicPort") &&
            has_port(f, "expose", row, "PrivatePort");
 }
@@ -133,6 +135,18 @@ static bool has_image(const json_t *f, const json_t *row)
            (*id && docker_filter(f, "ancestor", DOCKER_ID, id + strlen("sha256:")));
 }
 
+static bool has_name(const json_t *f, const json_t *row)
+{
+    const json_t *item;
+    JSON_EACH (item, docker_get(row, "Names")) {
+        const char *name = docker_string(item, "");
+        if (docker_filter(f, "name", DOCKER_PATTERN, name) ||
+            docker_filter(f, "name", DOCKER_PATTERN, name + 1))
+            return true;
+    }
+    return false;
+}
+
 static bool passes(const json_t *f, const struct docker_container *c, const json_t *all,
                    const json_t *row)
 {
@@ -140,9 +154,7 @@ static bool passes(const json_t *f, const struct docker_container *c, const json
                *health = docker_string(all, "State.Health.Status");
     cleanup_free char *code = str_printf("%" PRId64, docker_int(all, "State.ExitCode"));
     bool task = c->task.id && !spec_is_solo(&c->spec);
-    return docker_filter(f, "id", DOCKER_PREFIX, c->id) &&
-           (docker_filter(f, "name", DOCKER_PATTERN, c->name) ||
-            docker_filter(f, "name", DOCKER_PATTERN, docker_string(all, "Name"))) &&
+    return docker_filter(f, "id", DOCKER_PREFIX, c->id) && has_name(f, row) &&
            docker_filter_labels(f, docker_get(row, "Labels")) && is(f, "status", status) &&
            is(f, "health", *health ? health : "none") &&
            is(f, "exited", str_equal(status, "exited") ? code : "-") &&

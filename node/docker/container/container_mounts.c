@@ -9,6 +9,7 @@
 
 enum {
     MOUNTS_MAX = 256,
+    PERCENT_MAX = 1000,
 };
 
 static char *clean_target(const char *text)
@@ -70,24 +71,35 @@ static int read_bind(const char *text, struct spec *spec, struct err *err)
     return 0;
 }
 
-static int read_mount(const json_t *given, struct spec *spec, struct err *err)
+static void read_tmpfs_mount(const json_t *given, struct spec *spec, struct err *err)
+{
+    const json_t *option, *options = swarm_list(given, "TmpfsOptions.Options", err);
+    struct tmpfs_spec tmpfs = {.target = clean_target(swarm_text(given, "Target", err)),
+                               .size_bytes = swarm_number(given, "TmpfsOptions.SizeBytes", err),
+                               .mode = swarm_number(given, "TmpfsOptions.Mode", err) & 07777};
+    JSON_EACH (option, options) { /* [NAME] or [NAME, VALUE] */
+        const json_t *words = swarm_list(option, "", err);
+        const char *value = swarm_text(json_array_get(words, 1), "", err);
+        LIST_ADD(tmpfs.options) = str_printf(
+            "%s%s%s", swarm_text(json_array_get(words, 0), "", err), *value ? "=" : "", value);
+    }
+    if (swarm_flag(given, "ReadOnly", err))
+        LIST_ADD(tmpfs.options) = str_copy("ro");
+    LIST_ADD(spec->options.tmpfs) = tmpfs;
+}
+
+static int read_mount(const json_t *given, struct spec *spec, json_t *volumes, json_t *warnings,
+                      struct err *err)
 {
     const char *type = swarm_text(given, "Type", err), *target = swarm_text(given, "Target", err);
     bool bind = str_equal(type, "bind");
     if (str_equal(type, "tmpfs")) {
-        LIST_ADD(spec->options.tmpfs) =
-            (struct tmpfs_spec){.target = clean_target(target),
-                                .size_bytes = swarm_number(given, "TmpfsOptions.SizeBytes", err),
-                                .mode = swarm_number(given, "TmpfsOptions.Mode", err) & 07777};
+        read_tmpfs_mount(given, spec, err);
         return 0;
     }
     if (!bind && !str_equal(type, "volume"))
         return err_set(err, ERR_INVALID,
                        "unsupported mount type '%.40s': expected bind, volume or tmpfs", type);
-    if (json_object_size(docker_get(given, "VolumeOptions.DriverConfig.Options")) > 0)
-        return err_set(
-            err, ERR_INVALID,
-            "volume options are not supported here: pass them to 'docker volume create'");
     struct mount_spec *m =
         add(spec, bind ? MOUNT_BIND : MOUNT_VOLUME, swarm_text(given, "Source", err), target);
     m->read_only = swarm_flag(given, "ReadOnly", err);
@@ -95,21 +107,48 @@ static int read_mount(const json_t *given, struct spec *spec, struct err *err)
     m->create_source = swarm_flag(given, "BindOptions.CreateMountpoint", err);
     m->no_copy = swarm_flag(given, "VolumeOptions.NoCopy", err);
     m->subpath = str_copy(swarm_text(given, "VolumeOptions.Subpath", err));
+    if (swarm_flag(given, "BindOptions.NonRecursive", err) ||
+        swarm_flag(given, "BindOptions.ReadOnlyNonRecursive", err))
+        json_array_append_new(warnings, json_string("Wherry ignores bind-recursive"));
+    json_t *options = swarm_map(given, "VolumeOptions", err);
+    bool has_driver = !swarm_is_empty(docker_get(options, "DriverConfig.Options")) ||
+                      (*docker_string(options, "DriverConfig.Name") &&
+                       !str_equal(docker_string(options, "DriverConfig.Name"), "local"));
+    if (!bind && has_driver && !*m->source)
+        return err_set(err, ERR_INVALID, "with --rm, a volume that has options needs a name");
+    if (!bind && *m->source && (has_driver || json_object_size(docker_get(options, "Labels")) > 0))
+        json_object_set(volumes, m->source, options);
     return 0;
 }
 
-static void read_tmpfs(const char *target, const char *options, struct spec *spec)
+/* "64m", or "10%" of this node's memory. -1: it is not a size. */
+static int64_t tmpfs_size(struct daemon *d, const char *text)
+{
+    cleanup_of(node) struct node node = {0};
+    char *end;
+    long percent = strtol(text, &end, 10);
+    if (!str_equal(end, "%"))
+        return docker_size(text);
+    store_get(d->store, TABLE_NODE, d->id, &node);
+    return percent > 0 && percent <= PERCENT_MAX ? node.memory_bytes / 100 * percent : -1;
+}
+
+static void read_tmpfs(struct daemon *d, const char *target, const char *options, struct spec *spec,
+                       struct err *err)
 {
     cleanup_free char *copy = str_copy(options);
     struct tmpfs_spec tmpfs = {.target = clean_target(target)};
     for (char *rest = copy; rest;) {
         const char *option = strsep(&rest, ",");
+        char *end = NULL;
         if (str_starts(option, "size="))
-            tmpfs.size_bytes = docker_size(option + strlen("size="));
+            tmpfs.size_bytes = tmpfs_size(d, option + strlen("size="));
         else if (str_starts(option, "mode="))
-            tmpfs.mode = strtol(option + strlen("mode="), NULL, 8);
+            tmpfs.mode = strtol(option + strlen("mode="), &end, 8);
         else if (*option)
             LIST_ADD(tmpfs.options) = str_copy(option);
+        if (tmpfs.size_bytes < 0 || (end && *end))
+            swarm_refuse(err, "invalid tmpfs option '%.60s' for %.100s", option, target);
     }
     LIST_ADD(spec->options.tmpfs) = tmpfs;
 }
@@ -157,23 +196,24 @@ static int read_from(struct docker_request *q, const char *text, const char *loc
 }
 
 int docker_mounts_read(struct docker_request *q, const struct image_record *image,
-                       struct spec *spec, struct err *err)
+                       struct spec *spec, json_t *volumes, json_t *warnings, struct err *err)
 {
     const json_t *host = docker_get(q->body, "HostConfig"), *item;
-    json_t *tmpfs = swarm_map(host, "Tmpfs", err), *volumes = docker_get(q->body, "Volumes");
+    json_t *tmpfs = swarm_map(host, "Tmpfs", err), *anonymous = docker_get(q->body, "Volumes");
     JSON_EACH (item, swarm_list(host, "Binds", err))
         if (read_bind(swarm_text(item, "", err), spec, err) < 0)
             return err->code;
     JSON_EACH (item, swarm_list(host, "Mounts", err))
-        if (read_mount(item, spec, err) < 0)
+        if (read_mount(item, spec, volumes, warnings, err) < 0)
             return err->code;
     for (void *at = json_object_iter(tmpfs); at; at = json_object_iter_next(tmpfs, at))
-        read_tmpfs(json_object_iter_key(at), swarm_text(json_object_iter_value(at), "", err), spec);
+        read_tmpfs(q->daemon, json_object_iter_key(at),
+                   swarm_text(json_object_iter_value(at), "", err), spec, err);
     const char *local = find_local_path(spec);
     JSON_EACH (item, swarm_list(host, "VolumesFrom", err))
         if (read_from(q, swarm_text(item, "", err), local, spec, err) < 0)
             return err->code;
-    for (void *at = json_object_iter(volumes); at; at = json_object_iter_next(volumes, at))
+    for (void *at = json_object_iter(anonymous); at; at = json_object_iter_next(anonymous, at))
         if (!is_taken(spec, json_object_iter_key(at)))
             add(spec, MOUNT_VOLUME, "", json_object_iter_key(at));
     for (size_t i = 0; i < image->volumes_n; i++)
@@ -184,6 +224,35 @@ int docker_mounts_read(struct docker_request *q, const struct image_record *imag
     return 0;
 }
 
+/* Another node's data directory is taken to be where ours is. */
+static json_t *source_of(struct daemon *d, const struct mount_spec *m)
+{
+    cleanup_of(volume) struct volume row = {0};
+    if (m->kind != MOUNT_VOLUME || !*str_or_empty(m->source))
+        return docker_text(m->source);
+    store_find(d->store, TABLE_VOLUME, m->source, &row);
+    cleanup_free char *path = str_printf("%s/volumes/%s", d->data_dir, m->source);
+    return docker_text(*str_or_empty(row.folder) ? row.folder : path);
+}
+
+static json_t *show_mounts(struct daemon *d, const struct spec *spec)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *m = &spec->mounts[i];
+        bool volume = m->kind == MOUNT_VOLUME;
+        json_array_append_new(
+            list,
+            json_pack("{ss so* ss* so so ss sb so}", "Type", volume ? "volume" : "bind", "Name",
+                      volume ? docker_text(m->source) : NULL, "Driver", volume ? "local" : NULL,
+                      "Source", source_of(d, m), "Destination", docker_text(m->target), "Mode",
+                      m->read_only ? "ro" : "rw", "RW", !m->read_only, "Propagation",
+                      docker_text(volume || *str_or_empty(m->propagation) ? m->propagation
+                                                                          : "rprivate")));
+    }
+    return list;
+}
+
 json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c)
 {
     const struct slot_owner owner = slot_owner_of(&c->task, &c->spec);
@@ -192,7 +261,7 @@ json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c)
     cleanup_of(spec) struct spec spec = {0};
     if (!c->task.id || !owner.kept || store_find(d->store, TABLE_SLOT_DATA, row, &data) < 0 ||
         data.unused)
-        return docker_mounts_show(&c->spec);
+        return show_mounts(d, &c->spec);
     record_copy(&spec_type, &c->spec, &spec);
     for (size_t i = 0; i < data.current.targets_n; i++)
         if (!is_taken(&spec, data.current.targets[i]))
@@ -206,23 +275,5 @@ json_t *docker_mounts_of(struct daemon *d, const struct docker_container *c)
         free(m->source);
         m->source = slot_owner_volume(&owner, target);
     }
-    return docker_mounts_show(&spec);
-}
-
-json_t *docker_mounts_show(const struct spec *spec)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < spec->mounts_n; i++) {
-        const struct mount_spec *m = &spec->mounts[i];
-        bool volume = m->kind == MOUNT_VOLUME;
-        json_array_append_new(
-            list,
-            json_pack("{ss so* ss* so so ss sb so}", "Type", volume ? "volume" : "bind", "Name",
-                      volume ? docker_text(m->source) : NULL, "Driver", volume ? "local" : NULL,
-                      "Source", docker_text(m->source), "Destination", docker_text(m->target),
-                      "Mode", m->read_only ? "ro" : "rw", "RW", !m->read_only, "Propagation",
-                      docker_text(volume || *str_or_empty(m->propagation) ? m->propagation
-                                                                          : "rprivate")));
-    }
-    return list;
+    return show_mounts(d, &spec);
 }

@@ -4,6 +4,7 @@
 #include "base/netip.h"
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/container/container.h"
+#include "node/docker/swarm/networks.h"
 #include "runtime/net/network.h"
 
 enum {
@@ -13,9 +14,10 @@ enum {
 };
 
 /* "CONTAINER[:ALIAS]" */
-static void read_links(const json_t *list, struct spec *spec)
+static void read_links(const json_t *json, const char *path, struct spec *spec, struct err *err)
 {
-    const json_t *item;
+    const json_t *item, *list = swarm_list(json, path, err);
+    swarm_expect_strings(json, path, err);
     JSON_EACH (item, list) {
         const char *text = docker_string(item, ""), *alias = strrchr(text, ':');
         text += *text == '/';
@@ -32,10 +34,27 @@ static char *network_name(struct daemon *d, const char *text)
 {
     cleanup_of(network) struct network network = {0};
     struct err err;
-    if (!*text || str_equal(text, "default") || str_equal(text, SOLO_NETWORK) ||
-        str_equal(text, swarm_named_id(d, "network", SOLO_NETWORK).text))
+    if (!*text || str_equal(text, "default") ||
+        str_equal(docker_network_builtin(d, text), SOLO_NETWORK))
         return str_copy(SOLO_NETWORK);
     return swarm_find(d, TABLE_NETWORK, text, &network, &err) == 0 ? steal(&network.name) : NULL;
+}
+
+struct attachment *docker_attachment(const struct spec *spec, const char *name)
+{
+    for (size_t i = 0; i < spec->networks_n; i++)
+        if (str_equal(spec->networks[i].network, name))
+            return &spec->networks[i];
+    return NULL;
+}
+
+void docker_endpoint_warn(const json_t *endpoint, json_t *warnings)
+{
+    static const char *const ignored[] = {"MacAddress", "IPAMConfig.LinkLocalIPs", "DriverOpts",
+                                          "GwPriority"};
+    for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
+        if (!swarm_is_empty(docker_get(endpoint, ignored[i])))
+            json_array_append_new(warnings, json_sprintf("Wherry ignores %s", ignored[i]));
 }
 
 int docker_endpoint_read(struct docker_request *q, const char *text, const json_t *endpoint,
@@ -45,15 +64,15 @@ int docker_endpoint_read(struct docker_request *q, const char *text, const json_
     struct attachment a = {.full = true};
     if (!name)
         return err_set(err, ERR_NOTFOUND, "network %.130s not found", text);
-    for (size_t i = 0; i < spec->networks_n; i++)
-        if (str_equal(spec->networks[i].network, name))
-            return 0;
+    if (docker_attachment(spec, name))
+        return 0;
     a.network = steal(&name);
-    a.address = str_copy(docker_string(endpoint, "IPAMConfig.IPv4Address"));
-    a.address6 = str_copy(docker_string(endpoint, "IPAMConfig.IPv6Address"));
-    docker_read_strings(docker_get(endpoint, "Aliases"), &a.aliases, &a.aliases_n);
+    a.address = str_copy(swarm_text(endpoint, "IPAMConfig.IPv4Address", err));
+    a.address6 = str_copy(swarm_text(endpoint, "IPAMConfig.IPv6Address", err));
+    swarm_expect_strings(endpoint, "Aliases", err);
+    docker_read_strings(swarm_list(endpoint, "Aliases", err), &a.aliases, &a.aliases_n);
     LIST_ADD(spec->networks) = a;
-    read_links(docker_get(endpoint, "Links"), spec);
+    read_links(endpoint, "Links", spec, err);
     return 0;
 }
 
@@ -131,9 +150,10 @@ static int share_network(struct docker_request *q, const char *name, struct spec
 int docker_networks_read(struct docker_request *q, struct spec *spec, struct err *err)
 {
     const char *mode = swarm_text(q->body, "HostConfig.NetworkMode", err);
-    json_t *all = docker_get(q->body, "NetworkingConfig.EndpointsConfig");
-    spec->options.network_host = str_equal(mode, "host");
-    if (spec->options.network_host || str_equal(mode, "none") ||
+    const char *builtin = docker_network_builtin(q->daemon, mode);
+    json_t *all = swarm_map(q->body, "NetworkingConfig.EndpointsConfig", err);
+    spec->options.network_host = str_equal(builtin, "host");
+    if (spec->options.network_host || str_equal(builtin, "none") ||
         swarm_flag(q->body, "NetworkDisabled", err))
         return 0;
     if (str_starts(mode, "container:"))
@@ -145,7 +165,7 @@ int docker_networks_read(struct docker_request *q, struct spec *spec, struct err
     bool named = *mode && !str_equal(mode, "default");
     if ((named || spec->networks_n == 0) && docker_endpoint_read(q, mode, NULL, spec, err) < 0)
         return err->code;
-    read_links(docker_get(q->body, "HostConfig.Links"), spec);
+    read_links(q->body, "HostConfig.Links", spec, err);
     return read_ports(q->body, spec, err);
 }
 
@@ -184,13 +204,29 @@ static void show_endpoint(struct daemon *d, const struct docker_container *c, si
                                   "IPv6Gateway", "", "MacAddress", ""));
 }
 
+const char *docker_network_mode(const struct docker_container *c)
+{
+    json_auto_t *given =
+        c->spec.networks_n == 0 ? json_loads(str_or_empty(c->spec.solo.given), 0, NULL) : NULL;
+    if (c->spec.options.network_host)
+        return "host";
+    return str_equal(docker_string(given, "HostConfig.NetworkMode"), "none") ? "none" : NULL;
+}
+
 json_t *docker_networks_show(struct daemon *d, const struct docker_container *c, json_t *exposed)
 {
     json_t *networks = json_object(), *ports = json_object();
     for (size_t i = 0; i < c->task.addresses_n && i < c->spec.networks_n; i++)
         show_endpoint(d, c, i, networks);
-    if (c->spec.options.network_host)
-        json_object_set_new(networks, "host", json_pack("{ss}", "IPAddress", ""));
+    const char *mode = docker_network_mode(c);
+    if (mode)
+        json_object_set_new(networks, mode,
+                            json_pack("{ss ss sn sn sn ss si ss si ss ss ss}", "NetworkID",
+                                      swarm_named_id(d, "network", mode).text, "EndpointID", "",
+                                      "Aliases", "IPAMConfig", "Links", "IPAddress", "",
+                                      "IPPrefixLen", 0, "GlobalIPv6Address", "",
+                                      "GlobalIPv6PrefixLen", 0, "Gateway", "", "IPv6Gateway", "",
+                                      "MacAddress", ""));
     for (void *at = json_object_iter(exposed); at; at = json_object_iter_next(exposed, at))
         json_object_set_new(ports, json_object_iter_key(at), json_null());
     for (size_t i = 0; i < c->spec.ports_n; i++) {

@@ -27,7 +27,8 @@ static void spell_capabilities(char **names, size_t n)
     }
 }
 
-static int read_security(const char *text, struct container_options *o, struct err *err)
+static int read_security(const char *text, struct container_options *o, json_t *warnings,
+                         struct err *err)
 {
     size_t len = strcspn(text, "=:");
     const char *value = text + len + (text[len] != '\0');
@@ -37,7 +38,10 @@ static int read_security(const char *text, struct container_options *o, struct e
         o->seccomp = str_copy(str_equal(value, "builtin") ? "" : value);
     } else if (str_starts(text, "apparmor") && !o->apparmor) {
         o->apparmor = str_copy(str_equal(value, "unconfined") ? "" : value);
-    } else if (!str_starts(text, "label") || !str_equal(value, "disable")) {
+    } else if (len == strlen("label") && str_starts(text, "label")) {
+        if (!str_equal(value, "disable"))
+            json_array_append_new(warnings, json_string("Wherry ignores SELinux labels"));
+    } else {
         return err_set(err, ERR_INVALID,
                        "invalid security option '%.60s': expected no-new-privileges, seccomp or "
                        "apparmor, each at most once",
@@ -121,7 +125,7 @@ int docker_options_read(const json_t *host, struct container_options *o, json_t 
     if (json_array_size(swarm_list(host, "DeviceRequests", err)) > 0)
         return err_set(err, ERR_INVALID, "--gpus is not supported: pass the GPU with --device");
     JSON_EACH (item, security)
-        if (read_security(swarm_text(item, "", err), o, err) < 0)
+        if (read_security(swarm_text(item, "", err), o, warnings, err) < 0)
             return err->code;
     for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
         if (*docker_string(host, ignored[i]) || docker_int(host, ignored[i]))

@@ -3,8 +3,10 @@
  * some minutes after its end. */
 #include "base/digest.h"
 #include "base/reason.h"
+#include "node/docker/common/events.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
+#include "node/docker/common/swarm_json.h"
 #include "node/docker/container/relay.h"
 
 enum {
@@ -12,6 +14,7 @@ enum {
     START_MS = 30000,        /* for a container that is being started */
     START_LOOK_MS = 50,
     EXECS_MAX = 1024,
+    EVENT_COMMAND_MAX = 1024, /* bytes */
     STATUS_LOST = 125,
     STATUS_NOT_STARTED = 126,
     STATUS_NOT_FOUND = 127,
@@ -23,6 +26,8 @@ struct exec {
     char container[DOCKER_ID_TEXT];
     struct exec_request request;
     bool started;
+    char *stack;
+    json_t *actor; /* of its events */
 };
 
 static void release(struct docker_request *fork)
@@ -30,6 +35,19 @@ static void release(struct docker_request *fork)
     struct exec *e = fork->state;
     docker_relay_release(fork);
     exec_request_cleanup(&e->request);
+    free(e->stack);
+    json_decref(e->actor);
+}
+
+static void record_command(const struct docker_request *fork, const char *action)
+{
+    const struct exec *e = fork->state;
+    cleanup_buf struct buf text = BUF_INIT;
+    buf_printf(&text, "%s:", action);
+    for (size_t i = 0; i < e->request.argv_n && text.len < EVENT_COMMAND_MAX; i++)
+        buf_printf(&text, " %.*s", EVENT_COMMAND_MAX, e->request.argv[i]);
+    json_auto_t *valid = docker_text(text.data); /* the cut may have split a character */
+    docker_event(fork, "container", json_string_value(valid), e->stack, e->actor);
 }
 
 static void forget_unstarted(struct docker_request *fork)
@@ -39,8 +57,12 @@ static void forget_unstarted(struct docker_request *fork)
         docker_end(fork);
 }
 
-static void forget_later(struct docker_request *fork)
+static void on_end(struct docker_request *fork)
 {
+    const struct exec *e = fork->state;
+    json_object_set_new(docker_get(e->actor, "Attributes"), "exitCode",
+                        json_sprintf("%d", e->relay.code < 0 ? STATUS_LOST : e->relay.code));
+    docker_event(fork, "container", "exec_die", e->stack, e->actor);
     docker_after(fork, 0, KEPT_MS, docker_end);
 }
 
@@ -73,11 +95,14 @@ static void read_exec(const struct docker_request *q, struct exec *e)
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), e->id);
     str_fill(e->container, sizeof(e->container), q->container->id);
+    e->stack = str_copy(q->container->task.stack);
+    e->actor = docker_container_actor(q);
+    json_object_set_new(docker_get(e->actor, "Attributes"), "execID", json_string(e->id));
     e->relay = (struct docker_relay){.input = docker_bool(body, "AttachStdin"),
                                      .output = docker_bool(body, "AttachStdout"),
                                      .errors = docker_bool(body, "AttachStderr"),
                                      .closes_input = !tty,
-                                     .on_end = forget_later};
+                                     .on_end = on_end};
     e->request = (struct exec_request){.node = str_copy(q->container->node),
                                        .container = str_copy(q->container->local),
                                        .name = str_printf("%.*s", SESSION_NAME_LEN, e->id),
@@ -123,6 +148,7 @@ static void on_state(struct docker_request *q, const struct err *err, const void
     }
     read_size(fork, q->body);
     docker_after(fork, 0, KEPT_MS, forget_unstarted);
+    record_command(fork, "exec_create");
     docker_answer(q, 201, json_pack("{ss}", "Id", e->id));
 }
 
@@ -134,6 +160,14 @@ static void ask_state(struct docker_request *q)
 
 static void create(struct docker_request *q)
 {
+    struct err err = {0};
+    swarm_expect_strings(q->body, "Cmd", &err);
+    swarm_expect_strings(q->body, "Env", &err);
+    swarm_list(q->body, "Env", &err);
+    swarm_text(q->body, "User", &err);
+    swarm_text(q->body, "WorkingDir", &err);
+    if (err.code)
+        return docker_fail(q, &err);
     *(int64_t *)docker_state(q, sizeof(int64_t), NULL) = clock_boot_ms() + START_MS;
     ask_state(q);
 }
@@ -174,6 +208,7 @@ static void start(struct docker_request *q)
     if (e->started)
         return docker_refuse(q, 409, "exec command %s has already been started", e->id);
     e->started = true;
+    record_command(fork, "exec_start");
     read_size(fork, q->body);
     e->request.rows = e->relay.rows;
     e->request.columns = e->relay.columns;

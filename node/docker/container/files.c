@@ -147,6 +147,29 @@ static void export_root(struct docker_request *q)
     docker_container_job(q, "container.copy_out", &request, docker_send_upload);
 }
 
+static bool is_mount_point(const struct container_change_info *change)
+{
+    static const char *const paths[] = {"/dev",       "/proc",         "/sys",
+                                        "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"};
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        if (str_equal(change->path, paths[i]))
+            return true;
+    return false;
+}
+
+/* Docker has the mount points of every container in a layer of their own, so they are no changes.
+ */
+static bool is_own_change(const struct container_diff_reply *r, size_t at)
+{
+    if (!str_equal(r->changes[at].path, "/etc"))
+        return !is_mount_point(&r->changes[at]);
+    for (size_t i = 0; i < r->changes_n; i++)
+        if (str_starts(str_or_empty(r->changes[i].path), "/etc/") &&
+            !is_mount_point(&r->changes[i]))
+            return true;
+    return false;
+}
+
 static void on_changes(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {
@@ -163,8 +186,9 @@ static void on_changes(struct docker_request *q, const struct err *err, const vo
     for (size_t i = 0; i < r->changes_n; i++) {
         const struct container_change_info *c = &r->changes[i];
         int kind = str_equal(c->kind, "A") ? 1 : str_equal(c->kind, "D") ? 2 : 0;
-        json_array_append_new(list,
-                              json_pack("{so si}", "Path", docker_text(c->path), "Kind", kind));
+        if (is_own_change(r, i))
+            json_array_append_new(list,
+                                  json_pack("{so si}", "Path", docker_text(c->path), "Kind", kind));
     }
     docker_answer(q, 200, list);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What containers use: `docker stats` and `top`. Dashboards hold a stream for every container, so
+/* What containers use: `docker stats`. Dashboards hold a stream for every container, so
  * the streams about one member share a sampler, a fork that asks once a second. */
-#include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/stream.h"
+#include "node/docker/container/container.h"
 
 enum {
     SAMPLE_MS = 1000,
@@ -218,51 +218,8 @@ static void stats(struct docker_request *q)
         ask(q);
 }
 
-/* The columns of `ps -ef`, but for the terminal. */
-static json_t *process_row(const struct container_process_info *p)
-{
-    char started[40];
-    int64_t age_ms = clock_wall_ms() - p->started_ms;
-    int seconds = (int)(p->cpu_ms / 1000);
-    clock_format(p->started_ms, started, sizeof(started));
-    return json_pack(
-        "[o o o o s% s o o]", docker_text(p->user), json_sprintf("%" PRId64, p->pid),
-        json_sprintf("%" PRId64, p->parent_pid),
-        json_sprintf("%" PRId64, age_ms > 0 ? p->cpu_ms * 100 / age_ms : 0),
-        started + (age_ms < 86400000 ? strlen("2026-01-02T") : strlen("2026-")), strlen("03:04"),
-        "?", json_sprintf("%02d:%02d:%02d", seconds / 3600, seconds / 60 % 60, seconds % 60),
-        docker_text(p->command));
-}
-
-static void on_processes(struct docker_request *q, const struct err *err, const void *reply,
-                         void *arg)
-{
-    const struct container_top_reply *r = reply;
-    (void)arg;
-    if (err && err->code == ERR_NOTFOUND)
-        return docker_refuse(q, 409, "container %s is not running", q->container->id);
-    if (err)
-        return docker_fail(q, err);
-    json_t *rows = json_array();
-    for (size_t i = 0; i < r->processes_n; i++)
-        json_array_append_new(rows, process_row(&r->processes[i]));
-    docker_answer(q, 200,
-                  json_pack("{s[ssssssss] so}", "Titles", "UID", "PID", "PPID", "C", "STIME", "TTY",
-                            "TIME", "CMD", "Processes", rows));
-}
-
-static void top(struct docker_request *q)
-{
-    struct container_request request = {q->container->node, q->container->local};
-    if (strchr(docker_query(q, "ps_args"), 'o'))
-        docker_refuse(q, 501,
-                      "choosing columns is not supported, because Wherry does not run ps: omit -o");
-    else
-        docker_call(q, "container.top", &request, on_processes, NULL);
-}
-
 const struct docker_route docker_stats_routes[] = {
     {"GET", "/containers/{}/stats", stats, "container.stats", DOCKER_CONTAINER},
-    {"GET", "/containers/{}/top", top, "container.top", DOCKER_CONTAINER},
+    {"GET", "/containers/{}/top", docker_top, "container.top", DOCKER_CONTAINER},
     {0},
 };

@@ -82,12 +82,6 @@ static void on_changed(struct docker_request *q, const struct err *err, const vo
         docker_fail(q, err);
         return;
     }
-    cleanup_free char *signal = str_copy(docker_query(q, "signal"));
-    if (!change->start && *signal)
-        docker_call(
-            q, "container.signal",
-            &(struct container_signal_request){q->container->node, q->container->local, signal},
-            NULL, NULL);
     docker_after(q, 0, MAX(change->grace_ms, q->container->spec.stop_grace_ms) + PATIENCE_MS,
                  give_up);
     (change->start ? await_start : await_stop)(q);

@@ -4,6 +4,7 @@
 #include "node/docker/common/routes.h"
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/common/swarm_json.h"
+#include "node/docker/container/removed_networks.h"
 #include "node/docker/swarm/networks.h"
 #include "node/docker/swarm/swarm_use.h"
 
@@ -60,13 +61,38 @@ static void read_options(json_t *body, struct network_create_request *r, json_t 
     record_free_list(&pair_type, options, n);
 }
 
+static void read_ipam_options(json_t *body, json_t *notes, struct err *err)
+{
+    json_t *options = swarm_map(body, "IPAM.Options", err), *value;
+    const char *name;
+    json_object_foreach (options, name, value) {
+        cleanup_free char *key = str_printf(NOTE_PREFIX "ipam.%s", name);
+        json_object_set_new(notes, key, json_string(swarm_text(value, "", err)));
+    }
+}
+
+static json_t *warning_of(const json_t *body, const struct network *row)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    if (!row->lan.on && json_object_size(docker_get(body, "Options")) > 0)
+        buf_puts(&text, "Wherry ignores driver options");
+    if (json_object_size(docker_get(body, "IPAM.Options")) > 0)
+        buf_printf(&text, "%sWherry ignores IPAM options", text.len ? "; " : "");
+    if (pair_get(row->labels, row->labels_n, NOTE_PREFIX "gateway") ||
+        pair_get(row->labels, row->labels_n, NOTE_PREFIX "gateway6"))
+        buf_printf(&text,
+                   "%snothing answers at the gateway address: to reach the node, use --add-host "
+                   "NAME:host-gateway",
+                   text.len ? "; " : "");
+    return docker_text(text.data);
+}
+
 static void on_created(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {
     cleanup_of(network) struct network row = {0};
     const char *name = swarm_text(q->body, "Name", NULL);
     const bool exists = store_find(q->daemon->store, TABLE_NETWORK, name, &row) == 0;
-    const bool idle = !row.lan.on && json_object_size(docker_get(q->body, "Options")) > 0;
     (void)reply, (void)arg;
     if (err && err->code == ERR_EXISTS && exists)
         docker_refuse(q, 409, "network with name %s already exists", name);
@@ -74,8 +100,8 @@ static void on_created(struct docker_request *q, const struct err *err, const vo
         docker_fail(q, err);
     else
         docker_answer(q, 201,
-                      json_pack("{ss ss}", "Id", swarm_id(q->daemon, TABLE_NETWORK, row.id).text,
-                                "Warning", idle ? "Wherry ignores driver options" : ""));
+                      json_pack("{ss so}", "Id", swarm_id(q->daemon, TABLE_NETWORK, row.id).text,
+                                "Warning", warning_of(q->body, &row)));
 }
 
 static void create(struct docker_request *q)
@@ -84,7 +110,9 @@ static void create(struct docker_request *q)
     static const char *const ipams[] = {"default", NULL};
     struct err err = {0};
     const char *driver = drivers[swarm_choice(q->body, "Driver", drivers, &err)];
-    json_auto_t *notes = json_pack("{ss}", NOTE_PREFIX "driver", driver);
+    json_auto_t *notes =
+        json_pack("{ss ss}", NOTE_PREFIX "driver", driver, NOTE_PREFIX "attachable",
+                  swarm_flag(q->body, "Attachable", &err) ? "true" : "false");
     json_t *ranges = swarm_list(q->body, "IPAM.Config", &err),
            *four = swarm_at(q->body, "EnableIPv4", &err);
     cleanup_of(network_create_request) struct network_create_request r = {
@@ -93,8 +121,10 @@ static void create(struct docker_request *q)
         .internal = swarm_flag(q->body, "Internal", &err),
         .lan.on = str_equal(driver, "macvlan")};
     swarm_choice(q->body, "IPAM.Driver", ipams, &err);
-    for (size_t i = 0; i < json_array_size(ranges); i++)
+    for (size_t i = 0; i < json_array_size(ranges); i++) {
         read_range(json_array_get(ranges, i), &r, notes, &err);
+    }
+    read_ipam_options(q->body, notes, &err);
     read_options(q->body, &r, notes, &err);
     docker_row_read_labels(q, notes, &r.labels, &r.labels_n, &err);
     if (json_is_false(four))
@@ -123,8 +153,8 @@ static void remove_one(struct docker_request *q)
         return;
     }
     record_release(&network_type, &row);
-    if (docker_network_is_builtin(q->name))
-        row.name = str_copy(q->name);
+    if (docker_network_builtin(q->daemon, q->name))
+        row.name = str_copy(docker_network_builtin(q->daemon, q->name));
     else if (!swarm_get(q, TABLE_NETWORK, &row))
         return;
     cleanup_free char *stack = swarm_stack_name(q->daemon, row.stack_id);
@@ -132,7 +162,7 @@ static void remove_one(struct docker_request *q)
         docker_refuse(q, 403, "%s is a pre-defined network and cannot be removed", row.name);
     else if (stack)
         swarm_remove_owned(q, "network", row.name, stack);
-    else if (!swarm_await_unused(q, "network", row.name))
+    else if (!docker_network_vacate(q, row.name) && !swarm_await_unused(q, "network", row.name))
         docker_call(q, "network.remove", &(struct name_request){row.name}, docker_on_done, NULL);
 }
 

@@ -19,6 +19,15 @@ bool docker_network_is_builtin(const char *name)
     return false;
 }
 
+const char *docker_network_builtin(struct daemon *d, const char *text)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(builtin); i++)
+        if (str_equal(text, builtin[i]) ||
+            (strlen(text) >= 12 && str_starts(swarm_named_id(d, "network", builtin[i]).text, text)))
+            return builtin[i];
+    return NULL;
+}
+
 json_t *docker_row_labels(const struct pair *labels, size_t n, const char *stack)
 {
     json_t *json = json_object();
@@ -66,6 +75,16 @@ static void put_text(json_t *json, const char *key, const char *text)
         json_object_set_new(json, key, docker_text(text));
 }
 
+/* Add to @json the notes of @n that begin with @prefix, by the rest of their keys. */
+static json_t *with_notes(json_t *json, const struct network *n, const char *prefix)
+{
+    for (size_t i = 0; i < n->labels_n; i++)
+        if (str_starts(str_or_empty(n->labels[i].key), prefix))
+            json_object_set_new(json, n->labels[i].key + strlen(prefix),
+                                docker_text(n->labels[i].value));
+    return json;
+}
+
 static json_t *ranges_of(const struct network *n)
 {
     json_t *list = json_array();
@@ -85,33 +104,36 @@ static json_t *ranges_of(const struct network *n)
     return list;
 }
 
+const char *docker_network_driver(const struct network *n)
+{
+    const char *driver = pair_get(n->labels, n->labels_n, NOTE_PREFIX "driver");
+    if (docker_network_is_builtin(n->name))
+        return str_equal(n->name, "none") ? "null" : n->name;
+    return driver ? driver : n->lan.on ? "macvlan" : "overlay";
+}
+
 json_t *docker_network_json(struct daemon *d, const struct network *n)
 {
-    static const char option[] = NOTE_PREFIX "option.";
     cleanup_free char *stack = swarm_stack_name(d, n->stack_id);
     const struct swarm_id id =
         n->id ? swarm_id(d, TABLE_NETWORK, n->id) : swarm_named_id(d, "network", n->name);
     const bool own = !docker_network_is_builtin(n->name);
-    const char *driver = pair_get(n->labels, n->labels_n, NOTE_PREFIX "driver");
+    const bool attachable =
+        n->attachable &&
+        !str_equal(pair_get(n->labels, n->labels_n, NOTE_PREFIX "attachable"), "false");
     json_t *options = json_object();
-    if (!own)
-        driver = str_equal(n->name, "none") ? "null" : n->name;
-    else if (!driver)
-        driver = n->lan.on ? "macvlan" : "overlay";
     put_text(options, "parent", n->lan.parent);
-    for (size_t i = 0; i < n->labels_n; i++)
-        if (str_starts(str_or_empty(n->labels[i].key), option))
-            json_object_set_new(options, n->labels[i].key + strlen(option),
-                                docker_text(n->labels[i].value));
-    return json_pack("{ss ss so ss so sb sb s{ss s{} so} sb sb sb s{ss} sb s{} so so}", "Name",
+    with_notes(options, n, NOTE_PREFIX "option.");
+    return json_pack("{ss ss so ss so sb sb s{ss so so} sb sb sb s{ss} sb s{} so so}", "Name",
                      n->name, "Id", id.text, "Created",
                      docker_time(docker_row_created_ms(d, n->labels, n->labels_n, n->stack_id)),
-                     "Scope", own ? "swarm" : "local", "Driver", docker_text(driver), "EnableIPv4",
-                     true, "EnableIPv6", *str_or_empty(n->prefix6), "IPAM", "Driver", "default",
-                     "Options", "Config", ranges_of(n), "Internal", n->internal, "Attachable",
-                     n->attachable, "Ingress", false, "ConfigFrom", "Network", "", "ConfigOnly",
-                     false, "Containers", "Options", options, "Labels",
-                     docker_row_labels(n->labels, n->labels_n, stack));
+                     "Scope", own ? "swarm" : "local", "Driver",
+                     docker_text(docker_network_driver(n)), "EnableIPv4", true, "EnableIPv6",
+                     *str_or_empty(n->prefix6), "IPAM", "Driver", "default", "Options",
+                     with_notes(json_object(), n, NOTE_PREFIX "ipam."), "Config", ranges_of(n),
+                     "Internal", n->internal, "Attachable", attachable, "Ingress", false,
+                     "ConfigFrom", "Network", "", "ConfigOnly", false, "Containers", "Options",
+                     options, "Labels", docker_row_labels(n->labels, n->labels_n, stack));
 }
 
 static void list_one(struct docker_request *q, const struct network *network, const json_t *uses,
@@ -185,12 +207,9 @@ static void add_containers(struct docker_request *q, const struct network *netwo
 static void inspect(struct docker_request *q)
 {
     cleanup_of(network) struct network row = {0};
-    for (size_t i = 0; i < ARRAY_SIZE(builtin) && !row.name; i++)
-        if ((str_equal(q->name, builtin[i]) ||
-             (strlen(q->name) >= 12 &&
-              str_starts(swarm_named_id(q->daemon, "network", builtin[i]).text, q->name))) &&
-            store_find(q->daemon->store, TABLE_NETWORK, builtin[i], &row) < 0)
-            row.name = str_copy(builtin[i]);
+    const char *name = docker_network_builtin(q->daemon, q->name);
+    if (name && store_find(q->daemon->store, TABLE_NETWORK, name, &row) < 0)
+        row.name = str_copy(name);
     if (!row.name && !swarm_get(q, TABLE_NETWORK, &row))
         return;
     if (str_equal(docker_query(q, "scope"), "local") && !docker_network_is_builtin(row.name)) {

@@ -24,6 +24,12 @@ int64_t docker_row_created_ms(struct daemon *d, const struct pair *labels, size_
 void docker_row_read_labels(struct docker_request *q, json_t *notes, struct pair **labels,
                             size_t *n, struct err *err);
 
+/* The driver that clients are shown. Borrowed. */
+const char *docker_network_driver(const struct network *network);
+
+/* "bridge", "host" or "none" if @text is that name, or 12 or more digits of its id; else NULL. */
+const char *docker_network_builtin(struct daemon *d, const char *text);
+
 /* @network as a new object, without its containers. */
 json_t *docker_network_json(struct daemon *d, const struct network *network);
 

@@ -137,7 +137,7 @@ restarts() {
 }
 [ -z "${LONG:-}" ] || test_case "an exec outlives a restart of the other member's daemon" restarts
 
-actions() { d events --since 1 --until $(($(date +%s) + 1)) --format '{{.Action}}' "$@" | xargs; }
+actions() { d events --since 1 --until $(($(date +%s) + 1)) --format '{{.Action}}' "$@" | grep -vE '^(exec_|attach|resize)' | xargs; }
 w 1 rm app >/dev/null
 test_case "events tell a task's life" wait_for 20 "all of it" is "create start die destroy" actions -f label=com.docker.swarm.service.name=app_box
 test_case "events tell each run" wait_for 20 "all of it" is "create start die start die destroy" actions -f container=job

@@ -1,0 +1,127 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What tools rely on in Docker's container and network routes: names, health, signals, events and status codes.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+begin dcont 1
+# shellcheck source=tests/e2e/lib/docker_client.sh
+. "$top/tests/e2e/lib/docker_client.sh"
+image=demo/busybox:1
+load busybox 1
+create() { post "/containers/create?$1" "{\"Image\":\"$image\",\"Cmd\":[\"true\"]${2:+,$2}}"; } # create QUERY [FIELDS]
+inspect() { get "/containers/$1/json" "$2"; }
+
+# --- names of tasks -------------------------------------------------------------------------------
+
+deploy() { # deploy STACK [KEY]
+    w 1 deploy -f "$(compose "$1" <<YAML
+services:
+  media:
+    image: $image
+    pull_policy: never
+    command: [sleep, "9999"]
+    stop_signal: SIGKILL
+    deploy: {update_config: {monitor: 1ms}}
+    ${2:-}
+YAML
+)" >/dev/null 2>&1
+}
+deploy home
+task=$(inspect home.media.1 .Id)
+test_case "docker inspect finds a task by its host name" is "$task" inspect media-1 .Id
+test_case "docker rm does not find a task by its host name" is 404 api '/containers/media-1?force=1' -X DELETE -o /dev/null -w '%{http_code}'
+deploy other
+test_case "a host name that two tasks have is refused" says "multiple containers match media-1" d container inspect media-1
+create name=media >/dev/null
+
+# --- health ---------------------------------------------------------------------------------------
+
+load_checked_image() {
+    local dir=$LAB_RUN/checked
+    mkdir "$dir" && api /containers/media/export >"$dir/layer.tar" || return
+    jq -n --arg layer "sha256:$(sha256sum <"$dir/layer.tar" | cut -d' ' -f1)" --arg arch "$(get /version .Arch)" '{os: "linux", architecture: $arch,
+        rootfs: {type: "layers", diff_ids: [$layer]}, config: {StopSignal: "SIGKILL",
+        Healthcheck: {Test: ["CMD-SHELL", "echo no database; test -e /well"], Interval: 200000000, Retries: 2}}}' >"$dir/config.json"
+    echo '[{"Config": "config.json", "RepoTags": ["checked:1"], "Layers": ["layer.tar"]}]' >"$dir/manifest.json"
+    tar -cC "$dir" manifest.json config.json layer.tar | d load -q
+}
+load_checked_image >/dev/null
+d run -d --name sick checked:1 sleep 9999 >/dev/null
+test_case "a container shows the health check of its image" is object inspect sick '.Config.Healthcheck | type'
+d rm -f sick >/dev/null
+
+# --- signals and events ---------------------------------------------------------------------------
+
+d network create --subnet 10.78.12.0/29 inner >/dev/null
+d run -d --name web --network inner --network-alias www -u 65534 -v data:/data --tmpfs /t:size=1% --mount type=tmpfs,target=/ro,readonly $image \
+    sh -c 'trap "echo QUIT" QUIT; trap "echo TERM; exit 3" TERM; echo up; while :; do sleep 0.1; done' >/dev/null
+web=$(inspect web .Id)
+logs() { d logs web | paste -sd' '; }
+soon up logs
+test_case "an invalid stop signal is refused" is 400 post '/containers/web/stop?signal=NOPE'
+post '/containers/web/stop?signal=QUIT&t=2' >/dev/null
+post /containers/web/start >/dev/null
+wait_for 30 "the second run" eval "logs | grep ' up$'"
+d exec web false
+post /containers/web/update '{"PidsLimit":99}' >/dev/null
+post /containers/web/stop >/dev/null
+test_case "kill events name their signal" is "3 15" events "select(.Actor.ID == \"$web\" and .Action == \"kill\").Actor.Attributes.signal"
+test_case "exec and update are events" is "exec_create: false exec_start: false exec_die 1 update" \
+    events "select(.Actor.ID == \"$web\" and (.Action | test(\"exec|update\"))) | .Action, .Actor.Attributes.exitCode // empty"
+test_case "each run has events of its networks and volumes" soon "connect mount disconnect unmount connect mount disconnect unmount" \
+    events "select(.Actor.Attributes.container == \"$web\").Action"
+d run --name hungry -m 8m $image dd if=/dev/zero of=/dev/null bs=64M count=1 2>/dev/null
+test_case "a container that runs out of memory has an oom event" soon "create attach start oom die" events 'select(.Actor.Attributes.name == "hungry").Action'
+d run -d --name flaky --restart on-failure:1 $image false >/dev/null
+
+# --- networks -------------------------------------------------------------------------------------
+
+connect() { post "/networks/$1/${3:-connect}" "{\"Container\":\"$2\"${4:+,$4}}"; } # connect NETWORK CONTAINER [ACTION [FIELDS]]
+endpoint() { inspect web '.NetworkSettings.Networks.inner | "\(.Aliases[0]) \(.IPAddress)"'; }
+test_case "a network is attachable only if that was asked for" is false get /networks/inner .Attachable
+test_case "a network with only stopped containers is removed" d network rm inner
+test_case "a container does not start without its removed network" says "network inner not found" d start web
+post /networks/create '{"Name":"inner","Attachable":true,"IPAM":{"Config":[{"Subnet":"10.78.13.0/29","Gateway":"10.78.13.1"}]}}' >/dev/null
+test_case "a gateway address gets a warning" grep "nothing answers at the gateway" "$LAB_RUN/response"
+test_case "a network that was created attachable says so" is true get /networks/inner .Attachable
+post /containers/web/start >/dev/null
+test_case "a container rejoins its network once that exists again" is "www 10.78.13.2" endpoint
+test_case "a network with a running container is refused by its name" says "in use by container web;" d network rm inner
+test_case "connecting a running container twice gets 403" is 403 connect inner web
+create name=idle '"HostConfig":{"NetworkMode":"inner"}' >/dev/null
+connect inner idle connect '"EndpointConfig":{"Aliases":["api"]}' >/dev/null
+test_case "connecting a stopped container twice replaces its endpoint" is api inspect idle '.NetworkSettings.Networks.inner.Aliases[0]'
+for mode in host none; do
+    create name=$mode "\"HostConfig\":{\"NetworkMode\":\"$mode\"}" >/dev/null
+    test_case "a stopped container is disconnected from $mode by its NetworkID" is 200 connect "$(inspect $mode ".NetworkSettings.Networks.$mode.NetworkID")" $mode disconnect
+done
+create "" '"NetworkingConfig":{"EndpointsConfig":{"inner":{"MacAddress":"02:42:ac:11:00:99"}}}' >/dev/null
+test_case "the MAC address of an endpoint gets a warning" grep "ignores MacAddress" "$LAB_RUN/response"
+
+# --- mounts, files and statistics -----------------------------------------------------------------
+
+test_case "a read-only tmpfs mount is read-only" says "Read-only" d exec -u 0 web touch /ro/a
+test_case "a tmpfs may be a percentage of the memory" grep -E ' /t tmpfs .*size=[0-9]+k' <(d exec web cat /proc/mounts)
+test_case "an invalid tmpfs size is quoted" says "size=lots" d create --tmpfs /t:size=lots $image true
+test_case "the source of a volume is its directory" is "$LAB_DATA/1/volumes/data" inspect web '.Mounts[0].Source'
+test_case "the volume filter takes a volume's name" is web d ps -f volume=data --format '{{.Names}}'
+test_case "a mount creates its volume with options" grep -E ' /v tmpfs .*size=1024k' \
+    <(d run --rm --mount source=mem,target=/v,volume-label=a=b,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size=1m $image cat /proc/mounts)
+test_case "a mount creates its volume with labels" is b get /volumes/mem .Labels.a
+test_case "diff leaves out the mount points that every container has" is '["/data","/ro","/t"]' get /containers/web/changes 'map(.Path)'
+test_case "top shows the columns that -o names" is '["UID","COMMAND"] ["65534","sh"]' get '/containers/web/top?ps_args=-eo+uid,comm' '"\(.Titles) \(.Processes[0])"'
+post /containers/web/stop >/dev/null
+
+# --- requests -------------------------------------------------------------------------------------
+
+for field in '"Env":["A=1",2]' '"Env":{"A":"1"}' '"Labels":{"a":1}' '"HostConfig":{"CapAdd":[true]}' '"HostConfig":{"Links":[1]}' \
+    '"NetworkingConfig":{"EndpointsConfig":{"inner":{"Aliases":[1]}}}'; do
+    create "" "$field" >/dev/null
+    test_case "create refuses the wrong type in $field" grep "invalid JSON" "$LAB_RUN/response"
+done
+test_case "exec refuses the wrong type in its command" is 400 post /containers/home.media.1/exec '{"Cmd":["sleep",1]}'
+arch=$(get /version .Arch)
+test_case "a platform does not match by a part of its name" is 404 create "platform=linux/${arch}le"
+test_case "an image matches its own platform" is 201 create "platform=linux/$arch"
+test_case "skopeo's API version is served" is "$arch" get /v1.22/images/$image/json .Architecture
+finish
