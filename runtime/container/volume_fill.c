@@ -2,6 +2,7 @@
 #include "runtime/container/volume_fill.h"
 
 #include "base/base.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "runtime/common/quota.h"
 #include "runtime/common/tree_copy.h"
@@ -43,7 +44,7 @@ static bool is_empty(int fd)
 
 /* --- the volume ------------------------------------------------------------------------------- */
 
-/* Another file system is mounted there: nothing can be moved into it, so it is filled directly. */
+/* Another file system is mounted there: nothing can be moved into it from outside. */
 static bool is_mount(int fd, const char *parent)
 {
     struct statx here, above; /* by the mount: a bound folder may be of the same file system */
@@ -161,6 +162,100 @@ static int fill_locked(int from, int volume, const char *folder, const char *par
     return rv;
 }
 
+/* --- a volume that is a mount ----------------------------------------------------------------- */
+
+/* Its copy is staged inside it, under a random name because other nodes may mount it too. A journal
+ * beside the volume has that name until the fill is over, and serves as its lock:
+ *
+ *     journal written → NAME.part copied and synced → renamed to NAME → moved in → journal emptied
+ */
+#define INNER_PREFIX ".wherry-fill-"
+
+enum {
+    INNER_RANDOM_BYTES = 8,
+    INNER_NAME_BYTES = sizeof(INNER_PREFIX) + 2 * (size_t)INNER_RANDOM_BYTES,
+};
+
+static char *journal_of(const char *folder)
+{
+    cleanup_free char *parent = parent_of(folder);
+    return str_printf("%s/.journal-%s", parent, strrchr(folder, '/') + 1);
+}
+
+static bool has_open_journal(const char *folder)
+{
+    cleanup_free char *path = journal_of(folder);
+    struct stat st;
+    return stat(path, &st) == 0 && st.st_size > 0;
+}
+
+/* Containers can write to the volume, so a link in place of the directory is not followed. */
+static int open_inner(int volume, const char *name)
+{
+    return openat(volume, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+static int stage_inside(int from, int volume, int journal, struct err *err)
+{
+    unsigned char random[INNER_RANDOM_BYTES];
+    char name[INNER_NAME_BYTES] = INNER_PREFIX;
+    random_bytes(random, sizeof(random));
+    hex_encode(random, sizeof(random), name + strlen(INNER_PREFIX));
+    cleanup_free char *part = str_printf("%s.part", name);
+    if (pwrite(journal, name, sizeof(name), 0) != (ssize_t)sizeof(name) || fsync(journal) < 0)
+        return err_errno(err, errno, "write the journal");
+    cleanup_close int to = mkdirat(volume, part, 0700) < 0 ? -1 : open_inner(volume, part);
+    if (to < 0)
+        return err_errno(err, errno, "create a directory in the volume");
+    if (tree_copy(from, to, err) < 0)
+        return err->code;
+    if (syncfs(to) < 0 || renameat(volume, part, volume, name) < 0 || fsync(volume) < 0)
+        return err_errno(err, errno, "sync the volume");
+    return 0;
+}
+
+/* Move in the copy that @journal names if it is whole, and delete it otherwise. */
+static int finish_inside(int volume, int journal, struct err *err)
+{
+    char name[INNER_NAME_BYTES] = "";
+    if (pread(journal, name, sizeof(name) - 1, 0) > 0 && str_starts(name, INNER_PREFIX)) {
+        cleanup_free char *part = str_printf("%s.part", name);
+        cleanup_close int whole = open_inner(volume, name);
+        if (whole < 0 && errno != ENOENT && errno != ENOTDIR && errno != ELOOP)
+            return err_errno(err, errno, "open %s in the volume", name);
+        cleanup_free char *staging = str_printf("/proc/self/fd/%d", whole);
+        if (whole >= 0 &&
+            (publish(staging, volume, err) < 0 || file_remove_at(volume, name, err) < 0))
+            return err->code;
+        if (faccessat(volume, part, F_OK, AT_SYMLINK_NOFOLLOW) == 0 &&
+            file_remove_at(volume, part, err) < 0)
+            return err->code;
+        if (fsync(volume) < 0)
+            return err_errno(err, errno, "sync the volume");
+    }
+    return ftruncate(journal, 0) < 0 ? err_errno(err, errno, "empty the journal") : 0;
+}
+
+/* @from is -1 if the image has nothing there. */
+static int fill_inside(int from, int volume, const char *folder, struct err *err)
+{
+    cleanup_free char *path = journal_of(folder);
+    cleanup_close int journal = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (journal < 0 || TEMP_FAILURE_RETRY(flock(journal, LOCK_EX)) < 0)
+        return err_errno(err, errno, "lock %s", path);
+    int rv = finish_inside(volume, journal, err);
+    if (rv == 0 && from >= 0 && is_empty(volume) && (rv = file_sync_parent(path, err)) == 0) {
+        struct err later;
+        rv = stage_inside(from, volume, journal, err);
+        int finished = finish_inside(volume, journal, rv < 0 ? &later : err);
+        rv = rv < 0 ? rv : finished;
+    }
+    flock(journal, LOCK_UN); /* a child forked meanwhile shares the descriptor */
+    return rv;
+}
+
+/* --- either kind ------------------------------------------------------------------------------ */
+
 int volume_fill(int root_fd, const char *target, const char *folder, struct err *err)
 {
     cleanup_free char *parent = parent_of(folder);
@@ -172,6 +267,9 @@ int volume_fill(int root_fd, const char *target, const char *folder, struct err 
     int rv = 0;
     if (*parent && !is_mount(to, parent) && (wanted || is_interrupted(to)))
         rv = fill_locked(from, to, folder, parent, err);
+    else if (*parent &&
+             ((wanted && !is_empty(from)) || (has_open_journal(folder) && is_mount(to, parent))))
+        rv = fill_inside(from, to, folder, err);
     else if (wanted)
         rv = tree_copy(from, to, err);
     return rv < 0 ? err_wrap(err, "populate volume %s from %.100s in the image",
@@ -195,5 +293,7 @@ int volume_fill_finish(const char *folder, struct err *err)
 int volume_fill_discard(const char *folder, struct err *err)
 {
     cleanup_free char *staging = staging_of(folder);
-    return file_remove_tree(staging, err);
+    cleanup_free char *journal = journal_of(folder);
+    int rv = file_remove_tree(staging, err);
+    return rv < 0 ? rv : file_remove_tree(journal, err);
 }

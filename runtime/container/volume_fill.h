@@ -7,8 +7,8 @@
  * not run as root may write to it.
  *
  * The volume's directory is never replaced, because other containers may have it mounted. The copy
- * is made beside it, synced, and then moved in entry by entry. The next call finishes a move that
- * a power cut interrupted, so the container starts on a whole copy.
+ * is made beside it (inside it, if it is a mount), synced, and then moved in entry by entry. The
+ * next call finishes a move that a power cut interrupted, so the container starts on a whole copy.
  *
  * The root is hostile: it is looked into without following links out of it. Blocking; any thread.
  */

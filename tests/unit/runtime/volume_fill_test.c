@@ -6,10 +6,16 @@
 #include "base/file.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <pthread.h>
+#include <sched.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -49,6 +55,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
+    umount2(volume, MNT_DETACH);
     close(image_fd);
     close(top_fd);
     return file_remove_tree(top, NULL);
@@ -140,6 +147,92 @@ static void finishing_deletes_a_partial_copy_instead_of_using_it(void **state)
     assert_false(exists(top_fd, "v/partial") || exists(top_fd, ".fill-v"));
 }
 
+/* As driver_opts do it. */
+static void mount_volume(void)
+{
+    if (mount(volume, volume, NULL, MS_BIND, NULL) < 0)
+        skip(); /* not root */
+}
+
+/* The kernel kills a fill when it writes the second half of a large file. */
+static void crash_while_copying(void)
+{
+    static char data[8192];
+    struct err err;
+    int status;
+    cleanup_free char *large = str_printf("%s/image/data/large", top);
+    assert_int_equal(file_write_fast(large, data, sizeof(data), 0644, &err), 0);
+    pid_t pid = fork();
+    if (pid == 0) {
+        setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+        setrlimit(RLIMIT_FSIZE, &(struct rlimit){sizeof(data) / 2, sizeof(data) / 2});
+        signal(SIGXFSZ, SIG_DFL);
+        _exit(volume_fill(image_fd, "/data", volume, &err) < 0);
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    if (!WIFSIGNALED(status))
+        skip(); /* the file system shares blocks instead of writing them */
+}
+
+static size_t count_staged(void)
+{
+    cleanup_free char *pattern = str_printf("%s/.wherry*", volume);
+    glob_t found = {0};
+    size_t n = glob(pattern, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+    globfree(&found);
+    return n;
+}
+
+static void a_mounted_volume_is_filled_again_after_a_crash(void **state)
+{
+    struct err err;
+    struct stat st;
+    (void)state;
+    mount_volume();
+    crash_while_copying();
+    assert_int_equal(volume_fill(image_fd, "/data", volume, &err), 0);
+    assert_true(exists(top_fd, "v/one") && exists(top_fd, "v/sub/two"));
+    assert_int_equal(fstatat(top_fd, "v/large", &st, 0), 0);
+    assert_int_equal(st.st_size, 8192);
+    assert_int_equal(stat(volume, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0750);
+    assert_int_equal(count_staged(), 0);
+}
+
+static void files_put_into_a_mounted_volume_after_a_crash_are_left_alone(void **state)
+{
+    struct err err;
+    (void)state;
+    mount_volume();
+    crash_while_copying();
+    touch("v/mine");
+    assert_int_equal(volume_fill(image_fd, "/data", volume, &err), 0);
+    assert_true(exists(top_fd, "v/mine"));
+    assert_false(exists(top_fd, "v/large"));
+    assert_int_equal(count_staged(), 0);
+}
+
+static void an_interrupted_move_inside_a_mounted_volume_is_finished(void **state)
+{
+    struct err err;
+    (void)state;
+    mount_volume();
+    cleanup_free char *journal = str_printf("%s/.journal-v", top);
+    assert_int_equal(file_write_fast(journal, ".wherry-fill-1", 15, 0600, &err), 0);
+    assert_int_equal(mkdirat(top_fd, "v/.wherry-fill-1", 0750), 0);
+    touch("v/first");
+    touch("v/.wherry-fill-1/rest");
+    assert_int_equal(volume_fill(image_fd, "/data", volume, &err), 0);
+    assert_true(exists(top_fd, "v/first") && exists(top_fd, "v/rest"));
+    assert_int_equal(count_staged(), 0);
+}
+
+static void parallel_starts_on_a_mounted_volume_all_get_a_whole_copy(void **state)
+{
+    mount_volume();
+    parallel_starts_all_get_a_whole_copy(state);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -150,6 +243,12 @@ int main(void)
         TEST(a_partial_copy_is_discarded),
         TEST(an_interrupted_move_is_finished_without_the_image),
         TEST(finishing_deletes_a_partial_copy_instead_of_using_it),
+        TEST(a_mounted_volume_is_filled_again_after_a_crash),
+        TEST(files_put_into_a_mounted_volume_after_a_crash_are_left_alone),
+        TEST(an_interrupted_move_inside_a_mounted_volume_is_finished),
+        TEST(parallel_starts_on_a_mounted_volume_all_get_a_whole_copy),
     };
+    if (unshare(CLONE_NEWNS) == 0) /* a failed case must leave no mount behind */
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
