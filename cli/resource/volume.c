@@ -40,7 +40,9 @@ static void add_use(struct table *table, const struct volume_info *v)
     bool ours = v->home || v->users_n > 0 || !*str_or_empty(v->node);
     for (size_t i = 0; i < v->services_n; i++)
         buf_printf(&text, "%s%s%s", text.len ? ", " : "", v->services[i],
-                   ours ? "" : " (elsewhere)");
+                   ours                     ? ""
+                   : *str_or_empty(v->slot) ? " (old copy)"
+                                            : " (elsewhere)");
     for (size_t i = 0; i < v->users_n; i++)
         if (v->services_n == 0 || v->users[i][0] != 't')
             buf_printf(&text, "%s%s", text.len ? ", " : "", v->users[i]);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "cli/common/cli.h"
 #include "cluster/api/api.h"
+#include "store/host_path.h"
 #include "store/slot_data.h"
 #include "store/storage.h"
 
@@ -51,9 +52,11 @@ static void add_of_image(struct cli *cli, const struct spec *spec, struct slot_c
     if (cli_call(cli, "image.inspect", &(struct image_request){.name = spec->image}, &image,
                  &ignored) < 0)
         return;
-    for (size_t i = 0; i < image.volumes_n; i++)
-        if (!mount_of(spec, image.volumes[i]) && !is_in_tmpfs(spec, image.volumes[i]))
-            add_path(paths, image.volumes[i]);
+    for (size_t i = 0; i < image.volumes_n; i++) {
+        cleanup_free char *path = host_path_clean(image.volumes[i]);
+        if (!mount_of(spec, path) && !is_in_tmpfs(spec, path))
+            add_path(paths, path);
+    }
 }
 
 static void advise(struct cli *cli, const char *title, const struct spec *spec,

@@ -544,7 +544,8 @@ static bool may_prune(const struct work *w, const struct volume_state *v)
     if (v->users_n > 0 || check_snapshots(w, v->name, &ignored) < 0)
         return false;
     if (slot_volume_is_name(v->name))
-        return !slot_volumes_needed(w->slots, v->name);
+        return !slot_volumes_needed(w->slots, v->name) &&
+               !slot_volumes_await_recovery(w->slots, v->name);
     return is_anonymous(v->name) || (w->all && (!k || k->services_n == 0));
 }
 

@@ -118,3 +118,18 @@ bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name)
     find_service(volumes, name, &slot, &current);
     return current || !volumes->in_touch || is_arriving(volumes, name);
 }
+
+bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char *name)
+{
+    int64_t slot;
+    bool current;
+    if (!find_service(volumes, name, &slot, &current))
+        return false;
+    for (size_t i = 0; i < volumes->rows_n; i++) {
+        const struct slot_data *data = &volumes->rows[i];
+        if (data->lost_ms != 0 && !data->unused && str_equal(data->previous.node, volumes->node) &&
+            slot_copy_target(data, &data->previous, name))
+            return true;
+    }
+    return false;
+}

@@ -26,4 +26,7 @@ void slot_volumes_describe(const struct slot_volumes *volumes, struct volume_inf
 /* True when @name is a slot volume that a service needs, or may need for all this node knows. */
 bool slot_volumes_needed(const struct slot_volumes *volumes, const char *name);
 
+/* True when @name is old data that status offers to recover. */
+bool slot_volumes_await_recovery(const struct slot_volumes *volumes, const char *name);
+
 #endif

@@ -6,6 +6,10 @@
 #include "base/reason.h"
 #include "store/slot_data.h"
 
+enum {
+    NAMED_MAX = 3, /* volumes in one finding */
+};
+
 static const struct node *find_node(const struct view *view, const char *name)
 {
     for (size_t i = 0; i < view->nodes_n; i++)
@@ -23,11 +27,17 @@ static bool put_place(const struct view *view, const struct slot_data *data, str
         return false;
     }
     const struct node *node = find_node(view, old->node);
-    cleanup_free char *volume =
-        slot_volume_name(data->stack, data->service, data->slot, old->generation, old->targets[0]);
-    buf_printf(text, "the old data is in volume %s on %s", volume, old->node);
+    buf_printf(text, "the old data is in volume%s ", old->targets_n > 1 ? "s" : "");
+    for (size_t i = 0; i < old->targets_n && i < NAMED_MAX; i++) {
+        cleanup_free char *volume = slot_volume_name(data->stack, data->service, data->slot,
+                                                     old->generation, old->targets[i]);
+        buf_printf(text, "%s%s", i > 0 ? ", " : "", volume);
+    }
+    if (old->targets_n > NAMED_MAX)
+        buf_printf(text, " and %zu more", old->targets_n - NAMED_MAX);
+    buf_printf(text, " on %s", old->node);
     if (!node || node->status != NODE_UP)
-        buf_puts(text, node ? ", which is down" : ", which was removed");
+        buf_puts(text, node ? ", which is down" : ", which is not in the cluster");
     return node != NULL;
 }
 
@@ -53,6 +63,8 @@ void diagnose_slots(const struct view *view, const struct service *service, stru
     buf_puts(&text, "; ");
     if (put_place(view, first, &text))
         buf_printf(&advice, "run 'wherry volume recover %s' to go back to the old data; ", name);
+    else if (first->previous.targets_n > 0)
+        buf_printf(&advice, "join that node and run 'wherry volume recover %s'; ", name);
     buf_printf(&advice, "if the data does not matter, run 'wherry volume recover --dismiss %s'",
                name);
     diagnose_add(to, REASON_STARTED_WITHOUT_DATA, FINDING_WARNING, "service", name, advice.data,

@@ -90,16 +90,26 @@ static void keep_as_previous(struct slot_data *data)
     record_copy(&slot_copy_type, &data->current, &data->previous);
 }
 
-static char *first_volume(const struct slot_data *data)
+/* The current volumes, for an event. */
+static char *name_volumes(const struct slot_data *data)
 {
-    return slot_volume_name(data->stack, data->service, data->slot, data->current.generation,
-                            data->current.targets[0]);
+    const struct slot_copy *copy = &data->current;
+    cleanup_free char *first = slot_volume_name(data->stack, data->service, data->slot,
+                                                copy->generation, copy->targets[0]);
+    return copy->targets_n > 1 ? str_printf("%s and %zu more", first, copy->targets_n - 1)
+                               : steal(&first);
+}
+
+/* Until the user decides, lost data stays the copy to recover, whatever the slot has used since. */
+static bool awaits_recovery(const struct slot_data *data)
+{
+    return data->lost_ms != 0 && data->previous.targets_n > 0;
 }
 
 static void note_missed(struct apply *apply, const char *title, const struct node *node,
                         bool replaced, struct slot_data *data)
 {
-    cleanup_free char *volume = first_volume(data);
+    cleanup_free char *volume = name_volumes(data);
     if (replaced)
         apply_event(apply, "task", title,
                     "started without its data: it was on an earlier machine named %s", node->name);
@@ -107,8 +117,7 @@ static void note_missed(struct apply *apply, const char *title, const struct nod
         apply_event(apply, "task", title,
                     "started without its data on %s; the old data is on %s in volume %s",
                     node->name, data->current.node, volume);
-    /* After a second loss in a row, the first one is still what the user misses. */
-    if (data->lost_ms == 0 || data->previous.targets_n == 0) {
+    if (!awaits_recovery(data)) {
         keep_as_previous(data);
         if (replaced)
             drop_targets(&data->previous);
@@ -129,11 +138,13 @@ static void take_over(struct apply *apply, const struct task *task, const struct
         note_missed(apply, title, node, slot_copy_is(current, node->name, task->volume_generation),
                     data);
     } else if (current->targets_n > 0) {
-        cleanup_free char *volume = first_volume(data);
+        cleanup_free char *volume = name_volumes(data);
         apply_event(apply, "task", title, "has new volumes; the old data is on %s in volume %s",
                     current->node, volume);
-        keep_as_previous(data);
-        data->lost_ms = 0;
+        if (!awaits_recovery(data)) {
+            keep_as_previous(data);
+            data->lost_ms = 0;
+        }
     }
     if (outcome == SLOT_RENEWED)
         data->renew_revision = 0;
@@ -342,11 +353,14 @@ int apply_slot_act(struct apply *apply, const struct change_slot_act *change, st
     int done = act(apply, &service, change, err);
     if (done != 0)
         return done < 0 ? done : 0;
+    cleanup_free char *name =
+        change->slot ? str_printf("%s.%" PRId64, title, change->slot) : str_copy(title);
     if (change->action == SLOT_RENEW)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, title,
-                              "%.130s has no anonymous volumes", title);
-    bool hint = change->action == SLOT_RECOVER && change->slot == 0;
-    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, title,
-                          "%.130s has no lost data%s", title,
-                          hint ? "; to undo a renewal, name the task (STACK.SERVICE.SLOT)" : "");
+        return err_set(err, ERR_NOTFOUND, "%.150s has no anonymous volumes", name);
+    if (change->action == SLOT_RECOVER && change->slot == 0)
+        return err_set(err, ERR_NOTFOUND,
+                       "%.70s has no lost data; to undo a renewal, name the task, as in 'wherry "
+                       "volume recover %.70s.1'",
+                       name, name);
+    return err_set(err, ERR_NOTFOUND, "%.150s has no lost data", name);
 }

@@ -113,6 +113,20 @@ static void a_second_loss_keeps_pointing_at_the_first_data(void **state)
     assert_int_not_equal(data.lost_ms, 0);
 }
 
+static void a_renewal_after_a_loss_keeps_pointing_at_the_lost_data(void **state)
+{
+    struct world *w = *state;
+    begin(w);
+    int64_t task = put(w, 2);
+    take_over(w, task, SLOT_MISSED);
+    finish(w, task, 2);
+    must(w, CHANGE_SLOT_ACT, &(struct change_slot_act){"app", "db", 0, SLOT_RENEW});
+    take_over(w, put(w, 2), SLOT_RENEWED);
+    cleanup_of(slot_data) struct slot_data data = get_data(w);
+    assert_true(slot_copy_is(&data.previous, "n1", 0));
+    assert_int_not_equal(data.lost_ms, 0);
+}
+
 static void deleting_the_old_data_clears_the_loss(void **state)
 {
     struct world *w = *state;
@@ -165,6 +179,7 @@ int main(void)
         TEST(a_task_elsewhere_cannot_claim_without_saying_how),
         TEST(a_takeover_ends_a_successor_that_was_placed_for_the_old_copy),
         TEST(a_second_loss_keeps_pointing_at_the_first_data),
+        TEST(a_renewal_after_a_loss_keeps_pointing_at_the_lost_data),
         TEST(deleting_the_old_data_clears_the_loss),
         TEST(a_renewal_applies_to_one_revision_only),
         cmocka_unit_test(no_stack_can_name_a_slot_volume),
