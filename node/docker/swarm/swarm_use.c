@@ -16,6 +16,26 @@ static void add(json_t *uses, const struct service *by, const char *kind, const 
         json_object_set_new(uses, key, json_integer(by->removed ? USE_ENDING : USE_LIVE));
 }
 
+static void add_slot_volumes(json_t *uses, struct store *store)
+{
+    struct slot_data *rows;
+    size_t n;
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct slot_data *data = &rows[i];
+        cleanup_of(service) struct service service = {0};
+        if (data->unused || store_find_service(store, data->stack, data->service, &service) < 0)
+            continue;
+        for (size_t k = 0; k < data->current.targets_n; k++) {
+            cleanup_free char *name =
+                slot_volume_name(data->stack, data->service, data->slot, data->current.generation,
+                                 data->current.targets[k]);
+            add(uses, &service, "volume", name);
+        }
+    }
+    record_free_list(&slot_data_type, rows, n);
+}
+
 json_t *swarm_uses(struct daemon *d)
 {
     json_t *uses = json_object();
@@ -38,6 +58,7 @@ json_t *swarm_uses(struct daemon *d)
             add(uses, s, "secret", s->spec.secrets[k].source);
     }
     record_free_list(&service_type, services, n);
+    add_slot_volumes(uses, d->store);
     return uses;
 }
 

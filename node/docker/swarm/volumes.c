@@ -31,13 +31,56 @@ static json_t *describe(struct docker_request *q, const struct volume *v)
                      docker_pairs(v->options, v->options_n), "Status", "Node", home);
 }
 
+static bool is_listed(const struct volume *rows, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_equal(rows[i].name, name))
+            return true;
+    return false;
+}
+
+/* Append the current anonymous volumes of @data, which have no rows, as if they had. */
+static void add_slot_volumes(struct docker_request *q, const struct slot_data *data,
+                             struct volume **rows, size_t *n)
+{
+    cleanup_of(node) struct node home = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    if (!caller_sees(&q->caller, data->stack) ||
+        store_find(q->daemon->store, TABLE_NODE, data->current.node, &home) < 0)
+        return;
+    store_find(q->daemon->store, TABLE_STACK, data->stack, &stack);
+    for (size_t i = 0; i < data->current.targets_n; i++) {
+        cleanup_free char *name =
+            slot_volume_name(data->stack, data->service, data->slot, data->current.generation,
+                             data->current.targets[i]);
+        if (data->slot == 0 &&
+            is_listed(*rows, *n, name)) /* a global service has it on each node */
+            continue;
+        struct volume v = {.name = steal(&name), .stack_id = stack.id, .home_node_id = home.id};
+        LIST_ADD(v.labels) = (struct pair){str_copy(ANONYMOUS), str_copy("")};
+        *rows = mem_resize(*rows, *n + 1, sizeof(v));
+        (*rows)[(*n)++] = v;
+    }
+}
+
+static void list_rows(struct docker_request *q, struct volume **ret_rows, size_t *ret_n)
+{
+    struct slot_data *slots;
+    size_t slots_n;
+    store_list(q->daemon->store, TABLE_VOLUME, BY_NONE, 0, ret_rows, ret_n);
+    store_list(q->daemon->store, TABLE_SLOT_DATA, BY_NONE, 0, &slots, &slots_n);
+    for (size_t i = 0; i < slots_n; i++)
+        add_slot_volumes(q, &slots[i], ret_rows, ret_n);
+    record_free_list(&slot_data_type, slots, slots_n);
+}
+
 json_t *docker_volumes(struct docker_request *q)
 {
     json_auto_t *uses = json_object_get(q->filters, "dangling") ? swarm_uses(q->daemon) : NULL;
     json_t *all = json_array();
     struct volume *rows;
     size_t n;
-    store_list(q->daemon->store, TABLE_VOLUME, BY_NONE, 0, &rows, &n);
+    list_rows(q, &rows, &n);
     for (size_t i = 0; i < n; i++) {
         json_auto_t *json = describe(q, &rows[i]);
         if (json && docker_filter(q->filters, "name", DOCKER_PATTERN, rows[i].name) &&
@@ -60,8 +103,18 @@ static void list(struct docker_request *q)
 static json_t *find(struct docker_request *q)
 {
     cleanup_of(volume) struct volume row = {0};
-    return store_find(q->daemon->store, TABLE_VOLUME, q->name, &row) == 0 ? describe(q, &row)
-                                                                          : NULL;
+    struct volume *rows = NULL;
+    size_t n = 0;
+    json_t *json = NULL;
+    if (store_find(q->daemon->store, TABLE_VOLUME, q->name, &row) == 0)
+        return describe(q, &row);
+    if (slot_volume_is_name(q->name))
+        list_rows(q, &rows, &n);
+    for (size_t i = 0; i < n && !json; i++)
+        if (str_equal(rows[i].name, q->name))
+            json = describe(q, &rows[i]);
+    record_free_list(&volume_type, rows, n);
+    return json;
 }
 
 static void answer_one(struct docker_request *q, int status)

@@ -50,6 +50,12 @@ inspect_mounts() {
         jq -r '.Mounts[] | "\(.Destination) \(.Name)"'
 }
 test_case "Docker's inspect shows a VOLUME" prints "^/data _app.db.1.data-" inspect_mounts
+docker_api() { curl -sS --unix-socket "$LAB_RUN/1/docker.sock" "http://docker$1" "${@:2}"; }
+docker_volumes() { docker_api /volumes -G --data-urlencode "filters=$1" | jq -r '.Volumes[].Name'; }
+volume=$(current_volume "$(node_of $db)" data)
+test_case "Docker's API lists a task's anonymous volumes" prints "^$volume\$" docker_volumes '{"dangling":["false"]}'
+test_case "Docker's API inspects one" prints "\"Name\": ?\"$volume\"" docker_api "/volumes/$volume"
+test_case "Docker's API does not remove one that is in use" prints "volume is in use" docker_api "/volumes/$volume" -X DELETE
 
 # --- planned moves ---
 first=$(node_of $db)
@@ -75,6 +81,8 @@ test_case "a drain returns once the data is copied" drain_copies
 test_case "a drain takes along what is written on SIGTERM" wait_for 30 "the key" answers
 cli node activate "n$drained" >/dev/null
 cli rm cache >/dev/null
+docker_api /volumes/prune -X POST >/dev/null
+test_case "Docker's API shows a removed service's volume as dangling, and spares it" prints "^_cache.kv.1" docker_volumes '{"dangling":["true"]}'
 test_case "prune removes the volumes of a removed service" prints "^_cache.kv.1" cli volume prune --node "n$drained" -q
 
 # --- a lost node ---
@@ -95,10 +103,12 @@ test_case "the task fails over when its node is lost" replaced_by $db host_kill 
 test_case "the task starts with new volumes after the loss" is_fresh $db
 test_case "an event says where the old data is" prints "started without its data.*on n$lost in volume _app.db.1" cli events app
 test_case "recover refuses while the old node is down" says "n$lost, which is down" cli volume recover app.db
+test_case "node rm warns that the old data is on that node" says "app.db.1 started without is on n$lost" cli node rm "n$lost" </dev/null
 write $db three
 host_boot "$lost"
 wait_for 30 "all nodes" members_up "$via" 3
-test_case "status says where the old data is" unwell "app.db.1 started without its data.*_app.db.1.* on n$lost" "$via"
+test_case "status says where the old data is" unwell "app.db.1 started without its data.*_app.db.1.data-.* on n$lost" "$via"
+test_case "prune spares the data that can be recovered" not prints "_app.db.1.data" cli volume prune --node "n$lost"
 test_case "a global service keeps its data over a reboot" wait_for 30 "the task" has global.agent agent
 test_case "a global service keeps its data over a restart" survives global.agent agent cli restart global
 cli rm global >/dev/null
@@ -109,6 +119,7 @@ test_case "status is well after the recovery" is_well
 # --- renewal, backups and deleted data ---
 renews() { replaced_by "$db" deploy 1 --renew-anon-volumes && is_fresh "$db"; }
 test_case "--renew-anon-volumes starts from the image" renews
+test_case "recover of a whole service says how to undo a renewal" says "wherry volume recover app.db.1" cli volume recover app.db
 test_case "recover undoes a renewal" survives $db two cli volume recover $db
 
 node=$(node_of $db)
