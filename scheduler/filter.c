@@ -67,7 +67,10 @@ bool filter_home_is_away(const struct lookup *lookup, const struct spec *spec, c
         const struct volume_home *volume = volume_affinity_volume(lookup, &spec->mounts[i]);
         if (!volume || volume->node_id != 0 || *volume->away == '\0')
             continue;
-        snprintf(out, size, "%.40s, which has volume %.30s, to join", volume->away, volume->name);
+        /* A shortened name would be useless in a command. */
+        if ((size_t)snprintf(out, size, "%.40s, which has volume %s, to join", volume->away,
+                             volume->name) >= size)
+            snprintf(out, size, "%.40s, which has its volume, to join", volume->away);
         return true;
     }
     return false;

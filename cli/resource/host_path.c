@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* path: the host paths that services mount, and their homes. */
 #include "base/base.h"
+#include "base/fileset.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
@@ -75,6 +76,30 @@ static const struct command path_ls = {
     .run = run_ls,
 };
 
+/* Warn of each path at or inside @path that has data on other nodes, but none on its new @home. */
+static void warn_of_no_data(struct cli *cli, const char *path, const char *home)
+{
+    cleanup_of(path_list_reply) struct path_list_reply reply = {0};
+    cleanup_free char *clean = host_path_clean(path);
+    struct err ignored;
+    cli_call(cli, "path.list", &(struct empty){0}, &reply, &ignored);
+    for (size_t i = 0; i < reply.paths_n; i++) {
+        const struct path_info *info = &reply.paths[i];
+        const char *elsewhere = NULL;
+        bool here = false;
+        for (size_t k = 0; k < info->nodes_n; k++) {
+            if (info->nodes[k].state != PATH_DATA)
+                continue;
+            here |= str_equal(info->nodes[k].node, home);
+            elsewhere = info->nodes[k].node;
+        }
+        if (elsewhere && !here && fileset_below(info->path, clean))
+            cli_warn("%s has not reported any data in %s; if you have not done so, copy it from %s "
+                     "before you start the services",
+                     home, info->path, elsewhere);
+    }
+}
+
 /* Without a node, the path has no home afterwards. */
 static int run_home(struct cli *cli, const void *options, int words_n, char **words,
                     struct err *err)
@@ -90,6 +115,9 @@ static int run_home(struct cli *cli, const void *options, int words_n, char **wo
                request.node);
     else
         printf("%s no longer has a home. No files were deleted.\n", request.path);
+    fflush(stdout);
+    if (request.node)
+        warn_of_no_data(cli, request.path, request.node);
     return 0;
 }
 

@@ -204,6 +204,12 @@ static int64_t find_waiting_node(struct daemon *d, const char *key)
     return node_id;
 }
 
+static bool is_waited_for(struct daemon *d, const char *path)
+{
+    cleanup_free char *key = storage_key_of_path(path);
+    return key && find_waiting_node(d, key) != 0;
+}
+
 /* The one node on which @key has held data; 0 if there is none, or several. */
 static int64_t find_marked_node(struct store *store, const char *key)
 {
@@ -216,6 +222,29 @@ static int64_t find_marked_node(struct store *store, const char *key)
             node_id = marked++ == 0 ? nodes[i].id : 0;
     record_free_list(&node_type, nodes, n);
     return node_id;
+}
+
+/* The id of the home of host path @key if it has just one, else 0. -1 after @c was refused, because
+ * that node cannot be asked. */
+static int64_t find_path_home(struct api_call *c, const char *key)
+{
+    cleanup_of(host_path) struct host_path row = {0};
+    cleanup_of(node) struct node home = {0};
+    if (store_find(c->daemon->store, TABLE_HOST_PATH, key, &row) < 0 || row.homes_n == 0 ||
+        host_path_shared_identity(&row) != 0)
+        return 0;
+    for (size_t i = 1; i < row.homes_n; i++)
+        if (!str_equal(row.homes[i].node, row.homes[0].node))
+            return 0;
+    if (store_find(c->daemon->store, TABLE_NODE, row.homes[0].node, &home) == 0 &&
+        home.status == NODE_UP)
+        return home.id;
+    api_fail_with(c, ERR_CONFLICT,
+                  "the path's home is %.50s, which %s: to go on without the data, run 'wherry path "
+                  "forget %s'",
+                  row.homes[0].node, home.id ? "is down" : "was removed",
+                  strlen(key) <= 90 ? key : "PATH");
+    return -1;
 }
 
 /* True when @c was answered, or sent to another node. */
@@ -232,6 +261,8 @@ static bool send_on(struct api_call *c, const struct start_empty_request *r,
                       "tasks on several nodes wait for %.150s: choose one with --node", r->name);
         return true;
     }
+    if (node_id == 0 && (node_id = find_path_home(c, key)) < 0)
+        return true;
     store_get(d->store, TABLE_NODE, node_id ? node_id : find_marked_node(d->store, key), &node);
     return call_elsewhere(c, node.name, r, FORWARD_MS);
 }
@@ -247,6 +278,23 @@ static char *key_of(struct daemon *d, const char *name, const struct volume *vol
     return *name == '/' ? storage_key_of_path(name) : str_copy(name);
 }
 
+/* Fill @ret with the volume that is the directory @path of a node that is gone, if there is one. */
+static void find_stranded_volume(struct store *store, const char *path, const char *node,
+                                 struct volume *ret)
+{
+    cleanup_free char *wanted = storage_key_of_path(path);
+    struct volume *volumes;
+    size_t n;
+    store_list(store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n && wanted && !ret->id; i++) {
+        cleanup_free char *key = storage_key_of_volume(&volumes[i]);
+        const char *gone = volumes[i].home_node_id ? "" : str_or_empty(volumes[i].home_name);
+        if (*gone && str_equal(key, wanted) && (!*str_or_empty(node) || str_equal(node, gone)))
+            record_copy(&volume_type, &volumes[i], ret);
+    }
+    record_free_list(&volume_type, volumes, n);
+}
+
 void api_volume_start_empty(struct api_call *c, const void *request)
 {
     const struct start_empty_request *r = request;
@@ -260,6 +308,9 @@ void api_volume_start_empty(struct api_call *c, const void *request)
     }
     if (d->waiters)
         store_find(d->store, TABLE_VOLUME, name, &volume);
+    /* The same path on a node that is still there comes first. */
+    if (d->waiters && *name == '/' && (*str_or_empty(r->node) || !is_waited_for(d, name)))
+        find_stranded_volume(d->store, name, r->node, &volume);
     const char *gone = volume.home_node_id ? "" : str_or_empty(volume.home_name);
     bool is_gone = *gone && (!*str_or_empty(r->node) || str_equal(r->node, gone));
     cleanup_free char *key = key_of(d, name, &volume);
@@ -279,8 +330,8 @@ void api_volume_start_empty(struct api_call *c, const void *request)
     g->reply.node = str_copy(is_gone ? gone : d->name);
     if (is_gone) {
         propose_request(d->member->propose, &c->caller, CHANGE_VOLUME_HOME,
-                        &(struct change_volume_home){.name = r->name}, NULL, 0, PROPOSE_TIMEOUT_MS,
-                        on_home_dropped, g);
+                        &(struct change_volume_home){.name = volume.name}, NULL, 0,
+                        PROPOSE_TIMEOUT_MS, on_home_dropped, g);
         return;
     }
     g->use.marked = d->waiters && storage_is_marked(d->store, d->name, key);

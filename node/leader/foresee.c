@@ -5,6 +5,7 @@
 #include "node/leader/leader.h"
 #include "node/leader/placement_plan.h"
 #include "node/leader/steps.h"
+#include "store/path_writers.h"
 
 enum {
     CHANGE_ROOM = 64, /* what a batch needs besides its changes */
@@ -137,6 +138,28 @@ static bool report_all(struct store *copy, const struct view *view)
     return any;
 }
 
+/* A directory that is still empty when its writers have left a draining node loses its home there.
+ * Returns true when that was reported. */
+static bool report_empty_paths(struct store *copy, const struct view *view, const struct node *node)
+{
+    if (node->availability != AVAILABLE_DRAIN || node->status != NODE_UP)
+        return false;
+    cleanup_path_writers struct path_writers writers = path_writers_of(copy, node->id);
+    bool any = false;
+    for (size_t i = 0; i < view->paths_n; i++) {
+        const struct host_path *row = &view->paths[i];
+        const struct path_status status = host_path_status(row, node->id);
+        struct path_observation seen = {
+            .path = row->path, .state = PATH_EMPTY, .identity = status.identity};
+        struct err err;
+        if (status.state == PATH_EMPTY && !path_writers_have(&writers, row->path) &&
+            host_path_is_outdated(row, node->id, node->name, &seen))
+            any |= foresee_apply(copy, view->now_ms, CHANGE_PATH_REPORT,
+                                 &(struct change_path_report){node->id, &seen, 1}, &err) == 0;
+    }
+    return any;
+}
+
 /* One round; returns true when anything happened, or will by the clock. The last plan's slots that
  * wait are told to @reply. */
 static bool one_round(struct store *copy, int64_t *now_ms, size_t *work)
@@ -150,6 +173,8 @@ static bool one_round(struct store *copy, int64_t *now_ms, size_t *work)
     bool busy = plan.steps_n > 0;
     apply_steps(copy, *now_ms, &plan);
     busy = report_all(copy, &view) || busy;
+    for (size_t i = 0; i < view.nodes_n; i++)
+        busy |= report_empty_paths(copy, &view, &view.nodes[i]);
     *now_ms += ROUND_MS;
     if (!busy && plan.wake_ms > 0) {
         *now_ms = plan.wake_ms > *now_ms ? plan.wake_ms : *now_ms;

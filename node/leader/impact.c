@@ -56,9 +56,16 @@ static void say_slots(struct daemon *d, const struct node *node, struct buf *out
     for (size_t i = 0; i < n; i++) {
         cleanup_of(service) struct service service = {0};
         const struct slot_data *data = &rows[i];
-        if (data->slot != 0 && slot_data_is_used(data) &&
-            str_equal(data->current.node, node->name) &&
-            store_find_service(d->store, data->stack, data->service, &service) == 0)
+        if (data->slot == 0 ||
+            store_find_service(d->store, data->stack, data->service, &service) < 0)
+            continue;
+        if (data->lost_ms != 0 && !data->unused && data->previous.targets_n > 0 &&
+            str_equal(data->previous.node, node->name))
+            buf_printf(out,
+                       "The data that %s started without is on %s: 'wherry volume recover' could "
+                       "no longer bring it back.\n",
+                       data->name, node->name);
+        if (slot_data_is_used(data) && str_equal(data->current.node, node->name))
             buf_printf(out,
                        "The anonymous volumes of %s are on %s: it would start without them, unless "
                        "a drain moves it while it runs.\n",
@@ -161,6 +168,25 @@ static void explain(const struct view *view, const struct unplaced *u, struct bu
     buf_puts(out, ".\n");
 }
 
+/* Copy the host paths of @view, without the homes that @node loses because it has nothing there. */
+static struct host_path *paths_after_drain(const struct view *view, const struct node *node)
+{
+    struct host_path *paths = mem_alloc(view->paths_n, sizeof(*paths));
+    for (size_t i = 0; i < view->paths_n; i++) {
+        struct host_path *row = &paths[i];
+        size_t kept = 0;
+        record_copy(&host_path_type, &view->paths[i], row);
+        bool empty = host_path_status(row, node->id).state == PATH_EMPTY;
+        for (size_t k = 0; k < row->homes_n; k++)
+            if (empty && !row->homes[k].held_data && str_equal(row->homes[k].node, node->name))
+                record_release(&path_home_type, &row->homes[k]);
+            else
+                row->homes[kept++] = row->homes[k];
+        row->homes_n = kept;
+    }
+    return paths;
+}
+
 void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
 {
     struct view view;
@@ -171,6 +197,7 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
     /* As it will be: the node takes nothing, and what it has is gone. */
     struct node *nodes = mem_alloc(view.nodes_n, sizeof(*nodes));
     struct task *tasks = mem_alloc(view.tasks_n, sizeof(*tasks));
+    struct host_path *paths = paths_after_drain(&view, node);
     struct view then = view;
     memcpy(nodes, view.nodes, view.nodes_n * sizeof(*nodes));
     for (size_t i = 0; i < view.nodes_n; i++)
@@ -182,12 +209,14 @@ void impact_of_drain(struct daemon *d, const struct node *node, struct buf *out)
             tasks[then.tasks_n++] = view.tasks[i];
     then.nodes = nodes;
     then.tasks = tasks;
+    then.paths = paths;
     scheduler_plan(&then, &plan);
     for (size_t i = 0; i < plan.unplaced_n; i++)
         if (had_slot(view.tasks, view.tasks_n, &plan.unplaced[i], node->id))
             explain(&view, &plan.unplaced[i], out);
     say_solos(d, node, false, "will not be moved, and keeps running on", out);
     plan_release(&plan);
+    record_free_list(&host_path_type, paths, view.paths_n);
     free(nodes);
     free(tasks);
     view_release(&view);

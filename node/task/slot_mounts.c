@@ -11,6 +11,7 @@
 #include "runtime/image/image.h"
 #include "runtime/volume/volume.h"
 #include "runtime/volume/volume_adopt.h"
+#include "store/host_path.h"
 
 enum {
     IMAGE_VOLUMES_MAX = 64,
@@ -45,24 +46,18 @@ static char *own_volume(const char *id, size_t i)
 
 /* --- the VOLUMEs of an image ------------------------------------------------------------------ */
 
-/* "data//x/" is "/data/x". "" for the root and for a path with "..". */
-static char *clean_path(const char *path)
+/* The clean @path, or "" if no volume can be there: the root, and a path with "..". */
+static char *volume_target(const char *path)
 {
-    cleanup_buf struct buf out = BUF_INIT;
-    for (const char *at = str_or_empty(path); *at; at += strspn(at, "/")) {
-        int len = (int)strcspn(at, "/");
-        if (len == 2 && str_starts(at, ".."))
-            return str_copy("");
-        if (len > 1 || (len == 1 && *at != '.'))
-            buf_printf(&out, "/%.*s", len, at);
-        at += len;
-    }
-    return str_copy(str_or_empty(out.data));
+    char *clean = host_path_clean(path);
+    if (str_equal(clean, "/") || strstr(clean, "/../") || str_ends(clean, "/.."))
+        *clean = '\0';
+    return clean;
 }
 
 static bool covers(const char *mounted, const char *target)
 {
-    cleanup_free char *path = clean_path(mounted);
+    cleanup_free char *path = volume_target(mounted);
     size_t len = strlen(path);
     return len > 0 && str_starts(target, path) && (target[len] == '\0' || target[len] == '/');
 }
@@ -90,7 +85,7 @@ static int find_bare(struct runtime *rt, const char *ref, const struct container
     struct image image = {0};
     int rv = image_find(rt, ref, &image, err);
     for (char **path = image.volumes; rv == 0 && path && *path; path++) {
-        cleanup_free char *target = clean_path(*path);
+        cleanup_free char *target = volume_target(*path);
         if (!*target || mount_target_is_system(target) || is_covered(spec, target) ||
             slot_copy_has(ret_bare, target))
             continue;
@@ -120,7 +115,7 @@ int slot_mounts_add(struct runtime *rt, const struct slot_owner *owner, struct c
         struct container_mount *mount = &spec->mounts[i];
         if (*str_or_empty(mount->source))
             continue;
-        cleanup_free char *target = clean_path(mount->target);
+        cleanup_free char *target = volume_target(mount->target);
         cleanup_free char *name =
             owner->kept ? slot_owner_volume(owner, target) : own_volume(spec->id, i - first);
         free(mount->source);
@@ -172,7 +167,7 @@ int slot_mounts_read(struct runtime *rt, const struct slot_owner *owner, const c
         mounts.has_own |= own && !owner->kept;
         mounts.legacy |= own && owner->kept;
         if ((own && owner->kept) || is_slot_mount(rt, owner, mount))
-            LIST_ADD(mounts.targets) = clean_path(mount->target);
+            LIST_ADD(mounts.targets) = volume_target(mount->target);
     }
     *ret_mounts = mounts;
     return 0;
@@ -227,7 +222,7 @@ static int rescue(struct runtime *rt, const struct slot_owner *owner, const char
     }
     for (size_t i = 0; i < spec->mounts_n && rv == 0 && owner->kept; i++) {
         const struct container_mount *mount = &spec->mounts[i];
-        cleanup_free char *target = clean_path(mount->target);
+        cleanup_free char *target = volume_target(mount->target);
         cleanup_free char *name = slot_owner_volume(owner, target);
         if (is_named_after(volume_of(rt, mount), id))
             rv = volume_adopt_directory(rt, mount->source, name, err);
@@ -308,7 +303,7 @@ int slot_mounts_prepare(struct runtime *rt, const struct slot_owner *owner, cons
     int rv = owner->kept ? check_alone(rt, owner, id, err) : 0;
     for (size_t i = 0; i < spec->mounts_n && rv == 0; i++) {
         const struct container_mount *mount = &spec->mounts[i];
-        cleanup_free char *target = clean_path(mount->target);
+        cleanup_free char *target = volume_target(mount->target);
         if (is_slot_mount(rt, owner, mount) && slot_copy_has(expected, target) &&
             !file_exists(mount->source))
             rv = err_set(err, ERR_NOTFOUND, "%s is missing", mount->source);

@@ -4,8 +4,10 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/reason.h"
+#include "store/apply/storage_marks.h"
 #include "store/level.h"
 #include "store/path_writers.h"
+#include "store/storage.h"
 #include "store/storage_mark.h"
 
 /* The row of the clean @path; a new one has no id yet. */
@@ -112,6 +114,16 @@ void host_paths_on_placed(struct apply *apply, const struct service *service,
         add_home(apply, &row, title, node->name);
         save(apply, &row);
     }
+}
+
+void host_paths_on_marked(struct apply *apply, const struct node *node, const char *key)
+{
+    if (*str_or_empty(key) != '/')
+        return;
+    cleanup_of(host_path) struct host_path row = load(apply, key);
+    for (size_t i = 0; i < row.homes_n; i++)
+        row.homes[i].held_data |= str_equal(row.homes[i].node, node->name);
+    save(apply, &row);
 }
 
 void host_paths_on_node_removed(struct apply *apply, const struct node *node)
@@ -280,6 +292,21 @@ static void move_homes(struct host_path *row, const char *node, bool even_withou
     record_free_list(&path_home_type, old, n);
 }
 
+/* If an old home has data, tasks on @node wait until it is there too: the copy may be forgotten, or
+ * still running. */
+static void expect_data(struct apply *apply, const struct host_path *row, const char *node)
+{
+    cleanup_free char *key = storage_key_of_path(row->path);
+    for (size_t i = 0; i < row->homes_n; i++) {
+        cleanup_of(node) struct node old = {0};
+        const char *name = row->homes[i].node;
+        store_find(apply->store, TABLE_NODE, name, &old);
+        if (!str_equal(name, node) && (host_path_status(row, old.id).state == PATH_DATA ||
+                                       storage_is_marked(apply->store, name, key)))
+            storage_marks_add(apply, node, key);
+    }
+}
+
 static size_t set_home(struct apply *apply, const char *path, const char *node)
 {
     struct host_path *rows;
@@ -290,6 +317,7 @@ static size_t set_home(struct apply *apply, const char *path, const char *node)
             continue;
         found++;
         if (*node) {
+            expect_data(apply, &rows[i], node);
             move_homes(&rows[i], node, str_equal(rows[i].path, path));
         } else {
             remove_homes(&rows[i]);

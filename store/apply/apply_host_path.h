@@ -19,4 +19,7 @@ void host_paths_on_node_removed(struct apply *apply, const struct node *node);
 /* A restore: drop what the old cluster's nodes reported, and with @forget_homes all homes too. */
 void host_paths_on_restore(struct apply *apply, bool forget_homes);
 
+/* @node says that the storage @key has held data: if that is a host path, its homes there bind. */
+void host_paths_on_marked(struct apply *apply, const struct node *node, const char *key);
+
 #endif

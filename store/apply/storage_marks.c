@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_host_path.h"
 #include "store/level.h"
 #include "store/storage.h"
 
@@ -30,7 +31,7 @@ bool volume_waits_for_data(struct store *store, const struct volume *volume, con
     return !docker_run_volume_is_anonymous(volume->name) && storage_is_marked(store, node, key);
 }
 
-static void add_mark(struct apply *apply, const char *node, const char *key)
+void storage_marks_add(struct apply *apply, const char *node, const char *key)
 {
     if (!*str_or_empty(key) || storage_is_marked(apply->store, node, key))
         return;
@@ -58,8 +59,10 @@ int apply_storage_mark(struct apply *apply, const struct change_storage_mark *ch
             apply_event(apply, "volume", str_or_empty(change->cleared[i]),
                         "its data on %s was given up: tasks start without it", node.name);
     }
-    for (size_t i = 0; i < change->held_n; i++)
-        add_mark(apply, node.name, change->held[i]);
+    for (size_t i = 0; i < change->held_n; i++) {
+        storage_marks_add(apply, node.name, change->held[i]);
+        host_paths_on_marked(apply, &node, change->held[i]);
+    }
     if (store_count(apply->store, TABLE_STORAGE_MARK) > STORAGE_MARKS_MAX)
         return err_set(err, ERR_NOSPACE, "too many volumes and host paths (limit %d)",
                        STORAGE_MARKS_MAX);
@@ -78,7 +81,7 @@ static void assume_for_task(struct apply *apply, const struct node *node, const 
             store_find(apply->store, TABLE_VOLUME, str_or_empty(mount->source), &volume);
         cleanup_free char *key = storage_key(mount, volume.id ? &volume : NULL);
         if (key && !mount->read_only && !storage_key_is_temporary(key))
-            add_mark(apply, node->name, key);
+            storage_marks_add(apply, node->name, key);
     }
 }
 
@@ -93,9 +96,9 @@ void storage_marks_assume(struct apply *apply, const struct node *node, int clus
     for (size_t i = 0; i < n; i++) {
         cleanup_free char *key = storage_key_of_volume(&volumes[i]);
         if (volumes[i].home_node_id == node->id)
-            add_mark(apply, node->name, key);
+            storage_marks_add(apply, node->name, key);
         else if (*str_or_empty(volumes[i].home_name) && cluster_level < STORAGE_MARK_LEVEL)
-            add_mark(apply, volumes[i].home_name, key);
+            storage_marks_add(apply, volumes[i].home_name, key);
     }
     record_free_list(&volume_type, volumes, n);
     store_list(apply->store, TABLE_TASK, BY_NODE_ID, node->id, &tasks, &n);
@@ -118,7 +121,7 @@ void storage_marks_follow(struct apply *apply, const struct volume *volume, cons
     cleanup_free char *old_key = storage_key_of_volume(volume);
     cleanup_free char *key = storage_key_of_path(path);
     if (storage_is_marked(apply->store, str_or_empty(volume->home_name), old_key))
-        add_mark(apply, node, key);
+        storage_marks_add(apply, node, key);
 }
 
 void storage_marks_delete(struct apply *apply, const char *key)

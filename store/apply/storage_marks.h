@@ -9,6 +9,9 @@
 
 #include "store/apply/apply.h"
 
+/* Mark @key, which may be NULL, as having held data on the node called @node. */
+void storage_marks_add(struct apply *apply, const char *node, const char *key);
+
 /* @node is leaving the state. If its release kept no marks, assume that its volumes and the host
  * paths that its tasks could write to have held data. Call this while it still has its tasks. */
 void storage_marks_assume(struct apply *apply, const struct node *node, int cluster_level);
