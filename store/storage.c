@@ -2,6 +2,7 @@
 #include "store/storage.h"
 
 #include "base/base.h"
+#include "store/host_path.h"
 
 enum storage_class storage_of_volume(const struct volume *volume)
 {
@@ -22,6 +23,16 @@ enum storage_class storage_of_mount(const struct mount_spec *mount, const struct
     return volume ? storage_of_volume(volume) : STORAGE_VOLUME;
 }
 
+bool storage_same_mount(const struct volume *a, const struct volume *b)
+{
+    static const char *const keys[] = {"type", "device", "o"};
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+        if (!str_equal(str_or_empty(pair_get(a->options, a->options_n, keys[i])),
+                       str_or_empty(pair_get(b->options, b->options_n, keys[i]))))
+            return false;
+    return true;
+}
+
 static bool is_in(const char *path, const char *dir)
 {
     return str_starts(path, dir) && (path[strlen(dir)] == '\0' || path[strlen(dir)] == '/');
@@ -29,19 +40,13 @@ static bool is_in(const char *path, const char *dir)
 
 char *storage_key_of_path(const char *path)
 {
-    cleanup_buf struct buf key = BUF_INIT;
     if (*str_or_empty(path) != '/')
         return NULL;
-    for (const char *part = path; *(part += strspn(part, "/"));) {
-        size_t len = strcspn(part, "/");
-        if (len != 1 || *part != '.')
-            buf_printf(&key, "/%.*s", (int)len, part);
-        part += len;
-    }
-    if (key.len == 0 || is_in(key.data, "/proc") || is_in(key.data, "/sys") ||
-        is_in(key.data, "/dev") || str_ends(key.data, ".sock"))
+    cleanup_free char *key = host_path_clean(path);
+    if (str_equal(key, "/") || is_in(key, "/proc") || is_in(key, "/sys") || is_in(key, "/dev") ||
+        str_ends(key, ".sock"))
         return NULL;
-    return buf_take(&key);
+    return steal(&key);
 }
 
 char *storage_key_of_volume(const struct volume *volume)

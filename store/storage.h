@@ -28,6 +28,9 @@ enum storage_class storage_of_volume(const struct volume *volume);
  * as STORAGE_VOLUME. */
 enum storage_class storage_of_mount(const struct mount_spec *mount, const struct volume *volume);
 
+/* True when two descriptions of a volume mount the same file system in the same way, or none. */
+bool storage_same_mount(const struct volume *a, const struct volume *b);
+
 /* The key under which a node remembers that storage has held data (storage_mark.h): the absolute
  * path for a host path, a project directory or a volume that binds one, and else the volume's name.
  * NULL for storage that has no such identity. The caller frees the result. */

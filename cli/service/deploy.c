@@ -94,8 +94,8 @@ const struct command command_plan = {
     .details = "Show what 'wherry deploy' would change: the changed fields of each service, and\n"
                "what would happen to each task (place, replace, move, stop, or wait and why).\n"
                "It also shows which nodes have each host path (path), where new volumes go\n"
-               "(home), and which services stay on one node (together, apart). Nothing is\n"
-               "changed.",
+               "(home), which services stay on one node (together, apart), and which mounts\n"
+               "get other storage than before (data). Nothing is changed.",
     .examples = "  wherry plan\n"
                 "  wherry plan -f compose.yaml -f production.yaml\n"
                 "  wherry plan -f shop/compose.yaml --json\n",
@@ -155,6 +155,8 @@ static bool announce(struct cli *cli, const struct deploy_request *request)
     table_init(&table, (const char *[]){"", "", "", NULL});
     for (size_t i = 0; i < plan.items_n; i++) {
         const struct plan_item *item = &plan.items[i];
+        if (str_equal(item->action, "data"))
+            cli_warn("%s: %s", item->object, item->detail);
         if (!str_equal(item->action, "create") && !str_equal(item->action, "update") &&
             !str_equal(item->action, "scale") && !str_equal(item->action, "remove"))
             continue;

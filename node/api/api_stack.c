@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "node/acme/sites.h"
 #include "node/api/api.h"
+#include "node/api/bind_homes.h"
 #include "node/api/default_network.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
@@ -66,6 +67,7 @@ struct deploying {
     struct deploy_reply reply;     /* only what stays, and warnings, are filled in yet */
     struct content_adds adds;      /* versions of configs and secrets that it brings */
     size_t added;                  /* of them, so far */
+    struct path_survey survey;     /* what the nodes have at its host paths */
 };
 
 /* The search begins at @likely, since a file mostly keeps its order. */
@@ -112,6 +114,7 @@ static void deploying_free(struct deploying *w)
     record_release(&deploy_request_type, &w->request);
     record_release(&deploy_reply_type, &w->reply);
     content_adds_release(&w->adds);
+    path_survey_release(&w->survey);
     free(w);
 }
 
@@ -204,6 +207,19 @@ static void on_added(void *arg, const struct change_result *result)
     add_contents(w);
 }
 
+static void on_binds_surveyed(void *arg)
+{
+    struct deploying *w = arg;
+    struct daemon *d = w->call->daemon;
+    if (d->stopping) {
+        api_fail_with(w->call, ERR_UNAVAILABLE, "this node is shutting down");
+        deploying_free(w);
+        return;
+    }
+    bind_homes_choose(d->store, &w->survey, &w->request);
+    add_contents(w);
+}
+
 /* The images' digests are known: make it so. */
 static void on_pinned(void *arg, const struct err *failed, char *const *warnings, size_t n)
 {
@@ -219,7 +235,10 @@ static void on_pinned(void *arg, const struct err *failed, char *const *warnings
     }
     for (size_t i = 0; i < n; i++)
         add_warning(&w->reply, warnings[i]);
-    add_contents(w);
+    if (!c->daemon->stopping && bind_homes_are_needed(c->daemon->store, &w->request))
+        path_survey_run(c->daemon, &w->request, &w->survey, on_binds_surveyed, w);
+    else
+        add_contents(w);
 }
 
 /* False after the call failed for what no node could run. */
@@ -302,7 +321,6 @@ struct planning {
     struct deploying *deploying;
     struct change_stack_deploy change; /* borrows from the request */
     struct store *state;
-    struct path_survey survey;
     struct plan_reply reply;
     struct err err;
 };
@@ -315,7 +333,7 @@ static void work_plan(void *arg)
         if (foresee_apply(p->state, store_time_ms(p->state), CHANGE_CONTENT_ADD, &adds->changes[i],
                           &p->err) < 0)
             return;
-    path_survey_apply(&p->survey, p->state);
+    path_survey_apply(&p->deploying->survey, p->state);
     stack_plan(p->state, &p->change, p->deploying->request.brief, &p->reply, &p->err);
     socket_access_describe(&p->deploying->request, &p->reply);
 }
@@ -329,7 +347,6 @@ static void done_plan(void *arg)
     else
         api_fail(c, &p->err);
     record_release(&plan_reply_type, &p->reply);
-    path_survey_release(&p->survey);
     store_free(p->state);
     free(p->change.services);
     deploying_free(p->deploying);
@@ -341,6 +358,7 @@ static void on_surveyed(void *arg)
     struct planning *p = arg;
     struct daemon *d = p->deploying->call->daemon;
     if (!d->stopping) {
+        bind_homes_choose(d->store, &p->deploying->survey, &p->deploying->request);
         jobs_run(d->call_jobs, work_plan, done_plan, p);
         return;
     }
@@ -373,7 +391,7 @@ static void on_plan_pinned(void *arg, const struct err *failed, char *const *war
     /* Only those who may mount any path may find out what is there. */
     if (!w->request.brief && !c->daemon->stopping &&
         (c->caller.trusted || c->caller.token.role == TOKEN_ADMIN))
-        path_survey_run(c->daemon, &w->request, &p->survey, on_surveyed, p);
+        path_survey_run(c->daemon, &w->request, &p->deploying->survey, on_surveyed, p);
     else
         on_surveyed(p);
 }

@@ -2,6 +2,7 @@
 #include "node/api/path_survey.h"
 
 #include "base/base.h"
+#include "node/api/bind_homes.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/leader/foresee.h"
@@ -105,6 +106,11 @@ void path_survey_run(struct daemon *d, const struct deploy_request *request,
     *asking = (struct asking){.survey = survey, .waiting = 1, .cb = cb, .arg = arg};
     for (size_t i = 0; i < request->services_n; i++)
         add_paths(&paths, &request->services[i].spec);
+    for (size_t i = 0; i < request->own_volumes_n; i++) {
+        char *bound = bind_homes_directory(d->store, request, &request->own_volumes[i]);
+        if (bound)
+            LIST_ADD(paths.paths) = bound;
+    }
     if (paths.paths_n > 0 && store_level(d->store) >= HOST_PATH_LEVEL)
         store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pin_rules.h"
+#include "node/leader/storage_plan.h"
 #include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
@@ -93,7 +94,8 @@ static bool is_named(const struct change_stack_deploy *deploy, const char *servi
 }
 
 static void compare_service(struct plan_reply *reply, const struct change_stack_deploy *deploy,
-                            const struct service *old, const struct service *new)
+                            const struct service *old, const struct service *new,
+                            const struct plan_states *states)
 {
     char *object = str_printf("%s.%s", new->stack, new->name);
     char detail[64];
@@ -106,7 +108,15 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         return;
     } else if (new->revision != old->revision) {
         cleanup_buf struct buf changed = BUF_INIT;
-        differences(&spec_type, &old->spec, &new->spec, &changed);
+        cleanup_buf struct buf causes = BUF_INIT;
+        struct spec spec = new->spec; /* borrowed */
+        if (spec.restarts != old->spec.restarts)
+            storage_plan_restart_causes(states, old, deploy->renew_volumes, &causes);
+        if (causes.len > 0)
+            spec.restarts = old->spec.restarts;
+        differences(&spec_type, &old->spec, &spec, &changed);
+        if (causes.len > 0)
+            buf_printf(&changed, "%s%s", changed.len > 0 ? ", " : "", causes.data);
         if (spec_change_at(LEVEL_KNOWN, &old->spec, &new->spec) < SPEC_REPLACE)
             buf_puts(&changed, "; no tasks are replaced");
         add(reply, "update", object, "", changed.data);
@@ -156,6 +166,7 @@ static void add_addresses(struct plan_reply *reply, const char *action,
 static void compare_services(struct plan_reply *reply, struct store *old, struct store *new,
                              const struct change_stack_deploy *deploy)
 {
+    const struct plan_states states = {.before = old, .after = new};
     struct service *services;
     size_t n;
     store_list(new, TABLE_SERVICE, BY_NONE, 0, &services, &n);
@@ -164,7 +175,9 @@ static void compare_services(struct plan_reply *reply, struct store *old, struct
         if (!str_equal(services[i].stack, deploy->name))
             continue;
         bool known = store_get(old, TABLE_SERVICE, services[i].id, &before) == 0;
-        compare_service(reply, deploy, known ? &before : NULL, &services[i]);
+        compare_service(reply, deploy, known ? &before : NULL, &services[i], &states);
+        if (known && !services[i].removed)
+            storage_plan_switches(&states, &before, &services[i], reply);
         add_addresses(reply, "serve", &services[i], NULL);
         add_addresses(reply, "withdraw", known ? &before : NULL, &services[i]);
         if (known)

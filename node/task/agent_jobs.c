@@ -233,6 +233,13 @@ static void name_image(struct agent_job *job)
         log_info("image", "%.100s: %s", job->spec.image, err.msg);
 }
 
+static struct volume_mount mount_of(const struct volume *v)
+{
+    return (struct volume_mount){.type = pair_get(v->options, v->options_n, "type"),
+                                 .device = pair_get(v->options, v->options_n, "device"),
+                                 .options = pair_get(v->options, v->options_n, "o")};
+}
+
 /* Call this before anything touches a host path of the task, or creates or fills a volume. */
 static int probe_mounts(struct agent_job *job)
 {
@@ -240,6 +247,10 @@ static int probe_mounts(struct agent_job *job)
         const struct mount_spec *m = &job->spec.mounts[i];
         bool on_host = m->kind == MOUNT_BIND && !mount_travels(m);
         if (mount_probe(on_host ? m->source : job->volumes[i].folder, &job->err) < 0)
+            return job->err.code;
+        const struct volume *v = &job->volumes[i];
+        const struct volume_mount mount = mount_of(v);
+        if (v->id && volume_unmount_outdated(job->runtime, v->name, &mount, &job->err) < 0)
             return job->err.code;
     }
     return task_storage_check(job->runtime, &job->storage, &job->err);
@@ -317,17 +328,12 @@ static int make_source(const char *path, struct err *err)
 static int prepare_volume(struct agent_job *job, size_t i, const char *name, char **ret_path)
 {
     const struct volume *v = &job->volumes[i];
-    const char *type = pair_get(v->options, v->options_n, "type");
     const char *subpath = str_or_empty(job->spec.mounts[i].subpath);
-    const struct volume_mount mount = {
-        .type = type,
-        .device = pair_get(v->options, v->options_n, "device"),
-        .options = pair_get(v->options, v->options_n, "o"),
-    };
+    const struct volume_mount mount = mount_of(v);
     int rv = volume_ensure(job->runtime, name, ret_path, &job->err);
     if (rv == 0)
         rv = volume_limit(job->runtime, name, volume_size(v->options, v->options_n), &job->err);
-    if (rv == 0 && *str_or_empty(type)) {
+    if (rv == 0 && *str_or_empty(mount.type)) {
         rv = volume_mount(*ret_path, &mount, &job->err);
         if (rv < 0)
             rv = err_set_from(&job->err, &job->err, ERR_UNAVAILABLE, "volume %.100s: %.150s", name,

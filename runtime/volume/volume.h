@@ -42,6 +42,11 @@ struct volume_mount {
  * what the kernel said. */
 int volume_mount(const char *path, const struct volume_mount *mount, struct err *err);
 
+/* Unmount volume @name if it was last mounted in another way than @mount, which has no type for a
+ * plain volume. Containers that have the old mount keep it. Call it before volume_mount(). */
+int volume_unmount_outdated(struct runtime *rt, const char *name, const struct volume_mount *mount,
+                            struct err *err);
+
 /* Check a folder @subpath of the volume at @path, made if it is missing; no link of it leads
  * outside. Its absolute path to *@ret_path. */
 int volume_subpath(const char *path, const char *subpath, char **ret_path, struct err *err);

@@ -3,6 +3,9 @@
 #include "runtime/volume/volume.h"
 
 #include "base/base.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "runtime/common/internal.h"
 #include "runtime/container/mount_probe.h"
 
 #include <arpa/inet.h>
@@ -10,6 +13,7 @@
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <netdb.h>
+#include <pthread.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -103,6 +107,54 @@ static bool is_outdated_bind(const char *path, const char *device)
            (bound.st_dev != now.st_dev || bound.st_ino != now.st_ino);
 }
 
+/* Private first, or the host would lose the mounts that an rbind shares with it. */
+static void detach(const char *path)
+{
+    mount(NULL, path, NULL, MS_REC | MS_PRIVATE, NULL);
+    umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
+}
+
+/* A digest, because the options may have a password. */
+static void digest_mount(const struct volume_mount *m, unsigned char ret[DIGEST_BYTES])
+{
+    cleanup_free char *text = str_printf("%s\n%s\n%s", str_or_empty(m->type),
+                                         str_or_empty(m->device), str_or_empty(m->options));
+    digest_of(text, strlen(text), ret);
+}
+
+static int unmount_outdated(struct runtime *rt, const char *name, const struct volume_mount *m,
+                            struct err *err)
+{
+    cleanup_free char *directory = str_printf("%s/volume-mounts", rt->run_dir);
+    cleanup_free char *record = str_printf("%s/%s", directory, name);
+    cleanup_buf struct buf last = BUF_INIT;
+    unsigned char digest[DIGEST_BYTES];
+    struct err ignored;
+    digest_mount(m, digest);
+    if (file_read(record, sizeof(digest), &last, &ignored) == 0) {
+        if (last.len == sizeof(digest) && memcmp(last.data, digest, sizeof(digest)) == 0)
+            return 0;
+        cleanup_free char *path = volume_folder(rt, name);
+        detach(path);
+        unlink(record);
+    }
+    if (!*str_or_empty(m->type))
+        return 0;
+    int rv = file_mkdirs(directory, 0700, err);
+    return rv < 0 ? rv : file_write_fast(record, digest, sizeof(digest), 0600, err);
+}
+
+int volume_unmount_outdated(struct runtime *rt, const char *name, const struct volume_mount *m,
+                            struct err *err)
+{
+    /* Of two containers that start together, the second must not unmount what the first mounted. */
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&lock);
+    int rv = unmount_outdated(rt, name, m, err);
+    pthread_mutex_unlock(&lock);
+    return rv;
+}
+
 static int mount_once(const char *path, const struct volume_mount *m, struct err *err)
 {
     cleanup_buf struct buf data = BUF_INIT;
@@ -111,7 +163,7 @@ static int mount_once(const char *path, const struct volume_mount *m, struct err
     const char *device = *str_or_empty(m->device) ? m->device : m->type;
     /* Containers that have the old one keep it. */
     if (bind && *device == '/' && volume_is_mounted(path) && is_outdated_bind(path, device))
-        umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
+        detach(path);
     if (volume_is_mounted(path))
         return 0;
     int rv = take_options(m->options, &bits, &data, err);

@@ -11,6 +11,7 @@
 #include "base/reason.h"
 #include "store/apply/route_weights.h"
 #include "store/apply/storage_marks.h"
+#include "store/apply/volume_remounts.h"
 #include "store/level.h"
 #include "store/route.h"
 #include "store/spec_change.h"
@@ -40,6 +41,7 @@ struct deploy {
     /* All services are new, and none looks for another's row before that has its addresses: each is
      * written once, with them. */
     bool write_late;
+    struct volume_remounts remounts;
 };
 
 /* --- the change itself --------------------------------------------------------------------- */
@@ -205,6 +207,7 @@ static int deploy_resources(struct deploy *deploy, struct err *err)
     }
     for (size_t i = 0; i < change->own_networks_n && rv == 0; i++)
         rv = network_deploy(apply, &deploy->stack, &change->own_networks[i], err);
+    deploy->remounts = volume_remounts_find(apply->store, deploy->stack.id, change);
     for (size_t i = 0; i < change->volumes_n; i++) {
         const struct deploy_volume plain = {.name = change->volumes[i]};
         volume_deploy(apply, &deploy->stack, &plain);
@@ -310,8 +313,9 @@ static int deploy_service(struct deploy *deploy, size_t at, struct err *err)
     } else {
         bool renews = deploy->change->renew_volumes && slot_data_exists(deploy->apply, service);
         struct spec spec = given->spec; /* borrowed */
-        spec.restarts = service->spec.restarts +
-                        (renews || service_has_replaced_storage(deploy->apply, service));
+        spec.restarts =
+            service->spec.restarts + (renews || volume_remounts_affect(&deploy->remounts, &spec) ||
+                                      service_has_replaced_storage(deploy->apply, service));
         deploy->renewed[service - deploy->services] =
             service->removed || spec_change_at(store_level(deploy->apply->store), &service->spec,
                                                &spec) == SPEC_REPLACE;
@@ -408,6 +412,7 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
     free(deploy.places);
     free(deploy.touched);
     free(deploy.renewed);
+    free(deploy.remounts.names);
     record_release(&stack_type, &deploy.stack);
     return rv;
 }

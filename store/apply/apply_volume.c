@@ -6,7 +6,11 @@
 #include "base/fileset.h"
 #include "base/reason.h"
 #include "store/apply/storage_marks.h"
+#include "store/level.h"
 #include "store/options.h"
+#include "store/storage.h"
+
+#define RUN_PROJECT "wherry run" /* as the CLI has always sent it */
 
 int volume_name_check(const char *name, struct err *err)
 {
@@ -84,6 +88,19 @@ static void set_source(struct apply *apply, struct volume *volume,
     }
 }
 
+/* The deploy has found the node that has the directory which @volume binds. */
+static void set_bind_home(struct apply *apply, struct volume *volume,
+                          const struct deploy_volume *given)
+{
+    cleanup_of(node) struct node home = {0};
+    cleanup_free char *key = storage_key_of_volume(volume);
+    if (key && *key == '/' && volume->home_node_id == 0 && !*str_or_empty(volume->home_name) &&
+        store_level(apply->store) >= HOST_PATH_LEVEL &&
+        store_find(apply->store, TABLE_NODE, str_or_empty(given->home), &home) == 0 &&
+        !home.witness)
+        volume->home_node_id = home.id;
+}
+
 /* Its stack's file says anew what it is; how it is mounted changes with the next container. */
 static void redescribe(struct apply *apply, struct volume *volume,
                        const struct deploy_volume *given)
@@ -93,6 +110,7 @@ static void redescribe(struct apply *apply, struct volume *volume,
     set_pairs(&volume->options, &volume->options_n, given->options, given->options_n);
     set_pairs(&volume->labels, &volume->labels_n, given->labels, given->labels_n);
     set_source(apply, volume, given);
+    set_bind_home(apply, volume, given);
     if (!record_equal(&volume_type, &before, volume))
         apply_put(apply, TABLE_VOLUME, volume);
 }
@@ -107,6 +125,9 @@ void volume_deploy(struct apply *apply, const struct stack *stack,
         set_pairs(&volume.options, &volume.options_n, given->options, given->options_n);
         set_pairs(&volume.labels, &volume.labels_n, given->labels, given->labels_n);
         apply_put(apply, TABLE_VOLUME, &volume);
+    } else if (str_equal(stack->project, RUN_PROJECT) &&
+               store_level(apply->store) >= STORAGE_MARK_LEVEL) {
+        return; /* a one-off command has no file that could describe the volume */
     } else if (volume.stack_id != stack->id && volume.stack_id != 0) {
         cleanup_of(stack) struct stack owner = {0};
         if (store_get(apply->store, TABLE_STACK, volume.stack_id, &owner) < 0) {

@@ -49,8 +49,15 @@ mkdir "$LAB_DATA/disk1/late"
 
 # --- the home --------------------------------------------------------------------------------------
 w 1 exec app.writer touch /dl/new
+mkdir "$LAB_DATA"/disk{1,2}/db
+w 1 node pause n1 >/dev/null
+w 1 deploy -d -f "$(compose db <<<"services: {a: {$box, volumes: ['$srv/db:/db']}}")" >/dev/null
+soon '^n2$' nodes db
+w 1 node activate n1 >/dev/null
 test_case "the home cannot change under running tasks" says 'is in use by app' w 1 path set-home "$srv" n1
+soon "$srv/dl +n2 +n2" w 1 path ls
 test_case "a drain warns that the writer will stop" says "app.writer.1 would stop.*is on n2" w 1 node drain -d n2 </dev/null
+test_case "a drain does not warn of a directory that is still empty" not prints "db.a.1" w 1 node drain -d n2 </dev/null
 w 1 node drain --yes -d n2 >/dev/null
 test_case "the writer waits, and status says what to do" soon "wherry path set-home" w 1 status
 test_case "the waiting task starts when its path appears" soon '^n1$' nodes late
@@ -60,6 +67,18 @@ test_case "no task has followed the copy" prints '^$' nodes app
 test_case "a user changes the home" w 1 path set-home "$srv" n1
 test_case "the tasks start on the new home" soon '^n1 n1$' nodes app
 w 1 node activate n2 >/dev/null
+
+# --- a new home without the data ---------------------------------------------------------------------
+test_case "a task has left the drained node if its directory was empty" soon '^n1$' nodes db
+w 1 rm db >/dev/null
+mkdir "$LAB_DATA"/disk{1,2}/rows && echo row >"$LAB_DATA/disk1/rows/1"
+w 1 deploy -d -f "$(compose db <<<"services: {a: {$box, volumes: ['$srv/rows:/db']}}")" >/dev/null
+soon '^n1$' nodes db
+w 1 stop db >/dev/null
+test_case "set-home warns when the data was not copied" prints "n2 has not reported any data" w 1 path set-home "$srv/rows" n2
+w 1 start -d db >/dev/null
+test_case "the task waits on the new home" soon "$srv/rows has held data but" w 1 ps db
+test_case "start-empty lets it start there" prints "had on n2" w 1 volume start-empty "$srv/rows"
 
 # --- Docker's API: n1 is the busier node ------------------------------------------------------------
 d() { DOCKER_CONFIG=$LAB_RUN/docker-config timeout -k 5 120 /usr/bin/docker -H "unix://$LAB_RUN/$1/docker.sock" "${@:2}"; }
@@ -73,4 +92,28 @@ d 1 create --name db -v /data $image true >/dev/null
 test_case "a backup with --volumes-from lands on the called node" d 1 run --rm --volumes-from db -v "$srv:/backup" $image touch /backup/db.tar
 test_case "the backup is there" test -e "$LAB_DATA/disk1/db.tar"
 test_case "a bind mount is refused rather than taken to another node" says 'container db is on node n1' d 2 run --rm --volumes-from db -v "$srv:/backup" $image true
+
+# --- directories that driver_opts bind ---------------------------------------------------------------
+mkdir "$LAB_DATA"/disk{1,2}/{one,two} && echo 1 >"$LAB_DATA/disk1/one/f" && echo 2 >"$LAB_DATA/disk2/two/f"
+bound=$(compose bound <<YAML
+services: {one: {$box, volumes: ["one:/v"]}, two: {$box, volumes: ["two:/v"]}}
+volumes:
+  one: {driver_opts: {type: none, o: bind, device: $srv/one}}
+  two: {driver_opts: {type: none, o: bind, device: $srv/two}}
+YAML
+)
+has_bound_data() { [ "$(w 1 exec bound.one cat /v/f)$(w 1 exec bound.two cat /v/f)" = 12 ]; }
+homes_planned() { planned "$bound" | awk '$1 == "home" {print $2, $3}' | sort | xargs; }
+test_case "the plan puts each bind volume on the node with its data" prints "^bound_one n1 bound_two n2$" homes_planned
+w 1 deploy -d -f "$bound" >/dev/null
+test_case "their tasks have the data" wait_for 30 "the tasks" has_bound_data
+
+# --- a node that is lost -----------------------------------------------------------------------------
+is_marked() { rm -f "$LAB_RUN/backup" && w 1 backup "$LAB_RUN/backup" && grep -qa "n2:$srv/two" "$LAB_RUN/backup"; }
+wait_for 30 "the mark" is_marked
+host_kill 2
+soon '^n2 down' w 1 node ls --format '{name} {status}'
+test_case "start-empty names path forget if the home is down" says "n2, which is down.*wherry path forget" w 1 volume start-empty "$srv/rows"
+w 1 node rm --yes n2 >/dev/null
+test_case "start-empty takes the path of a removed node's volume" prints "had on n2" w 1 volume start-empty "$srv/two"
 finish

@@ -80,6 +80,7 @@ docker rm -f solo >/dev/null
 test_case "status reports a volume that was mounted over" unwell "shop_unused was replaced" 1
 replace() { mv "$1" "$1.old" && mkdir "$1" && echo new >"$1/rows"; }
 for dir in "$project/data" "$disk/path" "$disk/bound"; do replace "$dir"; done
+test_case "the plan names a replaced directory" prints "update +shop.directory +$project/data was replaced" w 2 plan -f "$project/compose.yaml"
 test_case "a deploy updates the tasks whose directories were replaced" is "$(deploy | awk '$1 == "update" {print $2}' | sort | xargs)" \
     "shop.bound shop.directory shop.path shop.unused"
 for s in directory path bound; do test_case "the task of '$s' has the new directory" is "$(inside $s 'cat /data/rows')" new; done

@@ -108,6 +108,16 @@ test_case "an empty one has what the image has, once, unless nocopy" filled
 test_case "a part of one" wait_for 20 "the file" in_part
 test_case "one in memory, on every member" in_memory
 test_case "a folder of the machine" in_folder
+other_options() {
+    local said
+    w 1 exec app.part sh -c 'echo kept >/part/old' && cp "$file" "$file.old" || return 1
+    sed -i -e 's/size=1m/size=2m/' -e '/^volumes:/,$s/^  whole:/& {driver_opts: {type: tmpfs}}/' "$file"
+    said=$(w 1 deploy -f "$file" 2>&1) && grep "app.whole: /whole gets tmpfs volume app_whole instead of volume app_whole" <<<"$said" &&
+        w 1 exec app.memory grep ' /m tmpfs.*size=2048k' /proc/mounts && w 1 exec app.whole test ! -e /whole/a/b/old
+}
+old_options() { mv "$file.old" "$file" && deploys && [ "$(w 1 exec app.whole cat /whole/a/b/old)" = kept ]; }
+test_case "a deploy applies new driver_opts, and says which data they hide" other_options
+test_case "the data is back with the old driver_opts" old_options
 test_case "which takes an admin" not_by_all
 test_case "one made by hand is external, and its tasks go to it" external
 test_case "what is mounted survives their removal" removed

@@ -5,6 +5,7 @@
 #include "node/leader/stackplan.h"
 #include "scheduler/why.h"
 #include "store/apply/refound.h"
+#include "store/storage_mark.h"
 
 #define DL           "/srv/dl"
 #define MEDIA        "/mnt/media"
@@ -200,6 +201,65 @@ static void a_directory_that_stayed_empty_lets_its_tasks_leave_together(void **s
     set_availability(1, AVAILABLE_DRAIN);
     assert_on("writer", "2");
     assert_on("reader", "2");
+}
+
+static void a_preview_of_a_drain_lets_tasks_leave_an_empty_directory(void **state)
+{
+    (void)state;
+    cleanup_of(plan_reply) struct plan_reply reply = {0};
+    deploy_writer_and_reader();
+    change(CHANGE_NODE_UPDATE, &(struct change_node_update){.node_id = 1,
+                                                            .set_availability = true,
+                                                            .node.availability = AVAILABLE_DRAIN});
+    assert_true(foresee_tasks(lab.store, lab.store, NULL, &reply));
+    assert_on("writer", "2");
+    assert_on("reader", "2");
+}
+
+static void mark_held(int64_t node_id)
+{
+    change(CHANGE_STORAGE_MARK,
+           &(struct change_storage_mark){.node_id = node_id, .held = (char *[]){DL}, .held_n = 1});
+}
+
+/* The power fails before the first write is reported. After the reboot the disk is absent, and the
+ * node reports that before it tells what its own records say. */
+static void a_home_is_kept_when_its_path_goes_missing_before_data_was_reported(void **state)
+{
+    (void)state;
+    deploy_writer_and_reader();
+    put(DL, "-ee");
+    set_stopped("writer", true);
+    set_stopped("reader", true);
+    change(CHANGE_PATH_REPORT,
+           &(struct change_path_report){
+               1, &(struct path_observation){.path = DL, .state = PATH_MISSING}, 1});
+    mark_held(1);
+    set_stopped("writer", false);
+    assert_on("writer", "");
+    put(DL, "Dee");
+    settle();
+    assert_on("writer", "1");
+}
+
+static void a_home_is_kept_when_a_bare_mount_point_replaces_unreported_data(void **state)
+{
+    (void)state;
+    mark_held(1);
+    deploy_writer_and_reader();
+    put(DL, "eee");
+    set_availability(1, AVAILABLE_DRAIN);
+    assert_on("writer", "");
+}
+
+static void a_new_home_must_have_the_data_of_the_old_one(void **state)
+{
+    (void)state;
+    deploy_writer_and_reader();
+    set_stopped("writer", true);
+    set_stopped("reader", true);
+    set_home("/srv", "n2");
+    assert_true(storage_is_marked(lab.store, "n2", DL));
 }
 
 static void a_home_whose_disk_is_away_is_not_replaced_by_another_node(void **state)
@@ -551,6 +611,98 @@ static void the_plan_shows_paths_homes_and_ties_and_warns_of_a_split(void **stat
             fail_msg("no '%s' in:\n%s", expected[i], text.data);
 }
 
+/* --- other storage at the same place ---------------------------------------------------------- */
+
+#define AT(type, from, to, ...)                                                                    \
+    {                                                                                              \
+        .kind = (type), .source = (from), .target = (to), __VA_ARGS__                              \
+    }
+
+/* The details of the plan's items with @action, a line each. */
+static char *planned(const struct change_stack_deploy *deploy, const char *action)
+{
+    cleanup_of(plan_reply) struct plan_reply reply = {0};
+    cleanup_buf struct buf text = BUF_INIT;
+    struct err err;
+    assert_int_equal(stack_plan(lab.store, deploy, true, &reply, &err), 0);
+    for (size_t i = 0; i < reply.items_n; i++)
+        if (str_equal(reply.items[i].action, action))
+            buf_printf(&text, "%s\n", reply.items[i].detail);
+    return str_copy(str_or_empty(text.data));
+}
+
+static void the_plan_says_when_a_mount_gets_other_storage(void **state)
+{
+    (void)state;
+    static struct {
+        struct mount_spec from, to;
+        const char *said; /* NULL: nothing */
+    } cases[] = {
+        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "app_b", "/db/"),
+         "/db gets volume app_b instead of volume app_a;"},
+        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "app_a", "/db", .subpath = "x"),
+         "gets volume app_a/x instead"},
+        {AT(MOUNT_VOLUME, "app_a", "/db/data"), AT(MOUNT_VOLUME, "app_b", "/db"),
+         "gets volume app_b/data instead"},
+        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "", "/db"),
+         "gets an anonymous volume instead"},
+        {AT(MOUNT_VOLUME, "app_a", "/c"), PROJECT_FILE(true), "gets a copy of project files"},
+        {AT(MOUNT_BIND, DL, "/db"), AT(MOUNT_BIND, MEDIA, "/db"), "gets " MEDIA " instead of " DL},
+        {AT(MOUNT_BIND, DL, "/db"), AT(MOUNT_BIND, DL "/", "/db"), NULL},
+        {AT(MOUNT_BIND, DL, "/db/dl"), AT(MOUNT_BIND, "/srv", "/db"), NULL},
+        {AT(MOUNT_BIND, DL, "/db", .read_only = true), AT(MOUNT_BIND, MEDIA, "/db"), NULL},
+        {AT(MOUNT_VOLUME, "app_a", "/db"), AT(MOUNT_VOLUME, "app_a", "/other"), NULL},
+        {AT(MOUNT_VOLUME, "app_cache", "/db"), AT(MOUNT_VOLUME, "app_b", "/db"), NULL},
+    };
+    put(DL, "DDD");
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct deploy_service service = SERVICE("a", .mounts = &cases[i].from, .mounts_n = 1);
+        deploy_all("app", &service, 1);
+        service.spec.mounts = &cases[i].to;
+        const struct change_stack_deploy deploy = deploy_change("app", &service, 1);
+        cleanup_free char *text = planned(&deploy, "data");
+        if (cases[i].said ? !strstr(text, cases[i].said) : *text != '\0')
+            fail_msg("case %zu: %s", i, text);
+    }
+}
+
+static void new_driver_options_replace_the_tasks_that_mount_the_volume(void **state)
+{
+    (void)state;
+    struct deploy_service services[] = {SERVICE("a", MOUNTS(VOLUME("app_a"))),
+                                        SERVICE("b", MOUNTS(VOLUME("app_b")))};
+    struct pair bind[] = {{"device", MEDIA}, {"o", "bind"}, {"type", "none"}};
+    deploy_all("app", services, 2);
+    struct change_stack_deploy deploy = deploy_change("app", services, 2);
+    deploy.volumes = (char *[]){"app_b"};
+    deploy.volumes_n = 1;
+    deploy.own_volumes = &(struct deploy_volume){.name = "app_a", .options = bind, .options_n = 3};
+    cleanup_free char *updates = planned(&deploy, "update"), *data = planned(&deploy, "data");
+    assert_string_equal(updates, "driver_opts of volume app_a\n");
+    assert_non_null(strstr(data, "gets " MEDIA " instead of volume app_a"));
+    change(CHANGE_STACK_DEPLOY, &deploy);
+    deploy.expected_revision++;
+    cleanup_free char *again = planned(&deploy, "update");
+    assert_string_equal(again, "");
+}
+
+static void a_one_off_command_keeps_the_options_of_a_removed_stacks_volume(void **state)
+{
+    (void)state;
+    struct deploy_service service = SERVICE("a", MOUNTS(VOLUME("app_cache")));
+    deploy_all("app", &service, 1);
+    change(CHANGE_STACK_REMOVE, &(struct change_stack_remove){"app"});
+    settle();
+    struct change_stack_deploy run = deploy_change("run", &service, 1);
+    run.project = "wherry run";
+    run.volumes = (char *[]){"app_cache"};
+    run.volumes_n = 1;
+    change(CHANGE_STACK_DEPLOY, &run);
+    cleanup_of(volume) struct volume volume = {0};
+    assert_int_equal(store_find(lab.store, TABLE_VOLUME, "app_cache", &volume), 0);
+    assert_int_equal(volume.options_n, 2);
+}
+
 /* --- at random -------------------------------------------------------------------------------- */
 
 static void disturb(unsigned *seed)
@@ -609,6 +761,10 @@ int main(void)
         TEST(tasks_wait_for_their_data_while_its_node_drains_and_say_what_to_do),
         TEST(a_node_that_fails_before_it_reported_data_is_still_waited_for),
         TEST(a_directory_that_stayed_empty_lets_its_tasks_leave_together),
+        TEST(a_preview_of_a_drain_lets_tasks_leave_an_empty_directory),
+        TEST(a_home_is_kept_when_its_path_goes_missing_before_data_was_reported),
+        TEST(a_home_is_kept_when_a_bare_mount_point_replaces_unreported_data),
+        TEST(a_new_home_must_have_the_data_of_the_old_one),
         TEST(a_home_whose_disk_is_away_is_not_replaced_by_another_node),
         TEST(a_home_outlasts_its_stack_and_its_node),
         TEST(a_restored_cluster_waits_for_the_node_that_had_the_data),
@@ -632,6 +788,9 @@ int main(void)
         TEST(a_volume_gets_another_home_if_it_does_not_fit_or_opts_out),
         TEST(volumes_with_different_constraints_get_different_homes),
         TEST(the_plan_shows_paths_homes_and_ties_and_warns_of_a_split),
+        TEST(the_plan_says_when_a_mount_gets_other_storage),
+        TEST(new_driver_options_replace_the_tasks_that_mount_the_volume),
+        TEST(a_one_off_command_keeps_the_options_of_a_removed_stacks_volume),
         TEST(no_sequence_of_operations_separates_tasks_from_their_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * storage_plan - what a deploy does to the storage of a service, for its plan.
+ *
+ * Pure functions; any thread that owns both states.
+ */
+#ifndef WHERRY_NODE_LEADER_STORAGE_PLAN_H
+#define WHERRY_NODE_LEADER_STORAGE_PLAN_H
+
+#include "cluster/api/api.h"
+#include "store/store.h"
+
+/* The state, and a copy of it with the deploy applied. */
+struct plan_states {
+    struct store *before;
+    struct store *after;
+};
+
+/* Append a "data" item to @reply for each place where @old could write lasting data and @new has
+ * other storage, as when a volume or a directory is renamed in the file. */
+void storage_plan_switches(const struct plan_states *states, const struct service *old,
+                           const struct service *new, struct plan_reply *reply);
+
+/* Append to @out the reasons in its storage for which the tasks of @old are replaced, if any.
+ * @renews: the deploy renews anonymous volumes. */
+void storage_plan_restart_causes(const struct plan_states *states, const struct service *old,
+                                 bool renews, struct buf *out);
+
+#endif
