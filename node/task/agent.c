@@ -26,7 +26,7 @@ enum {
     RETRY_MAX_MS = 30000,
     STORAGE_AGAIN_MS = 2000,
     GRACE_DEFAULT_MS = 10000,
-    DRAIN_REQUESTS = -1, /* of drain_ms(): as long as its requests take */
+    DRAIN_ASK_NODES = -1, /* of drain_ms(): task_drain.h decides */
     FILES_AGAIN_MS = 5000,
     UNHEARD_SAID_MS = 2000,   /* a shorter wait needs no word */
     LEASE_LAST_PART = 3,      /* of a lease, which is for its end */
@@ -329,10 +329,12 @@ static int64_t drain_ms(const struct agent *a)
         return 0;
     bool stops = service.removed || service.stopped;
     record_release(&service_type, &service);
-    if (stops || a->spec.drain_ms)
-        return stops ? 0 : a->spec.drain_ms;
+    if (stops)
+        return 0;
+    if (a->task.desired == DESIRED_END)
+        return DRAIN_ASK_NODES;
     /* A halted task is still in the state, so no node stops sending to it. */
-    return a->task.desired == DESIRED_END ? DRAIN_REQUESTS : DRAIN_BLIND_MS;
+    return a->spec.drain_ms ? a->spec.drain_ms : DRAIN_BLIND_MS;
 }
 
 static void begin_end(struct agent *a)
@@ -349,7 +351,7 @@ static void begin_end(struct agent *a)
     int64_t drain = drain_ms(a);
     a->phase = AGENT_DRAIN;
     a->due_ms = clock_boot_ms();
-    if (drain == DRAIN_REQUESTS)
+    if (drain == DRAIN_ASK_NODES)
         task_drain_begin(a);
     else
         a->due_ms += drain;

@@ -17,6 +17,7 @@
 enum {
     LEVEL_ANSWERS = 10, /* nodes below it ignore the question */
     ANSWER_MS = 3000,   /* a node that is silent for so long counts as down */
+    SENDING_MS = 15000, /* the limit for a node that answers, but is slow to stop sending */
     POLL_MIN_MS = 20,
     POLL_MAX_MS = 200,
     REPORT_AFTER_MS = 1000, /* a shorter wait is not worth a change of the state */
@@ -33,6 +34,8 @@ struct sender {
 struct drain {
     int64_t began_ms;
     int64_t index;
+    int64_t fixed_ms,
+        fixed_until_ms; /* the service's drain time, and its end once it has started */
     struct sender *senders;
     size_t senders_n;
     uint8_t stream_ports[(UINT16_MAX + 1) / 8];
@@ -62,19 +65,23 @@ static void on_question(struct daemon *d, int64_t from, const struct drain_messa
 {
     cleanup_of(drain_message) struct drain_message answer = {.is_answer = true,
                                                              .task_id = question->task_id};
-    if (netsync_applied_index(d->task->netsync) >= question->index &&
-        d->task->ask_ingress(d, question, &answer))
-        send_message(d, from, &answer);
+    answer.sending = netsync_applied_index(d->task->netsync) < question->index ||
+                     !d->task->ask_ingress(d, question, &answer);
+    send_message(d, from, &answer);
 }
 
 static void on_answer(struct drain *drain, int64_t from, const struct drain_message *answer)
 {
-    for (size_t i = 0; i < drain->senders_n; i++)
-        if (drain->senders[i].id == from)
-            drain->senders[i] = (struct sender){.id = from,
-                                                .until_ms = clock_boot_ms() + ANSWER_MS,
-                                                .stopped = true,
-                                                .requests = answer->requests};
+    const int64_t now = clock_boot_ms();
+    for (size_t i = 0; i < drain->senders_n; i++) {
+        struct sender *sender = &drain->senders[i];
+        if (sender->id != from)
+            continue;
+        if (!answer->sending)
+            *sender = (struct sender){from, now + ANSWER_MS, true, answer->requests};
+        else if (now + ANSWER_MS <= drain->began_ms + SENDING_MS)
+            sender->until_ms = now + ANSWER_MS;
+    }
     for (size_t i = 0; i + 1 < answer->stream_ports.len; i += 2) {
         const unsigned port =
             (unsigned)answer->stream_ports.data[i] << 8 | answer->stream_ports.data[i + 1];
@@ -181,6 +188,7 @@ void task_drain_begin(struct agent *a)
     size_t n;
     drain->began_ms = clock_boot_ms();
     drain->index = a->task.modified_index;
+    drain->fixed_ms = a->spec.drain_ms;
     drain->blind = a->spec.options.network_host || options_have_vm(&a->spec.options);
     store_list(a->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
@@ -192,12 +200,26 @@ void task_drain_begin(struct agent *a)
     record_free_list(&node_type, nodes, n);
 }
 
+static bool step_fixed(struct agent *a, int64_t now)
+{
+    struct drain *drain = a->drain;
+    if (!drain->fixed_until_ms && !ask_senders(a, now)) {
+        poll_later(a, now);
+        return false;
+    }
+    if (!drain->fixed_until_ms)
+        a->due_ms = drain->fixed_until_ms = now + drain->fixed_ms;
+    return now >= drain->fixed_until_ms;
+}
+
 bool task_drain_step(struct agent *a)
 {
     const struct drain *drain = a->drain;
     const int64_t now = clock_boot_ms();
     if (!drain)
         return true;
+    if (drain->fixed_ms > 0)
+        return step_fixed(a, now);
     if (!drain->over && now - drain->began_ms >= OPEN_REQUEST_MS) {
         log_info("node", "%s: stopping it with requests under way, after %ds", a->id,
                  OPEN_REQUEST_MS / 1000);

@@ -6,6 +6,8 @@
  * ingress still has there. For published ports and service addresses it watches the task's own
  * connections (open_requests.h). The drain is over when nothing is left, or after OPEN_REQUEST_MS.
  *
+ * With a fixed drain time, only the first question matters: that time starts when all have stopped.
+ *
  * Nodes keep no state for a question: it is repeated until the answer is final. Loop thread.
  */
 #ifndef WHERRY_NODE_TASK_TASK_DRAIN_H
@@ -20,11 +22,12 @@ enum {
     DRAIN_BLIND_MS = 500, /* the wait where nodes cannot be asked, or connections cannot be seen */
 };
 
-/* A BUS_DRAIN. A question is only answered once the node has stopped sending to the task. */
+/* A BUS_DRAIN. */
 struct drain_message {
     bool is_answer;
     int64_t task_id;
     int64_t index;             /* question: of a state in which the task is to end */
+    bool sending;              /* answer: the node has not stopped sending to the task yet */
     int64_t requests;          /* answer: under way through the node's ingress */
     struct bytes stream_ports; /* answer: client ports of its websockets and event streams, each in
                                 * two bytes, the high one first */

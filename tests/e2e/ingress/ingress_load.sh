@@ -66,6 +66,7 @@ test_case "a websocket opens" soon grep -q "^open" "$LAB_RUN/talk"
 
 load_start() { # load_start METHOD
     echo "$(wrk_at 1); wrk.method = '$1'; wrk.body = ''; function delay() return $pause_ms end" >"$LAB_RUN/wrk.lua"
+    echo "function response(status, _, body) if status ~= 200 then print(os.date('!%T'), status, body) end end" >>"$LAB_RUN/wrk.lua"
     wrk -t1 -c8 -d1h --timeout 60s -s "$LAB_RUN/wrk.lua" https://site.test/host >"$LAB_RUN/wrk" 2>&1 &
     wrk=$!
 }

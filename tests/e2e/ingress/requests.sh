@@ -25,6 +25,7 @@ services:
     deploy: {replicas: $2, update_config: {order: start-first, monitor: 100ms}}
     x-wherry:
       probe: {tcp: {port: 80}}
+      ${drain:+drain: $drain}
       ingress:
         - {host: shop.test, port: 80, allow-http: true}
         - {host: sticky.test, port: 80, sticky: true}
@@ -129,6 +130,21 @@ version=$((version + 1))
 soon settled >/dev/null
 test_case "an update does not wait for idle connections or websockets" test "$(waits)" = "$before"
 exec {idle}>&- {socket}>&-
+
+# A stopped HAProxy keeps its node from taking the old task out, as a slow reload does.
+drain=100ms
+soon settled >/dev/null
+old_runs() { tasks 1 shop.web | jq -e 'any(.desired != "run" and .state == "running")'; }
+slow=$(proxy_pid 2)
+kill -STOP "$slow"
+version=$((version + 1))
+shop $version 1 -d >/dev/null
+soon old_runs >/dev/null
+sleep 4 # longer than the drain time, and than a silent node is waited for
+test_case "a fixed drain time does not end while a node still sends" old_runs
+kill -CONT "$slow"
+test_case "the update ends once that node has stopped sending" soon settled
+drain=
 
 if [ -n "${LONG:-}" ]; then
     ask 2 https://shop.test/hold/never -i -d pay=1 >"$LAB_RUN/never" &

@@ -630,11 +630,12 @@ static void a_running_task_drains_before_it_is_asked(void **state)
     (void)state;
     struct play *p = play_new((struct spec){.drain_ms = 3000});
     run_it(p);
-    in_service = true;
+    in_service = has_requests = true;
     desire_end(p);
     assert_int_equal(p->agent->phase, AGENT_DRAIN);
-    pass_ms(p, 2999);
+    pass_ms(p, 3001); /* the time starts when the nodes have stopped sending */
     assert_int_not_equal(job, SIGNAL);
+    has_requests = false;
     pass_ms(p, 1);
     if (job == LOOK)
         looked(p, CONTAINER_RUNNING, 0);
