@@ -2,12 +2,12 @@
 #include "cli/builds/build_source.h"
 
 #include "base/base.h"
+#include "base/dockerfile/dockerignore.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "base/text_decode.h"
 #include "cli/builds/context_filter.h"
 #include "cli/builds/digest_cache.h"
-#include "cli/builds/dockerignore.h"
 #include "cli/common/files_send.h"
 #include "cli/text/units.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/base.h"
 #include "base/dockerfile/dockerfile.h"
-#include "cli/builds/dockerignore.h"
+#include "base/dockerfile/dockerignore.h"
 
 #include <glob.h>
 #include <jansson.h>

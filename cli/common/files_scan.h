@@ -9,6 +9,7 @@
 #define WHERRY_CLI_COMMON_FILES_SCAN_H
 
 #include "base/buf.h"
+#include "base/files_choice.h"
 #include "base/fileset.h"
 #include "cluster/api/api.h"
 
@@ -18,14 +19,6 @@ enum files_owners {
      * depend on who checked it out. The rest keeps its owner and mode. */
     FILES_OWNERS_PRIVATE,
     FILES_OWNERS_ALL,
-};
-
-enum files_choice {
-    FILES_TAKE,
-    FILES_SKIP,
-    FILES_EMPTY,     /* a folder without its content */
-    FILES_IF_NEEDED, /* a folder only if something in it is taken */
-    FILES_MOUNTED,   /* a file that is taken, and that a container mounts by itself */
 };
 
 struct files_scan_options {

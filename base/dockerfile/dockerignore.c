@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/builds/dockerignore.h"
+#include "base/dockerfile/dockerignore.h"
 
 #include "base/base.h"
 

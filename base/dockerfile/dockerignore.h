@@ -5,10 +5,13 @@
  * A pattern counts from the context's top, and covers all below a folder that it matches. The last
  * one that matches decides. Pure.
  */
-#ifndef WHERRY_CLI_BUILDS_DOCKERIGNORE_H
-#define WHERRY_CLI_BUILDS_DOCKERIGNORE_H
+#ifndef WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
+#define WHERRY_BASE_DOCKERFILE_DOCKERIGNORE_H
 
-#include "cli/common/files_scan.h"
+#include "base/files_choice.h"
+
+#include <stdbool.h>
+#include <stddef.h>
 
 /* Zeroed, it leaves nothing out. */
 struct dockerignore {
