@@ -15,13 +15,15 @@
 
 #include "base/dockerfile/recipe.h"
 
+#include <sys/types.h>
+
 enum {
     DOCKERFILE_BYTES_MAX = 512 << 10,
     DOCKERFILE_STEPS_MAX = 2000,
     DOCKERFILE_STAGES_MAX = 128,
-    DOCKERFILE_PARTS_MAX = 64,       /* flags, or here-documents, of one instruction */
-    DOCKERFILE_VARIABLES_MAX = 1000, /* of a stage */
-    DOCKERFILE_VALUE_MAX = 32 << 10, /* bytes that variables may add to a text */
+    DOCKERFILE_PARTS_MAX = 64,        /* flags, or here-documents, of one instruction */
+    DOCKERFILE_VARIABLES_MAX = 1000,  /* of a stage */
+    DOCKERFILE_VALUE_MAX = 256 << 10, /* bytes that variables may add to a text */
 };
 
 struct heredoc {
@@ -62,6 +64,11 @@ struct build_scope {
     size_t pairs_n;
 } RECORD(build_scope);
 
+struct build_arguments {
+    char **words;
+    size_t words_n;
+} RECORD(build_arguments);
+
 struct dockerfile {
     char *name;
     bool backtick; /* is its escape character */
@@ -99,12 +106,46 @@ char *dockerfile_mount_option(const char *flag, const char *key);
 /* The next word of *@text with its quotes, or NULL at the end. The caller frees it. */
 char *dockerfile_word(const char **text);
 
-/* @text with $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME#glob} and ${NAME%glob} replaced.
- * With @unquote quotes work as in a shell, else as in a here-document. The caller frees it. */
+/* @text with $NAME, ${NAME}, ${NAME:-word}, ${NAME:+word}, ${NAME:?message} (also without the
+ * colon), ${NAME#glob}, ${NAME%glob} and ${NAME/glob/word} replaced. With @unquote quotes work as
+ * in a shell, else as in a here-document. The caller frees it. */
 char *dockerfile_expand(const char *text, const struct build_scope *scope, bool unquote);
 
-/* Add the variables of @step, an ARG or an ENV, to @scope. */
-void dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
-                        const struct instruction *step, struct build_scope *scope);
+/* ERR_INVALID if dockerfile_expand() would not give the right result: ${NAME:?} fails, a
+ * substitution is invalid, or a limit is reached. */
+int dockerfile_check_variables(const char *text, const struct build_scope *scope, bool unquote,
+                               struct err *err);
+
+/* Append @text to @out as it is, except for each ${…} that is or contains another form than
+ * ${NAME}, ${NAME:-word} and ${NAME:+word}: @on_value gets its value, and appends a replacement. */
+void dockerfile_simplify(const char *text, const struct build_scope *scope,
+                         void (*on_value)(void *arg, const char *value, struct buf *out), void *arg,
+                         struct buf *out);
+
+/* Add the variables of @step, an ARG, an ENV or a LABEL, to @scope. Fails as
+ * dockerfile_check_variables(), and may have added some. */
+int dockerfile_declare(const struct dockerfile *file, const struct recipe *recipe,
+                       const struct instruction *step, struct build_scope *scope, struct err *err);
+
+/* --- dockerfile_arguments.c --- */
+
+/* The JSON array of strings that @text is, or NULL for the shell form. The caller owns it. */
+struct json_t *dockerfile_exec_form(const char *text);
+
+/* The arguments in @text, a JSON array or words, with their variables expanded. The caller frees
+ * the list with record_release(). */
+struct build_arguments dockerfile_arguments(const char *text, const struct build_scope *scope);
+
+/* Add the ports of @step, an EXPOSE, to the keys of @set, in the form "80/tcp". */
+int dockerfile_add_ports(const struct instruction *step, const struct build_scope *scope,
+                         struct build_scope *set, struct err *err);
+
+/* Add the paths of @step, a VOLUME, to the keys of @set. */
+int dockerfile_add_volumes(const struct instruction *step, const struct build_scope *scope,
+                           struct build_scope *set, struct err *err);
+
+/* Apply @text, an octal or symbolic mode as for chmod(1), to *@mode, which includes the file's
+ * type. False if @text is invalid. */
+bool dockerfile_chmod(const char *text, mode_t *mode);
 
 #endif

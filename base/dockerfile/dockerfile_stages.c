@@ -118,6 +118,7 @@ static int need_flags(struct dockerfile *file, size_t user, const struct instruc
 
 static int find_stages(struct dockerfile *file, const struct recipe *recipe, struct err *err)
 {
+    struct err why;
     int rv = 0;
     for (size_t i = 0; i < file->steps_n && rv == 0; i++) {
         const struct instruction *step = &file->steps[i];
@@ -125,10 +126,10 @@ static int find_stages(struct dockerfile *file, const struct recipe *recipe, str
             rv = add_stage(file, i, err);
         else if (file->stages_n > 0)
             file->stages[file->stages_n - 1].end++;
-        else if (str_equal(step->keyword, "ARG"))
-            dockerfile_declare(file, recipe, step, &file->globals);
-        else
+        else if (!str_equal(step->keyword, "ARG"))
             rv = dockerfile_error(file, step->line, err, "only ARG may come before FROM");
+        else if (dockerfile_declare(file, recipe, step, &file->globals, &why) < 0)
+            rv = dockerfile_error(file, step->line, err, "%s", why.msg);
     }
     return rv == 0 && file->stages_n == 0 ? dockerfile_error(file, 1, err, "no FROM instruction")
                                           : rv;
@@ -152,7 +153,11 @@ int dockerfile_resolve(struct dockerfile *file, const struct recipe *recipe, con
         const struct build_stage *stage = &file->stages[i];
         if (!stage->needed)
             continue;
-        rv = need(file, i, stage->base, file->steps[stage->first].line, err);
+        const struct instruction *from = &file->steps[stage->first];
+        struct err why;
+        if (dockerfile_check_variables(from->rest, &file->globals, true, &why) < 0)
+            return dockerfile_error(file, from->line, err, "%s", why.msg);
+        rv = need(file, i, stage->base, from->line, err);
         for (int64_t k = stage->first + 1; k < stage->end && rv == 0; k++)
             rv = need_flags(file, i, &file->steps[k], err);
     }

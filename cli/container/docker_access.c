@@ -26,6 +26,7 @@ static int run_enable(struct cli *cli, const void *options, int words_n, char **
         0)
         return err->code;
     printf("Docker tools can now reach the cluster at %s. Try 'docker ps'.\n", path);
+    printf("For 'docker build', set DOCKER_BUILDKIT=0: the cluster has no BuildKit.\n");
     return 0;
 }
 

@@ -494,6 +494,10 @@ struct image_load_request {
     char *upload; /* id of a finished upload */
     char *name;   /* for an archive that names nothing */
     char *file;   /* what the archive is called: "app.tar" */
+    /* With a config (JSON, as in an image), the archive is a root file system to import. */
+    char *config;
+    char *message;  /* for the history of an imported image */
+    char *platform; /* of an imported image; "": the node's */
 } RECORD(image_load_request);
 
 struct image_pull_request {
@@ -547,6 +551,7 @@ struct image_info {
     int64_t containers; /* made from it */
     bool kept;          /* a service or an earlier revision of one needs it */
     bool damaged;       /* it cannot be run */
+    char *config_digest;
 } RECORD(image_info);
 
 struct image_list_reply {

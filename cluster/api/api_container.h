@@ -250,6 +250,7 @@ struct container_commit_request {
     size_t labels_n;
     char *working_dir; /* "": as it was */
     char *user;
+    char *config FIELD(.since = 10); /* JSON that is merged into the image's config */
 } RECORD(container_commit_request);
 
 struct container_checkpoint_request {

@@ -46,6 +46,17 @@ struct image_history_record {
     int64_t size_bytes;
 } RECORD(image_history_record);
 
+/* The HEALTHCHECK of an image; a number that it does not give is 0. */
+struct image_health_record {
+    char **test; /* "CMD", "CMD-SHELL" or "NONE" first; empty: the image has none */
+    size_t test_n;
+    int64_t interval_ms;
+    int64_t timeout_ms;
+    int64_t start_period_ms;
+    int64_t start_interval_ms;
+    int64_t retries;
+} RECORD(image_health_record);
+
 struct image_record {
     char **names;
     size_t names_n;
@@ -83,6 +94,7 @@ struct image_record {
     size_t layers_n;
     struct image_history_record *history; /* oldest first */
     size_t history_n;
+    struct image_health_record health;
 } RECORD(image_record);
 
 /* Id "" makes an archive of the images @names ready, which is in the reply's name from then on. A

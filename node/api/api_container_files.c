@@ -205,6 +205,7 @@ static void run_commit(struct container_job *job)
                                       .labels = labels,
                                       .working_dir = given(r->working_dir),
                                       .user = given(r->user),
+                                      .config = given(r->config),
                                       .no_pause = r->no_pause};
     container_commit(job->runtime, job->target.id, &commit, container_job_progress, job,
                      job->digest, &job->name, &job->err);

@@ -242,8 +242,12 @@ void api_image_load(struct api_call *c, const void *request)
     cleanup_free char *path = str_printf("%s/upload/%s", c->daemon->data_dir, r->upload);
     char job[IMAGE_JOB_ID];
     struct err err;
-    int rv = image_job_load(c->daemon, path, r->file, r->name,
+    int rv;
+    if (!*str_or_empty(r->config))
+        rv = image_job_load(c->daemon, path, r->file, r->name,
                             rights_reserved_images(c->daemon->store, &c->caller), job, &err);
+    else if ((rv = rights_check_image_name(c->daemon->store, &c->caller, r->name, &err)) == 0)
+        rv = image_job_import(c->daemon, path, r, job, &err);
     answer_job(c, rv, job, &err);
 }
 

@@ -76,14 +76,16 @@ static void done_list(void *arg)
     cleanup_free struct image_info *images = mem_alloc(w->images_n, sizeof(*images));
     reply.images = images;
     for (size_t i = 0; i < w->images_n; i++)
-        reply.images[reply.images_n++] = (struct image_info){.name = w->images[i].name,
-                                                             .digest = w->images[i].digest,
-                                                             .size_bytes = w->images[i].size_bytes,
-                                                             .created_ms = w->images[i].created_ms,
-                                                             .used_ms = w->images[i].used_ms,
-                                                             .containers = w->images[i].containers,
-                                                             .kept = w->images[i].kept,
-                                                             .damaged = w->images[i].damaged};
+        reply.images[reply.images_n++] =
+            (struct image_info){.name = w->images[i].name,
+                                .digest = w->images[i].digest,
+                                .size_bytes = w->images[i].size_bytes,
+                                .created_ms = w->images[i].created_ms,
+                                .used_ms = w->images[i].used_ms,
+                                .containers = w->images[i].containers,
+                                .kept = w->images[i].kept,
+                                .damaged = w->images[i].damaged,
+                                .config_digest = w->images[i].config_digest};
     finish(w, &reply);
 }
 
@@ -163,6 +165,13 @@ static void done_inspect(void *arg)
         .exposed_n = count(i->exposed),
         .labels = d->labels,
         .labels_n = count(d->labels),
+        .health = {.test = i->health.test,
+                   .test_n = count(i->health.test),
+                   .interval_ms = i->health.interval_ms,
+                   .timeout_ms = i->health.timeout_ms,
+                   .start_period_ms = i->health.start_period_ms,
+                   .start_interval_ms = i->health.start_interval_ms,
+                   .retries = i->health.retries},
     };
     fill_layers(d, &r);
     cleanup_free void *layers = r.layers;

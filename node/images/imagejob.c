@@ -9,6 +9,7 @@
 #include "node/common/job.h"
 #include "runtime/builder/builder.h"
 #include "runtime/common/registry.h"
+#include "runtime/files/commit.h"
 #include "runtime/image/image.h"
 
 #include <pthread.h>
@@ -23,6 +24,7 @@ enum {
 
 enum kind {
     KIND_LOAD,
+    KIND_IMPORT,
     KIND_PULL,
     KIND_PUSH,
     KIND_PRUNE,
@@ -37,11 +39,12 @@ struct image_job {
     const atomic_bool *giving_up; /* the daemon's */
     char *path;                   /* a load's archive */
     char *file;                   /* … and what it was called */
-    char *platform;               /* of a pull, or NULL */
+    char *platform;               /* of a pull or an import, or NULL */
     char *name;
-    char **reserved;   /* names that a load must not give */
-    char **plain_http; /* NULL-terminated */
-    bool all;          /* of a prune */
+    char *config, *message; /* of an import */
+    char **reserved;        /* names that a load must not give */
+    char **plain_http;      /* NULL-terminated */
+    bool all;               /* of a prune */
     bool builds;
     bool dry_run;
     bool members_only; /* of a pull */
@@ -106,6 +109,14 @@ static void work_prune(struct image_job *j)
     image_pruned_release(&pruned);
 }
 
+static void work_import(struct image_job *j)
+{
+    struct container_commit commit = {.name = j->name, .message = j->message, .config = j->config};
+    j->names = mem_alloc(2, sizeof(*j->names));
+    image_import(j->runtime, j->path, j->platform, &commit, on_progress, j, j->names, &j->err);
+    unlink(j->path);
+}
+
 static void work(void *arg)
 {
     struct image_job *j = arg;
@@ -118,6 +129,9 @@ static void work(void *arg)
         image_load_copy(j->runtime, j->path, j->file, j->name, j->reserved, &j->names, on_progress,
                         j, &j->err);
         unlink(j->path);
+        break;
+    case KIND_IMPORT:
+        work_import(j);
         break;
     case KIND_PULL:
     case KIND_PUSH:
@@ -144,6 +158,8 @@ static void free_job(struct image_job *j)
     free(j->path);
     free(j->file);
     free(j->platform);
+    free(j->config);
+    free(j->message);
     free(j->name);
     free(j);
 }
@@ -206,6 +222,23 @@ int image_job_load(struct daemon *d, const char *path, const char *file, const c
     j->path = str_copy(path);
     j->file = str_copy(str_or_empty(file));
     j->name = name && *name ? str_copy(name) : NULL;
+    start(d, j, id);
+    return 0;
+}
+
+int image_job_import(struct daemon *d, const char *path, const struct image_load_request *request,
+                     char id[IMAGE_JOB_ID], struct err *err)
+{
+    int rv = check_room(err);
+    if (rv < 0)
+        return rv;
+    struct image_job *j = mem_alloc(1, sizeof(*j));
+    j->kind = KIND_IMPORT;
+    j->path = str_copy(path);
+    j->name = str_copy(str_or_empty(request->name));
+    j->config = str_copy(request->config);
+    j->message = str_copy(request->message);
+    j->platform = str_copy(request->platform);
     start(d, j, id);
     return 0;
 }

@@ -13,6 +13,7 @@
 
 struct api_call;
 struct daemon;
+struct image_load_request;
 struct err;
 struct image_prune_request;
 struct job_request;
@@ -27,6 +28,10 @@ enum {
  * wait already. */
 int image_job_load(struct daemon *d, const char *path, const char *file, const char *name,
                    char **reserved, char id[IMAGE_JOB_ID], struct err *err);
+
+/* Likewise, begin to import the root file system at @path as @request says. */
+int image_job_import(struct daemon *d, const char *path, const struct image_load_request *request,
+                     char id[IMAGE_JOB_ID], struct err *err);
 
 /* A pull, or a push. Borrowed. */
 struct image_transfer {

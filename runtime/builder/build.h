@@ -11,8 +11,12 @@
 #include "runtime/builder/sandbox.h"
 #include "runtime/image/image.h"
 
-/* The additional context that holds the here-documents of COPY. */
-#define BUILD_HEREDOCS "wherry-heredocs"
+/* The additional context with the files that we prepare, and an empty directory in it. */
+#define BUILD_FILES "wherry-files"
+#define BUILD_EMPTY "empty"
+
+/* In the sandbox: the OCI runtime for steps that wherry-image adjusts. */
+#define BUILD_RUNTIME "/etc/step-runtime"
 
 /* With cache_from, these labels enclose the last stage; see build_inputs.c. */
 #define BUILD_MARK_BEGIN "wherry.cache=begin"
@@ -28,12 +32,20 @@ struct build_base {
     char id[DIGEST_TEXT]; /* what buildah calls it */
     struct image image;   /* zeroed for a folder */
     const char *folder;   /* the digest of an additional context, or NULL */
+    char *shell;          /* the image's SHELL as JSON, or NULL */
 };
 
 /* A step as buildah counts them. */
 struct build_step {
     size_t stage;                    /* from 1 */
     const struct instruction *shown; /* NULL: we added it */
+};
+
+/* A file of ADD --checksum. */
+struct build_download {
+    const struct instruction *step;
+    char directory[24]; /* in BUILD_FILES; DIRECTORY.Dockerfile downloads the file */
+    char digest[DIGEST_TEXT];
 };
 
 struct build {
@@ -52,6 +64,10 @@ struct build {
     struct build_words imports; /* ids of the images in /work/images, for buildah to take */
     struct build_step *steps;
     size_t steps_n;
+    struct build_download *downloads;
+    size_t downloads_n;
+    bool adjusts_steps;  /* a step needs BUILD_RUNTIME */
+    bool last_step_seen; /* buildah has read the whole script */
     const struct instruction *current;
     char complaint[512]; /* buildah's last */
     int64_t deadline_ms;
@@ -59,6 +75,7 @@ struct build {
     int64_t room_alarm; /* with less room than this, the build's files are measured */
     int agent_fds[2];   /* listening, and connected; -1: none */
     struct buf agent_input;
+    struct sandbox_dns *dns; /* NULL while the build has no network */
 };
 
 /* --- buildah_run.c --- */
@@ -99,6 +116,12 @@ int build_import(struct build *b, struct err *err);
 
 /* --- build_archive.c --- */
 
+/* Open @path with @flags as if the directory @top were the root. -1 with errno on failure. */
+int build_open_inside(int top, const char *path, int flags);
+
+/* Likewise for reading; it must be a regular file. */
+int build_open_file(int top, const char *path);
+
 /* Unpack the order's archive to b->unpacked, delete it, and append its Dockerfile to @dockerfile.
  */
 int build_unpack(struct build *b, struct buf *dockerfile, struct err *err);
@@ -111,23 +134,15 @@ int build_place_unpacked(const struct build *b, struct err *err);
 /* Write /work/Dockerfile, and fill in b->steps. */
 int build_script(struct build *b, struct err *err);
 
-/* --- build_heredoc.c --- */
+/* --- build_downloads.c --- */
 
-/* Append one line of shell that does what @step, a RUN with here-documents, does. */
-void build_heredoc_run(const struct instruction *step, struct buf *out);
-
-/* Write the here-documents of @step, a COPY or an ADD, and append the arguments that copy them. */
-int build_heredoc_copy(const struct build *b, const struct instruction *step,
-                       const struct build_scope *scope, struct buf *out, struct err *err);
+/* Download and check b->downloads. */
+int build_download(struct build *b, struct err *err);
 
 /* --- build_secrets.c --- */
 
 /* Fill /secrets, and append the options that tell buildah. */
 int build_secrets(struct build *b, struct build_words *options, struct err *err);
-
-/* Append shell commands that set the variables which the mounts of @step name with env=. */
-int build_secret_variables(const struct build *b, const struct instruction *step, struct buf *out,
-                           struct err *err);
 
 /* Serve what waits at b->agent_fds. */
 void build_serve_agent(struct build *b);

@@ -3,13 +3,13 @@
 #include "runtime/builder/build.h"
 
 #include "base/base.h"
+#include "base/dockerfile/dockerignore.h"
 #include "base/file.h"
 #include "runtime/common/internal.h"
 #include "runtime/files/copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <linux/openat2.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -19,10 +19,9 @@ enum {
     TEXT_MAX = 1 << 20,
 };
 
-/* The archive's links must not lead out of it. */
-static int open_inside(int top, const char *path)
+int build_open_inside(int top, const char *path, int flags)
 {
-    struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+    struct open_how how = {.flags = (unsigned)flags | O_CLOEXEC,
                            .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
     long fd = -1;
     errno = EAGAIN; /* a rename anywhere on the machine may cause it */
@@ -31,10 +30,18 @@ static int open_inside(int top, const char *path)
     return (int)fd;
 }
 
+int build_open_file(int top, const char *path)
+{
+    struct stat st;
+    cleanup_close int fd = build_open_inside(top, path, O_PATH);
+    cleanup_free char *again = str_printf("/proc/self/fd/%d", fd);
+    return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? open(again, O_RDONLY | O_CLOEXEC) : -1;
+}
+
 static int read_inside(int top, const char *path, struct buf *out, struct err *err)
 {
     struct stat st;
-    cleanup_close int fd = open_inside(top, path);
+    cleanup_close int fd = build_open_inside(top, path, O_PATH);
     if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
         return err_set(err, ERR_NOTFOUND, "file %.100s not found in the build context", path);
     if (st.st_size > TEXT_MAX)
@@ -45,20 +52,11 @@ static int read_inside(int top, const char *path, struct buf *out, struct err *e
 
 static bool is_ignored(const char *rules, const char *path)
 {
-    cleanup_free char *copy = str_copy(rules + (str_starts(rules, "\xef\xbb\xbf") ? 3 : 0));
-    bool ignored = false;
-    for (char *rest = copy, *rule; (rule = strsep(&rest, "\n"));) {
-        for (size_t n = strlen(rule); n > 0 && strchr(" \t\r/", rule[n - 1]); n--)
-            rule[n - 1] = '\0';
-        rule += strspn(rule, " \t");
-        bool exception = *rule == '!';
-        rule += exception;
-        rule += str_starts(rule, "./") ? 2 : strspn(rule, "/");
-        int flags = FNM_LEADING_DIR | (strstr(rule, "**") ? 0 : FNM_PATHNAME);
-        if (*rule && (fnmatch(rule, path, flags) == 0 ||
-                      (str_starts(rule, "**/") && fnmatch(rule + 3, path, flags) == 0)))
-            ignored = !exception;
-    }
+    struct dockerignore ignore = {0};
+    dockerignore_parse(&ignore, rules + (str_starts(rules, "\xef\xbb\xbf") ? 3 : 0));
+    bool ignored =
+        dockerignore_choose(&ignore, path + (str_starts(path, "./") ? 2 : 0), false) == FILES_SKIP;
+    dockerignore_release(&ignore);
     return ignored;
 }
 
@@ -67,7 +65,7 @@ static void drop_if_ignored(int top, const char *rules, const char *path)
 {
     const char *name = basename(path);
     cleanup_free char *folder = str_printf("/%.*s", (int)(name - path), path);
-    cleanup_close int fd = open_inside(top, folder);
+    cleanup_close int fd = build_open_inside(top, folder, O_PATH);
     if (fd >= 0 && is_ignored(rules, path))
         unlinkat(fd, name, 0);
 }

@@ -122,10 +122,13 @@ void build_release(struct build *b)
     remove_leftovers(b);
     for (size_t i = 0; i < ARRAY_SIZE(owned); i++)
         free(owned[i]);
-    for (size_t i = 0; b->bases && i < b->file.inputs_n; i++)
+    for (size_t i = 0; b->bases && i < b->file.inputs_n; i++) {
         image_release(&b->bases[i].image);
+        free(b->bases[i].shell);
+    }
     free(b->bases);
     free(b->steps);
+    free(b->downloads);
     image_strings_free(b->imports.items);
     dockerfile_cleanup(&b->file);
     cleanup_close_fn(&b->agent_fds[0]);

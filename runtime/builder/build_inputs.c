@@ -205,8 +205,12 @@ static int gather_image(struct build *b, const char *name, bool as_cache, struct
     if (!b->order->recipe.whole_context && has_triggers(config))
         return err_set(err, ERR_CONFLICT,
                        "the ONBUILD steps of %.100s require the full build context", name);
-    if (!as_cache) /* see build_script.c */
-        json_object_del(json_object_get(config, "config"), "Volumes");
+    if (!as_cache) { /* see script_settings.c */
+        json_t *settings = json_object_get(config, "config");
+        json_object_del(settings, "Volumes");
+        json_object_del(settings, "ExposedPorts");
+        base->shell = json_dumps(json_object_get(settings, "Shell"), JSON_COMPACT);
+    }
     label_as_docker(manifest);
     complete_history(config, blobs.layers_n);
     link_config(manifest, config, base->id);

@@ -45,6 +45,7 @@ static void begin_step(struct build *b, size_t stage, size_t n, size_t of)
     }
     if (count == 0 || n > of)
         return;
+    b->last_step_seen |= first + count == b->steps_n && n == of && of >= count;
     size_t at = n > 1 && of - n < count ? first + count - 1 - (of - n) : first;
     const struct instruction *step = b->steps[at].shown;
     bool same = step == b->current;

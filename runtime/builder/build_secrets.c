@@ -53,25 +53,6 @@ int build_secrets(struct build *b, struct build_words *options, struct err *err)
     return rv < 0 ? rv : sandbox_give(b->secrets, err);
 }
 
-int build_secret_variables(const struct build *b, const struct instruction *step, struct buf *out,
-                           struct err *err)
-{
-    for (size_t i = 0; i < step->flags_n; i++) {
-        cleanup_free char *name = dockerfile_mount_option(step->flags[i], "env");
-        cleanup_free char *id = dockerfile_mount_option(step->flags[i], "id");
-        cleanup_free char *path = dockerfile_mount_option(step->flags[i], "target");
-        if (!name)
-            continue;
-        if (!id || (*step->rest == '[' && str_ends(step->rest, "]")))
-            return dockerfile_error(&b->file, step->line, err,
-                                    "a secret with env= requires id= and a RUN in shell form");
-        if (!path)
-            path = str_printf("/run/secrets/%s", id);
-        buf_printf(out, "test ! -e %s || export %s=\"$(cat %s)\"; ", path, name, path);
-    }
-    return 0;
-}
-
 /* A message is its length in four bytes, then its content; the next comes after the answer. False:
  * hang up. */
 static bool relay(struct build *b, int fd)

@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "runtime/builder/sandbox_dns.h"
 #include "runtime/common/internal.h"
 
 #include <errno.h>
@@ -141,12 +142,14 @@ static int watch(struct build *b, pid_t pid, int fd, bool cleanup, int *ret_stat
     for (;;) {
         struct pollfd fds[] = {{.fd = fd, .events = POLLIN},
                                {.fd = b->agent_fds[0], .events = POLLIN},
-                               {.fd = b->agent_fds[1], .events = POLLIN}};
+                               {.fd = b->agent_fds[1], .events = POLLIN},
+                               {.fd = sandbox_dns_fd(b->dns), .events = POLLIN}};
         poll(fds, ARRAY_SIZE(fds), fd >= 0 ? LOOK_MS : 2);
         if (fds[0].revents && !take_output(b, fd, &line))
             fd = -1;
         if (fds[1].revents || fds[2].revents)
             build_serve_agent(b);
+        sandbox_dns_serve(b->dns);
         if (fd < 0 && waitpid(pid, ret_status, WNOHANG) == pid)
             return 0;
         int rv = check_limits(b, cleanup, err);

@@ -3,7 +3,9 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/builder/sandbox_dns.h"
 #include "runtime/builder/sandbox_net.h"
+#include "runtime/common/internal.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/platform.h"
@@ -13,7 +15,12 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#define RESULT "localhost/wherry"
+#define RESULT      "localhost/wherry"
+#define STEP_HELPER "/etc/wherry-image"
+
+enum {
+    PROGRAM_MAX = 128 << 20,
+};
 
 static bool is_installed(const char *name)
 {
@@ -43,6 +50,39 @@ char *builder_platform(char *const *platforms, size_t n)
     return fits ? str_printf("%s/%s", host.os, host.architecture) : NULL;
 }
 
+static const char *oci_runtime(void)
+{
+    return is_installed("crun") ? "crun" : "runc";
+}
+
+static int install_program(const struct build *b, const char *name, const struct buf *content,
+                           struct err *err)
+{
+    cleanup_free char *path = str_printf("%s%s", b->root, name);
+    if (file_write_fast(path, content->data, content->len, 0755, err) < 0)
+        return err->code;
+    return chmod(path, 0755) < 0 ? err_errno(err, errno, "chmod %s", path) : 0;
+}
+
+/* buildah runs its OCI runtime in the bundle's directory. */
+static int install_runtime(const struct build *b, struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/wherry-image", b->rt->program_dir);
+    cleanup_buf struct buf helper = BUF_INIT, script = BUF_INIT;
+    buf_printf(&script,
+               "#!/bin/sh\n"
+               "case \" $* \" in\n"
+               "*' create '*) " STEP_HELPER " prepare-step || exit ;;\n"
+               "*' delete '*) " STEP_HELPER " clean-step ;;\n"
+               "esac\n"
+               "exec %s \"$@\"\n",
+               oci_runtime());
+    if (file_read(path, PROGRAM_MAX, &helper, err) < 0 ||
+        install_program(b, STEP_HELPER, &helper, err) < 0)
+        return err->code;
+    return install_program(b, BUILD_RUNTIME, &script, err);
+}
+
 static void add_options(const struct build *b, struct build_words *words)
 {
     /* Docker's format keeps HEALTHCHECK and SHELL. The "host" is the sandbox, and the caller has
@@ -65,7 +105,7 @@ static void add_options(const struct build *b, struct build_words *words)
     struct rlimit files;
     for (size_t i = 0; i < ARRAY_SIZE(always); i++)
         build_word(words, "%s", always[i]);
-    build_word(words, "--runtime=%s", is_installed("crun") ? "crun" : "runc");
+    build_word(words, "--runtime=%s", b->adjusts_steps ? BUILD_RUNTIME : oci_runtime());
     if (is_installed("crun"))
         build_word(words, "--runtime-flag=cgroup-manager=disabled");
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)
@@ -83,14 +123,14 @@ static void add_options(const struct build *b, struct build_words *words)
     for (size_t i = 0; i < b->file.inputs_n; i++)
         if (b->bases[i].folder)
             build_word(words, "--build-context=%s=/work/%s", b->bases[i].id, b->bases[i].id);
-    build_word(words, "--build-context=" BUILD_HEREDOCS "=/work/" BUILD_HEREDOCS);
+    build_word(words, "--build-context=" BUILD_FILES "=/work/" BUILD_FILES);
 }
 
 /* Everything that we write for the sandbox, before anything runs in it and could plant a link. */
 static int prepare(struct build *b, struct build_words *command, struct err *err)
 {
     if (build_limit(b, err) < 0 || sandbox_prepare(b->root, err) < 0 || build_gather(b, err) < 0 ||
-        build_script(b, err) < 0)
+        build_script(b, err) < 0 || (b->adjusts_steps && install_runtime(b, err) < 0))
         return err->code;
     add_options(b, command);
     if (build_secrets(b, command, err) < 0 || sandbox_open(b->root, err) < 0)
@@ -149,11 +189,21 @@ static int publish(struct build *b, struct image_ref *ref, struct build_result *
 static int run_steps(struct build *b, char *const *command, struct err *err)
 {
     cleanup_close int link = -1;
-    if (build_import(b, err) < 0 ||
-        (!b->order->recipe.no_network &&
-         sandbox_net_connect(b->rt, &b->box, b->host->closed, b->host->closed_n, &link, err) < 0))
+    if (build_import(b, err) < 0)
         return err->code;
-    return build_command(b, command, false, err);
+    if (!b->order->recipe.no_network &&
+        (sandbox_net_connect(b->rt, &b->box, b->host->closed, b->host->closed_n, &link, err) < 0 ||
+         sandbox_dns_new(b->netns, &b->dns, err) < 0))
+        return err->code;
+    int rv = build_download(b, err);
+    if (rv == 0)
+        rv = build_command(b, command, false, err);
+    sandbox_dns_free(steal(&b->dns));
+    if (rv == 0 && !b->last_step_seen)
+        return err_set(err, ERR_FAILED,
+                       "buildah skipped the end of %s; shorten its longest instruction",
+                       b->file.name);
+    return rv;
 }
 
 static int run_with_cache(struct build *b, struct image_ref *ref, struct build_result *ret,

@@ -159,10 +159,19 @@ static void change_root(const struct sandbox *box)
     must(chdir("/"), "/");
 }
 
+/* Ping sockets pass through the build's filter, unlike raw ones. The groups count in the writer's
+ * user namespace, but only the node's root may write: so this is done between the two. */
+static void allow_ping(void)
+{
+    static const char groups[] = "0 2147418111"; /* SANDBOX_IDS - 1 */
+    fd_write_all(open("/proc/sys/net/ipv4/ping_group_range", O_WRONLY), groups, strlen(groups));
+}
+
 /* The C library's wrappers would try to tell the parent's other threads. */
 static void change_user(int userns_fd)
 {
     must(setns(userns_fd, CLONE_NEWUSER), "enter the user namespace");
+    allow_ping();
     must(syscall(SYS_setgroups, 0, NULL), "setgroups");
     must(syscall(SYS_setresgid, 0, 0, 0), "setresgid");
     must(syscall(SYS_setresuid, 0, 0, 0), "setresuid");

@@ -45,19 +45,11 @@ static void refuse(struct nft_batch *b, const struct network_prefix *prefix)
     nft_rule_end(b, rule);
 }
 
-/* Its own loopback, and the machine's resolver. */
-static void allow_basics(struct nft_batch *b)
+static void allow_loopback(struct nft_batch *b)
 {
-    struct network_prefix resolver;
     struct nftnl_rule *rule = nft_rule(b, "output");
     nft_meta(rule, NFT_META_OIF, NFT_REG_1);
     nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, &(uint32_t){LOOPBACK_INDEX}, 4);
-    nft_verdict(rule, NF_ACCEPT, NULL);
-    nft_rule_end(b, rule);
-    check(netprefix_parse(SANDBOX_RESOLVER "/32", &resolver));
-    rule = rule_to(b, &resolver);
-    nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, NFT_REG_1);
-    nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, &(uint16_t){htons(53)}, 2);
     nft_verdict(rule, NF_ACCEPT, NULL);
     nft_rule_end(b, rule);
 }
@@ -95,7 +87,7 @@ static int install_filter(const char *netns, const struct network_prefix *closed
     int home;
     nft_batch_init(&b, "build");
     nft_base_chain(&b, "output", "filter", NF_INET_LOCAL_OUT, 0);
-    allow_basics(&b);
+    allow_loopback(&b);
     for (size_t i = 0; i < n; i++)
         refuse(&b, &closed[i]);
     if (refuse_machine(&b, err) < 0 || netns_enter(netns, &home, err) < 0)

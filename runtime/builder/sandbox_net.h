@@ -18,8 +18,9 @@ struct runtime;
 struct sandbox;
 
 /* Link-local, so that it hides no network that a build may reach. */
-#define SANDBOX_RANGE    "169.254.77.0/24"
-#define SANDBOX_RESOLVER "169.254.77.3"
+#define SANDBOX_RANGE "169.254.77.0/24"
+/* The address that slirp4netns gives the build. Its name server (sandbox_dns.h) is there too. */
+#define SANDBOX_RESOLVER "169.254.77.100"
 
 /* Connect the namespace of @box to all but the @n prefixes @closed, this machine's addresses and
  * link-local ones. Closing *@ret_fd disconnects it. */

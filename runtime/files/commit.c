@@ -11,6 +11,8 @@
 #include "runtime/container/freeze.h"
 #include "runtime/files/copy.h"
 #include "runtime/image/format/image_json.h"
+#include "runtime/image/format/platform.h"
+#include "runtime/image/image_helper.h"
 #include "runtime/image/image_store.h"
 
 #include <errno.h>
@@ -28,8 +30,11 @@ enum {
 /* A commit under way. */
 struct work {
     struct runtime *rt;
-    const char *id;
+    const char *id;      /* NULL for an import */
+    const char *archive; /* of an import */
+    struct image_platform platform;
     const struct container_commit *commit;
+    json_t *changes; /* commit->config */
     struct image_listener listener;
     char *ingest;
     struct image_blob layer;
@@ -82,13 +87,37 @@ static int write_layer(struct work *w, int fd, struct err *err)
     return rv;
 }
 
+static int on_helper_line(void *arg, char **words, size_t n, enum image_answer *ret_answer,
+                          struct err *err)
+{
+    (void)arg, (void)words, (void)n;
+    *ret_answer = IMAGE_ANSWER_NONE;
+    return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
+}
+
+static int decompress_archive(struct work *w, int fd, struct err *err)
+{
+    cleanup_free char *room = str_printf("%lld", (long long)image_store_room(w->rt));
+    cleanup_close int archive = open(w->archive, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (archive < 0)
+        return err_set(err, ERR_NOTFOUND, "the archive no longer exists: start again");
+    struct image_helper_job job = {.argv = (const char *[]){"decompress", "-", room, NULL},
+                                   .input_fd = archive,
+                                   .second_fd = fd,
+                                   .label = w->listener.label,
+                                   .progress = w->listener.progress,
+                                   .progress_arg = w->listener.arg,
+                                   .on_line = on_helper_line};
+    return image_helper_run(w->rt, &job, err);
+}
+
 static int make_layer(struct work *w, struct err *err)
 {
     cleanup_free char *path = str_printf("%s/layer", w->ingest);
     cleanup_close int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return err_errno(err, errno, "create %s", path);
-    int rv = write_layer(w, fd, err);
+    int rv = w->id ? write_layer(w, fd, err) : decompress_archive(w, fd, err);
     if (rv == 0)
         rv = hash_file(fd, &w->layer, err);
     if (rv == 0)
@@ -163,6 +192,7 @@ static void change_config(json_t *root, const struct work *w)
         json_object_set_new(config, "User", json_string(c->user));
     set_env(config, c->env);
     set_labels(config, c->labels);
+    json_object_update_recursive(config, w->changes);
     json_object_set_new(root, "created", json_string(now));
     if (c->author)
         json_object_set_new(root, "author", json_string(c->author));
@@ -173,7 +203,7 @@ static void change_config(json_t *root, const struct work *w)
     json_array_append_new(part(rootfs, "diff_ids", json_array()), json_string(w->layer.digest));
     json_array_append_new(part(root, "history", json_array()),
                           json_pack("{s:s, s:s, s:s}", "created", now, "created_by",
-                                    "wherry container commit", "comment",
+                                    w->id ? "wherry container commit" : "", "comment",
                                     str_or_empty(c->message)));
 }
 
@@ -208,23 +238,37 @@ static void set_layer_type(json_t *layer)
     json_object_set_new(layer, "mediaType", json_string(oci));
 }
 
-static int make_documents(struct work *w, const char *base, struct err *err)
+/* The manifest and the config that the new layer goes on top of. */
+static int read_base(const struct work *w, json_t **ret_manifest, json_t **ret_config,
+                     struct err *err)
 {
-    cleanup_buf struct buf old_manifest = BUF_INIT, old_config = BUF_INIT;
-    cleanup_json json_t *root = NULL;
-    cleanup_json json_t *config = NULL;
-    cleanup_json json_t *manifest = NULL;
+    cleanup_buf struct buf manifest = BUF_INIT, config = BUF_INIT;
+    cleanup_record struct container_record record = {0};
     struct image_manifest parsed;
-    int rv = image_store_read(w->rt, base, &old_manifest, err);
-    if (rv < 0 ||
-        (rv = image_manifest_parse(old_manifest.data, old_manifest.len, &parsed, err)) < 0 ||
-        (rv = image_store_read(w->rt, parsed.config.digest, &old_config, err)) < 0 ||
-        (rv = image_json_load("manifest", old_manifest.data, old_manifest.len, &root, err)) < 0 ||
-        (rv = image_json_load("config", old_config.data, old_config.len, &config, err)) < 0)
+    if (!w->id) {
+        *ret_manifest = json_pack("{s[]}", "layers");
+        *ret_config =
+            json_pack("{ss ss ss*}", "os", w->platform.os, "architecture", w->platform.architecture,
+                      "variant", *w->platform.variant ? w->platform.variant : NULL);
+        return 0;
+    }
+    int rv = container_record_load(w->rt, w->id, &record, err);
+    if (rv < 0 || (rv = image_store_read(w->rt, record.image_digest, &manifest, err)) < 0 ||
+        (rv = image_manifest_parse(manifest.data, manifest.len, &parsed, err)) < 0 ||
+        (rv = image_store_read(w->rt, parsed.config.digest, &config, err)) < 0 ||
+        (rv = image_json_load("manifest", manifest.data, manifest.len, ret_manifest, err)) < 0 ||
+        (rv = image_json_load("config", config.data, config.len, ret_config, err)) < 0)
         return rv;
     if (parsed.layers_n >= IMAGE_LAYERS_MAX)
         return err_set(err, ERR_TOOBIG, "the image already has %zu layers (limit %d)",
                        parsed.layers_n, IMAGE_LAYERS_MAX);
+    return 0;
+}
+
+static int make_documents(struct work *w, const json_t *root, json_t *config, struct err *err)
+{
+    cleanup_json json_t *manifest = NULL;
+    int rv;
     change_config(config, w);
     if ((rv = file_document(w, "config", config, &w->config, err)) < 0)
         return rv;
@@ -245,12 +289,13 @@ static int make_documents(struct work *w, const char *base, struct err *err)
 
 static int make_image(struct work *w, const char *name, struct err *err)
 {
-    cleanup_record struct container_record record = {0};
-    int rv = container_record_load(w->rt, w->id, &record, err);
+    cleanup_json json_t *manifest = NULL;
+    cleanup_json json_t *config = NULL;
+    int rv = read_base(w, &manifest, &config, err);
     if (rv == 0)
         rv = make_layer(w, err);
     if (rv == 0)
-        rv = make_documents(w, record.image_digest, err);
+        rv = make_documents(w, manifest, config, err);
     if (rv < 0 || (rv = image_store_begin(w->rt, &w->listener, err)) < 0)
         return rv;
     rv = image_store_install(w->rt, w->manifest.digest, name, true, &w->listener, err);
@@ -258,38 +303,60 @@ static int make_image(struct work *w, const char *name, struct err *err)
     return rv;
 }
 
-int container_commit(struct runtime *rt, const char *id, const struct container_commit *commit,
-                     image_progress_cb progress, void *arg, char ret_digest[72], char **ret_name,
-                     struct err *err)
+static int run(struct work *w, char **ret_name, struct err *err)
 {
     unsigned char raw[8];
     char hex[2 * sizeof(raw) + 1];
     cleanup_free char *name = NULL;
+    cleanup_json json_t *changes = NULL;
+    const char *text = w->commit->config ? w->commit->config : "{}";
+    int rv = image_name_parse(w->commit->name, &name, err);
+    if (rv == 0 && strchr(name, '@'))
+        rv = err_set(err, ERR_INVALID, "%.100s: the name of a new image cannot contain a digest",
+                     name);
+    if (rv < 0 || (rv = image_json_load("config", text, strlen(text), &changes, err)) < 0)
+        return rv;
+    w->changes = changes;
+    random_bytes(raw, sizeof(raw));
+    hex_encode(raw, sizeof(raw), hex);
+    if ((rv = image_store_fetch_begin(w->rt, &w->listener, err)) < 0)
+        return rv;
+    w->ingest = str_printf("%s/images/ingest/load-%s", w->rt->data_dir, hex);
+    if (mkdir(w->ingest, 0700) < 0)
+        rv = err_errno(err, errno, "create directory %s", w->ingest);
+    if (rv == 0)
+        rv = make_image(w, name, err);
+    file_remove_tree(w->ingest, NULL);
+    image_store_fetch_end(w->rt);
+    free(w->ingest);
+    if (rv < 0)
+        return w->id ? err_wrap(err, "commit container %s", w->id) : err_wrap(err, "import");
+    *ret_name = steal(&name);
+    return 0;
+}
+
+int container_commit(struct runtime *rt, const char *id, const struct container_commit *commit,
+                     image_progress_cb progress, void *arg, char ret_digest[72], char **ret_name,
+                     struct err *err)
+{
     struct work w = {.rt = rt,
                      .id = id,
                      .commit = commit,
                      .listener = {.label = id, .progress = progress, .arg = arg}};
-    int rv = image_name_parse(commit->name, &name, err);
-    if (rv == 0 && strchr(name, '@'))
-        rv = err_set(err, ERR_INVALID, "%.100s: the name of a new image cannot contain a digest",
-                     name);
-    if (rv < 0)
-        return rv;
-    random_bytes(raw, sizeof(raw));
-    hex_encode(raw, sizeof(raw), hex);
-    if ((rv = image_store_fetch_begin(rt, &w.listener, err)) < 0)
-        return rv;
-    w.ingest = str_printf("%s/images/ingest/load-%s", rt->data_dir, hex);
-    if (mkdir(w.ingest, 0700) < 0)
-        rv = err_errno(err, errno, "create directory %s", w.ingest);
+    int rv = run(&w, ret_name, err);
     if (rv == 0)
-        rv = make_image(&w, name, err);
-    file_remove_tree(w.ingest, NULL);
-    image_store_fetch_end(rt);
-    free(w.ingest);
-    if (rv < 0)
-        return err_wrap(err, "commit container %s", id);
-    str_fill(ret_digest, IMAGE_DIGEST_SIZE, w.manifest.digest);
-    *ret_name = steal(&name);
-    return 0;
+        str_fill(ret_digest, IMAGE_DIGEST_SIZE, w.manifest.digest);
+    return rv;
+}
+
+int image_import(struct runtime *rt, const char *path, const char *platform,
+                 const struct container_commit *commit, image_progress_cb progress, void *arg,
+                 char **ret_name, struct err *err)
+{
+    struct work w = {.rt = rt,
+                     .archive = path,
+                     .commit = commit,
+                     .listener = {.label = "import", .progress = progress, .arg = arg}};
+    int rv = image_platform_parse(platform, &w.platform, err);
+    return rv < 0 ? rv : run(&w, ret_name, err);
 }

@@ -27,6 +27,7 @@ struct container_commit {
     const char *const *labels; /* likewise */
     const char *working_dir;
     const char *user;
+    const char *config; /* a JSON object that is merged into the config, last */
     bool no_pause;
 };
 
@@ -35,5 +36,11 @@ struct container_commit {
 int container_commit(struct runtime *rt, const char *id, const struct container_commit *commit,
                      image_progress_cb progress, void *arg, char ret_digest[72], char **ret_name,
                      struct err *err);
+
+/* As container_commit(), for an image for @platform ("": this node's) whose only layer is the tar
+ * archive at @path, plain or compressed. */
+int image_import(struct runtime *rt, const char *path, const char *platform,
+                 const struct container_commit *commit, image_progress_cb progress, void *arg,
+                 char **ret_name, struct err *err);
 
 #endif

@@ -24,6 +24,7 @@ void image_release(struct image *image)
 {
     free(image->name);
     free(image->digest);
+    free(image->config_digest);
     image_strings_free(image->entrypoint);
     image_strings_free(image->cmd);
     image_strings_free(image->env);
@@ -133,6 +134,7 @@ static void take_row(struct index_image *row, struct image *image)
 {
     image->name = row->name ? row->name : str_copy(row->digest);
     image->digest = str_copy(row->digest);
+    image->config_digest = str_copy(row->config);
     image->size_bytes = row->size_bytes;
     image->created_ms = row->created_ms;
     image->used_ms = row->used_ms;

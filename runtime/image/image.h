@@ -25,8 +25,9 @@ struct runtime;
 
 /* What the index and the image's config say (OCI image specification, config.md). */
 struct image {
-    char *name;         /* as listed, normalized: "docker.io/library/nginx:1.2" */
-    char *digest;       /* of the manifest, "sha256:HEX": the identity of the bits */
+    char *name;   /* as listed, normalized: "docker.io/library/nginx:1.2" */
+    char *digest; /* of the manifest, "sha256:HEX": the identity of the bits */
+    char *config_digest;
     int64_t size_bytes; /* of config and compressed layers */
     int64_t created_ms; /* when it came to this machine, wall clock */
     int64_t used_ms;    /* when it came, or a container was last made from it or removed */
@@ -63,8 +64,9 @@ int image_name_parse(const char *ref, char **ret_name, struct err *err);
  * does not have it whole. */
 int image_find(struct runtime *rt, const char *ref, struct image *ret_image, struct err *err);
 
-/* As image_find for @ref of a person, who may also give the first digits of a digest; without what
- * the config says, and whether it is whole or not. ERR_INVALID when several digests begin so. */
+/* As image_find for @ref of a person, who may also give the config's digest, or the first digits
+ * of a digest; without what the config says, and whether it is whole or not. ERR_INVALID when
+ * several digests begin so. */
 int image_lookup(struct runtime *rt, const char *ref, struct image *ret_image, struct err *err);
 
 /* All images by name, then those that have none any more (name ""), without what their configs say.

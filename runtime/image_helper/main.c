@@ -6,12 +6,14 @@
  *     wherry-image push FOLDER MAX-BYTES NAME        the blobs of FOLDER to a registry
  *     wherry-image resolve FOLDER MAX-BYTES NAME     what the name stands for
  *     wherry-image archs   FOLDER MAX-BYTES NAME     the architectures that it is for
+ *     wherry-image manifests FOLDER MAX-BYTES NAME   the same, with the manifest of each
  *     wherry-image moved|tags FOLDER MAX-BYTES NAME  is there a newer one: newer_tags.h
  *     wherry-image check FOLDER MAX-BYTES REGISTRY   does it let us in
  *     wherry-image request - MAX-BYTES               for the daemon: request.h
  *     wherry-image load FOLDER MAX-BYTES             the archive at descriptor 3 to FOLDER
  *     wherry-image unpack FOLDER MAX-BYTES DIGEST SIZE DIFF-ID MAX-ENTRIES TOO-BIG
  *                                the layer at descriptor 3 to FOLDER; TOO-BIG is said of more bytes
+ *     wherry-image decompress - MAX-BYTES            the file at 3 to that at 4
  *     wherry-image unfold - MAX-BYTES PLACE          a window of the file at 3 to that at 4,
  *     wherry-image fold - MAX-BYTES                  and back: base/delta/gzip_tokens.h
  *
@@ -24,6 +26,10 @@
  *     wherry-image tar-fill …      the same with owners, and PATH takes what it says of its root
  *     wherry-image tar-layer …     the tree to a layer of an image
  *
+ * Inside a build's sandbox, which confines them (step_bundle.h):
+ *
+ *     wherry-image prepare-step|clean-step
+ *
  * Those that speak with registries have their settings (settings.h) at descriptor 3.
  *
  * What it says and hears is in report.h, what it gives up first in confine.h.
@@ -34,12 +40,14 @@
 #include "runtime/image/format/compat32.h"
 #include "runtime/image_helper/common/confine.h"
 #include "runtime/image_helper/common/report.h"
+#include "runtime/image_helper/common/stream.h"
 #include "runtime/image_helper/registry/ask.h"
 #include "runtime/image_helper/registry/newer_tags.h"
 #include "runtime/image_helper/registry/pull.h"
 #include "runtime/image_helper/registry/push.h"
 #include "runtime/image_helper/registry/settings.h"
 #include "runtime/image_helper/request.h"
+#include "runtime/image_helper/step_bundle.h"
 #include "runtime/image_helper/unpack/layer.h"
 #include "runtime/image_helper/unpack/load.h"
 #include "runtime/image_helper/unpack/tarball.h"
@@ -47,6 +55,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -131,6 +140,11 @@ static int run_resolve(char **argv, int64_t max_bytes, struct err *err)
 static int run_archs(char **argv, int64_t max_bytes, struct err *err)
 {
     return run_online(argv, max_bytes, true, resolve_architectures, err);
+}
+
+static int run_manifests(char **argv, int64_t max_bytes, struct err *err)
+{
+    return run_online(argv, max_bytes, true, resolve_manifests, err);
 }
 
 static int run_moved(char **argv, int64_t max_bytes, struct err *err)
@@ -233,6 +247,33 @@ static int run_tokens(char **argv, int64_t max_bytes, struct err *err)
     return rv < 0 ? err_errno(err, -rv, "write blob range") : 0;
 }
 
+static int write_output(void *arg, const void *data, size_t len, struct err *err)
+{
+    (void)arg;
+    int rv = fd_write_all(OUTPUT_FD, data, len);
+    return rv < 0 ? err_errno(err, -rv, "write the layer") : 0;
+}
+
+static void on_decompressed(void *arg, int64_t bytes)
+{
+    report_progress(bytes, *(const int64_t *)arg);
+}
+
+static int run_decompress(char **argv, int64_t max_bytes, struct err *err)
+{
+    struct stream *stream = NULL;
+    struct stat st;
+    int64_t size = fstat(INPUT_FD, &st) == 0 ? st.st_size : 0;
+    (void)argv;
+    int rv = confine_enter(&(struct confine){.max_file_bytes = max_bytes, .keep_fds = 1}, err);
+    if (rv < 0 || (rv = stream_open(INPUT_FD, max_bytes, &stream, err)) < 0)
+        return rv;
+    stream_on_progress(stream, on_decompressed, &size);
+    rv = stream_copy(stream, write_output, NULL, err);
+    stream_free(stream);
+    return rv;
+}
+
 static int look(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
     (void)max_bytes;
@@ -300,12 +341,26 @@ static const struct mode {
     int argc;
     int (*run)(char **argv, int64_t max_bytes, struct err *err);
 } modes[] = {
-    {"pull", 5, run_pull},        {"push", 5, run_push},         {"resolve", 5, run_resolve},
-    {"check", 5, run_check},      {"load", 4, run_load},         {"unpack", 9, run_unpack},
-    {"tar-look", 8, run_tarball}, {"tar-out", 8, run_tarball},   {"tar-in", 8, run_tarball},
-    {"tar-fill", 8, run_tarball}, {"tar-layer", 8, run_tarball}, {"request", 4, run_request},
-    {"moved", 5, run_moved},      {"tags", 5, run_tags},         {"archs", 5, run_archs},
-    {"unfold", 5, run_tokens},    {"fold", 4, run_tokens},       {"created", 5, run_created},
+    {"pull", 5, run_pull},
+    {"push", 5, run_push},
+    {"resolve", 5, run_resolve},
+    {"check", 5, run_check},
+    {"load", 4, run_load},
+    {"unpack", 9, run_unpack},
+    {"tar-look", 8, run_tarball},
+    {"tar-out", 8, run_tarball},
+    {"tar-in", 8, run_tarball},
+    {"tar-fill", 8, run_tarball},
+    {"tar-layer", 8, run_tarball},
+    {"request", 4, run_request},
+    {"moved", 5, run_moved},
+    {"tags", 5, run_tags},
+    {"archs", 5, run_archs},
+    {"unfold", 5, run_tokens},
+    {"fold", 4, run_tokens},
+    {"created", 5, run_created},
+    {"decompress", 4, run_decompress},
+    {"manifests", 5, run_manifests},
 };
 
 enum {
@@ -321,6 +376,12 @@ int main(int argc, char **argv)
 {
     struct err err = {0};
     int64_t max_bytes;
+    if (argc == 2 && (str_equal(argv[1], "prepare-step") || str_equal(argv[1], "clean-step"))) {
+        int rv = *argv[1] == 'p' ? step_bundle_prepare(&err) : step_bundle_clean(&err);
+        if (rv < 0)
+            fprintf(stderr, "%s\n", err.msg);
+        return rv < 0;
+    }
     for (size_t i = 0; i < ARRAY_SIZE(modes); i++) {
         if (!fits(&modes[i], argc) || strcmp(argv[1], modes[i].name) != 0)
             continue;

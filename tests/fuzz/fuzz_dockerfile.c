@@ -19,7 +19,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     check(file.stages[file.stages_n - 1].end == (int64_t)file.steps_n);
-    for (size_t i = 0; i < file.steps_n; i++)
-        dockerfile_declare(&file, &recipe, &file.steps[i], &scope);
+    for (size_t i = 0; i < file.steps_n; i++) {
+        cleanup_of(build_scope) struct build_scope ports = {0};
+        dockerfile_declare(&file, &recipe, &file.steps[i], &scope, &err);
+        dockerfile_add_ports(&file.steps[i], &scope, &ports, &err);
+        dockerfile_chmod(file.steps[i].rest, &(mode_t){0});
+    }
     return 0;
 }

@@ -1,81 +1,89 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `docker commit`. */
-#include "base/dockerfile/dockerfile.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
+#include "node/docker/container/container.h"
 #include "node/docker/image/catalog.h"
+#include "node/docker/image/changes.h"
+#include "store/level.h"
 
-static void add_pairs(json_t *config, const char *key, const struct build_scope *scope)
+enum {
+    CONFIG_LEVEL = 10, /* of container_commit_request.config */
+};
+
+/* What that field carries; the other settings have fields of their own. */
+static const char *const config_keys[] = {"ExposedPorts", "Volumes", "Healthcheck", "StopSignal",
+                                          "OnBuild"};
+
+static bool is_set(const json_t *value)
 {
-    for (size_t i = 0; i < scope->pairs_n; i++)
-        json_array_append_new(
-            json_object_get(config, key),
-            json_sprintf("%s=%s", scope->pairs[i].key, str_or_empty(scope->pairs[i].value)));
+    return json_object_size(value) > 0 || json_array_size(value) > 0 ||
+           json_string_length(value) > 0 || json_integer_value(value) != 0;
 }
 
-static int apply_step(const struct dockerfile *file, const struct instruction *step, json_t *config,
-                      struct err *err)
+/* Copy the config_keys that @from sets to @to. In a health check, 0 means the image's value. */
+static void copy_config(const json_t *from, json_t *to)
 {
-    const char *word = step->keyword;
-    if (str_equal(word, "CMD") || str_equal(word, "ENTRYPOINT")) {
-        json_auto_t *list = json_loads(step->rest, 0, NULL);
-        json_object_set_new(config, word,
-                            json_is_array(list)
-                                ? json_incref(list)
-                                : json_pack("[sso]", "/bin/sh", "-c", docker_text(step->rest)));
-    } else if (str_equal(word, "USER") || str_equal(word, "WORKDIR")) {
-        json_object_set_new(config, word, docker_text(step->rest));
-    } else if ((str_equal(word, "ENV") || str_equal(word, "LABEL")) && !strchr(step->rest, '$')) {
-        cleanup_of(build_scope) struct build_scope scope = {0};
-        dockerfile_declare(file, &(struct recipe){0}, step, &scope);
-        add_pairs(config, word, &scope);
-    } else {
-        return err_set(err, ERR_UNSUPPORTED,
-                       "commit can only change CMD, ENTRYPOINT, USER, WORKDIR, and ENV and LABEL "
-                       "without variables: use a Dockerfile for %s",
-                       word);
-    }
-    return 0;
+    json_auto_t *copy = json_object();
+    for (size_t i = 0; i < ARRAY_SIZE(config_keys); i++)
+        if (is_set(docker_get(from, config_keys[i])))
+            json_object_set_new(copy, config_keys[i],
+                                json_deep_copy(docker_get(from, config_keys[i])));
+    json_t *health = docker_get(copy, "Healthcheck"), *value;
+    const char *key;
+    void *next;
+    json_object_foreach_safe(health, next, key, value) if (!is_set(value))
+        json_object_del(health, key);
+    if (!is_set(health))
+        json_object_del(copy, "Healthcheck");
+    json_object_update_recursive(to, copy);
 }
 
-static int apply_changes(const struct docker_request *q, json_t *config, struct err *err)
+/* The container's own settings, then those of the request's body. */
+static json_t *config_of(const struct docker_request *q, bool whole)
 {
-    cleanup_of(dockerfile) struct dockerfile file = {0};
-    cleanup_buf struct buf text = BUF_INIT;
-    const char *key, *value;
-    for (size_t i = 0; (key = http_query_at(q->http, i, &value)); i++)
-        if (str_equal(key, "changes") && *value)
-            buf_printf(&text, "%s\n", value);
-    int rv = text.len ? dockerfile_parse("--change", text.data, &file, err) : 0;
-    for (size_t i = 0; rv == 0 && i < file.steps_n; i++)
-        rv = apply_step(&file, &file.steps[i], config, err);
-    return rv;
-}
-
-/* The container's own settings, then those of the request's body, by a Dockerfile's keywords. */
-static json_t *config_of(const struct docker_request *q)
-{
-    static const char *const keys[][2] = {
-        {"CMD", "Cmd"}, {"ENTRYPOINT", "Entrypoint"}, {"USER", "User"}, {"WORKDIR", "WorkingDir"}};
+    static const char *const keys[] = {"Cmd", "Entrypoint", "User", "WorkingDir"};
     const struct spec *spec = &q->container->spec;
-    cleanup_of(build_scope) struct build_scope labels = {0};
+    json_auto_t *shown = docker_config_show(spec);
+    json_t *labels = json_object();
     json_t *config = json_pack(
-        "{so s[] so so}", "ENV", docker_strings(spec->environment, spec->environment_n), "LABEL",
-        "USER", docker_text(spec->user), "WORKDIR", docker_text(spec->working_dir));
+        "{so so so so}", "Env", docker_strings(spec->environment, spec->environment_n), "Labels",
+        labels, "User", docker_text(spec->user), "WorkingDir", docker_text(spec->working_dir));
+    for (size_t i = 0; i < spec->labels_n; i++)
+        if (!str_starts(spec->labels[i].key, "wherry."))
+            json_object_set_new(labels, spec->labels[i].key, docker_text(spec->labels[i].value));
     if (spec->entrypoint_n > 0)
-        json_object_set_new(config, "ENTRYPOINT",
+        json_object_set_new(config, "Entrypoint",
                             docker_strings(spec->entrypoint, spec->entrypoint_n));
     if (spec->command_n > 0 || spec->entrypoint_n > 0)
-        json_object_set_new(config, "CMD", docker_strings(spec->command, spec->command_n));
+        json_object_set_new(config, "Cmd", docker_strings(spec->command, spec->command_n));
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        json_t *value = docker_get(q->body, keys[i][1]);
+        json_t *value = docker_get(q->body, keys[i]);
         if (json_is_array(value) || json_string_length(value) > 0)
-            json_object_set(config, keys[i][0], value);
+            json_object_set(config, keys[i], value);
     }
-    json_array_extend(json_object_get(config, "ENV"), docker_get(q->body, "Env"));
-    docker_read_pairs(docker_get(q->body, "Labels"), &labels.pairs, &labels.pairs_n);
-    add_pairs(config, "LABEL", &labels);
+    json_array_extend(json_object_get(config, "Env"), docker_get(q->body, "Env"));
+    json_object_update(labels, docker_get(q->body, "Labels"));
+    if (whole) {
+        copy_config(shown, config);
+        copy_config(q->body, config);
+    }
     return config;
+}
+
+static void read_config(json_t *config, struct container_commit_request *r)
+{
+    json_auto_t *rest = json_object();
+    const char *key;
+    json_t *value;
+    docker_read_strings(docker_get(config, "Entrypoint"), &r->entrypoint, &r->entrypoint_n);
+    docker_read_strings(docker_get(config, "Cmd"), &r->command, &r->command_n);
+    docker_read_strings(docker_get(config, "Env"), &r->env, &r->env_n);
+    json_object_foreach (docker_get(config, "Labels"), key, value)
+        LIST_ADD(r->labels) = str_printf("%s=%s", key, str_or_empty(json_string_value(value)));
+    for (size_t i = 0; i < ARRAY_SIZE(config_keys); i++)
+        json_object_set(rest, config_keys[i], docker_get(config, config_keys[i]));
+    r->config = is_set(rest) ? json_dumps(rest, JSON_COMPACT) : NULL;
 }
 
 static void answer(struct docker_request *q)
@@ -92,9 +100,10 @@ static void committed(struct docker_request *q)
 static void commit_found(struct docker_request *q)
 {
     struct docker_catalog *c = q->state;
-    json_auto_t *config = config_of(q);
+    bool whole = store_level(q->daemon->store) >= CONFIG_LEVEL;
+    json_auto_t *config = config_of(q, whole);
     struct err err;
-    if (apply_changes(q, config, &err) < 0)
+    if (docker_apply_changes(q, config, &err) < 0)
         return docker_fail(q, &err);
     cleanup_of(container_commit_request) struct container_commit_request r = {
         .node = str_copy(q->container->node),
@@ -103,14 +112,15 @@ static void commit_found(struct docker_request *q)
         .author = str_copy(docker_query(q, "author")),
         .message = str_copy(docker_query(q, "comment")),
         .no_pause = *docker_query(q, "pause") && !docker_flag(q, "pause"),
-        .entrypoint_set = docker_get(config, "ENTRYPOINT") != NULL,
-        .command_set = docker_get(config, "CMD") != NULL,
-        .working_dir = str_copy(docker_string(config, "WORKDIR")),
-        .user = str_copy(docker_string(config, "USER"))};
-    docker_read_strings(docker_get(config, "ENTRYPOINT"), &r.entrypoint, &r.entrypoint_n);
-    docker_read_strings(docker_get(config, "CMD"), &r.command, &r.command_n);
-    docker_read_strings(docker_get(config, "ENV"), &r.env, &r.env_n);
-    docker_read_strings(docker_get(config, "LABEL"), &r.labels, &r.labels_n);
+        .entrypoint_set = docker_get(config, "Entrypoint") != NULL,
+        .command_set = docker_get(config, "Cmd") != NULL,
+        .working_dir = str_copy(docker_string(config, "WorkingDir")),
+        .user = str_copy(docker_string(config, "User"))};
+    read_config(config, &r);
+    if (r.config && !whole)
+        return docker_refuse(q, 501,
+                             "changing EXPOSE, VOLUME, HEALTHCHECK, STOPSIGNAL or ONBUILD requires "
+                             "version 0.10 on all nodes: run 'wherry upgrade'");
     str_fill(c->transfer.node, sizeof(c->transfer.node), r.node);
     docker_container_job(q, "container.commit", &r, committed);
 }

@@ -2,6 +2,7 @@
 /* `docker build`, in the protocol from before BuildKit, on the member that suits best. */
 #include "node/docker/common/events.h"
 #include "node/docker/common/routes.h"
+#include "node/docker/image/buildkit.h"
 #include "node/docker/image/catalog.h"
 #include "node/docker/image/registries.h"
 
@@ -9,8 +10,7 @@
 
 static void no_buildkit(struct docker_request *q)
 {
-    docker_refuse(q, 501,
-                  "BuildKit is not supported: build with DOCKER_BUILDKIT=0, or use 'wherry build'");
+    docker_refuse(q, 501, DOCKER_NO_BUILDKIT);
 }
 
 static json_t *json_query(const struct docker_request *q, const char *name)
@@ -42,11 +42,17 @@ static bool read_map(const struct docker_request *q, const char *name, struct pa
     return json_is_object(map) || json_is_null(map);
 }
 
+static bool is_default_network(const char *name)
+{
+    return !*name || str_equal(name, "default") || str_equal(name, "bridge");
+}
+
 static int read_order(const struct docker_request *q, struct build_order *order, struct err *err)
 {
     const struct docker_catalog *c = q->state;
     const char *file = docker_query(q, "dockerfile"), *network = docker_query(q, "networkmode");
     json_auto_t *cache_from = json_query(q, "cachefrom");
+    json_auto_t *outputs = json_query(q, "outputs");
     struct recipe *recipe = &order->recipe;
     *order =
         (struct build_order){.stack = str_copy(STACK),
@@ -72,6 +78,14 @@ static int read_order(const struct docker_request *q, struct build_order *order,
         return err_set(err, ERR_UNSUPPORTED,
                        "remote build contexts are not supported: download the context and build "
                        "from the directory");
+    if (!is_default_network(network) && !recipe->no_network && !str_equal(network, "host"))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "a build cannot join network %.60s: builds are isolated from the cluster "
+                       "and reach only external networks; remove --network",
+                       network);
+    if (json_array_size(outputs) > 0)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "--output is not supported: build an image, then use 'docker cp'");
     if (docker_flag(q, "squash"))
         return err_set(err, ERR_UNSUPPORTED,
                        "--squash is not supported: copy the files into a final build stage");
@@ -137,6 +151,25 @@ static void ask_lines(void *arg)
         docker_call(q, "build.read", &request, on_lines, c);
 }
 
+static void warn_of_ignored(struct docker_request *q)
+{
+    static const char *const options[][2] = {{"cpushares", "--cpu-shares"},
+                                             {"cpuquota", "--cpu-quota"},
+                                             {"cpuperiod", "--cpu-period"},
+                                             {"cpusetcpus", "--cpuset-cpus"},
+                                             {"cpusetmems", "--cpuset-mems"},
+                                             {"memswap", "--memory-swap"},
+                                             {"cgroupparent", "--cgroup-parent"},
+                                             {"securityopt", "--security-opt"},
+                                             {"ulimits", "--ulimit"}};
+    for (size_t i = 0; i < ARRAY_SIZE(options); i++) {
+        const char *value = docker_query(q, options[i][0]);
+        if (*value && !str_equal(value, "0") && !str_equal(value, "null") &&
+            !str_equal(value, "[]"))
+            say(q, json_sprintf("warning: %s is ignored in builds\n", options[i][1]));
+    }
+}
+
 static void on_started(struct docker_request *q, const struct err *err, const void *reply,
                        void *arg)
 {
@@ -148,9 +181,11 @@ static void on_started(struct docker_request *q, const struct err *err, const vo
     if (!docker_watch(q, &(struct http_events){.on_room = ask_lines}))
         return;
     bool host = str_equal(docker_query(q, "networkmode"), "host");
-    if (!docker_flag(q, "q"))
+    if (!docker_flag(q, "q")) {
         say(q, json_sprintf("Building on %s%s\n", c->transfer.node,
                             host ? ", in an isolated network instead of the host network" : ""));
+        warn_of_ignored(q);
+    }
     ask_lines(q);
 }
 
@@ -231,6 +266,6 @@ const struct docker_route docker_build_routes[] = {
     {"POST", "/build/prune", prune, "image.prune", 0},
     {"POST", "/build/cancel", no_buildkit, "cluster.status", 0},
     {"POST", "/session", no_buildkit, "cluster.status", 0},
-    {"POST", "/grpc", no_buildkit, "cluster.status", 0},
+    {"POST", "/grpc", docker_refuse_grpc, "cluster.status", 0},
     {0},
 };

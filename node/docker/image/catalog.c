@@ -71,6 +71,7 @@ static void on_list(struct docker_request *q, const struct err *err, const void 
         struct image_copy copy = {.node = node, .info = *info};
         copy.info.name = str_copy(str_or_empty(info->name));
         copy.info.digest = str_copy(info->digest);
+        copy.info.config_digest = str_copy(info->config_digest);
         LIST_ADD(c->copies) = copy;
     }
     if (--c->asked == 0)
@@ -148,6 +149,24 @@ static bool is_better(const struct docker_catalog *c, const struct image_copy *a
     return a->info.created_ms > b->info.created_ms;
 }
 
+/* Docker's classic store uses the digest of the config as the id, and its archives and buildx
+ * pass that on. NULL if no image matches, or several do. */
+static struct image_copy *find_by_config(const struct docker_catalog *c, const char *digits)
+{
+    cleanup_free char *prefix = str_printf("sha256:%s", digits);
+    struct image_copy *found = NULL;
+    for (size_t i = 0; i < c->copies_n && strlen(digits) >= ID_DIGITS_MIN; i++) {
+        struct image_copy *copy = &c->copies[i];
+        if (!str_starts(str_or_empty(copy->info.config_digest), prefix))
+            continue;
+        if (found && !str_equal(found->info.config_digest, copy->info.config_digest))
+            return NULL;
+        if (is_better(c, copy, found))
+            found = copy;
+    }
+    return found;
+}
+
 struct image_copy *docker_catalog_find(struct docker_request *q, const char *text)
 {
     const struct docker_catalog *c = q->state;
@@ -170,6 +189,8 @@ struct image_copy *docker_catalog_find(struct docker_request *q, const char *tex
         if (is_better(c, copy, numbered))
             numbered = copy;
     }
+    if (!numbered && !pinned)
+        numbered = find_by_config(c, digits);
     if (named || (numbered && !several))
         return named ? named : numbered;
     if (several)

@@ -160,6 +160,27 @@ static json_t *words_of(char *const *words, size_t n)
     return n ? docker_strings(words, n) : json_null();
 }
 
+json_t *docker_image_healthcheck(const struct image_record *image)
+{
+    const struct image_health_record *h = &image->health;
+    const struct {
+        const char *key;
+        int64_t value, unit;
+    } numbers[] = {{"Interval", h->interval_ms, DOCKER_SECOND_NS / 1000},
+                   {"Timeout", h->timeout_ms, DOCKER_SECOND_NS / 1000},
+                   {"StartPeriod", h->start_period_ms, DOCKER_SECOND_NS / 1000},
+                   {"StartInterval", h->start_interval_ms, DOCKER_SECOND_NS / 1000},
+                   {"Retries", h->retries, 1}};
+    if (h->test_n == 0)
+        return NULL;
+    json_t *json = json_pack("{so}", "Test", docker_strings(h->test, h->test_n));
+    for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+        if (numbers[i].value > 0 && numbers[i].value <= INT64_MAX / numbers[i].unit)
+            json_object_set_new(json, numbers[i].key,
+                                json_integer(numbers[i].value * numbers[i].unit));
+    return json;
+}
+
 static json_t *details_of(const struct docker_request *q, const struct image_record *r)
 {
     json_t *layers = json_array();
@@ -171,6 +192,8 @@ static json_t *details_of(const struct docker_request *q, const struct image_rec
                                docker_text(r->working_dir), "Labels", labels_of(r), "ExposedPorts",
                                set_of(r->exposed, r->exposed_n), "Volumes",
                                set_of(r->volumes, r->volumes_n), "StopSignal", r->stop_signal);
+    if (r->health.test_n > 0)
+        json_object_set_new(config, "Healthcheck", docker_image_healthcheck(r));
     json_t *image = json_pack(
         "{ss so so ss so so so so so ss* so sI sI s{ss s{}} s{ss so} s{so}}", "Id", r->digest,
         "RepoTags", docker_catalog_names(q->state, r->digest, true), "RepoDigests",

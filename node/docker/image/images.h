@@ -11,4 +11,7 @@
  * @q was refused. */
 json_t *docker_images_of(struct docker_request *q);
 
+/* Config.Healthcheck of @image, or NULL if it has none. The caller owns it. */
+json_t *docker_image_healthcheck(const struct image_record *image);
+
 #endif

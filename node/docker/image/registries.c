@@ -8,6 +8,7 @@
 #include "node/docker/common/events.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/image/catalog.h"
+#include "node/docker/image/import.h"
 #include "runtime/common/registry.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/image.h"
@@ -107,9 +108,7 @@ static void pull_listed(struct docker_request *q)
 static void pull(struct docker_request *q)
 {
     if (*docker_query(q, "fromSrc"))
-        return docker_refuse(q, 501,
-                             "importing a file system is not supported: build a Dockerfile with "
-                             "'FROM scratch' and 'ADD root.tar /'");
+        return docker_import(q);
     docker_catalog_new(q)->shows_progress = true;
     if (docker_catalog_name(q, docker_query(q, "fromImage"), docker_query(q, "tag")) &&
         docker_watch(q, NULL))

@@ -144,6 +144,7 @@ static void read_image(sqlite3_stmt *st, struct index_image *image)
     if (sqlite3_column_type(st, 0) != SQLITE_NULL)
         image->name = str_copy(index_text(st, 0));
     str_fill(image->digest, sizeof(image->digest), index_text(st, 1));
+    str_fill(image->config, sizeof(image->config), index_text(st, 10));
 }
 
 /* What read_image() reads behind the name, of manifest m which came at the time @at. */
@@ -153,7 +154,7 @@ static void read_image(sqlite3_stmt *st, struct index_image *image)
     " EXISTS(SELECT 1 FROM manifest_layer ml LEFT JOIN layer l USING(chain_id)"                    \
     "  WHERE ml.digest=m.digest AND (l.number IS NULL OR l.damaged)),"                             \
     " EXISTS(SELECT 1 FROM name u WHERE u.digest=m.digest AND u.name NOT LIKE '%@sha256:%'),"      \
-    " EXISTS(SELECT 1 FROM name u WHERE u.digest=m.digest AND u.loaded)"
+    " EXISTS(SELECT 1 FROM name u WHERE u.digest=m.digest AND u.loaded), m.config"
 #define MIN_NAME "(SELECT min(name) FROM name WHERE digest=m.digest)"
 
 int index_name_find(struct index *index, const char *name, struct index_image *ret_image,
@@ -233,11 +234,13 @@ int index_prefix(struct index *index, const char *digits, struct index_image **r
     LOCK_INDEX(index);
     cleanup_stmt sqlite3_stmt *st = NULL;
     cleanup_free char *pattern = str_printf("sha256:%s*", digits);
-    int rv = index_prepare(index, &st, err,
-                           "SELECT " MIN_NAME
-                           ", " COLUMNS("m.created_ms") " FROM manifest m"
-                                                        " WHERE m.digest GLOB ? ORDER BY m.digest",
-                           "s", pattern);
+    /* Manifests with the same config are the same image, with layers compressed differently. */
+    static const char query[] = "SELECT " MIN_NAME ", " COLUMNS(
+        "m.created_ms") " FROM manifest m WHERE m.digest GLOB ?1 OR (m.config GLOB ?1"
+                        " AND m.digest=(SELECT min(digest) FROM manifest WHERE config=m.config)"
+                        " AND NOT EXISTS(SELECT 1 FROM manifest WHERE digest GLOB ?1)) ORDER BY "
+                        "m.digest";
+    int rv = index_prepare(index, &st, err, query, "s", pattern);
     return rv < 0 ? rv : read_images(index, st, ret_images, ret_n, err);
 }
 

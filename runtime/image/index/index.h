@@ -39,6 +39,7 @@ enum {
 struct index_image {
     char *name;
     char digest[INDEX_DIGEST_SIZE];
+    char config[INDEX_DIGEST_SIZE];
     int64_t size_bytes;
     int64_t created_ms;
     int64_t used_ms; /* a container was last made from it or removed, or it was fetched */
@@ -119,7 +120,8 @@ int index_name_find(struct index *index, const char *name, struct index_image *r
 int index_manifest_find(struct index *index, const char *digest, struct index_image *ret_image,
                         struct err *err);
 
-/* Manifests whose digest begins with "sha256:" and the hexadecimal @digits. */
+/* Manifests whose digest begins with "sha256:" and the hexadecimal @digits; if there is none,
+ * one manifest for each config whose digest does. */
 int index_prefix(struct index *index, const char *digits, struct index_image **ret_images,
                  size_t *ret_n, struct err *err);
 

@@ -22,4 +22,8 @@ int ask_entry(const struct settings *settings, const char *name, int folder_fd, 
 int resolve_architectures(const struct settings *settings, const char *name, int folder_fd,
                           int64_t max_bytes, struct err *err);
 
+/* Likewise, but each as a line "manifest ARCHITECTURE@DIGEST". */
+int resolve_manifests(const struct settings *settings, const char *name, int folder_fd,
+                      int64_t max_bytes, struct err *err);
+
 #endif

@@ -8,7 +8,14 @@
 #include "runtime/image_helper/registry/document.h"
 #include "runtime/image_helper/registry/registry.h"
 
-static int report_index(const struct buf *content, struct err *err)
+/* With @digests, say which manifest it is too. */
+static void report_one(const char *architecture, const char *digest, bool digests)
+{
+    cleanup_free char *both = str_printf("%s@%s", architecture, digest);
+    report_path(digests ? "manifest" : "architecture", digests ? both : architecture);
+}
+
+static int report_index(const struct buf *content, bool digests, struct err *err)
 {
     struct image_index index;
     bool all_say = true; /* an entry without a platform may be for any machine */
@@ -19,12 +26,13 @@ static int report_index(const struct buf *content, struct err *err)
         all_say = all_say && (*index.entries[i].architecture || index.entries[i].attestation);
     for (size_t i = 0; i < index.n && all_say; i++)
         if (!index.entries[i].attestation && str_equal(index.entries[i].os, "linux"))
-            report_path("architecture", index.entries[i].architecture);
+            report_one(index.entries[i].architecture, index.entries[i].blob.digest, digests);
     image_index_release(&index);
     return 0;
 }
 
-static int report_manifest(struct registry *registry, const struct buf *content, struct err *err)
+static int report_manifest(struct registry *registry, const struct buf *content, const char *digest,
+                           bool digests, struct err *err)
 {
     struct image_manifest manifest;
     cleanup_buf struct buf config = BUF_INIT;
@@ -36,12 +44,13 @@ static int report_manifest(struct registry *registry, const struct buf *content,
         return rv;
     const char *architecture = json_string_value(json_object_get(root, "architecture"));
     if (*str_or_empty(architecture))
-        report_path("architecture", architecture);
+        report_one(architecture, digest, digests);
     json_decref(root);
     return 0;
 }
 
-static int report_document(struct registry *registry, const char *digest, struct err *err)
+static int report_document(struct registry *registry, const char *digest, bool digests,
+                           struct err *err)
 {
     cleanup_buf struct buf content = BUF_INIT;
     char found[IMAGE_DIGEST_SIZE];
@@ -50,25 +59,36 @@ static int report_document(struct registry *registry, const char *digest, struct
     if (rv < 0 ||
         (rv = image_document_kind(str_or_empty(content.data), content.len, &kind, err)) < 0)
         return rv;
-    return kind == IMAGE_DOCUMENT_INDEX ? report_index(&content, err)
-                                        : report_manifest(registry, &content, err);
+    return kind == IMAGE_DOCUMENT_INDEX ? report_index(&content, digests, err)
+                                        : report_manifest(registry, &content, digest, digests, err);
 }
 
-int resolve_architectures(const struct settings *settings, const char *name, int folder_fd,
-                          int64_t max_bytes, struct err *err)
+static int resolve(const struct settings *settings, const char *name, bool digests, struct err *err)
 {
     struct image_ref ref;
     struct registry *registry = NULL;
     int rv = image_ref_parse(name, &ref, err);
-    (void)folder_fd;
-    (void)max_bytes;
     if (rv < 0)
         return rv;
     struct registries *set = registries_new(settings, &ref, "pull");
     rv = registry_new(set, &registry, err);
     if (rv == 0)
-        rv = report_document(registry, ref.digest, err);
+        rv = report_document(registry, ref.digest, digests, err);
     registry_free(registry);
     registries_free(set);
     return rv;
+}
+
+int resolve_architectures(const struct settings *settings, const char *name, int folder_fd,
+                          int64_t max_bytes, struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return resolve(settings, name, false, err);
+}
+
+int resolve_manifests(const struct settings *settings, const char *name, int folder_fd,
+                      int64_t max_bytes, struct err *err)
+{
+    (void)folder_fd, (void)max_bytes;
+    return resolve(settings, name, true, err);
 }

@@ -207,8 +207,10 @@ static int write_content(struct archive *archive, int fd, int64_t size, const ch
         int failed = write_block(fd, data, n, offset);
         if (failed < 0)
             return err_errno(err, -failed, "write '%.100s'", path);
+        if (offset + (int64_t)n == size) /* the padding may be missing: see tarball.c */
+            break;
     }
-    if (rv != ARCHIVE_EOF)
+    if (rv != ARCHIVE_OK && rv != ARCHIVE_EOF)
         return archive_err(archive, "read layer", err);
     if (ftruncate(fd, size) < 0)
         return err_errno(err, errno, "write '%.100s'", path);

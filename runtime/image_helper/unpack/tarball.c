@@ -304,16 +304,31 @@ static int unpack_entry(struct unpack *u, struct archive_entry *entry, struct er
     return entry_make(&u->tree, u->archive, entry, parent, base, path, &u->left, err);
 }
 
+/* Docker's client stops right after the last file's content when it adds a Dockerfile to a build
+ * context, and Go reads such an archive. @content_end is where that content ended. */
+static bool lacks_only_padding(struct archive *archive, int64_t content_end)
+{
+    enum {
+        BLOCK_BYTES = 512,
+    };
+    return content_end % BLOCK_BYTES != 0 &&
+           archive_filter_bytes(archive, 0) / BLOCK_BYTES == content_end / BLOCK_BYTES;
+}
+
 static int unpack_all(struct unpack *u, struct err *err)
 {
     struct archive_entry *entry;
+    int64_t content_end = 0;
     int rv;
     while ((rv = archive_read_next_header(u->archive, &entry)) == ARCHIVE_OK ||
            rv == ARCHIVE_WARN) {
+        content_end = archive_filter_bytes(u->archive, 0) + archive_entry_size(entry);
         if ((rv = unpack_entry(u, entry, err)) < 0)
             return rv;
     }
-    return rv == ARCHIVE_EOF ? 0 : archive_err(u->archive, "read archive", err);
+    if (rv == ARCHIVE_EOF || lacks_only_padding(u->archive, content_end))
+        return 0;
+    return archive_err(u->archive, "read archive", err);
 }
 
 int tarball_in(const char *path, bool owners, bool root, int64_t max_bytes, struct err *err)

@@ -82,6 +82,47 @@ builds() {
 }
 test_case "build, from a private base" builds
 test_case "a build that fails names the line" says 'Dockerfile:2' d build - <<<$'FROM scratch\nFLY away'
+outside() { printf 'FROM scratch\nCOPY greeting /\n' | d build "$@" -f - "$dir/context"; }
+test_case "build with a Dockerfile from outside the context" outside
+test_case "a truncated context is refused" says 'build context' eval 'tar c -C "$dir/context" Dockerfile greeting | head -c 1539 | d build -'
+test_case "a build cannot join a network" says 'cannot join network n' outside --network n
+grpc_call() {
+    python3 - "$LAB_RUN/1/docker.sock" <<'PY'
+import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect(sys.argv[1])
+s.sendall(b"POST /grpc HTTP/1.1\r\nHost: d\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 0\r\n\r\n")
+answer = s.makefile("rb")
+assert b" 101 " in answer.readline()
+while answer.readline().strip():
+    pass
+s.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000 04 00 00000000 000001 01 05 00000001 83"))
+s.shutdown(socket.SHUT_WR)
+print(answer.read())
+PY
+}
+test_case "buildx connects, and is told what to do" eval 'grpc_call | grep "grpc-status.*DOCKER_BUILDKIT=0.*docker buildx create"'
+
+keeps_settings() {
+    d run --name c -l a=b --expose 99 --health-cmd true --health-retries 2 $box true &&
+        d commit -c 'EXPOSE 53/udp' -c 'VOLUME ["/v"]' c kept:1 && d rm c &&
+        is 'b {"53/udp":{},"99/tcp":{}} {"/v":{}} {"Test":["CMD-SHELL","true"],"Retries":2}' field kept:1 \
+            '{{.Config.Labels.a}} {{json .Config.ExposedPorts}} {{json .Config.Volumes}} {{json .Config.Healthcheck}}'
+}
+test_case "commit keeps the container's labels, ports and health check" keeps_settings
+imports() {
+    d create --name c $box true && d export c | gzip -1 >"$dir/root.tgz" && d rm c &&
+        d import -m why -c 'ENV A=b' -c 'CMD echo $A' -c 'HEALTHCHECK --interval=1m30s CMD ["true"]' "$dir/root.tgz" root:1 &&
+        is b d run --rm root:1 && is 'why 1m30s' field root:1 '{{.Comment}} {{.Config.Healthcheck.Interval}}'
+}
+test_case "import makes an image of a compressed root file system" imports
+test_case "import refuses what is not an archive" says 'import: ' d import "$0"
+by_config() {
+    local id
+    id=$(w 1 image inspect root:1 --json | jq -r '.. | .config_digest? // empty')
+    is b d run --rm "$id" && is b d run --rm "${id:7:12}" && d tag "${id:7:12}" root:2 && is '[root:1 root:2]' field "$id" '{{.RepoTags}}'
+}
+test_case "the digest of an image's config works as its id" by_config
 prunes() {
     local id
     id=$(d commit app.box.1) && d images -qf dangling=true --no-trunc | grep "$id" &&

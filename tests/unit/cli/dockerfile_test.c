@@ -3,11 +3,12 @@
 #include "base/dockerfile/dockerfile.h"
 
 #include "base/base.h"
+#include "base/dockerfile/dockerignore.h"
 #include "cli/builds/context_filter.h"
-#include "cli/builds/dockerignore.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -33,6 +34,9 @@ static void images_and_mistakes_are_found_with_their_lines(void **state)
         {"FROM a\nRUN <<A\nx", "D:2: unterminated here-document: missing 'A'"},
         {"FROM a\n\nRUM x", "D:3: unknown instruction 'RUM'"},
         {"FROM $GIVEN", "D:1: the image name is empty; set its variable in build.args"},
+        {"ARG A\nARG B=${A:?}\nFROM a", "D:2: A: the variable must be set"},
+        {"ARG GIVEN=${GIVEN:?}\nFROM a:$GIVEN", "a:9@2 "},
+        {"FROM a:${A?missing}", "D:1: A: missing"},
         {"RUN x", "D:1: only ARG may come before FROM"},
         {"", "D:1: no FROM instruction"},
     };
@@ -44,6 +48,62 @@ static void images_and_mistakes_are_found_with_their_lines(void **state)
         for (size_t k = 0; k < file.inputs_n; k++)
             buf_printf(&found, "%s@%d ", file.inputs[k].name, (int)file.inputs[k].line);
         assert_string_equal(rv < 0 ? err.msg : str_or_empty(found.data), cases[i][1]);
+    }
+}
+
+static void on_value(void *arg, const char *value, struct buf *out)
+{
+    (void)arg;
+    buf_printf(out, "<%s>", value);
+}
+
+static void only_extended_variable_forms_are_replaced(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"$V ${V} ${V:-a} ${V:+b}", "$V ${V} ${V:-a} ${V:+b}"},
+        {"${V#*.} ${V##*.} ${V%.*} ${V%%.*}", "<2.3> <3> <v1.2> <v1>"},
+        {"${V/./-} ${V//./} ${V/1*2/$V} ${V#\\*}", "<v1-2.3> <v123> <vv1.2.3.3> <v1.2.3>"},
+        {"${NO-a} ${EMPTY-a} ${EMPTY+b} ${V:?}", "<a> <> <b> <v1.2.3>"},
+        {"${NO:-${V#v}} \"it's ${V#v}\"", "<1.2.3> \"it's <1.2.3>\""},
+        {"'${V#v}' \\${V#v}", "'${V#v}' \\${V#v}"},
+    };
+    struct build_scope scope = {(struct pair[]){{"EMPTY", ""}, {"V", "v1.2.3"}}, 2};
+    struct err err;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_buf struct buf out = BUF_INIT;
+        dockerfile_simplify(cases[i][0], &scope, on_value, NULL, &out);
+        assert_string_equal(out.data, cases[i][1]);
+        assert_int_equal(dockerfile_check_variables(cases[i][0], &scope, true, &err), 0);
+    }
+    static const char *const invalid[] = {"${V", "${V:#v}", "${V/a}", "${V^}", "${EMPTY:?}"};
+    for (size_t i = 0; i < ARRAY_SIZE(invalid); i++)
+        assert_int_equal(dockerfile_check_variables(invalid[i], &scope, true, &err), ERR_INVALID);
+}
+
+static void modes_change_as_with_chmod(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        mode_t before, after; /* 0: invalid */
+    } cases[] = {
+        {"+x", 0644, 0755},
+        {"u=rwx,go=rX", 0600, 0755},
+        {"a+X", 0644, 0644},
+        {"a+X", S_IFDIR | 0600, S_IFDIR | 0711},
+        {"g=u,o-r+t", 0644, 01660},
+        {"u+s", 0755, 04755},
+        {"0750", 0644, 0750},
+        {"17777", 0644, 0},
+        {"u", 0644, 0},
+        {"+q", 0644, 0},
+        {"+x,", 0644, 0},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        mode_t mode = cases[i].before;
+        if ((dockerfile_chmod(cases[i].text, &mode) ? mode : 0) != cases[i].after)
+            fail_msg("%s gives %o", cases[i].text, mode);
     }
 }
 
@@ -108,6 +168,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(images_and_mistakes_are_found_with_their_lines),
+        cmocka_unit_test(only_extended_variable_forms_are_replaced),
+        cmocka_unit_test(modes_change_as_with_chmod),
         cmocka_unit_test(patterns_count_from_the_top),
         cmocka_unit_test(only_what_a_step_can_see_is_taken),
     };

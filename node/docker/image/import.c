@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/docker/image/import.h"
+
+#include "node/docker/common/events.h"
+#include "node/docker/image/catalog.h"
+#include "node/docker/image/changes.h"
+
+static void answer(struct docker_request *q)
+{
+    const char *name = docker_catalog_name_at(q->state, 0);
+    const struct image_copy *copy = docker_catalog_find(q, name);
+    if (!copy)
+        return;
+    docker_catalog_say(q, json_pack("{ss}", "status", copy->info.digest));
+    docker_image_event(q, "import", copy->info.digest, name);
+    docker_end(q);
+}
+
+static void on_imported(struct docker_request *q, const struct err *err,
+                        const struct job_progress *done)
+{
+    if (done)
+        docker_catalog_spread(q, answer);
+    else
+        docker_catalog_fail(q, err);
+}
+
+static void on_received(struct docker_request *q)
+{
+    struct docker_catalog *c = q->state;
+    const char *message = docker_query(q, "message");
+    cleanup_of(image_load_request) struct image_load_request request = {
+        .upload = str_copy(c->transfer.upload),
+        .name = str_copy(docker_catalog_name_at(c, 0)),
+        .config = json_dumps(json_array_get(c->result, 0), JSON_COMPACT),
+        .message = str_copy(*message ? message : "Imported from -"),
+        .platform = str_copy(docker_query(q, "platform"))};
+    docker_catalog_job(q, c->transfer.node, "image.load", &request, on_imported);
+}
+
+void docker_import(struct docker_request *q)
+{
+    struct docker_catalog *c = docker_catalog_new(q);
+    const char *repository = docker_query(q, "repo");
+    json_t *config = json_object();
+    struct err err;
+    json_array_append_new(c->result, config);
+    if (!str_equal(docker_query(q, "fromSrc"), "-"))
+        docker_refuse(q, 501,
+                      "importing from a URL is not supported: run 'curl URL | docker import -'");
+    else if (docker_apply_changes(q, config, &err) < 0)
+        docker_fail(q, &err);
+    else if (docker_catalog_name(q, *repository ? repository : NULL, docker_query(q, "tag")))
+        docker_receive(q, on_received);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sandbox_dns - the name server of a build: a relay to the name servers of this node.
+ *
+ * slirp4netns asks only the first of them, and only by IPv4. This asks the next one when a server
+ * is silent or fails, as containers' name server does. It knows no names of the cluster. One
+ * thread.
+ */
+#ifndef WHERRY_RUNTIME_BUILDER_SANDBOX_DNS_H
+#define WHERRY_RUNTIME_BUILDER_SANDBOX_DNS_H
+
+struct err;
+struct sandbox_dns;
+
+/* Listen on SANDBOX_RESOLVER, by UDP and TCP, in the connected network namespace at @netns. */
+int sandbox_dns_new(const char *netns, struct sandbox_dns **ret, struct err *err);
+
+/* A descriptor that is readable when there is work; -1 for NULL. */
+int sandbox_dns_fd(const struct sandbox_dns *dns);
+
+/* Do that work, without blocking. Also call it several times a second. NULL is fine. */
+void sandbox_dns_serve(struct sandbox_dns *dns);
+
+/* NULL is fine. */
+void sandbox_dns_free(struct sandbox_dns *dns);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * build_step - how the builder tells wherry-image to adjust the container of a RUN step.
+ *
+ * buildah passes a step's mounts on to the OCI runtime. The builder gives them these targets, and
+ * wherry-image replaces them in the bundle before the runtime reads it.
+ */
+#ifndef WHERRY_RUNTIME_IMAGE_FORMAT_BUILD_STEP_H
+#define WHERRY_RUNTIME_IMAGE_FORMAT_BUILD_STEP_H
+
+#define BUILD_STEP_PREFIX "/dev/.wherry/"
+
+/* Followed by the real target. buildah 1.28 would delete that from the image after the step. */
+#define BUILD_STEP_MOUNT BUILD_STEP_PREFIX "mount"
+/* Likewise, and what the step writes there is discarded. */
+#define BUILD_STEP_OVERLAY BUILD_STEP_PREFIX "overlay"
+/* Followed by the name of a variable, which gets the file's content. */
+#define BUILD_STEP_ENV BUILD_STEP_PREFIX "env/"
+/* The file's content replaces the last argument of the command. */
+#define BUILD_STEP_SCRIPT BUILD_STEP_PREFIX "script"
+/* The step gets an empty network namespace. */
+#define BUILD_STEP_NO_NETWORK BUILD_STEP_PREFIX "no-network"
+
+#endif
