@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
+#include "node/update/usage.h"
 #include "runtime/image/image_newer.h"
 
 enum {
@@ -18,6 +19,7 @@ struct survey {
     struct survey *next;
     struct daemon *daemon;
     struct image_ref ref;
+    struct image_usage usage;
     int64_t until_ms;
     bool pending;
     char digest[IMAGE_DIGEST_SIZE];
@@ -78,7 +80,8 @@ static const char *doubt_of(const struct survey *s)
     if (is_opaque(s->ref.tag))
         return "cannot compare its tag with others: it is not a version";
     if (s->versions.undecided)
-        return "cannot compare its tag with others: the highest ones are older images";
+        return "cannot compare its tag with others: the highest ones are older images, or for "
+               "other platforms";
     return *s->ref.digest ? NULL : "its tag was not resolved when it was deployed";
 }
 
@@ -135,8 +138,14 @@ static void work(void *arg)
     struct err ignored;
     int rv = image_newer_digest(d->runtime, &s->ref, &d->giving_up, s->digest, &s->err);
     if (rv == 0 || rv == ERR_NOTFOUND)
-        image_newer_versions(d->runtime, &s->ref, IMAGE_STEP_MAJOR, &d->giving_up, &s->versions,
-                             rv == 0 ? &s->err : &ignored);
+        image_newer_versions(d->runtime, &s->ref, IMAGE_STEP_MAJOR, &s->usage, &d->giving_up,
+                             &s->versions, rv == 0 ? &s->err : &ignored);
+    bool is_update = true;
+    if (s->err.code == 0 && *s->ref.digest && !str_equal(s->digest, s->ref.digest))
+        image_newer_is_update(d->runtime, &s->ref, s->digest, &s->usage, &d->giving_up, &is_update,
+                              &s->err);
+    if (!is_update)
+        str_fill(s->digest, sizeof(s->digest), s->ref.digest);
     if (s->err.code == 0 && !str_equal(s->digest, s->ref.digest))
         s->moved_back = image_newer_check_moved(d->runtime, &s->ref, s->digest, &d->giving_up,
                                                 &s->err) == ERR_CONFLICT;
@@ -160,17 +169,21 @@ static bool is_same(const struct image_ref *a, const struct image_ref *b)
 }
 
 /* NULL: there is none yet, and we may not ask. */
-static struct survey *survey_of(struct daemon *d, const struct image_ref *ref, bool cached,
-                                bool may_ask)
+static struct survey *survey_of(struct daemon *d, const struct service *service,
+                                const struct image_ref *ref, bool cached, bool may_ask)
 {
     struct survey **link = &d->outdated->surveys;
-    while (*link && !is_same(&(*link)->ref, ref))
+    struct image_usage usage;
+    usage_of_service(d->store, service, &usage);
+    while (*link &&
+           !(is_same(&(*link)->ref, ref) && memcmp(&(*link)->usage, &usage, sizeof(usage)) == 0))
         link = &(*link)->next;
     if (!may_ask || (*link && (cached || (*link)->pending)))
         return *link;
     if (!*link)
         *link = mem_alloc(1, sizeof(**link));
-    **link = (struct survey){.next = (*link)->next, .daemon = d, .ref = *ref, .pending = true};
+    **link = (struct survey){
+        .next = (*link)->next, .daemon = d, .ref = *ref, .usage = usage, .pending = true};
     outdated_run(d, work, on_surveyed, *link);
     return *link;
 }
@@ -202,7 +215,7 @@ static void add_service(struct inquiry *q, const struct service *s, bool cached,
     struct survey *survey = NULL;
     bool may_ask = is_from_registry(&s->spec) || (named && !cached);
     if (outdated_ref(&s->spec, &ref, &err) == 0 &&
-        !(survey = survey_of(q->call->daemon, &ref, cached, may_ask)))
+        !(survey = survey_of(q->call->daemon, s, &ref, cached, may_ask)))
         err_set(&err, ERR_UNSUPPORTED,
                 "it may be a loaded image; run 'wherry image outdated %s.%s' to query %.100s",
                 s->stack, s->name, ref.registry);

@@ -11,6 +11,7 @@
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
 #include "node/update/outdated.h"
+#include "node/update/usage.h"
 #include "runtime/image/image_newer.h"
 
 #include <sys/param.h>
@@ -26,6 +27,7 @@ struct updater {
     uv_timer_t timer;
     bool busy; /* the job owns the rest then */
     struct spec spec;
+    struct image_usage usage;
     struct change_auto_update change;
 };
 
@@ -54,7 +56,8 @@ static int look(struct updater *u, struct err *err)
                               : spec->auto_update.only == VERSION_MINOR ? IMAGE_STEP_MINOR
                                                                         : IMAGE_STEP_PATCH;
     if (spec->auto_update.only != VERSION_DIGEST &&
-        image_newer_versions(d->runtime, &ref, largest, &d->giving_up, &versions, err) < 0)
+        image_newer_versions(d->runtime, &ref, largest, &u->usage, &d->giving_up, &versions, err) <
+            0)
         return err->code;
     const char *tag = choose(&versions, spec->auto_update.only);
     size_t kept = strlen(spec->image) - (*tag ? strlen(ref.tag) : 0);
@@ -64,7 +67,12 @@ static int look(struct updater *u, struct err *err)
     }
     if (image_newer_digest(d->runtime, &ref, &d->giving_up, digest, err) < 0)
         return err->code;
-    if (str_equal(digest, ref.digest))
+    bool is_update = !str_equal(digest, ref.digest);
+    if (is_update && !*tag &&
+        image_newer_is_update(d->runtime, &ref, digest, &u->usage, &d->giving_up, &is_update, err) <
+            0)
+        return err->code;
+    if (!is_update)
         return 0;
     if (!*tag && image_newer_check_moved(d->runtime, &ref, digest, &d->giving_up, err) < 0)
         return err->code;
@@ -155,6 +163,7 @@ static void on_timer(uv_timer_t *timer)
         u->change = (struct change_auto_update){
             .service_id = first->id, .revision = first->revision, .looked_ms = now_ms};
         record_copy(&spec_type, &first->spec, &u->spec);
+        usage_of_service(d->store, first, &u->usage);
         outdated_run(d, work, on_looked, u);
     }
     record_free_list(&service_type, services, n);

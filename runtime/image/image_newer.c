@@ -15,6 +15,7 @@
 enum {
     ASK_MS = 120000,
     REMEMBERED = 128,
+    MANIFESTS_BYTES = 32 << 10,      /* of the lines about one image */
     DATED_FROM_S = 11 * 365 * 86400, /* reproducible builds say 1970 or 1980 */
 };
 
@@ -24,6 +25,11 @@ static struct {
     int64_t created_s;
 } dates[REMEMBERED];
 static size_t dates_next;
+static struct {
+    char digest[IMAGE_DIGEST_SIZE];
+    char *lines; /* see struct question */
+} indexes[REMEMBERED];
+static size_t indexes_next;
 static pthread_mutex_t dates_lock = PTHREAD_MUTEX_INITIALIZER;
 
 void image_candidates_add(struct image_candidates *candidates, const char *current, const char *tag)
@@ -59,6 +65,7 @@ struct question {
     struct image_candidates *candidates;
     int64_t created_s;
     char digest[IMAGE_DIGEST_SIZE];
+    struct buf *manifests; /* a line "ARCHITECTURE@DIGEST" for each */
 };
 
 static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_answer,
@@ -72,6 +79,9 @@ static int on_line(void *arg, char **words, size_t n, enum image_answer *ret_ans
         q->created_s = parse_created(words[1]);
     else if (n == 2 && str_equal(words[0], "digest") && image_digest_valid(words[1]))
         str_fill(q->digest, sizeof(q->digest), words[1]);
+    else if (n == 2 && str_equal(words[0], "manifest") && q->manifests &&
+             image_helper_decode(words[1]) && q->manifests->len < MANIFESTS_BYTES)
+        buf_printf(q->manifests, "%s\n", words[1]);
     else
         return err_set(err, ERR_INTERNAL, "unexpected response from wherry-image");
     return 0;
@@ -183,6 +193,76 @@ static int date_of_tag(struct runtime *rt, const struct image_ref *repository, c
     return date_of(rt, &ref, cancel, ret_s, err);
 }
 
+/* Append the lines of the image @digest in the repository of @ref: none if it does not say what it
+ * is for, or was pushed to the cluster. */
+static int manifests_of(struct runtime *rt, const struct image_ref *repository, const char *digest,
+                        const atomic_bool *cancel, struct buf *out, struct err *err)
+{
+    struct image_ref ref = *repository;
+    struct question q = {.ref = &ref, .cancel = cancel, .manifests = out};
+    struct image_listing listed;
+    size_t i = 0;
+    str_fill(ref.digest, sizeof(ref.digest), digest);
+    pthread_mutex_lock(&dates_lock);
+    while (i < REMEMBERED && !str_equal(indexes[i].digest, digest))
+        i++;
+    buf_puts(out, i < REMEMBERED ? indexes[i].lines : "");
+    pthread_mutex_unlock(&dates_lock);
+    if (i < REMEMBERED || was_pushed(rt, &ref, &listed))
+        return 0;
+    int rv = ask(rt, "manifests", &q, err);
+    if (rv < 0)
+        return rv;
+    pthread_mutex_lock(&dates_lock);
+    str_fill(indexes[indexes_next].digest, IMAGE_DIGEST_SIZE, digest);
+    free(indexes[indexes_next].lines);
+    indexes[indexes_next].lines = str_copy(str_or_empty(out->data));
+    indexes_next = (indexes_next + 1) % REMEMBERED;
+    pthread_mutex_unlock(&dates_lock);
+    return 0;
+}
+
+/* Append those of @lines that are about @architectures. False: one of these has none. */
+static bool select_manifests(const struct buf *lines, const char *architectures, struct buf *out)
+{
+    cleanup_free char *list = str_copy(architectures);
+    bool all = true;
+    for (char *rest = list, *name; (name = strsep(&rest, ",")) && *name;) {
+        size_t before = out->len;
+        for (const char *at = str_or_empty(lines->data); *at; at += strcspn(at, "\n") + 1)
+            if (str_starts(at, name) && at[strlen(name)] == '@')
+                buf_append(out, at, strcspn(at, "\n") + 1);
+        all = all && out->len > before;
+    }
+    return all;
+}
+
+static bool has_required(const struct buf *lines, const struct image_usage *usage)
+{
+    cleanup_buf struct buf ignored = BUF_INIT;
+    return lines->len == 0 || select_manifests(lines, usage->required, &ignored);
+}
+
+int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const char *digest,
+                          const struct image_usage *usage, const atomic_bool *cancel, bool *ret,
+                          struct err *err)
+{
+    cleanup_buf struct buf moved = BUF_INIT, running = BUF_INIT, after = BUF_INIT,
+                           before = BUF_INIT;
+    struct err why = {0};
+    int rv = manifests_of(rt, ref, digest, cancel, &moved, &why);
+    if (rv == 0 && *ref->digest) {
+        rv = manifests_of(rt, ref, ref->digest, cancel, &running, &why);
+        rv = rv == ERR_NOTFOUND ? 0 : rv; /* many registries delete what has lost its tag */
+    }
+    if (rv < 0)
+        return err_set_from(err, &why, rv, "cannot tell the platforms of its image: %s", why.msg);
+    select_manifests(&moved, usage->possible, &after);
+    select_manifests(&running, usage->possible, &before);
+    *ret = has_required(&moved, usage) && (after.len == 0 || !str_equal(after.data, before.data));
+    return 0;
+}
+
 /* Of the image that runs or, if that is not to be had, of its tag. */
 static int running_date(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
                         int64_t *ret_s, struct err *err)
@@ -195,20 +275,41 @@ static int running_date(struct runtime *rt, const struct image_ref *ref, const a
                   : 0;
 }
 
-/* The first of @tags whose image is not older than @running_s. */
-static int choose(struct runtime *rt, const struct image_ref *ref, const atomic_bool *cancel,
-                  char (*tags)[IMAGE_TAG_MAX + 1], int64_t running_s, char *ret_tag,
-                  bool *ret_undecided, struct err *err)
+/* ERR_NOTFOUND unless the image of @tag suits @usage, and is not older than @running_s. */
+static int check_candidate(struct runtime *rt, const struct image_ref *repository, const char *tag,
+                           const struct image_usage *usage, const atomic_bool *cancel,
+                           int64_t running_s, struct err *err)
+{
+    cleanup_buf struct buf lines = BUF_INIT;
+    struct image_ref ref = *repository;
+    char digest[IMAGE_DIGEST_SIZE];
+    int64_t created_s = 0;
+    str_fill(ref.tag, sizeof(ref.tag), tag);
+    ref.digest[0] = '\0';
+    int rv = image_newer_digest(rt, &ref, cancel, digest, err);
+    if (rv < 0)
+        return rv;
+    str_fill(ref.digest, sizeof(ref.digest), digest);
+    if (running_s && (rv = date_of(rt, &ref, cancel, &created_s, err)) < 0)
+        return rv;
+    if (created_s > 0 && created_s < running_s)
+        return ERR_NOTFOUND;
+    rv = manifests_of(rt, &ref, digest, cancel, &lines, err);
+    return rv == ERR_UNSUPPORTED || (rv == 0 && !has_required(&lines, usage)) ? ERR_NOTFOUND : rv;
+}
+
+/* The first of @tags that passes check_candidate(). */
+static int choose(struct runtime *rt, const struct image_ref *ref, const struct image_usage *usage,
+                  const atomic_bool *cancel, char (*tags)[IMAGE_TAG_MAX + 1], int64_t running_s,
+                  char *ret_tag, bool *ret_undecided, struct err *err)
 {
     for (size_t i = 0; i < IMAGE_CANDIDATES_MAX; i++) {
         struct err why = {0};
-        int64_t created_s = 0;
-        int rv =
-            *tags[i] && running_s ? date_of_tag(rt, ref, tags[i], cancel, &created_s, &why) : 0;
+        int rv = *tags[i] ? check_candidate(rt, ref, tags[i], usage, cancel, running_s, &why) : 0;
         if (rv < 0 && rv != ERR_NOTFOUND)
             return err_set_from(err, &why, rv, "cannot tell the age of %.60s: %s", tags[i],
                                 why.msg);
-        if (rv == 0 && (created_s == 0 || created_s >= running_s)) {
+        if (rv == 0) {
             str_fill(ret_tag, IMAGE_TAG_MAX + 1, tags[i]);
             return 0;
         }
@@ -218,7 +319,8 @@ static int choose(struct runtime *rt, const struct image_ref *ref, const atomic_
 }
 
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
-                         const atomic_bool *cancel, struct image_versions *ret, struct err *err)
+                         const struct image_usage *usage, const atomic_bool *cancel,
+                         struct image_versions *ret, struct err *err)
 {
     cleanup_free struct image_candidates *candidates = mem_alloc(1, sizeof(*candidates));
     struct question q = {.ref = ref, .cancel = cancel, .candidates = candidates};
@@ -236,7 +338,7 @@ int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum i
         if (!*candidates->tags[step][0])
             continue;
         if ((running_s < 0 && running_date(rt, ref, cancel, &running_s, err) < 0) ||
-            choose(rt, ref, cancel, candidates->tags[step], running_s, chosen[step],
+            choose(rt, ref, usage, cancel, candidates->tags[step], running_s, chosen[step],
                    &versions.undecided, err) < 0)
             return err->code;
     }

@@ -11,6 +11,7 @@
 
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_tag_version.h"
+#include "runtime/image/image.h"
 
 #include <stdatomic.h>
 
@@ -33,18 +34,31 @@ struct image_versions {
     bool undecided; /* all candidates of a step were older images, and there may be more */
 };
 
+/* The architectures that matter to a service, as lists such as "amd64,arm64". */
+struct image_usage {
+    char required[IMAGE_ARCHITECTURES_SIZE]; /* an image that lacks one is not an update yet */
+    char possible[IMAGE_ARCHITECTURES_SIZE]; /* a change for any other is not an update */
+};
+
 /* Note @tag in @candidates if it is a higher version than @current. Pure. */
 void image_candidates_add(struct image_candidates *candidates, const char *current,
                           const char *tag);
 
-/* Ask the registry for newer versions of the tag of @ref, up to a step of @largest. A tag that is
- * not a version has none. Blocks, for two minutes a request at most or until @cancel is set. */
+/* Ask the registry for newer versions of the tag of @ref, up to a step of @largest, that have
+ * what @usage requires. A tag that is not a version has none. Blocks, for two minutes a request at
+ * most or until @cancel is set. */
 int image_newer_versions(struct runtime *rt, const struct image_ref *ref, enum image_step largest,
-                         const atomic_bool *cancel, struct image_versions *ret, struct err *err);
+                         const struct image_usage *usage, const atomic_bool *cancel,
+                         struct image_versions *ret, struct err *err);
 
 /* The tag of @ref has moved to @digest. ERR_CONFLICT when that image is older. Blocks likewise. */
 int image_newer_check_moved(struct runtime *rt, const struct image_ref *ref, const char *digest,
                             const atomic_bool *cancel, struct err *err);
+
+/* The tag of @ref has moved to @digest. Is that an update for @usage? Blocks likewise. */
+int image_newer_is_update(struct runtime *rt, const struct image_ref *ref, const char *digest,
+                          const struct image_usage *usage, const atomic_bool *cancel, bool *ret,
+                          struct err *err);
 
 /* Ask what the tag of @ref stands for. That is the digest of @ref if it is still the tag's, or that
  * of one of the tag's platforms. Blocks likewise. */

@@ -178,8 +178,9 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
         str_fill(a->location, sizeof(a->location), value);
     } else if (header_is(line, len, "Docker-Content-Digest", value, sizeof(a->digest))) {
         str_fill(a->digest, sizeof(a->digest), value);
-    } else if (header_is(line, len, "Link", value, sizeof(a->next)) && strstr(value, "next")) {
-        str_fill(a->next, sizeof(a->next), value);
+    } else if (len > 5 && strncasecmp(line, "Link:", 5) == 0 && memmem(line, len, "next", 4)) {
+        if (!header_is(line, len, "Link", a->next, sizeof(a->next)))
+            str_fill(a->next, sizeof(a->next), "next");
     } else if (header_is(line, len, "Retry-After", value, sizeof(value))) {
         take_retry_after(x, value);
     } else if (header_is(line, len, "Date", value, sizeof(value))) {

@@ -57,10 +57,10 @@ struct http_answer {
     long status;
     char challenge[AUTH_HEADER_MAX]; /* WWW-Authenticate headers, joined by ", " */
     char location[HTTP_URL_MAX];     /* absolute, "" without */
-    char next[1024];                 /* the Link header to the next page, as it came */
-    char digest[128];                /* Docker-Content-Digest as it came */
-    int64_t retry_after_s;           /* 0 when it did not say */
-    char words[HTTP_WORDS_MAX];      /* of an error, printable, or "" */
+    char next[HTTP_URL_MAX];    /* the Link header to the next page, as it came; "next": too long */
+    char digest[128];           /* Docker-Content-Digest as it came */
+    int64_t retry_after_s;      /* 0 when it did not say */
+    char words[HTTP_WORDS_MAX]; /* of an error, printable, or "" */
 };
 
 /* A client with the proxies and the patience of @settings, which is borrowed. */

@@ -62,6 +62,23 @@ static int report_page(const struct buf *page, struct err *err)
     return rv;
 }
 
+/* Set *@ret_query to the query of the link with the relation "next" in @links (RFC 8288), or to
+ * NULL if there is none. A part of the list must not pass for all of it. */
+static int find_next_page(const char *links, const char **ret_query, struct err *err)
+{
+    const char *link = strchr(links, '<');
+    bool valid = link || !*links;
+    *ret_query = NULL;
+    for (; link && valid && !*ret_query; link = strchr(link + 1, '<')) {
+        size_t len = strcspn(link, ">");
+        if (memmem(link + len, strcspn(link + len, "<"), "next", 4))
+            valid = (*ret_query = memchr(link, '?', len)) != NULL;
+    }
+    return valid ? 0
+                 : err_set(err, ERR_CORRUPT,
+                           "the registry's link to the next page of tags is invalid or too long");
+}
+
 /* Only the query of a link to the next page is used, so that it cannot lead elsewhere. */
 static int list_at(struct registry *registry, size_t at, struct err *err)
 {
@@ -79,9 +96,9 @@ static int list_at(struct registry *registry, size_t at, struct err *err)
             return err->code;
         if (registry_answer(registry)->status != 200)
             return registry_status_err(registry, at, "tag list for", err);
-        if (report_page(&page, err) < 0)
+        if (report_page(&page, err) < 0 ||
+            find_next_page(registry_answer(registry)->next, &query, err) < 0)
             return err->code;
-        query = strchr(registry_answer(registry)->next, '?');
     }
     return 0;
 }

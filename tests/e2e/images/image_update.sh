@@ -129,6 +129,49 @@ test_case "the updater does not follow a tag back to an older image" wait_for 30
 test_case "status reports a tag that update cannot compare" unwell "cannot compare its image tag sha-3f2a91c" 1
 w 1 rm ages >/dev/null
 
+index() { # index TAG ARCHITECTURE=NAME...
+    local entry
+    for entry in "${@:2}"; do
+        jq -n --arg d "$(digest "${entry#*=}")" --argjson s "$(stat -c %s "$LAB_RUN/${entry#*=}")" --arg o $oci --arg a "${entry%=*}" \
+            '{mediaType: "\($o).manifest.v1+json", digest: $d, size: $s, platform: {os: "linux", architecture: $a}}'
+    done | jq -s --arg o $oci '{schemaVersion: 2, mediaType: "\($o).index.v1+json", manifests: .}' >"$LAB_RUN/index"
+    tag index "$1"
+}
+own=$(dpkg --print-architecture)
+index rolling "$own=old" s390x=old
+index 7.0.0-multi "$own=old"
+w 1 deploy -d -f "$(compose arch <<YAML
+name: arch
+services:
+  moved: {image: "$registry/app:rolling", deploy: {replicas: 0}, x-wherry: {update: {schedule: "@every 1s"}}}
+  newer: {image: "$registry/app:7.0.0-multi", deploy: {replicas: 0}, x-wherry: {update: {schedule: "@every 1s", only: patch}}}
+YAML
+)" >/dev/null 2>&1
+arch() { w 1 inspect "arch.$1" | jq ".[0] | $2" | grep -x true; }
+checks() { grep -c 'HEAD /v2/app/manifests/rolling' "$LAB_RUN/registry.log"; }
+is_no_update() { # is_no_update ARCHITECTURE=NAME...
+    index rolling "$@"
+    local before
+    before=$(checks)
+    wait_for 30 "two checks" eval '[ "$(checks)" -ge $((before + 2)) ]' && arch moved '.revision == 1' &&
+        w 1 image outdated arch.moved | grep -w current
+}
+index 7.0.2-multi s390x=new
+index 7.0.1-multi "$own=new"
+test_case "a change for another architecture is not an update" is_no_update "$own=old" s390x=new
+test_case "an index with only 32-bit images is not an update" is_no_update 386=new arm=new
+index rolling "$own=new" 386=new
+test_case "the update follows once the node's architecture is there" wait_for 30 "it" arch moved '.revision == 2'
+test_case "a newer tag without the node's architecture is skipped" wait_for 30 "it" arch newer '.image | endswith(":7.0.1-multi")'
+w 1 rm arch >/dev/null
+
+for version in 1.0.0 1.0.1 1.0.2; do
+    skopeo copy -q --src-tls-verify=false --dest-tls-verify=false "docker://$registry/app:1.2.3" "docker://$registry/endless:$version"
+done
+w 1 deploy -d -f "$(compose long <<<"{name: long, services: {app: {image: '$paged/endless:1.0.1', deploy: {replicas: 0}}}}")" >/dev/null 2>&1
+test_case "a tag list whose next page cannot be requested is an error" eval 'w 1 image outdated long.app 2>&1 | grep "too long"'
+w 1 rm long >/dev/null
+
 registry_stop
 test_case "a registry that is gone shows in status" wait_for 30 "it" unwell "cannot check for a newer" 1
 test_case "and in the list" outdated same '.state == "unknown" and (.reason | test("5000"))'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""paged.py HOST:PORT PORT: stands before that registry and lists its tags two at a time."""
+"""paged.py HOST:PORT PORT: stands before that registry and lists its tags two at a time, with long links."""
 import http.client
 import http.server
 import json
@@ -20,7 +20,9 @@ class Paged(http.server.BaseHTTPRequestHandler):
             last = self.path.partition("last=")[2]
             tags = sorted(tag for tag in json.loads(body)["tags"] if tag > last)
             body = json.dumps({"tags": tags[:2]}).encode()
-            headers = [("Link", f'<{path}?last={tags[1]}>; rel="next"')] if tags[2:] else []
+            token = "t" * (9000 if "/endless/" in path else 2000)
+            links = f'<{path}?n=2>; rel="first", <{path}?token={token}&last={"".join(tags[1:2])}>; rel="next"'
+            headers = [("Link", links)] if tags[2:] else []
         self.send_response(answer.status)
         for header in headers:
             self.send_header(*header)
