@@ -7,12 +7,17 @@
 
 #include "base/base.h"
 
+enum {
+    STEADY_MS = 700, /* that a task without a health check must run to show that it starts at all */
+};
+
 /* How far it is. */
 struct progress {
     struct rollout_tally tally;
     int64_t starting;   /* tasks on their first way up */
     struct slot **todo; /* slots with a task to replace */
     size_t todo_n;
+    int64_t steady_ms; /* when the first new task that serves counts as steady; 0: none serves */
 };
 
 static bool is_outdated(const struct slots *slots, const struct slot *slot)
@@ -47,6 +52,13 @@ static bool is_starting(const struct task *task)
     return false;
 }
 
+static void note_serving(struct progress *progress, const struct task *task)
+{
+    int64_t steady_ms = task->health == HEALTH_NONE ? task->state_ms + STEADY_MS : 1;
+    if (task_is_healthy(task) && (progress->steady_ms == 0 || steady_ms < progress->steady_ms))
+        progress->steady_ms = steady_ms;
+}
+
 static void survey_held(struct slots *slots, struct progress *progress, struct slot *slot)
 {
     int64_t now_ms = slots->planner->view->now_ms;
@@ -58,8 +70,10 @@ static void survey_held(struct slots *slots, struct progress *progress, struct s
         supervise_count(&progress->tally, slot->successor ? slot->successor : slot->held, now_ms);
         return;
     }
-    if (!outdated)
+    if (!outdated) {
         supervise_count(&progress->tally, slot->task, now_ms);
+        note_serving(progress, slot->task);
+    }
     if (!outdated && !leaving) {
         progress->starting += is_starting(slot->task);
         return;
@@ -103,6 +117,19 @@ static struct unplaced *note_wait(struct slots *slots, const struct slot *slot,
 
 /* --- steps ----------------------------------------------------------------------------------- */
 
+/* A program that exits at once runs for a moment, which is enough for the next step. So the last
+ * old task that serves stays until a new one is steady. Earlier steps lose no time. */
+static bool keeps_last_task(struct slots *slots, const struct progress *progress)
+{
+    int64_t parallelism = rollout_policy(slots_service(slots))->parallelism;
+    if ((int64_t)progress->todo_n > (parallelism > 0 ? parallelism : 1) ||
+        !task_is_healthy(progress->todo[progress->todo_n - 1]->task) ||
+        slots->planner->view->now_ms >= progress->steady_ms)
+        return false;
+    planner_wake(slots->planner, progress->steady_ms);
+    return true;
+}
+
 /* True when the rollout may take its next step now. */
 static bool may_roll(struct slots *slots, const struct progress *progress)
 {
@@ -119,11 +146,11 @@ static bool may_roll(struct slots *slots, const struct progress *progress)
     }
     int64_t at_ms = INT64_MAX;
     if (!tally->started || policy->delay_ms <= 0)
-        return true;
+        return !keeps_last_task(slots, progress);
     if (__builtin_add_overflow(tally->newest_ms, policy->delay_ms, &at_ms))
         at_ms = INT64_MAX;
     if (planner->view->now_ms >= at_ms)
-        return true;
+        return !keeps_last_task(slots, progress);
     planner_wake(planner, at_ms);
     return false;
 }

@@ -321,12 +321,33 @@ static void test_a_node_is_emptied_though_nothing_else_fits(void **state)
     world_free(w);
 }
 
+static void the_last_old_task_stays_until_a_new_one_is_steady(void **state)
+{
+    (void)state;
+    struct world *w = world_of(3, 2);
+    struct service *web = &w->services[0];
+    struct plan plan;
+    world_revise(w, web);
+    for (int i = 0; i < 10 && count_healthy(w, 2) == 0; i++)
+        world_round(w);
+    int64_t since_ms = running(w, web, 1)->state_ms;
+    w->now_ms = since_ms + 699;
+    world_plan(w, &plan);
+    assert_int_equal(plan.steps_n, 0);
+    assert_int_equal(plan.wake_ms, since_ms + 700);
+    plan_release(&plan);
+    w->now_ms++;
+    assert_int_equal(count_steps(w), 1);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_several_at_a_time),
         cmocka_unit_test(test_a_step_ends_before_the_next),
         cmocka_unit_test(test_delay_between_steps),
+        cmocka_unit_test(the_last_old_task_stays_until_a_new_one_is_steady),
         cmocka_unit_test(test_a_broken_revision_stops_and_the_next_repairs),
         cmocka_unit_test(test_a_revision_that_fits_nowhere_ends_nothing),
         cmocka_unit_test(test_a_slot_that_finds_no_node_does_not_hold_up_the_rest),
