@@ -35,6 +35,7 @@
 #include "node/status/diagnose.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
+#include "node/task/standalone.h"
 #include "node/task/storage_watch.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
@@ -113,6 +114,20 @@ static void judge_mounts(const struct daemon *d, struct health_reply *reply)
                      hung[i].path, hung[i].source);
 }
 
+static void judge_standalone(const struct daemon *d, struct health_reply *reply)
+{
+    size_t n;
+    cleanup_free struct standalone_crash_loop *loops =
+        standalone_crash_loops(d->task->standalone, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_free char *advice =
+            str_printf("see 'wherry container logs --node %s %s'", d->name, loops[i].name);
+        diagnose_add(reply, REASON_TASKS_FAILING, FINDING_BROKEN, "member", d->name, advice,
+                     "its container %s is failing: %s (%" PRId64 " times recently)", loops[i].name,
+                     loops[i].message, loops[i].crashes);
+    }
+}
+
 static void judge_dns(const struct daemon *d, struct health_reply *reply)
 {
     if (dns_listen_error(d->dns))
@@ -163,8 +178,10 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.ways_n = net.ways_n;
         route_report_health(d, caller, reply);
     }
-    if (!is_scoped(caller))
+    if (!is_scoped(caller)) {
         judge_mounts(d, reply);
+        judge_standalone(d, reply);
+    }
     judge_dns(d, reply);
     judge_own_clock(d, reply);
     floating_ip_diagnose(d->floating, reply);
@@ -379,10 +396,16 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
     if (err.code == 0 && reply_get_err(reply, &err) == 0)
         record_decode(&health_reply_type, reply->body.data, reply->body.len, false, &answer->reply,
                       &err);
-    if (err.code != 0)
-        answer->silence = str_copy(err.code == ERR_UNAVAILABLE ? "it is unreachable"
-                                   : err.code == ERR_TIMEOUT   ? "it is not responding"
-                                                               : err.msg);
+    /* A node with a full disk falls behind, and then refuses the caller's token. */
+    if (err.code != 0 && err.reason == REASON_DISK_FULL)
+        diagnose_add(&answer->reply, REASON_DISK_FULL, FINDING_WARNING, "member", err.object,
+                     "free disk space on that node",
+                     "its disk is full; it accepts no changes and no tokens until space is freed");
+    else if (err.code != 0)
+        answer->silence = str_copy(err.reason == REASON_NO_LEADER ? "it has no leader"
+                                   : err.code == ERR_UNAVAILABLE  ? "it is unreachable"
+                                   : err.code == ERR_TIMEOUT      ? "it is not responding"
+                                                                  : err.msg);
     if (--answer->asking->waiting == 0)
         conclude(answer->asking);
 }

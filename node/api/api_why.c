@@ -73,8 +73,9 @@ static void add_findings(struct asking *a, const struct service *s,
         int reason = reason_parse(f->reason);
         /* The advice for that is to run `wherry why`. */
         const char *advice = reason == REASON_UNSCHEDULABLE ? "" : f->advice;
+        bool tasks_stopped = reason == REASON_STOPPED && !s->stopped;
         if (str_equal(f->kind, "service") && str_equal(f->about, title) &&
-            (f->condition || !str_equal(f->level, FINDING_NOTE)))
+            (f->condition || tasks_stopped || !str_equal(f->level, FINDING_NOTE)))
             add(a, str_copy(title), "", f->condition ? f->condition : f->level, reason,
                 str_copy(f->text), advice);
     }

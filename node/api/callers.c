@@ -19,6 +19,7 @@
 #include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/heartbeat.h"
+#include "node/member/space.h"
 
 enum {
     TICK_MS = 100,     /* while refusals wait */
@@ -99,6 +100,11 @@ static int check_contact(const struct callers *callers, struct err *err)
         return 0;
     const char *address = str_or_empty(callers->daemon->address);
     cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
+    if (space_is_short(callers->daemon))
+        return err_set_reason(err, ERR_UNAVAILABLE, REASON_DISK_FULL, callers->daemon->name,
+                              "the disk on %s is full, so it cannot check tokens and serves only "
+                              "its local socket; run 'ssh %s wherry status'",
+                              callers->daemon->name, host);
     cleanup_free char *since = away == INT64_MAX ? str_copy("since its daemon started")
                                                  : str_printf("for %lld s", (long long)away / 1000);
     return err_set_reason(err, ERR_UNAVAILABLE, REASON_NO_LEADER, host,
@@ -145,7 +151,8 @@ static void look(struct callers *callers)
     struct err stale = {0};
     struct err gone;
     bool served = check_contact(callers, &stale) == 0;
-    err_set(&gone, ERR_DENIED, "the token was revoked or has expired");
+    err_set_reason(&gone, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                   "the token was revoked or has expired");
     for (struct api_call *c = callers->watched, *next; c; c = next) {
         next = c->next;
         if (!caller_is_valid(d->store, &c->caller, daemon_now_ms(d)))

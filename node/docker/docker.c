@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/docker/docker.h"
 
+#include "base/file.h"
 #include "base/log.h"
 #include "node/docker/common/internal.h"
 #include "node/task/docker_socket.h"
 #include "node/web/server_name.h"
 
+#include <errno.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
@@ -99,6 +101,20 @@ static int open_socket(struct docker *docker, const char *path, struct http **re
     return 0;
 }
 
+/* Every user of a container that mounts this socket may read through it. Its directory keeps the
+ * host's users out. */
+static int open_viewer_socket(struct docker *docker, const char *path, struct err *err)
+{
+    cleanup_free char *dir = str_printf("%.*s", (int)(strrchr(path, '/') - path), path);
+    if (file_mkdirs(dir, 0700, err) < 0)
+        return err->code;
+    if (chmod(dir, 0700) < 0)
+        return err_errno(err, errno, "chmod %s", dir);
+    if (open_socket(docker, path, &docker->viewer_socket, err) < 0)
+        return err->code;
+    return chmod(path, 0666) < 0 ? err_errno(err, errno, "chmod %s", path) : 0;
+}
+
 int docker_start(struct daemon *d, struct err *err)
 {
     struct docker *docker = mem_alloc(1, sizeof(*docker));
@@ -109,7 +125,7 @@ int docker_start(struct daemon *d, struct err *err)
     d->docker = docker;
     uv_timer_init(&d->loop, &docker->timer);
     docker->timer.data = docker;
-    if (open_socket(docker, viewer_path, &docker->viewer_socket, &failed) < 0)
+    if (open_viewer_socket(docker, viewer_path, &failed) < 0)
         log_warn("docker", "%s", failed.msg);
     if (open_socket(docker, path, &docker->socket, &failed) < 0 ||
         docker_socket_relink(d->data_dir, d->run_dir, &failed) < 0)

@@ -4,7 +4,9 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "node/status/diagnose_depends.h"
 #include "node/status/diagnose_files.h"
+#include "node/status/diagnose_jobs.h"
 #include "node/status/diagnose_slots.h"
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
@@ -195,37 +197,21 @@ static void say_fails(const struct looked *l, struct health_reply *to)
     set_condition(l, paused ? "paused" : word, to);
 }
 
-/* A service that the first start of @l waits for and that is stopped; NULL: none. */
-static const struct service *stopped_dependency(const struct looked *l)
-{
-    const struct spec *spec = &l->service->spec;
-    for (size_t i = 0; l->after && l->running == 0 && i < spec->depends_on_n; i++)
-        for (size_t k = 0; k < l->view->services_n; k++) {
-            const struct service *other = &l->view->services[k];
-            if (other->stopped && !spec->depends_on[i].optional &&
-                spec->depends_on[i].condition != DEPENDS_COMPLETED &&
-                str_equal(other->stack, l->service->stack) &&
-                str_equal(other->name, spec->depends_on[i].service))
-                return other;
-        }
-    return NULL;
-}
-
 /* Waiting is a note only while its end is on the way. Returns true if it is more than that. */
 static bool say_blocked(const struct looked *l, struct health_reply *to)
 {
-    const struct service *stopped = stopped_dependency(l);
-    if (!stopped && !(l->after && l->away > 0 && !l->after->waits_for_successor))
-        return false;
     cleanup_buf struct buf text = BUF_INIT;
-    cleanup_free char *advice =
-        stopped ? str_printf("run 'wherry start %s.%s'", stopped->stack, stopped->name)
-                : str_copy("bring its node back, or remove that with 'wherry node rm'");
+    if (!l->after)
+        return false;
     put_count(l, &text);
-    if (stopped)
-        buf_printf(&text, "waiting for %s.%s, which is stopped", stopped->stack, stopped->name);
-    else
+    cleanup_free char *advice =
+        l->running == 0 ? diagnose_depends(l->view, l->service, &text) : NULL;
+    if (!advice) {
+        if (l->away == 0 || l->after->waits_for_successor)
+            return false;
         unplaced_explain(l->after, &text);
+        advice = str_copy("bring its node back, or remove that with 'wherry node rm'");
+    }
     diagnose_add(to, REASON_WAITING_FOR_DEPENDENCY, level_of_outage(l), "service", l->name, advice,
                  "%s", text.data);
     set_condition(l, "waiting", to);
@@ -267,28 +253,6 @@ static void say_rollout(const struct looked *l, struct health_reply *to)
     }
 }
 
-/* The run of a job that ended last. */
-static bool say_job(const struct looked *l, struct health_reply *to)
-{
-    const struct view *view = l->view;
-    const struct service *s = l->service;
-    const char *name = l->name;
-    const struct job_run *last = NULL;
-    for (size_t i = 0; i < view->runs_n; i++) {
-        const struct job_run *run = &view->runs[i];
-        bool over = run->state == JOB_SUCCEEDED || run->state == JOB_FAILED;
-        if (run->service_id == s->id && over && (!last || run->number > last->number))
-            last = run;
-    }
-    if (!last || last->state != JOB_FAILED)
-        return false;
-    cleanup_free char *advice = str_printf("see 'wherry logs %s'", name);
-    diagnose_add(to, REASON_JOB_FAILED, FINDING_WARNING, "service", name, advice,
-                 "its last run failed: %s", str_or_empty(last->message));
-    set_condition(l, "failed", to);
-    return true;
-}
-
 /* A one-off command whose exit status went to the user who ran it. */
 static bool was_watched(const struct view *view, const struct service *s)
 {
@@ -302,7 +266,8 @@ static bool was_watched(const struct view *view, const struct service *s)
 static void say_stopped_tasks(const struct looked *l, struct health_reply *to)
 {
     if (l->paused > 0)
-        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name, "run 'docker unpause'",
+        diagnose_add(to, REASON_STOPPED, FINDING_NOTE, "service", l->name,
+                     "run 'wherry container resume', or 'docker unpause'",
                      "%" PRId64 " of %" PRId64 " tasks paused", l->paused, l->wanted);
     if (l->stopped == 0)
         return;
@@ -349,12 +314,13 @@ void diagnose_service(const struct view *view, const struct plan *plan, const st
                      "cannot check for a newer image: %s", s->auto_update.problem);
     say_tag(&l, to);
     say_stopped_tasks(&l, to);
-    bool job_failed = mode_is_job(s->spec.mode) && say_job(&l, to);
+    bool job = mode_is_job(s->spec.mode);
+    bool job_failed = job && diagnose_job_result(view, s, to);
     if (l.waits)
         say_waits(&l, to);
     else if (l.failing && !job_failed)
         say_fails(&l, to);
-    else if (say_blocked(&l, to))
+    else if (say_blocked(&l, to) || (job && !job_failed && diagnose_job_overrun(view, s, to)))
         return;
     else if (l.after || (l.well + l.stopped < l.wanted && !job_failed))
         say_starts(&l, to);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/bundle/container_record.h"
 #include "runtime/container/root.h"
 #include "store/docker_access.h"
 
@@ -24,7 +25,7 @@ char *docker_socket_path(const char *run_dir)
 char *docker_socket_viewer_path(const char *run_dir)
 {
     cleanup_free char *real = realpath(run_dir, NULL);
-    return str_printf("%s/docker-viewer.sock", real ? real : run_dir);
+    return str_printf("%s/viewer/docker.sock", real ? real : run_dir);
 }
 
 static bool is_link_to(const char *path, const char *socket)
@@ -106,24 +107,48 @@ static int replace(const struct container_root *root, const char *socket, const 
     return 0;
 }
 
+static int remount(struct runtime *rt, const char *id, const char *socket, const char *target,
+                   struct err *err)
+{
+    struct container_root root = CONTAINER_ROOT_NONE;
+    int status = 0;
+    if (container_root_find(rt, id, &root, NULL) < 0)
+        return 0;
+    pid_t pid = fork();
+    if (pid == 0)
+        _exit(root.apart ? ENOTSUP : replace(&root, socket, target));
+    int failure =
+        pid < 0 || TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0 ? errno : WEXITSTATUS(status);
+    container_root_release(&root);
+    return failure != 0 ? err_errno(err, failure, "remount %s", target) : 0;
+}
+
 int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
                           const struct spec *spec, struct err *err)
 {
-    for (size_t i = 0; i < spec->mounts_n; i++) {
+    int rv = 0;
+    for (size_t i = 0; i < spec->mounts_n && rv == 0; i++) {
         cleanup_free char *socket = docker_socket_source(run_dir, spec, &spec->mounts[i]);
-        struct container_root root = CONTAINER_ROOT_NONE;
-        int status = 0;
-        if (!socket || container_root_find(rt, id, &root, NULL) < 0)
-            continue;
-        pid_t pid = fork();
-        if (pid == 0)
-            _exit(root.apart ? ENOTSUP : replace(&root, socket, spec->mounts[i].target));
-        int failure = pid < 0 || TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0
-                          ? errno
-                          : WEXITSTATUS(status);
-        container_root_release(&root);
-        if (failure != 0)
-            return err_errno(err, failure, "remount %s", spec->mounts[i].target);
+        if (socket)
+            rv = remount(rt, id, socket, spec->mounts[i].target, err);
     }
-    return 0;
+    return rv;
+}
+
+int docker_socket_remount_standalone(struct runtime *rt, const char *run_dir, const char *id,
+                                     struct err *err)
+{
+    cleanup_record struct container_record record = {0};
+    cleanup_free char *admin = docker_socket_path(run_dir);
+    cleanup_free char *viewer = docker_socket_viewer_path(run_dir);
+    int rv = container_record_load(rt, id, &record, err);
+    for (size_t i = 0; i < record.spec.mounts_n && rv == 0; i++) {
+        const struct container_mount *mount = &record.spec.mounts[i];
+        /* Other sources are not resolved: they may be on a network mount that hangs. */
+        cleanup_free char *real =
+            str_ends(mount->source, "/docker.sock") ? realpath(mount->source, NULL) : NULL;
+        if (real && (str_equal(real, admin) || str_equal(real, viewer)))
+            rv = remount(rt, id, real, mount->target, err);
+    }
+    return rv;
 }

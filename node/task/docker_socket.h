@@ -14,7 +14,7 @@ struct runtime;
 /* The socket's absolute path. The caller frees it. */
 char *docker_socket_path(const char *run_dir);
 
-/* The same for the read-only socket (store/docker_access.h). */
+/* The same for the read-only socket (store/docker_access.h). It has a directory of its own. */
 char *docker_socket_viewer_path(const char *run_dir);
 
 /* Put the link at @path, or nowhere if that is "", and remember it. ERR_EXISTS: something is there.
@@ -38,5 +38,9 @@ char *docker_socket_source(const char *run_dir, const struct spec *spec,
  * one. */
 int docker_socket_remount(struct runtime *rt, const char *run_dir, const char *id,
                           const struct spec *spec, struct err *err);
+
+/* The same for a standalone container, which has no spec. */
+int docker_socket_remount_standalone(struct runtime *rt, const char *run_dir, const char *id,
+                                     struct err *err);
 
 #endif

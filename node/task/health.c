@@ -132,18 +132,23 @@ static char *last_line(const struct buf *output)
     size_t start = end;
     while (start > 0 && text[start - 1] != '\n' && text[start - 1] != '\r')
         start--;
-    return str_printf("%.*s", (int)(end - start), text + start);
+    char *line = str_printf("%.*s", (int)(end - start), text + start);
+    for (char *tab = line; (tab = strchr(tab, '\t'));)
+        *tab = ' ';
+    return line;
 }
 
 static char *describe_failure(const struct agent *a, const struct check_job *job)
 {
     cleanup_free char *line = last_line(&job->output);
-    cleanup_free char *text = job->err.code != 0
-                                  ? str_printf("health check: %.150s", job->err.msg)
-                                  : str_printf("health check exited with code %d%s%.120s",
-                                               job->exit_code, *line ? ": " : "", line);
+    cleanup_free char *text =
+        job->argv && job->err.code == ERR_TIMEOUT
+            ? str_printf("health check: timed out after %g s", (double)job->timeout_ms / 1000)
+        : job->err.code != 0 ? str_printf("health check: %.150s", job->err.msg)
+                             : str_printf("health check exited with code %d%s%.120s",
+                                          job->exit_code, *line ? ": " : "", line);
     text[strcspn(text, "\n")] = '\0';
-    if (a->check.image_check != IMAGE_CHECK_ON)
+    if (!image_healthcheck_is_wanted(&a->spec.health))
         return steal(&text);
     return str_printf("the image's %.120s (disable it with 'healthcheck: {disable: true}')", text);
 }

@@ -4,14 +4,17 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "node/call/call.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/task/docker_socket.h"
 #include "node/task/standalone_item.h"
 
 enum {
     IDLE_MS = 60000,
     AGAIN_MS = 2000,
+    CLEAN_RUN_MS = 10000, /* an exit with code 0 after so long is no crash */
 };
 
 bool standalone_is_id(const char *id)
@@ -43,6 +46,7 @@ void standalone_drop(struct standalone_item *it)
         link = &(*link)->next;
     *link = it->next;
     record_release(&standalone_record_type, &it->record);
+    agent_problem_release(&it->problem);
     free(it);
 }
 
@@ -57,9 +61,43 @@ struct standalone_item *standalone_add(struct standalone *all, struct standalone
                                               .held = record.held,
                                               .stop_grace_ms = record.stop_grace_ms,
                                               .wanted = record.wanted};
+    agent_problem_init(&it->problem, &(struct task_problem){0}, clock_boot_ms());
     it->next = all->items;
     all->items = it;
     return it;
+}
+
+/* --- crash loops ------------------------------------------------------------------------------ */
+
+/* The run that began at it->machine.started_ms has ended as @state says. */
+static void note_exit(struct standalone_item *it, const struct container_state *state, int64_t now)
+{
+    bool exited = state->status == CONTAINER_EXITED;
+    if (exited && state->exit_code == 0 && now - it->machine.started_ms >= CLEAN_RUN_MS)
+        return;
+    bool oom = state->oom_killed && state->exit_code != 0;
+    cleanup_free char *message = oom      ? str_copy("killed: out of memory")
+                                 : exited ? str_printf("exited with code %d", state->exit_code)
+                                          : str_copy("its shim was killed");
+    agent_problem_on_crash(&it->problem, oom ? REASON_OUT_OF_MEMORY : REASON_EXITED, message, false,
+                           now);
+}
+
+struct standalone_crash_loop *standalone_crash_loops(struct standalone *all, size_t *ret_n)
+{
+    struct standalone_crash_loop *loops = NULL;
+    size_t n = 0;
+    for (struct standalone_item *it = all ? all->items : NULL; it; it = it->next) {
+        const struct task_problem *problem = &it->problem.reported;
+        agent_problem_update(&it->problem, it->machine.phase == STANDALONE_RUN, clock_boot_ms());
+        if (it->machine.wanted && problem->crashes > 0)
+            ARRAY_ADD(loops, n) =
+                (struct standalone_crash_loop){.name = it->record.id + strlen("c-"),
+                                               .message = problem->message,
+                                               .crashes = problem->crashes};
+    }
+    *ret_n = n;
+    return loops;
 }
 
 /* --- who waits -------------------------------------------------------------------------------- */
@@ -160,7 +198,12 @@ static void on_saved(struct standalone_item *it, const struct err *err, int64_t 
 
 static void on_started(struct standalone_item *it, const struct err *err, int64_t now)
 {
+    if (it->machine.by_hand)
+        agent_problem_on_new_spec(&it->problem, now);
     standalone_started(&it->machine, err->code == 0, now);
+    agent_problem_on_start(&it->problem, now);
+    if (it->machine.phase == STANDALONE_DELAY)
+        agent_problem_on_crash(&it->problem, reason_of_failed_start(err), err->msg, false, now);
     if (err->code != 0)
         log_warn("node", "start container %s: %s", it->record.id, err->msg);
     standalone_answer(it, WAITS_START, err->code == 0 ? NULL : err);
@@ -176,6 +219,8 @@ static void on_looked(struct standalone_item *it, const struct standalone_job *j
         it->machine.poll_ms = now + AGAIN_MS;
         return;
     }
+    if (it->machine.phase == STANDALONE_RUN && state.status != CONTAINER_RUNNING)
+        note_exit(it, &state, now);
     standalone_looked(&it->machine, &state, now);
 }
 
@@ -331,6 +376,19 @@ static void work_load(void *arg)
     standalone_load(job->runtime, job->data_dir, job->run_dir, &job->found, &job->n, &job->err);
 }
 
+static void work_remount(void *arg)
+{
+    struct standalone_job *job = arg;
+    if (docker_socket_remount_standalone(job->runtime, job->run_dir, job->record.id, &job->err) < 0)
+        log_warn("node", "%s must be restarted to reach the Docker API: %s", job->record.id,
+                 job->err.msg);
+}
+
+static void done_remount(void *arg)
+{
+    standalone_job_free(arg);
+}
+
 static void done_load(void *arg)
 {
     struct load_job *job = arg;
@@ -340,6 +398,9 @@ static void done_load(void *arg)
     for (size_t i = 0; i < job->n; i++) {
         struct standalone_item *it = standalone_add(all, job->found[i].record);
         standalone_adopt(&it->machine, &job->found[i].state, clock_boot_ms());
+        /* Not part of the load, which may run before this daemon has created its sockets. */
+        if (it->machine.phase == STANDALONE_RUN && !all->stopping)
+            jobs_run(all->daemon->jobs, work_remount, done_remount, standalone_new_job(it));
     }
     all->loaded = job->err.code == 0;
     free(job->found);

@@ -45,6 +45,17 @@ bool standalone_has(const struct standalone *all, const char *name);
 /* True while one is being made: what it will use is not in use yet. */
 bool standalone_is_creating(const struct standalone *all);
 
+/* A container that keeps crashing, by the rules for tasks (agent_problem.h). */
+struct standalone_crash_loop {
+    const char *name;
+    const char *message; /* how its last run ended */
+    int64_t crashes;
+};
+
+/* An array of *@ret_n such containers, which the caller frees. Its strings are valid until the
+ * caller returns to the loop. @all may be NULL. */
+struct standalone_crash_loop *standalone_crash_loops(struct standalone *all, size_t *ret_n);
+
 /* What the verbs of cluster/api/api_standalone.h do, on this member; @id is the container's. Each
  * answers @c. */
 void standalone_create(struct standalone *all, struct api_call *c,

@@ -10,6 +10,7 @@
 #ifndef WHERRY_NODE_TASK_STANDALONE_ITEM_H
 #define WHERRY_NODE_TASK_STANDALONE_ITEM_H
 
+#include "node/task/agent_problem.h"
 #include "node/task/standalone_jobs.h"
 
 #include <uv.h>
@@ -34,6 +35,7 @@ struct standalone_item {
     struct standalone *all;
     struct standalone_record record;
     struct standalone_machine machine;
+    struct agent_problem problem; /* only its crashes */
     struct waiting *waiting;
     bool creating;
     bool busy;    /* a job is under way */

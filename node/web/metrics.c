@@ -13,7 +13,9 @@
 #include "node/common/job.h"
 #include "node/http/http.h"
 #include "node/ingress/traffic.h"
+#include "node/leader/leader.h"
 #include "node/member/heartbeat.h"
+#include "node/status/diagnose.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
@@ -124,6 +126,29 @@ static int64_t count_healthy(const struct task *tasks, size_t n, int64_t service
     return healthy;
 }
 
+static void put_problems(struct daemon *d, struct buf *out)
+{
+    const char *name = "wherry_service_problem";
+    struct view view;
+    struct plan plan = {0};
+    view_read(d->store, daemon_now_ms(d), &view);
+    scheduler_plan(&view, &plan);
+    describe(
+        out, name, "gauge",
+        "What 'wherry status' reports about a service: 0 nothing, 1 needs attention, 2 broken.");
+    for (size_t i = 0; i < view.services_n; i++) {
+        cleanup_of(health_reply) struct health_reply findings = {0};
+        if (view.services[i].removed)
+            continue;
+        diagnose_service(&view, &plan, &view.services[i], &findings);
+        const struct health_finding *worst = diagnose_worst(&findings);
+        put_service(out, name, &view.services[i],
+                    worst ? 1 + str_equal(worst->level, FINDING_BROKEN) : 0);
+    }
+    plan_release(&plan);
+    view_release(&view);
+}
+
 static void put_services(struct daemon *d, struct buf *out)
 {
     struct service *services;
@@ -144,6 +169,7 @@ static void put_services(struct daemon *d, struct buf *out)
         if (!mode_is_job(services[i].spec.mode) && !services[i].removed)
             put_service(out, "wherry_service_healthy_tasks", &services[i],
                         count_healthy(tasks, tasks_n, services[i].id));
+    put_problems(d, out);
     for (size_t i = 0; i < tasks_n; i++)
         states[standalone_task_rests(&tasks[i]) ? TASK_COMPLETE : tasks[i].state]++;
     describe(out, "wherry_tasks", "gauge", "Tasks in the cluster, by state.");

@@ -43,8 +43,13 @@ wait_for 30 "n2 to know" known_full 2
 test_case "it is removed through another member" w 2 rm --timeout 2m two
 test_case "which frees the disk" wait_for 30 "the spare" has_spare
 
+token=$(w 2 token create -q --role deployer ci)
 test_case "a volume fills it" hog three /data
 test_case "the others go on" wait_for 30 "a change" w 2 network create later
+with_token() { WHERRY_TOKEN=$token "$WHERRY" -H "$PREFIX.2" "$@"; }
+test_case "the full node refuses tokens once it is behind, and names its disk" \
+    wait_for 40 "it" says "disk on n1 is full" with_token exec three.calm true
+test_case "status with a token names the full disk too" says "n1 +its disk is full" with_token status
 test_case "it is stopped through the full member, which is behind" w 1 stop --timeout 2m three.hog
 test_case "the other service runs on" wait_for 30 "one container" containers_are 1
 

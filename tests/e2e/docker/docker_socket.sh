@@ -98,9 +98,13 @@ swarm() {
 test_case "a label gives a Swarm service the viewer socket" swarm
 on_node() {
     w 1 container run -d --name local --network none -l wherry.docker=viewer -v "$socket:/s" demo/busybox:1 sleep 100000 &&
-        has viewer local
+        w 1 container run -d --name local-admin --network none -v "$socket:/s" demo/busybox:1 sleep 100000 &&
+        has viewer local && has admin local-admin
 }
 test_case "a label gives a container without a network the viewer socket" on_node
+as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
+test_case "a container's user need not be root for the viewer socket" w 1 exec -u nobody tools.proxy.1 test -w /s
+test_case "the node's users cannot reach it" eval 'test -S "$LAB_RUN/1/viewer/docker.sock" && ! as_nobody test -w "$LAB_RUN/1/viewer/docker.sock"'
 
 default_is() { prints "\"docker\": ?\"$1\"" w 1 cluster inspect; }
 by_file() {
@@ -121,4 +125,5 @@ daemon_start 1
 test_case "the viewer socket survives a restart of the daemon" wait_for 20 "it" has viewer tools.proxy.1
 test_case "so does the one of docker run" wait_for 20 "it" has viewer labelled
 test_case "so does the admin socket" wait_for 20 "it" has admin tools.chosen.1
+test_case "so do the sockets of containers without a network" wait_for 20 "them" eval 'has viewer local && has admin local-admin'
 finish

@@ -73,9 +73,12 @@ broken too-big waiting 'insufficient memory' 'deploy: {resources: {reservations:
 broken no-runtime waiting 'OCI runtime nosuch' 'runtime: nosuch'
 broken too-many waiting 'max replicas per node' 'deploy: {replicas: 3, placement: {max_replicas_per_node: 1}}'
 broken needs-stopped waiting 'app.stopped, which is stopped -> .*wherry start app.stopped' 'depends_on: [stopped]'
+broken needs-exited waiting 'app.one-shot to be healthy, but it has exited' 'depends_on: {one-shot: {condition: service_healthy}}'
 
 broken job-fails failed 'last run failed.*code 5' "deploy: {mode: replicated-job, restart_policy: {condition: none}}, $(sh 'exit 5')"
 broken job-late failed 'last run failed.*(deadline|longer)' 'deploy: {mode: replicated-job}, x-wherry: {deadline: 2s}'
+broken job-hangs degraded 'still in progress.*skipped.* -> .*wherry job stop' "deploy: {mode: replicated-job}, x-wherry: {schedule: '@every 10s'}"
+broken job-replaced failed 'runs do not finish' "deploy: {mode: replicated-job}, x-wherry: {schedule: '@every 10s', concurrency: replace}"
 broken opaque-tag '' 'cannot compare its image tag' 'image: "127.0.0.1:9/app:edge-abc", pull_policy: missing, deploy: {replicas: 0}, x-wherry: {update: {only: minor}}'
 was bad-update 'deploy: {replicas: 2}'
 broken bad-update paused 'exited with code 6.*wherry rollback app.bad-update' "deploy: {replicas: 2}, $(sh 'exit 6')"
@@ -98,6 +101,8 @@ became lost-data '' 'started without its data.* on n3.* -> .*wherry volume recov
 step 'w 1 move app.lost-data.1 n3 2>&1; w 1 exec app.lost-data.1 touch /data/rows'
 became lost-volume waiting 'its volume app_data is on n3, which is down' "volumes: [data:/data], $(on n3)"
 became no-failover waiting 'n3.* -> bring its node back' "x-wherry: {failover: never}, $(on n3)"
+other n1 'container crasher is failing: exited with code 7.* -> .*wherry container logs'
+step 'w 1 container run -d --name crasher --restart always demo/busybox:1 sh -c "sleep 12; exit 7"'
 other n3 'down for.* -> start its daemon'
 other '' 'one more failure would block all changes'
 step 'host_kill 3'
@@ -110,6 +115,7 @@ step 'w 1 stop app.stopped'
 was global 'deploy: {mode: global}'
 healthy global 'deploy: {mode: global}'
 healthy job-done 'deploy: {mode: replicated-job}, command: ["true"]'
+healthy one-shot 'restart: "no", command: ["true"], healthcheck: {test: "false"}'
 healthy slow-start "$(sh 'sleep 20; exec httpd -f -p 80'), x-wherry: {probe: {tcp: {port: 80}, start_period: 5m}}"
 healthy slow-port "$(sh 'sleep 20; exec httpd -f -p 80'), ports: ['8006:80']"
 healthy one-crash "volumes: [once:/v], $(sh 'test -e /v/once && exec sleep 100000; touch /v/once; exit 1')"
@@ -201,6 +207,8 @@ test_case "slow crash loops stay reported between their crashes" \
     ask 'all(.[]; problems | map(.about) | contains(["app.slow-crash", "app.oom"]))' -se <"$LAB_RUN/late"
 test_case "status exits with 1" unwell '^Broken:' 1
 test_case "the table of ls shows the word" grep -E '^app.slow-crash .* failing ' <(w 1 ls)
+problem_is() { in_host 1 curl -s 127.0.0.1:7480/metrics | grep -x "wherry_service_problem{stack=\"app\",service=\"$1\"} $2"; }
+test_case "metrics agree with status" eval 'problem_is slow-crash 2 && problem_is job-fails 1 && problem_is one-shot 0'
 test_case "ingress ls names the port" grep 'nothing listens on port 3000' <(w 1 ingress ls)
 w 1 events app >"$LAB_RUN/events"
 test_case "events have the exit code" grep 'app.slow-crash.1 .*exited with code 1' "$LAB_RUN/events"

@@ -437,6 +437,145 @@ static void a_start_without_progress_is_reported_after_ten_minutes(void **state)
                "after 10 minutes: pulling its image -> it is retried until the cause is fixed\n");
 }
 
+/* Make the service a job that is due each minute, with @runs. */
+static void job_init(struct one *o, struct job_run *runs, size_t n)
+{
+    one_init(o);
+    o->service.spec.mode = MODE_REPLICATED_JOB;
+    o->service.spec.job.schedule = "* * * * *";
+    o->view.runs = runs;
+    o->view.runs_n = n;
+    for (size_t i = 0; i < n; i++)
+        runs[i].service_id = 1;
+}
+
+/* A run that was due and started @ago minutes ago, and took @took minutes if it has ended. */
+static struct job_run run_of(int64_t number, enum job_state state, int64_t ago, int64_t took)
+{
+    int64_t at_ms = NOW - ago * MINUTE;
+    return (struct job_run){.number = number,
+                            .state = state,
+                            .scheduled_ms = at_ms,
+                            .started_ms = at_ms,
+                            .ended_ms = state == JOB_RUNNING ? 0 : at_ms + took * MINUTE};
+}
+
+#define OVERRUN(times)                                                                             \
+    "warning service app.web: run 2 is still in progress, so its schedule was skipped " times      \
+    " -> see 'wherry logs app.web', or run 'wherry job stop app.web'; 'x-wherry: {deadline: 1h}' " \
+    "sets how long a run may take\n"
+
+static void a_hung_run_that_blocks_the_schedule_is_reported(void **state)
+{
+    struct job_run runs[] = {run_of(1, JOB_SUCCEEDED, 90, 0), run_of(2, JOB_RUNNING, 3, 0),
+                             run_of(5, JOB_SKIPPED, 0, 0)};
+    struct one o;
+    (void)state;
+    job_init(&o, runs, ARRAY_SIZE(runs));
+    assert_one(&o, "warning", OVERRUN("3 times"));
+    runs[2].number = 3;
+    assert_one(&o, "well", "");
+    runs[1].started_ms = NOW - 60LL * MINUTE;
+    assert_one(&o, "warning", OVERRUN("1 time"));
+}
+
+static void a_long_run_is_not_reported_if_it_is_usual_or_has_a_deadline(void **state)
+{
+    struct job_run runs[] = {run_of(1, JOB_SUCCEEDED, 90, 5), run_of(2, JOB_RUNNING, 10, 0),
+                             run_of(12, JOB_SKIPPED, 0, 0)};
+    struct one o;
+    (void)state;
+    job_init(&o, runs, ARRAY_SIZE(runs));
+    assert_one(&o, "well", "");
+    runs[0].ended_ms = runs[0].started_ms + MINUTE;
+    assert_one(&o, "warning", OVERRUN("10 times"));
+    o.service.spec.job.deadline_ms = day;
+    assert_one(&o, "well", "");
+}
+
+static void runs_that_are_always_replaced_are_reported(void **state)
+{
+    struct job_run runs[] = {run_of(1, JOB_CANCELED, 2, 1), run_of(2, JOB_CANCELED, 1, 1),
+                             run_of(3, JOB_RUNNING, 0, 0)};
+    struct one o;
+    (void)state;
+    job_init(&o, runs, ARRAY_SIZE(runs));
+    o.service.spec.job.concurrency = CONCURRENCY_REPLACE;
+    assert_one(&o, "warning",
+               "warning service app.web: its runs do not finish: each is stopped when the next one "
+               "is due -> see 'wherry logs app.web'; if it needs more time, change its 'schedule' "
+               "or 'concurrency'\n");
+    runs[0].ended_ms -= 1000; /* stopped by hand */
+    assert_one(&o, "well", "");
+}
+
+static void a_missed_run_is_reported_until_the_next_one_starts(void **state)
+{
+    struct job_run runs[] = {run_of(1, JOB_SKIPPED, 5, 0), run_of(2, JOB_RUNNING, 0, 0)};
+    struct one o;
+    (void)state;
+    job_init(&o, runs, ARRAY_SIZE(runs));
+    runs[0].scheduled_ms -= 2LL * MINUTE;
+    runs[0].message = "too late";
+    assert_one(&o, "well", "");
+    o.view.runs_n = 1;
+    assert_one(&o, "warning",
+               "warning service app.web: its last run was skipped: too late -> run 'wherry job run "
+               "app.web'; 'x-wherry: {catch-up: 6h}' lets runs start late\n");
+    o.service.spec.job.catch_up_ms = -1;
+    assert_one(&o, "well", "");
+}
+
+static void a_dependency_that_will_never_be_met_is_reported(void **state)
+{
+    static const struct {
+        const char *name;
+        enum depends_condition condition;
+        enum service_mode mode;
+        enum job_state run;
+        bool stopped;
+        const char *cause; /* NULL: it is on its way */
+    } rows[] = {
+        {"gone", DEPENDS_STARTED, .cause = "app.gone, which is not deployed"},
+        {"db", DEPENDS_STARTED, .stopped = true, .cause = "app.db, which is stopped"},
+        {"db", DEPENDS_HEALTHY, .cause = "app.db to be healthy, but it has exited"},
+        {"db", DEPENDS_COMPLETED, MODE_REPLICATED_JOB, JOB_CANCELED, .cause = "run was canceled"},
+        {"db", DEPENDS_COMPLETED, MODE_REPLICATED_JOB, JOB_CANCELED, true, "which is stopped"},
+        {"db", DEPENDS_COMPLETED, MODE_REPLICATED_JOB, JOB_SUCCEEDED, true, NULL},
+        {"db", DEPENDS_COMPLETED, MODE_REPLICATED_JOB, JOB_RUNNING, false, NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct depends_spec depends = {.service = (char *)(uintptr_t)rows[i].name,
+                                       .condition = rows[i].condition};
+        struct service services[] = {
+            {.id = 1,
+             .stack = "app",
+             .name = "db",
+             .stopped = rows[i].stopped,
+             .spec = {.replicas = 1, .mode = rows[i].mode}},
+            {.id = 2,
+             .stack = "app",
+             .name = "web",
+             .spec = {.replicas = 1, .depends_on = &depends, .depends_on_n = 1}}};
+        struct job_run run = {.service_id = 1, .number = 1, .state = rows[i].run};
+        struct unplaced waits = {.service_id = 2, .slot = 1, .waits_for = "app.db"};
+        cleanup_of(health_reply) struct health_reply reply = {0};
+        struct one o;
+        one_init(&o);
+        o.tasks[0].state = TASK_COMPLETE;
+        o.view.services = services;
+        o.view.services_n = ARRAY_SIZE(services);
+        o.view.runs = &run;
+        o.view.runs_n = mode_is_job(rows[i].mode);
+        diagnose_service(&o.view, &(struct plan){.unplaced = &waits, .unplaced_n = 1}, &services[1],
+                         &reply);
+        assert_int_equal(reply.findings_n, 1);
+        assert_string_equal(reply.findings[0].level, rows[i].cause ? "broken" : "note");
+        assert_true(!rows[i].cause || strstr(reply.findings[0].text, rows[i].cause));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -450,6 +589,11 @@ int main(void)
         cmocka_unit_test(a_crash_loop_is_reported_while_its_task_runs),
         cmocka_unit_test(a_task_whose_only_network_is_disabled_is_failing),
         cmocka_unit_test(a_start_without_progress_is_reported_after_ten_minutes),
+        cmocka_unit_test(a_hung_run_that_blocks_the_schedule_is_reported),
+        cmocka_unit_test(a_long_run_is_not_reported_if_it_is_usual_or_has_a_deadline),
+        cmocka_unit_test(runs_that_are_always_replaced_are_reported),
+        cmocka_unit_test(a_missed_run_is_reported_until_the_next_one_starts),
+        cmocka_unit_test(a_dependency_that_will_never_be_met_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
