@@ -274,27 +274,33 @@ static void take_status(struct network_status_reply *all, struct network_status_
     record_release(&network_status_reply_type, one);
 }
 
-/* False when no member was meant. */
-static bool ask_members(struct cli *cli, const struct node_list_reply *nodes, const char *only,
-                        struct network_status_reply *all)
+/* ERR_NOTFOUND if @only names no node with a network; ERR_DENIED if the token may not ask. */
+static int ask_members(struct cli *cli, const struct node_list_reply *nodes, const char *only,
+                       struct network_status_reply *all, struct err *err)
 {
     bool any = false;
     for (size_t i = 0; i < nodes->nodes_n; i++) {
         const struct node_info *node = &nodes->nodes[i];
         struct network_status_request request = {.node = node->name};
         struct network_status_reply one;
-        struct err err;
+        struct err failed;
         if (str_equal(node->role, "witness") || (only && !str_equal(only, node->name)))
             continue;
         any = true;
         if (!str_equal(node->status, "up"))
             cli_warn("skipping %s: it is %s", node->name, node->status);
-        else if (cli_call(cli, "network.status", &request, &one, &err) < 0)
-            cli_warn("%s: %s", node->name, err.msg);
-        else
+        else if (cli_call(cli, "network.status", &request, &one, &failed) == 0)
             take_status(all, &one, node->name);
+        else if (failed.code == ERR_DENIED)
+            return err_set_from(err, &failed, failed.code, "%s", failed.msg);
+        else
+            cli_warn("%s: %s", node->name, failed.msg);
     }
-    return any || !only;
+    if (any || !only)
+        return 0;
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, only,
+                          "node '%.63s' not found, or it has no network (see 'wherry node ls')",
+                          only);
 }
 
 static void print_status(const struct network_status_reply *all)
@@ -320,14 +326,10 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
     (void)words;
     if (cli_call(cli, "node.list", &(struct empty){0}, &nodes, err) < 0)
         return err->code;
-    int rv = 0;
-    if (!ask_members(cli, &nodes, o->node, &all))
-        rv = err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_NODE, o->node,
-                            "node '%.63s' not found, or it has no network (see 'wherry node ls')",
-                            o->node);
-    else if (cli->json)
+    int rv = ask_members(cli, &nodes, o->node, &all, err);
+    if (rv == 0 && cli->json)
         cli_print_json(cli, &network_way_type, all.ways, all.ways_n);
-    else
+    else if (rv == 0)
         print_status(&all);
     record_release(&network_status_reply_type, &all);
     record_release(&node_list_reply_type, &nodes);

@@ -30,7 +30,7 @@ static void print_items(const struct why_reply *reply)
         const char *advice = str_or_empty(reply->items[i].advice);
         bool said = false;
         for (size_t k = 0; k < i; k++)
-            said |= strstr(str_or_empty(reply->items[k].advice), advice) != NULL;
+            said |= str_equal(reply->items[k].advice, advice);
         cleanup_buf struct buf clean = BUF_INIT;
         text_clean(advice, &clean);
         if (*advice && !said)

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "node/auth/privilege.h"
+#include "store/docker_access.h"
 #include "store/store.h"
 
 bool labels_say_shared(const struct pair *labels, size_t n)
@@ -37,6 +38,12 @@ static int check_mount(struct store *store, const struct mount_spec *mount, cons
 {
     cleanup_of(volume) struct volume volume = {0};
     const char *source = str_or_empty(mount->source);
+    if (mount_is_docker_socket(mount))
+        return err_set(
+            err, ERR_DENIED,
+            "service %.63s mounts the Docker socket, a host path that reaches all stacks even "
+            "with 'docker: viewer': deploying it requires the admin role",
+            str_or_empty(service));
     if (mount->in_place || (mount->kind == MOUNT_BIND && !mount_travels(mount)))
         return err_set(err, ERR_DENIED,
                        "service %.63s mounts host path %.80s, which can give it full access to "

@@ -102,9 +102,9 @@ on_node() {
         has viewer local && has admin local-admin
 }
 test_case "a label gives a container without a network the viewer socket" on_node
-as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
+closed_to_nobody() { test -S "$1" && ! setpriv --reuid 65534 --regid 65534 --clear-groups test -w "$1"; }
 test_case "a container's user need not be root for the viewer socket" w 1 exec -u nobody tools.proxy.1 test -w /s
-test_case "the node's users cannot reach it" eval 'test -S "$LAB_RUN/1/viewer/docker.sock" && ! as_nobody test -w "$LAB_RUN/1/viewer/docker.sock"'
+test_case "the node's users cannot reach it" closed_to_nobody "$LAB_RUN/1/viewer/docker.sock"
 
 default_is() { prints "\"docker\": ?\"$1\"" w 1 cluster inspect; }
 by_file() {

@@ -104,7 +104,7 @@ system='over /proc, /sys or /dev'
 rows service_option <<ROWS
 a deployer may use harmless options           |                     | cap_add: [CHOWN], oom_score_adj: 1, tmpfs: [/tmp], volumes: ['own:/dev/shm/x'] | "CapabilityAdd": ["CAP_CHOWN"] | volumes: {own: {}}
 a bind mount requires admin                   | mounts host path    | volumes: ['$host_dir:/x:ro'] | "Mounts": [{"Type": "bind", "Source": "$host_dir", "Target": "/x"}]
-the viewer socket requires admin              | mounts host path    | x-wherry: {docker: viewer}, volumes: ['$LAB_RUN/1/docker.sock:/s:ro']
+the viewer socket requires admin              | the Docker socket   | x-wherry: {docker: viewer}, volumes: ['$LAB_RUN/1/docker.sock:/s:ro']
 a volume with driver_opts requires admin      | driver_opts         | volumes: ['photos:/x:ro'] | "Mounts": [{"Type": "volume", "Source": "shop_photos", "Target": "/x"}] | volumes: {photos: {driver_opts: {type: none, o: bind, device: $host_dir}}}
 so does such a volume as external             | driver_opts         | volumes: ['p:/x'] | | volumes: {p: {external: true, name: shop_photos}}
 privileged requires admin                     | privileged: true    | privileged: true
@@ -228,8 +228,14 @@ rows method <<ROWS
 looking at a host path requires admin        | path.check     | {"paths": ["$host_dir"]}
 choosing a host path's node requires admin   | path.home      | {"path": "$host_dir", "node": "n1"}
 asking for a node's routes requires admin    | network.routes | {"subnets": ["192.168.77.0/24"]}
+locating a volume requires admin             | volume.locate  | {"volume": "shop_data"}
 keeping a task stopped requires admin        | task.stop      | {"task_id": $task, "start": true}
 ROWS
+start_empty() { # the volume has its data, so an admin is refused for another reason
+    as "deployer scoped" "requires the admin role" cli volume start-empty shop_data &&
+        as admin "not missing any data" cli volume start-empty shop_data
+}
+test_case "giving up a volume's data requires admin" start_empty
 
 # --- other stacks -----------------------------------------------------------------------------------
 
@@ -251,6 +257,7 @@ test_case "nobody can mount them by name" as "scoped deployer admin" "does not e
     "\"services\": [{\"name\": \"a\", \"spec\": {\"image\": \"demo/busybox:1\", \"replicas\": 0, \"mounts\": [{\"source\": \"$slot_volume\", \"target\": \"/v\"}]}}]"
 test_case "renewing them requires a token for that stack" only_unscoped "no such service" \
     http v1/slot.act -d '{"name": "apps.db", "action": "renew"}'
+test_case "network status fails for a scoped token" only_unscoped "limited to specific stacks" cli network status
 test_case "reports of host paths require a token for all stacks" only_unscoped "limited to specific stacks" http v1/path.list
 test_case "metrics require a token for all stacks" only_unscoped "limited to specific stacks" http metrics
 finish
