@@ -105,7 +105,7 @@ static int tell_project(const char *stack, struct err *err)
     compose_errors_release(&errors);
     if (rv < 0)
         return 0;
-    bool nameless = !stack && str_equal(project.name, FOLDER);
+    bool nameless = project.unnamed;
     struct compose_project told = {
         .name = project.name, .services = project.services, .services_n = project.services_n};
     record_json(&compose_project_type, &told, -1, &json);

@@ -131,8 +131,10 @@ static void read_stack_name(struct reader *r, const struct yaml *root)
         compose_leave(r, before);
         if (!text)
             return;
+        r->project.unnamed = !*text;
         name = plain_name(*text ? text : strrchr(r->directory, '/') + 1);
     } else {
+        r->project.unnamed = true;
         name = plain_name(strrchr(r->directory, '/') + 1);
     }
     r->project.name = name;

@@ -69,6 +69,14 @@ test_locked_in() {
 }
 test_case "a pasted file sees the files sent with it, but none of the member's, nor its environment" test_locked_in
 
+test_stack_name() {
+    local deployer
+    deployer=$(w 1 token create -q --role deployer)
+    has 'status 0.*"name": ?"pasted"' pasted '' 'name: pasted' 'stack: ""' &&
+        has 'the stack needs a name' pasted '' '' 'stack: ""'
+}
+test_case "a pasted file needs a stack name, which may be 'pasted'" test_stack_name
+
 test_rights() {
     has 'status 6.*admin' pasted "volumes: ['$LAB_RUN/open.env:/x']" '' 'deploy: true' &&
         has 'status [36]' pasted '' '' 'deploy: true, stack: "other"' &&
