@@ -122,7 +122,7 @@ static void cut_comment(char *text)
     cut_blanks(text);
 }
 
-/* In the values of these options " #" can be meant. */
+/* In the values of these options " #" and quotes can be meant. */
 static bool takes_any_text(const char *key)
 {
     return str_equal(key, "format") || str_equal(key, "env") || str_equal(key, "label") ||
@@ -180,6 +180,11 @@ static int take_line(struct reader *r, char *line, struct err *err)
     if (!takes_any_text(key))
         cut_comment(equals + 1);
     char *value = equals + 1 + strspn(equals + 1, blanks);
+    const size_t len = strlen(value);
+    if (!takes_any_text(key) && len >= 2 && strchr("\"'", *value) && value[len - 1] == *value) {
+        value[len - 1] = '\0';
+        value++;
+    }
     if (check_key(r, key, column, err) < 0)
         return err->code;
     if (!*value)

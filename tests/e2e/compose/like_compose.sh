@@ -117,8 +117,5 @@ w 1 image tag demo/busybox:1 web >/dev/null
 test_case "an image with a service's name runs as an image" exits_with 1 "add --service" run --rm web test -e /note
 test_case "run as an unknown user fails" exits_with 125 "user 'ghost' is not in" run --rm -u ghost demo/busybox:1 true
 test_case "run of a directory exits with 126" exits_with 126 "" run --rm demo/busybox:1 /etc
-
-once=$(compose once <<<'services: {setup: {image: "demo/busybox:1", command: echo seeded}}')
-test_case "a service that exits with 0 is told about restart" says 'restart: "no"' w 1 deploy -f "$once"
 kill "$router"
 finish

@@ -235,6 +235,17 @@ static void alone_it_fails_sooner(void **state)
     assert_int_equal(judge(&r, s, &t, 1, 2), VERDICT_FAILED);
 }
 
+static void an_exit_with_0_is_told_about_restart(void **state)
+{
+    struct rollout r = {.name = "app.web"};
+    struct task_info t = task(1, "waiting", "exited with code 0 (2 times recently)");
+    (void)state;
+    t.run = 2;
+    t.reason = "exited";
+    judge(&r, service("replicated", "starting", 0, 1), &t, 1, 1000);
+    assert_non_null(strstr(r.reason, "restart: \"no\""));
+}
+
 static void a_cause_is_said_once(void **state)
 {
     struct rollout r = {.name = "app.web"};
@@ -453,6 +464,7 @@ int main(void)
         cmocka_unit_test(only_tasks_of_this_revision_fail_it),
         cmocka_unit_test(a_task_that_ends_again_and_again_fails_it),
         cmocka_unit_test(alone_it_fails_sooner),
+        cmocka_unit_test(an_exit_with_0_is_told_about_restart),
         cmocka_unit_test(a_cause_is_said_once),
         cmocka_unit_test(what_runs_counts_during_an_update),
         cmocka_unit_test(members_that_are_down_are_not_waited_for),

@@ -166,7 +166,7 @@ static void comments_marks_and_line_ends_are_no_part_of_a_value(void **state)
     struct err err;
     (void)state;
     assert_int_equal(read_text("\xef\xbb\xbf# first\rhost = unix:///a#b  # note\r[lift] # up\r\n"
-                               "timeout = 5m\t#long\nformat = {name} #{slot}\n",
+                               "timeout = '5m'\t#long\nformat = {name} #{slot}\n",
                                &options, &defaults, &settings, &err),
                      0);
     assert_string_equal(defaults.host, "unix:///a#b");
