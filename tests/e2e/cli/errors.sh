@@ -129,7 +129,7 @@ the file is not there            | a# wherry deploy -f no/such.yaml          | 3
 no file at all                   | a# wherry deploy                          | 3 | compose.yaml: not found*specify the file with -f
 the file without -f              | a# wherry deploy app.yaml                 | 2 | to specify a file, use -f app.yaml
 a folder                         | a# wherry deploy -f folder                | 2 | folder: is a directory; specify a file in it
-tabs                             | a# wherry deploy -f tabs.yaml             | 2 | tabs.yaml:2:1: *tab character
+tabs                             | a# wherry deploy -f tabs.yaml             | 2 | tabs.yaml:2:2: *indented with a tab; use spaces
 wrong indentation                | a# wherry deploy -f indent.yaml           | 2 | indent.yaml:4:4: *indentation
 no indentation                   | a# wherry deploy -f flat.yaml             | 2 | flat.yaml:1:1: services: *indent its contents below it
 an unknown key                   | a# wherry deploy -f key.yaml              | 2 | key.yaml:3:5: services.web: unknown key 'imge' (did you mean 'image'?)
