@@ -108,6 +108,7 @@ write $db three
 host_boot "$lost"
 wait_for 30 "all nodes" members_up "$via" 3
 test_case "status says where the old data is" unwell "app.db.1 started without its data.*_app.db.1.data-.* on n$lost" "$via"
+caught_up "$lost" # until then, prune spares every anonymous volume
 test_case "prune spares the data that can be recovered" not prints "_app.db.1.data" cli volume prune --node "n$lost"
 test_case "a global service keeps its data over a reboot" wait_for 30 "the task" has global.agent agent
 test_case "a global service keeps its data over a restart" survives global.agent agent cli restart global
