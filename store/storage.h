@@ -35,7 +35,11 @@ bool storage_same_mount(const struct volume *a, const struct volume *b);
  * path for a host path, a project directory or a volume that binds one, and else the volume's name.
  * NULL for storage that has no such identity. The caller frees the result. */
 char *storage_key(const struct mount_spec *mount, const struct volume *volume);
+
+/* The same for the named volume @volume. */
 char *storage_key_of_volume(const struct volume *volume);
+
+/* The same for the host path @path. */
 char *storage_key_of_path(const char *path);
 
 /* True for a key in a directory that the system empties when it boots, such as /tmp. */

@@ -39,9 +39,10 @@ void mount_probe_close(void);
 int mount_probe(const char *path, struct err *err);
 
 /* Bracket a mount(2) of @source on @path, which hangs too when the server is gone. Meanwhile it
- * counts as a probe under way, so a second begin for @path waits or fails as mount_probe() does.
- * Call the end only after a begin that returned 0. */
+ * counts as a probe under way, so a second begin for @path waits or fails as mount_probe() does. */
 int mount_probe_begin_mount(const char *path, const char *source, struct err *err);
+
+/* The mount at @path has returned. Call it only after a begin that returned 0. */
 void mount_probe_end_mount(const char *path);
 
 /* A file system whose probe has not returned. */
