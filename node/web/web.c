@@ -78,8 +78,7 @@ static void answer(struct api_call *c, const struct reply *reply)
     struct err err = {0};
     if (reply->code != 0) {
         int code = reply_get_err(reply, &err);
-        bool nobody = code == ERR_DENIED && !c->local &&
-                      (!*http_token(r) || err.reason == REASON_INVALID_TOKEN);
+        bool nobody = code == ERR_DENIED && !c->local && !*http_token(r);
         http_refuse_err(r, nobody ? 401 : http_status_of(code), &err);
         return;
     }

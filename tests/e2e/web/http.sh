@@ -89,13 +89,13 @@ test_case "websockets pass from this origin alone" is "$(upgrade $url) $(upgrade
 
 test_case "nobody is refused" is "$(ask 1 "" /v1/task.list)" 401
 test_case "and told what is needed" is "$(get 1 "" /v1/task.list | jq -r .error.code)" ERR_DENIED
-test_case "a bad token" is "$(ask 1 wherry1-c-bad /v1/task.list)" 401
+test_case "a bad token" is "$(ask 1 wherry1-c-bad /v1/task.list)" 403
 test_case "a viewer who would change" is "$(ask 1 "$viewer" /v1/service.scale -d '{"name": "shop.web", "replicas": 1}')" 403
 test_case "a viewer of one stack sees that" is "$(get 1 "$scoped" /v1/service.list | jq -r '.services[].stack' | sort -u)" shop
 test_case "what only the machine may" is "$(ask 1 "$admin" /v1/node.repair -d '{}')" 403
 w 1 token create -q --role viewer --ttl 1h gone >"$LAB_RUN/gone" 2>/dev/null
 w 1 token rm gone >/dev/null
-test_case "a token that was taken back" is "$(ask 1 "$(tail -1 "$LAB_RUN/gone")" /v1/task.list)" 401
+test_case "a token that was taken back" is "$(ask 1 "$(tail -1 "$LAB_RUN/gone")" /v1/task.list)" 403
 
 message() { jq -r .error.message; }
 test_case "no such path" is "$(ask 1 "$viewer" /v2/x)" 404
