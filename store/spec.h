@@ -360,6 +360,7 @@ struct spec {
     /* Its host paths give it no home, and it is not kept with other services or their volumes. */
     bool no_affinity FIELD(.since = 10);
     enum docker_role docker FIELD(.since = 10);
+    char *container_name FIELD(.since = 10); /* another name of its task in Docker's API */
 } RECORD(spec);
 
 /* True for a single container. */

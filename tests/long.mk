@@ -20,7 +20,7 @@ LONG_boot = $(call scripts,vm/systemd vm/check)
 LONG_machines = $(call scripts,e2e/machines/machine_long vm/machine)
 LONG_release = $(call scripts,e2e/machines/download)
 # This one also gets every fault script that no other part names.
-LONG_runtime = $(call scripts,e2e/docker/docker_streams) \
+LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
 SCRIPT_PARTS = cluster storage churn services runtime images ingress ui vm boot machines release
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))

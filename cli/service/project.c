@@ -129,15 +129,31 @@ void project_check_storage(struct cli *cli, const struct deploy_request *request
                  &ignored);
 }
 
+/* Release 0.9.0 has them only as network aliases. False: there are none. */
+static bool drop_container_names(struct deploy_request *request)
+{
+    bool any = false;
+    for (size_t i = 0; i < request->services_n; i++) {
+        any |= request->services[i].spec.container_name != NULL;
+        free(steal(&request->services[i].spec.container_name));
+    }
+    return any;
+}
+
 int project_call(struct cli *cli, const char *verb, const struct deploy_request *request,
                  void *ret_reply, struct err *err)
 {
     int rv = cli_call(cli, verb, request, ret_reply, err);
     if (rv == 0 || err->reason != REASON_UNKNOWN_FIELD)
         return rv;
-    /* Release 0.8.0 runs no check of an image, and need not be told not to. */
     cleanup_of(deploy_request) struct deploy_request older;
     record_copy(&deploy_request_type, request, &older);
+    if (drop_container_names(&older)) {
+        rv = cli_call(cli, verb, &older, ret_reply, err);
+        if (rv == 0 || err->reason != REASON_UNKNOWN_FIELD)
+            return rv;
+    }
+    /* Release 0.8.0 runs no check of an image, and need not be told not to. */
     for (size_t i = 0; i < older.services_n; i++)
         if (older.services[i].spec.health.image_check == IMAGE_CHECK_OFF)
             older.services[i].spec.health.image_check = IMAGE_CHECK_UNSET;

@@ -14,6 +14,7 @@
 #define WHERRY_CLUSTER_API_API_CONTAINER_H
 
 #include "base/record/record.h"
+#include "store/model.h"
 
 struct container_request {
     char *node;
@@ -35,9 +36,27 @@ struct container_info {
     int64_t finished_ms;
 } RECORD(container_info);
 
+/* One run of a health check. */
+struct health_result {
+    int64_t started_ms;
+    int64_t ended_ms;
+    int64_t exit_code; /* -1: it timed out or could not run, or a probe failed */
+    char *output;
+} RECORD(health_result);
+
+/* What only the node of a task knows, since its daemon started. */
+struct container_details {
+    struct health_spec check;      /* with what the image adds */
+    struct health_result *results; /* the last ones, oldest first */
+    size_t results_n;
+    int64_t failures;  /* in a row */
+    int64_t first_run; /* of a single container since its last start; 0: not known */
+} RECORD(container_details);
+
 struct container_list_reply {
     struct container_info *containers;
     size_t containers_n;
+    struct container_details details; /* if the request names a container */
 } RECORD(container_list_reply);
 
 /* A JSON object. */
@@ -48,7 +67,8 @@ struct container_text_reply {
 struct container_signal_request {
     char *node;
     char *container;
-    char *signal; /* "HUP", "SIGHUP" or "1"; "" is KILL */
+    char *signal;                     /* "HUP", "SIGHUP" or "1"; "" is KILL */
+    bool for_stop FIELD(.since = 10); /* do not send it now: the stop that follows will */
 } RECORD(container_signal_request);
 
 /* A limit of a block device; kind as enum container_io_kind. */
@@ -133,6 +153,9 @@ struct container_usage {
     int64_t tx_packets;
     int64_t tx_dropped;
     int64_t cpu_centi; /* the command line's: hundredths of a percent of a core since the last */
+    int64_t memory_anon_bytes;
+    int64_t rx_errors;
+    int64_t tx_errors;
 } RECORD(container_usage);
 
 struct container_stats_reply {
@@ -179,7 +202,8 @@ struct container_change_info {
 struct container_diff_reply {
     struct container_change_info *changes;
     size_t changes_n;
-    bool cut; /* there are more */
+    bool cut;           /* there are more */
+    int64_t size_bytes; /* of the writable layer */
 } RECORD(container_diff_reply);
 
 /* --- files -------------------------------------------------------------------------------- */
@@ -226,9 +250,10 @@ struct container_read_reply {
 struct container_copy_in_request {
     char *node;
     char *container;
-    char *path;   /* of a folder that exists */
-    char *upload; /* a tar archive, which is deleted */
-    bool owners;  /* keep those of the archive; else its root's */
+    char *path;                        /* of a folder that exists */
+    char *upload;                      /* a tar archive, which is deleted */
+    bool owners;                       /* keep those of the archive; else its root's */
+    bool user_owns FIELD(.since = 10); /* unless the container has a user: then that one owns all */
 } RECORD(container_copy_in_request);
 
 struct container_commit_request {

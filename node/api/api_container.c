@@ -8,11 +8,15 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/session/container_work.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/health_log.h"
+#include "node/task/reconcile.h"
 #include "runtime/container/container.h"
 #include "runtime/container/freeze.h"
 #include "runtime/container/inspect.h"
 #include "runtime/container/log.h"
 #include "runtime/container/processes.h"
+#include "runtime/container/state.h"
 #include "runtime/container/stats.h"
 #include "runtime/container/update.h"
 #include "runtime/image/image.h"
@@ -121,9 +125,24 @@ static void work_list(void *arg)
         describe(w, &w->targets[i], reply);
 }
 
+static void add_details(struct daemon *d, const char *id, struct container_details *details)
+{
+    const struct agent *a = d->task->reconcile && *id == 't'
+                                ? reconcile_find(d->task->reconcile, strtoll(id + 1, NULL, 10))
+                                : NULL;
+    if (!a)
+        return;
+    record_copy(&health_spec_type, &a->check, &details->check);
+    health_log_read(a->health_log, &details->results, &details->results_n);
+    details->failures = a->check_failures;
+    details->first_run = a->first_run;
+}
+
 void api_container_list(struct api_call *c, const void *request)
 {
     struct list_work *w = new_list(c, request);
+    if (w && w->one)
+        add_details(c->daemon, w->targets->id, &((struct container_list_reply *)w->reply)->details);
     if (w)
         jobs_run(c->daemon->call_jobs, work_list, done_list, w);
 }
@@ -144,6 +163,7 @@ static void fill_usage(const struct container_stats *s, struct container_usage *
     u->memory_bytes = s->memory_bytes;
     u->memory_working_bytes = s->memory_working_bytes;
     u->memory_file_bytes = s->memory_file_bytes;
+    u->memory_anon_bytes = s->memory_anon_bytes;
     u->memory_peak_bytes = s->memory_peak_bytes;
     u->memory_limit_bytes = s->memory_limit_bytes;
     u->swap_bytes = s->swap_bytes;
@@ -168,6 +188,8 @@ static void fill_usage(const struct container_stats *s, struct container_usage *
     u->tx_bytes = s->tx_bytes;
     u->tx_packets = s->tx_packets;
     u->tx_dropped = s->tx_dropped;
+    u->rx_errors = s->rx_errors;
+    u->tx_errors = s->tx_errors;
 }
 
 static void work_stats(void *arg)
@@ -271,6 +293,8 @@ static void work_signal(struct container_work *w)
     int number = *name ? container_signal_number(name) : SIGKILL;
     if (number == 0)
         err_set(&w->err, ERR_INVALID, "invalid signal: %.40s", name);
+    else if (r->for_stop)
+        container_choose_stop_signal(w->runtime, w->target.id, number, &w->err);
     else
         container_signal(w->runtime, w->target.id, number, &w->err);
 }

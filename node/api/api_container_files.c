@@ -47,6 +47,7 @@ static void work_diff(struct container_work *w)
         reply->changes[reply->changes_n++] = (struct container_change_info){
             .kind = str_printf("%c", changes[i].kind), .path = str_copy(changes[i].path)};
     container_changes_free(changes, n);
+    reply->size_bytes = container_size(w->runtime, w->target.id);
 }
 
 void api_container_diff(struct api_call *c, const void *request)
@@ -161,6 +162,9 @@ static void run_copy_in(struct container_job *job)
     cleanup_close int fd = open(job->upload_path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         err_set(&job->err, ERR_NOTFOUND, "the archive no longer exists: start again");
+    else if (r->user_owns)
+        container_copy_in_for_user(job->runtime, job->target.id, str_or_empty(r->path), fd,
+                                   container_job_progress, job, &job->err);
     else
         container_copy_in(job->runtime, job->target.id, str_or_empty(r->path), fd, r->owners,
                           container_job_progress, job, &job->err);

@@ -24,6 +24,7 @@ static void on_containers(struct docker_request *q, const struct docker_containe
                                         "Created", (json_int_t)all[i].task.created_ms / 1000,
                                         "State", status, "Status", status, "Labels",
                                         docker_container_labels(q->daemon, &all[i])));
+        docker_size_show(&all[i], json_array_get(containers, i));
     }
     for (size_t i = 0; i < json_array_size(images); i++) {
         json_t *image = json_array_get(images, i);
@@ -38,7 +39,7 @@ static void on_containers(struct docker_request *q, const struct docker_containe
 static void answered(struct docker_request *q)
 {
     if (--((struct docker_catalog *)q->state)->at == 0)
-        docker_list(q, on_containers);
+        docker_list_measured(q, on_containers);
 }
 
 static void set_usage(json_t *volume, int64_t bytes, size_t users)

@@ -191,6 +191,7 @@ static void describe_task(const struct comparison *c, json_t *note, const struct
     json_auto_t *old = json_incref(docker_get(note, "actor.Attributes.name"));
     struct docker_container container;
     docker_container_of(c->request->daemon, task, &container);
+    container.task.desired = DESIRED_RUN; /* its last events keep its container_name */
     if (!old || container.spec.image) {
         json_object_set_new(note, "actor", container_actor(c->request->daemon, &container));
         json_object_set_new(note, "volumes", volumes_of(c->request->daemon, &container));

@@ -110,6 +110,9 @@ void stable_order_image_check(struct spec *spec, const struct spec *stored, int 
 
 void stable_order(struct store *store, struct deploy_request *deploy)
 {
+    enum {
+        CONTAINER_NAME_LEVEL = 10,
+    };
     const int level = store_level(store);
     for (size_t i = 0; i < deploy->services_n; i++) {
         struct service service;
@@ -117,6 +120,8 @@ void stable_order(struct store *store, struct deploy_request *deploy)
             store_find_service(store, deploy->name, deploy->services[i].name, &service) == 0;
         stable_order_image_check(&deploy->services[i].spec,
                                  known && !service.removed ? &service.spec : NULL, level);
+        if (level < CONTAINER_NAME_LEVEL) /* it is still an alias in the networks */
+            free(steal(&deploy->services[i].spec.container_name));
         if (!known)
             continue;
         stable_order_spec(&deploy->services[i].spec, &service.spec);

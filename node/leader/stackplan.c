@@ -93,6 +93,15 @@ static bool is_named(const struct change_stack_deploy *deploy, const char *servi
     return false;
 }
 
+/* Releases before 0.10 did not store container_name, and an unchanged file is no update. */
+static bool only_gains_name(const struct spec *old, const struct spec *new)
+{
+    struct spec named = *old; /* shallow */
+    named.container_name = new->container_name;
+    return !*str_or_empty(old->container_name) && *str_or_empty(new->container_name) &&
+           record_equal(&spec_type, &named, new);
+}
+
 static void compare_service(struct plan_reply *reply, const struct change_stack_deploy *deploy,
                             const struct service *old, const struct service *new,
                             const struct plan_states *states)
@@ -126,7 +135,8 @@ static void compare_service(struct plan_reply *reply, const struct change_stack_
         add(reply, "scale", object, "", detail);
     } else if (new->weights_n != old->weights_n) {
         add(reply, "update", object, "", "weight from the file; no tasks are replaced");
-    } else if (new->modified_index != old->modified_index) {
+    } else if (new->modified_index != old->modified_index &&
+               !only_gains_name(&old->spec, &new->spec)) {
         add(reply, "update", object, "", "settings that need no restart");
         reply->items[reply->items_n - 1].settings_only = true;
     } else {

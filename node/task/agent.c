@@ -69,6 +69,7 @@ void agent_free(struct agent *a)
     hooks_release(a);
     slot_gate_reset(a);
     task_drain_release(a);
+    free(a->health_log);
     free(a->netns);
     free(a);
 }

@@ -65,6 +65,7 @@ struct agent {
     bool has_netns;             /* its network namespace exists: part of the network state */
 
     int64_t run;
+    int64_t first_run;          /* of a single container since its last start; 0: not known */
     int64_t attempts;           /* restarts since it last ran long enough */
     struct agent_job *fetching; /* a pull that may be cancelled, agent_jobs.c's */
     int64_t failures;           /* of what comes before the start */
@@ -86,10 +87,11 @@ struct agent {
     int64_t check_failures;
     int64_t check_tries; /* failures in this run, also those that do not count */
     bool checking;
-    int64_t deadline_ms; /* of a single service's run, as its shim has it */
-    bool stopping;       /* the run is being ended for task.stopped */
-    bool ailing;         /* the run is to be ended and begun anew */
-    char ailment[120];   /* … for that reason */
+    struct health_log *health_log; /* NULL until the first check has ended */
+    int64_t deadline_ms;           /* of a single service's run, as its shim has it */
+    bool stopping;                 /* the run is being ended for task.stopped */
+    bool ailing;                   /* the run is to be ended and begun anew */
+    char ailment[120];             /* … for that reason */
 
     /* What we say of it. */
     struct agent_problem problem;

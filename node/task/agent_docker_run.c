@@ -85,6 +85,7 @@ bool agent_docker_run_waits(struct agent *a, int64_t now)
         return true;
     }
     bool rested = a->ready;
+    a->first_run = solo->run;
     a->ready = false;
     a->due_ms = 0;
     a->last_words[0] = '\0';

@@ -13,6 +13,7 @@
 #include "node/common/job.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/health_log.h"
 #include "node/task/image_healthcheck.h"
 #include "node/task/probe.h"
 #include "node/task/reconcile.h"
@@ -36,6 +37,7 @@ struct check_job {
     char **argv;        /* NULL-terminated, owned; NULL: @probe asks */
     struct probe probe; /* owned */
     int64_t timeout_ms;
+    int64_t started_ms;        /* wall time */
     struct health_spec health; /* of a job that only looks at the image */
     struct buf output;
     int exit_code;
@@ -204,6 +206,9 @@ static void done(void *arg)
     a->checking = false;
     /* The run it was about may be over. */
     if (!a->daemon->stopping && a->phase == AGENT_RUN && a->run == job->run) {
+        if (job->err.code != ERR_BUSY)
+            health_log_add(&a->health_log, job->started_ms, job->err.code ? -1 : job->exit_code,
+                           job->err.code ? job->err.msg : str_or_empty(job->output.data));
         if (job->err.code == 0 && job->exit_code == 0) {
             a->check_failures = 0;
             a->health = HEALTH_HEALTHY;
@@ -252,6 +257,7 @@ void health_step(struct agent *a)
     job->runtime = a->daemon->runtime;
     memcpy(job->id, a->id, sizeof(job->id));
     job->run = a->run;
+    job->started_ms = clock_wall_ms();
     a->checking = true;
     if (!a->check_known) {
         record_copy(&health_spec_type, &a->spec.health, &job->health);

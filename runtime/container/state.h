@@ -20,7 +20,10 @@ void container_end_start(int fd);
 /* Wait until no shim of it lives, at most @timeout_ms. False if one still does. */
 bool container_wait_shim(const struct runtime *rt, const char *id, int timeout_ms);
 
-/* The signal that stops it, by its spec, its image, or SIGTERM. */
+/* Let a stop of its present run, if one follows within minutes, use signal @number. */
+int container_choose_stop_signal(struct runtime *rt, const char *id, int number, struct err *err);
+
+/* The signal that stops it: the one that was chosen, its spec's, its image's, or SIGTERM. */
 int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, struct err *err);
 
 /* What container_stop() noted of run @run in the state folder @dir; 0: nothing. */

@@ -88,6 +88,7 @@ static void read_memory_v1(struct reader *r, struct container_stats *s)
         int64_t inactive = value_of(r->text.data, "total_inactive_file");
         s->memory_file_bytes = inactive + value_of(r->text.data, "total_active_file");
         s->memory_working_bytes = s->memory_bytes > inactive ? s->memory_bytes - inactive : 0;
+        s->memory_anon_bytes = value_of(r->text.data, "total_rss");
         s->swap_bytes = value_of(r->text.data, "total_swap");
     }
     if (read_file(r, "memory", "memory.oom_control"))
@@ -149,6 +150,7 @@ static void read_memory_v2(struct reader *r, struct container_stats *s)
     if (read_file(r, "memory", "memory.stat")) {
         int64_t inactive = value_of(r->text.data, "inactive_file");
         s->memory_file_bytes = inactive + value_of(r->text.data, "active_file");
+        s->memory_anon_bytes = value_of(r->text.data, "anon");
         s->memory_working_bytes = s->memory_bytes > inactive ? s->memory_bytes - inactive : 0;
     }
     if (read_file(r, "memory", "memory.events"))
@@ -194,10 +196,12 @@ void stats_parse_network(const char *text, struct container_stats *s)
 {
     for (const char *line = text; line && *line; line = strchr(line, '\n')) {
         char name[32];
-        unsigned long long rx, rx_packets, rx_dropped, tx, tx_packets, tx_dropped;
+        unsigned long long rx, rx_packets, rx_dropped, tx, tx_packets, tx_dropped, rx_errors,
+            tx_errors;
         line += *line == '\n';
-        if (sscanf(line, " %31[^: ]: %llu %llu %*u %llu %*u %*u %*u %*u %llu %llu %*u %llu", name,
-                   &rx, &rx_packets, &rx_dropped, &tx, &tx_packets, &tx_dropped) != 7)
+        if (sscanf(line, " %31[^: ]: %llu %llu %llu %llu %*u %*u %*u %*u %llu %llu %llu %llu", name,
+                   &rx, &rx_packets, &rx_errors, &rx_dropped, &tx, &tx_packets, &tx_errors,
+                   &tx_dropped) != 9)
             continue;
         s->network_known = true;
         if (strcmp(name, "lo") == 0 || str_starts(name, VM_TAP))
@@ -208,6 +212,8 @@ void stats_parse_network(const char *text, struct container_stats *s)
         s->tx_bytes += (int64_t)tx;
         s->tx_packets += (int64_t)tx_packets;
         s->tx_dropped += (int64_t)tx_dropped;
+        s->rx_errors += (int64_t)rx_errors;
+        s->tx_errors += (int64_t)tx_errors;
     }
 }
 
@@ -251,6 +257,8 @@ static void read_guest(const struct runtime *rt, const char *id, struct containe
     s->memory_bytes = value_of(text.data, "memory");
     s->memory_working_bytes = value_of(text.data, "working");
     s->memory_file_bytes = value_of(text.data, "file");
+    s->memory_anon_bytes = /* the guest does not report it */
+        s->memory_bytes > s->memory_file_bytes ? s->memory_bytes - s->memory_file_bytes : 0;
     s->memory_peak_bytes = value_of(text.data, "peak");
     s->memory_limit_bytes = value_of(text.data, "memory_limit");
     s->oom_kills = value_of(text.data, "oom_kill");

@@ -42,6 +42,7 @@ struct container_stats {
     int64_t memory_bytes;         /* all that is charged, with the cache of files */
     int64_t memory_working_bytes; /* without files that were not used for long */
     int64_t memory_file_bytes;    /* cache of files */
+    int64_t memory_anon_bytes;    /* heaps and stacks */
     int64_t memory_peak_bytes;
     int64_t memory_limit_bytes; /* 0: none */
     int64_t swap_bytes;
@@ -66,6 +67,8 @@ struct container_stats {
     int64_t tx_bytes;
     int64_t tx_packets;
     int64_t tx_dropped;
+    int64_t rx_errors;
+    int64_t tx_errors;
 };
 
 /* What container @id uses. ERR_NOTFOUND when it does not run. */

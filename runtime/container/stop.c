@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/base.h"
+#include "base/clock.h"
 #include "base/container/signals.h"
 #include "base/file.h"
 #include "runtime/bundle/container_record.h"
@@ -11,11 +12,42 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
-#define NOTE "stopping" /* "RUN DUE_BOOT_MS\n" */
+#define NOTE   "stopping"    /* "RUN DUE_BOOT_MS\n" */
+#define CHOSEN "stop-signal" /* "RUN UNTIL_BOOT_MS SIGNAL\n" */
 
 enum {
     STATUS_MAX = 65536,
+    CHOSEN_MS = 5 * 60000, /* the stop may have failed; but pre_stop hooks come first */
 };
+
+int container_choose_stop_signal(struct runtime *rt, const char *id, int number, struct err *err)
+{
+    struct container_state state;
+    int rv = container_state(rt, id, &state, err);
+    if (rv < 0)
+        return rv;
+    cleanup_free char *dir = container_state_dir(rt, id);
+    cleanup_free char *path = str_printf("%s/" CHOSEN, dir);
+    cleanup_free char *text = str_printf("%lld %lld %d\n", (long long)state.run,
+                                         (long long)clock_boot_ms() + CHOSEN_MS, number);
+    return file_write_fast(path, text, strlen(text), 0600, err);
+}
+
+/* 0: none was chosen. */
+static int chosen_signal(struct runtime *rt, const char *id)
+{
+    cleanup_free char *dir = container_state_dir(rt, id);
+    cleanup_free char *path = str_printf("%s/" CHOSEN, dir);
+    cleanup_buf struct buf text = BUF_INIT;
+    struct container_state state;
+    long long run, until_ms;
+    int number;
+    bool valid = file_read(path, 64, &text, NULL) == 0 &&
+                 sscanf(str_or_empty(text.data), "%lld %lld %d", &run, &until_ms, &number) == 3 &&
+                 clock_boot_ms() < until_ms && container_state(rt, id, &state, NULL) == 0 &&
+                 state.run == run;
+    return valid ? number : 0;
+}
 
 int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, struct err *err)
 {
@@ -23,9 +55,9 @@ int container_stop_signal(struct runtime *rt, const char *id, int *ret_signal, s
     int rv = container_record_load(rt, id, &record, err);
     if (rv < 0 && rv != ERR_CORRUPT) /* what runs can be stopped without */
         return rv;
-    int number = *str_or_empty(record.spec.stop_signal)
-                     ? container_signal_number(record.spec.stop_signal)
-                     : 0;
+    int number = chosen_signal(rt, id);
+    if (number == 0 && *str_or_empty(record.spec.stop_signal))
+        number = container_signal_number(record.spec.stop_signal);
     struct image image = {0};
     if (number == 0 && rv == 0 && image_find(rt, record.image_digest, &image, NULL) == 0) {
         number = image.stop_signal && *image.stop_signal

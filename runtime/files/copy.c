@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/idmap.h"
+#include "runtime/bundle/rootfs.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/container/mount_probe.h"
@@ -253,8 +254,9 @@ int container_copy_out_as(struct runtime *rt, const char *id, const char *path,
     return rv < 0 ? err_wrap(err, "copy from container %s", id) : 0;
 }
 
-int container_copy_in(struct runtime *rt, const char *id, const char *path, int fd, bool owners,
-                      image_progress_cb progress, void *arg, struct err *err)
+/* @owners is the flag of wherry-image's tar-in. */
+static int copy_in(struct runtime *rt, const char *id, const char *path, int fd, const char *owners,
+                   image_progress_cb progress, void *arg, struct err *err)
 {
     struct place place;
     struct image_helper_job job = {
@@ -264,9 +266,48 @@ int container_copy_in(struct runtime *rt, const char *id, const char *path, int 
         return err_set(err, ERR_NOSPACE, "no space left in %s", rt->data_dir);
     int rv = find_place(rt, id, path, true, &place, err);
     if (rv == 0)
-        rv = run(rt, &job, &place, "tar-in", room, place.path, owners ? "1" : "0", err);
+        rv = run(rt, &job, &place, "tar-in", room, place.path, owners, err);
     place_release(&place);
     return rv < 0 ? err_wrap(err, "copy into container %s", id) : 0;
+}
+
+int container_copy_in(struct runtime *rt, const char *id, const char *path, int fd, bool owners,
+                      image_progress_cb progress, void *arg, struct err *err)
+{
+    return copy_in(rt, id, path, fd, owners ? "1" : "0", progress, arg, err);
+}
+
+static int find_user(struct runtime *rt, const char *id, const struct container_record *record,
+                     const char *name, struct rootfs_user *ret, struct err *err)
+{
+    struct container_root root = CONTAINER_ROOT_NONE;
+    struct place stopped = {.fd = -1};
+    int rv = container_root_find(rt, id, &root, err);
+    if (rv == ERR_NOTFOUND)
+        rv = mount_root(rt, id, record, &stopped, err);
+    if (rv == 0)
+        rv = rootfs_user(stopped.fd >= 0 ? stopped.fd : root.fd, name, ret, err);
+    container_root_release(&root);
+    place_release(&stopped);
+    return rv;
+}
+
+int container_copy_in_for_user(struct runtime *rt, const char *id, const char *path, int fd,
+                               image_progress_cb progress, void *arg, struct err *err)
+{
+    cleanup_record struct container_record record = {0};
+    struct image image = {0};
+    struct rootfs_user user = {0};
+    char owners[32] = "1";
+    int rv = container_record_load(rt, id, &record, err);
+    if (rv < 0 || (rv = image_find(rt, record.image_digest, &image, err)) < 0)
+        return rv;
+    const char *name =
+        *str_or_empty(record.spec.user) ? record.spec.user : str_or_empty(image.user);
+    if (*name && (rv = find_user(rt, id, &record, name, &user, err)) == 0)
+        snprintf(owners, sizeof(owners), "=%u:%u", user.uid, user.gid);
+    image_release(&image);
+    return rv < 0 ? rv : copy_in(rt, id, path, fd, owners, progress, arg, err);
 }
 
 int folder_copy_in(struct runtime *rt, const char *path, int fd, int64_t max_bytes, struct err *err)

@@ -61,6 +61,10 @@ int folder_copy_in(struct runtime *rt, const char *path, int fd, int64_t max_byt
 int container_copy_in(struct runtime *rt, const char *id, const char *path, int fd, bool owners,
                       image_progress_cb progress, void *arg, struct err *err);
 
+/* The same, but the container's user owns the files. Without a user the archive's owners do. */
+int container_copy_in_for_user(struct runtime *rt, const char *id, const char *path, int fd,
+                               image_progress_cb progress, void *arg, struct err *err);
+
 /* Write all of volume @name as container_copy_out does; its content may change meanwhile, unless it
  * is that of a @snapshot (NULL or "": none). With owners, modes, links and extended attributes.
  * ERR_NOTFOUND. */

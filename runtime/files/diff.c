@@ -259,6 +259,35 @@ int container_diff(struct runtime *rt, const char *id, struct container_change *
     return rv;
 }
 
+/* Closes @fd. Sparse files may claim any size, so the sum is capped. */
+static void add_sizes(int fd, int depth, int64_t *bytes)
+{
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    if (!dir && fd >= 0)
+        close(fd);
+    for (struct dirent *e; dir && (e = readdir(dir));) {
+        struct stat st;
+        if (str_equal(e->d_name, ".") || str_equal(e->d_name, "..") ||
+            fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+            continue;
+        if (!S_ISDIR(st.st_mode) && st.st_size < INT64_MAX / 2 - *bytes)
+            *bytes += st.st_size;
+        else if (S_ISDIR(st.st_mode) && depth < DEPTH_MAX)
+            add_sizes(open_beneath(fd, e->d_name, O_RDONLY | O_DIRECTORY), depth + 1, bytes);
+    }
+    if (dir)
+        closedir(dir);
+}
+
+int64_t container_size(struct runtime *rt, const char *id)
+{
+    cleanup_free char *dir = container_data_dir(rt, id);
+    cleanup_free char *upper = str_printf("%s/upper", dir);
+    int64_t bytes = 0;
+    add_sizes(open(upper, O_RDONLY | O_DIRECTORY | O_CLOEXEC), 0, &bytes);
+    return bytes;
+}
+
 void container_changes_free(struct container_change *changes, size_t n)
 {
     for (size_t i = 0; i < n; i++)

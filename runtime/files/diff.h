@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct err;
 struct runtime;
@@ -30,6 +31,9 @@ struct container_change {
  * container_changes_free(). */
 int container_diff(struct runtime *rt, const char *id, struct container_change **ret, size_t *ret_n,
                    bool *ret_cut, struct err *err);
+
+/* The bytes of the files and links in the writable layer of container @id. */
+int64_t container_size(struct runtime *rt, const char *id);
 
 void container_changes_free(struct container_change *changes, size_t n);
 

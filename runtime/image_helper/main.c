@@ -22,8 +22,8 @@
  *
  *     wherry-image tar-look …      what is at PATH
  *     wherry-image tar-out …       PATH to the archive; FLAG =NAME: called so, bare: no mounts
- *     wherry-image tar-in …        the archive to PATH; FLAG 1: with its owners
- *     wherry-image tar-fill …      the same with owners, and PATH takes what it says of its root
+ *     wherry-image tar-in …        the archive to PATH; FLAG 1: with its owners; =UID:GID: with
+ * these wherry-image tar-fill …      the same with owners, and PATH takes what it says of its root
  *     wherry-image tar-layer …     the tree to a layer of an image
  *
  * Inside a build's sandbox, which confines them (step_bundle.h):
@@ -294,6 +294,11 @@ static int layer(const char *path, const char *flag, int64_t max_bytes, struct e
 
 static int in(const char *path, const char *flag, int64_t max_bytes, struct err *err)
 {
+    char *end;
+    if (*flag == '=') {
+        int64_t uid = strtoll(flag + 1, &end, 10);
+        tarball_set_owner(uid, strtoll(end + (*end == ':'), NULL, 10));
+    }
     return tarball_in(path, *flag == '1', false, max_bytes, err);
 }
 

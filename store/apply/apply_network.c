@@ -8,6 +8,7 @@
 #include "base/netip.h"
 #include "base/reason.h"
 #include "store/level.h"
+#include "store/reserved_address.h"
 
 enum {
     NETWORKS_MAX = 20000,
@@ -85,6 +86,18 @@ static void keep_gateway(struct apply *apply, const struct network *network)
         address_claim(apply->store, network, network->lan.gateway, network->id, &err);
 }
 
+/* Those that are reserved anyway, or given twice, need no claim. */
+static void keep_reserved(struct apply *apply, const struct network *network)
+{
+    struct err err;
+    if (store_level(apply->store) < RESERVED_ADDRESS_LEVEL)
+        return;
+    for (size_t i = 0; i < network->labels_n; i++)
+        if (str_starts(str_or_empty(network->labels[i].key), RESERVED_ADDRESS_LABEL))
+            address_claim(apply->store, network, str_or_empty(network->labels[i].value),
+                          network->id, &err);
+}
+
 /* A new row with its range, and one of IPv6: @network->prefix6, or if that is "" one of ours. */
 static int create(struct apply *apply, struct network *network, bool ipv6, struct err *err)
 {
@@ -117,6 +130,7 @@ static int create(struct apply *apply, struct network *network, bool ipv6, struc
     }
     if (rv == 0) {
         keep_gateway(apply, network);
+        keep_reserved(apply, network);
         apply_put(apply, TABLE_NETWORK, network);
     }
     return rv;
@@ -297,7 +311,8 @@ static char *user_of(struct apply *apply, const struct network *network)
             cleanup_free char *name =
                 attachment_network(services[i].stack, &services[i].spec.networks[k]);
             if (strcmp(name, network->name) == 0)
-                user = service_title(&services[i]);
+                user = spec_is_solo(&services[i].spec) ? str_copy(services[i].spec.solo.name)
+                                                       : service_title(&services[i]);
         }
     record_free_list(&service_type, services, n);
     return user;

@@ -155,8 +155,13 @@ bool service_revise_among(struct apply *apply, struct service *service, const st
     if (!service->removed && change == SPEC_SAME)
         return false;
     if (!service->removed && change == SPEC_SCALED) {
-        apply_event(apply, "service", title, "scaled from %" PRId64 " to %" PRId64,
-                    service->spec.replicas, spec->replicas);
+        if (!str_equal(str_or_empty(service->spec.container_name),
+                       str_or_empty(spec->container_name)) &&
+            service->spec.replicas == spec->replicas)
+            apply_event(apply, "service", title, "container_name changed");
+        else
+            apply_event(apply, "service", title, "scaled from %" PRId64 " to %" PRId64,
+                        service->spec.replicas, spec->replicas);
         set_spec(service, spec);
     } else {
         keep_revision(apply, service);

@@ -158,6 +158,7 @@ void compose_settle_networks(struct reader *r, struct compose_draft *draft)
     if (draft->network_name)
         LIST_ADD(spec->networks) =
             (struct attachment){.network = str_copy(draft->network_name), .full = true};
+    spec->container_name = str_copy(draft->container_alias);
     if (!draft->container_alias || strcmp(draft->container_alias, draft->service->name) == 0)
         return;
     for (size_t i = 0; i < spec->networks_n; i++)

@@ -2,6 +2,7 @@
 #include "node/docker/common/events.h"
 
 #include "node/docker/common/filters.h"
+#include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/stream.h"
 
@@ -72,13 +73,16 @@ static bool passes(const json_t *filters, const json_t *event)
     const char *type = docker_string(event, "Type"), *action = docker_string(event, "Action");
     const char *id = docker_string(event, "Actor.ID"), *name = docker_string(attributes, "name");
     const char *image = str_equal(type, "image") ? name : docker_string(attributes, "image");
+    const char *alias = json_string_value(json_object_get(attributes, DOCKER_NAME_LABEL));
     cleanup_free char *verb = str_printf("%.*s", (int)strcspn(action, ":"), action);
     cleanup_free char *repository = str_copy(image);
     char *last = basename(repository);
     last[strcspn(last, ":@")] = '\0';
     for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
         if (json_object_get(filters, nouns[i]) &&
-            !(str_equal(type, nouns[i]) && names(filters, type, id, name)))
+            !(str_equal(type, nouns[i]) &&
+              (names(filters, type, id, name) ||
+               (alias && docker_filter(filters, type, DOCKER_EXACT, alias)))))
             return false;
     return docker_filter(filters, "type", DOCKER_EXACT, type) &&
            docker_filter(filters, "scope", DOCKER_EXACT, docker_string(event, "scope")) &&

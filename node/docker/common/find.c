@@ -50,6 +50,14 @@ void docker_container_release(struct docker_container *c)
     record_release(&task_type, &c->task);
     record_release(&spec_type, &c->spec);
     record_release(&container_info_type, &c->info);
+    record_release(&container_details_type, &c->details);
+}
+
+const char *docker_container_alias(const struct docker_container *c)
+{
+    bool first = c->task.slot == 1 || mode_is_global(c->spec.mode);
+    bool named = first && c->task.desired != DESIRED_END && *str_or_empty(c->spec.container_name);
+    return named ? c->spec.container_name : NULL;
 }
 
 static void label_id(struct daemon *d, json_t *labels, const char *kind, int64_t number)
@@ -70,6 +78,8 @@ json_t *docker_container_labels(struct daemon *d, const struct docker_container 
         json_object_set_new(labels, DOCKER_SCHEDULED_LABEL, docker_text(c->node));
     if (t->id == 0 || spec_is_solo(&c->spec))
         return labels;
+    if (docker_container_alias(c))
+        json_object_set_new(labels, DOCKER_NAME_LABEL, docker_text(docker_container_alias(c)));
     cleanup_free char *service = swarm_service_name(t->stack, t->service, &c->spec);
     if (str_starts(service, SWARM_LOOSE_STACK "_") || !str_equal(t->stack, SWARM_LOOSE_STACK))
         json_object_set_new(labels, SWARM_STACK_LABEL, docker_text(t->stack));
@@ -301,7 +311,7 @@ static bool accepts_hostname(const struct docker_request *q, const struct docker
     return true;
 }
 
-/* How well the host name of a task matches; 0: not at all. A task calls its own
+/* How well the container_name or host name of a task matches; 0: not at all. A task calls its own
  * node, and during an update its slot has two tasks. */
 static int alias_rank(const struct docker_request *q, const struct docker_container *c,
                       const char *text)
@@ -310,10 +320,11 @@ static int alias_rank(const struct docker_request *q, const struct docker_contai
     if (t->id == 0 || spec_is_solo(&c->spec) || t->desired == DESIRED_END)
         return 0;
     cleanup_free char *hostname = container_hostname(&c->spec, t);
-    if (!str_equal(hostname, text) || !accepts_hostname(q, c))
+    bool named = str_equal(docker_container_alias(c), text);
+    if (!named && !(str_equal(hostname, text) && accepts_hostname(q, c)))
         return 0;
-    bool here = t->node_id == q->daemon->id;
-    return 1 + 8 * (t->desired == DESIRED_RUN) + 4 * here +
+    bool here = t->node_id == q->daemon->id && (!named || mode_is_global(c->spec.mode));
+    return 1 + 16 * named + 8 * (t->desired == DESIRED_RUN) + 4 * here +
            2 * (here && docker_socket_is_wanted(&c->spec));
 }
 

@@ -7,7 +7,7 @@
  *     made by `docker run`                  as given       in the state: a service with one task
  *     a machine's own (standalone.h)        as given       by its member, which is asked
  *
- * A task also answers to "shop.web.2" and to its host name.
+ * A task also answers to "shop.web.2", to its service's container_name and to its host name.
  *
  * Loop thread.
  */
@@ -16,6 +16,7 @@
 
 #include "node/docker/common/request.h"
 
+#define DOCKER_NAME_LABEL "wherry.container-name" /* shows docker_container_alias() */
 /* Repeats SOLO_NODE_LABEL where that only reports the node, so a copy is not pinned there. */
 #define DOCKER_SCHEDULED_LABEL "wherry.scheduled-on"
 
@@ -27,6 +28,10 @@ struct docker_container {
     struct task task; /* its id is 0 for a machine's own, and without a node */
     struct spec spec; /* of a machine's own: only the image */
     struct container_info info; /* what its member said to docker_list(); else state is NULL */
+    struct container_details details; /* only in `docker inspect` */
+    bool measured;
+    int64_t size_bytes; /* of its writable layer */
+    int64_t image_bytes;
 };
 
 /* The id of row @number of a @kind ("task", "service", "node", "network"), the same on all members.
@@ -38,6 +43,9 @@ void docker_container_of(struct daemon *d, const struct task *task, struct docke
 
 /* Free what it owns. */
 void docker_container_release(struct docker_container *c);
+
+/* The container_name that its Compose file gives a task, or NULL. Borrowed. */
+const char *docker_container_alias(const struct docker_container *c);
 
 /* Its labels as an object, with those that Swarm gives a task. */
 json_t *docker_container_labels(struct daemon *d, const struct docker_container *c);
@@ -56,5 +64,8 @@ typedef void (*docker_list_cb)(struct docker_request *q, const struct docker_con
 
 /* All containers that the caller sees, after asking every member that is up. */
 void docker_list(struct docker_request *q, docker_list_cb cb);
+
+/* The same with their sizes, where their nodes report them (sizes.c). */
+void docker_list_measured(struct docker_request *q, docker_list_cb cb);
 
 #endif

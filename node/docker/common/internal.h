@@ -24,6 +24,7 @@ struct docker_search {
     docker_list_cb listed;
     char *text;
     docker_step_cb found;
+    docker_list_cb measured;
 };
 
 /* A request without rights. @r may be NULL. */

@@ -73,10 +73,21 @@ json_t *docker_networks_show(struct daemon *d, const struct docker_container *c,
 /* The handler of GET /containers/{id}/top. */
 void docker_top(struct docker_request *q);
 
+/* --- container_health.c ----------------------------------------------------------------------- */
+
+/* Config.Healthcheck of @check; NULL if it checks nothing. */
+json_t *docker_healthcheck_show(const struct health_spec *check);
+
+/* State.Health of @c, which @runs or not; NULL if it has no check. */
+json_t *docker_health_show(const struct docker_container *c, bool runs);
+
 /* --- container_inspect.c ---------------------------------------------------------------------- */
 
 /* "created", "running", "paused", "restarting", "exited"; "dead" while its member is down. */
 const char *docker_container_status(struct daemon *d, const struct docker_container *c);
+
+/* Add SizeRw and SizeRootFs to @json, if @c was measured. */
+void docker_size_show(const struct docker_container *c, json_t *json);
 
 /* All that `docker inspect` shows. @image may be NULL. */
 json_t *docker_container_show(struct daemon *d, const struct docker_container *c,

@@ -48,13 +48,7 @@ static json_t *show_state(struct daemon *d, const struct docker_container *c)
                     : docker_text(failed ? message : ""),
         "StartedAt", docker_time(c->info.started_ms), "FinishedAt",
         docker_time(c->info.finished_ms));
-    if (t->health != HEALTH_NONE || health_is_checked(&c->spec.health))
-        json_object_set_new(state, "Health",
-                            json_pack("{ss s[]}", "Status",
-                                      t->health != HEALTH_NONE ? task_health_names[t->health]
-                                      : runs                   ? "starting"
-                                                               : "unhealthy",
-                                      "Log"));
+    swarm_put(state, "Health", docker_health_show(c, runs));
     return state;
 }
 
@@ -85,11 +79,25 @@ static void add_image(json_t *config, const struct spec *spec, const struct imag
     set_default(config, "WorkingDir", image->working_dir);
 }
 
-/* Compose waits for health only if this is set. Without a test it means the image's. */
+void docker_size_show(const struct docker_container *c, json_t *json)
+{
+    if (!c->measured)
+        return;
+    json_object_set_new(json, "SizeRw", json_integer(c->size_bytes));
+    json_object_set_new(json, "SizeRootFs", json_integer(c->size_bytes + c->image_bytes));
+}
+
+/* The node knows what the image adds. Compose waits for health only if this is set. */
 static void add_healthcheck(json_t *config, const struct docker_container *c)
 {
-    if (!docker_get(config, "Healthcheck") && c->task.health != HEALTH_NONE)
-        json_object_set_new(config, "Healthcheck", json_object());
+    json_t *check = docker_healthcheck_show(health_is_checked(&c->details.check) ? &c->details.check
+                                                                                 : &c->spec.health);
+    const json_t *given = docker_get(config, "Healthcheck");
+    if (!check && !given && c->task.health != HEALTH_NONE)
+        check = json_object(); /* its node does not tell; to Docker this means "the image's" */
+    if (check && json_array_size(docker_get(given, "Test")) == 0)
+        json_object_set(config, "Healthcheck", check);
+    json_decref(check);
 }
 
 json_t *docker_container_show(struct daemon *d, const struct docker_container *c,
@@ -112,8 +120,10 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
     json_t *net = docker_networks_show(d, c, t->ready ? NULL : docker_get(config, "ExposedPorts"));
     const char *first = json_object_iter_key(json_object_iter(docker_get(net, "Networks")));
     set_default(host, "NetworkMode", first ? first : "none");
-    int64_t since = spec_is_solo(&c->spec) ? c->spec.solo.run : 1,
-            run = t->id ? t->run : c->info.run;
+    int64_t since = !spec_is_solo(&c->spec) ? 1
+                    : c->spec.solo.run      ? c->spec.solo.run
+                                            : c->details.first_run;
+    int64_t run = t->id ? t->run : c->info.run;
     const char *digest =
         image ? image->digest : strstr(str_or_empty(c->spec.image_digest), "sha256:");
     return json_pack("{ss so so so so so so sI ss ss ss s[] s{ss s{}} so so so so}", "Id", c->id,
@@ -128,9 +138,26 @@ json_t *docker_container_show(struct daemon *d, const struct docker_container *c
 
 static void on_image(struct docker_request *q, const struct err *err, const void *reply, void *arg)
 {
-    (void)err;
+    const struct image_record *image = reply;
+    struct docker_container *c = q->container;
     (void)arg;
-    docker_answer(q, 200, docker_container_show(q->daemon, q->container, reply));
+    if (!err && image)
+        c->image_bytes = image->unpacked_bytes ? image->unpacked_bytes : image->size_bytes;
+    json_t *json = docker_container_show(q->daemon, c, image);
+    docker_size_show(c, json);
+    docker_answer(q, 200, json);
+}
+
+static void on_measured(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const struct container_diff_reply *diff = reply;
+    struct docker_container *c = q->container;
+    (void)arg;
+    c->measured = !err && diff;
+    c->size_bytes = c->measured ? diff->size_bytes : 0;
+    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image,
+                NULL);
 }
 
 static void on_info(struct docker_request *q, const struct err *err, const void *reply, void *arg)
@@ -143,8 +170,12 @@ static void on_info(struct docker_request *q, const struct err *err, const void 
     }
     record_release(&container_info_type, &c->info);
     record_copy(&container_info_type, list->containers, &c->info);
-    docker_call(q, "image.inspect", &(struct image_request){c->info.image, c->node}, on_image,
-                NULL);
+    record_copy(&container_details_type, &list->details, &c->details);
+    if (docker_flag(q, "size"))
+        docker_call(q, "container.diff", &(struct container_request){c->node, c->local},
+                    on_measured, NULL);
+    else
+        on_measured(q, NULL, NULL, NULL);
 }
 
 static void inspect(struct docker_request *q)

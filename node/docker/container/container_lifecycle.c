@@ -8,13 +8,15 @@
 #include "node/docker/container/container.h"
 #include "node/docker/container/removed_networks.h"
 #include "node/docker/container/task_lifecycle.h"
+#include "store/level.h"
 
 #include <signal.h>
 
 enum {
     STOP_MAX_S = 23 * 3600,
     GRACE_MS = 10000,
-    PATIENCE_MS = 120000, /* for the report of an end, besides the time to stop in */
+    STOP_SIGNAL_LEVEL = 10, /* from which all nodes know container_signal_request.for_stop */
+    PATIENCE_MS = 120000,   /* for the report of an end, besides the time to stop in */
 };
 
 static bool is_task(const struct docker_container *c)
@@ -84,8 +86,8 @@ static void send_signal(struct docker_request *q, docker_reply_cb cb)
 {
     struct docker_container *c = q->container;
     cleanup_free char *name = str_copy(docker_query(q, "signal"));
-    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, name},
-                cb, NULL);
+    docker_call(q, "container.signal",
+                &(struct container_signal_request){c->node, c->local, name, false}, cb, NULL);
 }
 
 /* The parameter t; -1: it is not given. False: @q was refused. */
@@ -121,8 +123,8 @@ static void end_run(struct docker_request *q, bool again)
 static void kill_task(struct docker_request *q)
 {
     struct docker_container *c = q->container;
-    docker_call(q, "container.signal", &(struct container_signal_request){c->node, c->local, NULL},
-                NULL, NULL);
+    docker_call(q, "container.signal",
+                &(struct container_signal_request){c->node, c->local, NULL, false}, NULL, NULL);
 }
 
 static void give_up(struct docker_request *q)
@@ -183,7 +185,8 @@ static void end_task(struct docker_request *q)
         docker_task_start(q);
     else if (keeps_container(q))
         docker_call(q, "container.signal",
-                    &(struct container_signal_request){c->node, c->local, name}, on_ending, NULL);
+                    &(struct container_signal_request){c->node, c->local, name, false}, on_ending,
+                    NULL);
     else
         docker_call(q, "container.stop",
                     &(struct container_stop_request){
@@ -232,11 +235,12 @@ static void on_signal_chosen(struct docker_request *q, const struct err *err, co
         stop_or_restart(q);
 }
 
-/* The parameter signal is sent before the stop signal. */
+/* The parameter signal replaces the stop signal. An older node sends both. */
 static void choose_signal(struct docker_request *q)
 {
     struct docker_container *c = q->container;
     cleanup_free char *name = str_copy(docker_query(q, "signal"));
+    bool for_stop = store_level(q->daemon->store) >= STOP_SIGNAL_LEVEL;
     int64_t grace_ms;
     if (!read_grace(q, &grace_ms))
         return;
@@ -246,8 +250,8 @@ static void choose_signal(struct docker_request *q)
         docker_refuse(q, 400, "invalid signal: %.40s", name);
     else
         docker_call(q, "container.signal",
-                    &(struct container_signal_request){c->node, c->local, name}, on_signal_chosen,
-                    NULL);
+                    &(struct container_signal_request){c->node, c->local, name, for_stop},
+                    on_signal_chosen, NULL);
 }
 
 /* A task that has not begun yet is about to. */
@@ -360,11 +364,27 @@ struct pruning {
     size_t n, next;
     int64_t until_ms;
     json_t *deleted;
+    int64_t bytes, current_bytes;
 };
 
 static void release_pruning(struct docker_request *q)
 {
     json_decref(((struct pruning *)q->state)->deleted);
+}
+
+static void prune_next(struct docker_request *q, const struct err *err, const void *reply,
+                       void *arg);
+
+static void on_measured(struct docker_request *q, const struct err *err, const void *reply,
+                        void *arg)
+{
+    const struct container_diff_reply *diff = reply;
+    struct pruning *p = q->state;
+    struct docker_container c = p->all[p->next - 1]; /* shallow */
+    (void)arg;
+    p->current_bytes = !err && diff ? diff->size_bytes : 0;
+    docker_call(q, "container.remove", &(struct container_remove_request){c.node, c.local, false},
+                prune_next, NULL);
 }
 
 /* One that was started meanwhile is refused, and stays. */
@@ -374,8 +394,10 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
     struct pruning *p = q->state;
     (void)err;
     (void)arg;
-    if (reply)
+    if (reply) {
         json_array_append_new(p->deleted, json_string(p->all[p->next - 1].id));
+        p->bytes += p->current_bytes;
+    }
     while (p->next < p->n) {
         struct docker_container c = p->all[p->next++]; /* shallow */
         json_auto_t *labels = docker_container_labels(q->daemon, &c);
@@ -383,16 +405,15 @@ static void prune_next(struct docker_request *q, const struct err *err, const vo
         bool chosen = c.task.id ? !is_task(&c) && c.task.ready && c.task.created_ms < p->until_ms &&
                                       docker_filter_labels(q->filters, labels)
                                 : json_object_size(q->filters) == 0 && c.info.id && c.info.pid == 0;
-        if (chosen) {
-            docker_call(q, "container.remove",
-                        &(struct container_remove_request){c.node, c.local, false}, prune_next,
-                        NULL);
-            return;
-        }
+        if (chosen && c.info.id)
+            return docker_call(q, "container.diff", &(struct container_request){c.node, c.local},
+                               on_measured, NULL);
+        if (chosen)
+            return on_measured(q, NULL, NULL, NULL);
     }
-    /* Sizes are not measured, but clients need the key. */
     docker_answer(q, 200,
-                  json_pack("{sO si}", "ContainersDeleted", p->deleted, "SpaceReclaimed", 0));
+                  json_pack("{sO sI}", "ContainersDeleted", p->deleted, "SpaceReclaimed",
+                            (json_int_t)p->bytes));
 }
 
 static void on_listed(struct docker_request *q, const struct docker_container *all, size_t n)

@@ -81,6 +81,10 @@ static json_t *row_of(struct daemon *d, const struct docker_container *c, const 
         status_text(d, c, docker_get(all, "State")), "HostConfig", "NetworkMode",
         docker_string(all, "HostConfig.NetworkMode"), "NetworkSettings", "Networks",
         docker_get(all, "NetworkSettings.Networks"), "Mounts", docker_get(all, "Mounts"));
+    if (docker_container_alias(c))
+        json_array_append_new(docker_get(row, "Names"),
+                              json_sprintf("/%s", docker_container_alias(c)));
+    docker_size_show(c, row);
     return row;
 }
 
@@ -222,6 +226,8 @@ static void list(struct docker_request *q)
                              "status=created|restarting|running|removing|paused|exited|dead",
                              &err) < 0)
         docker_fail(q, &err);
+    else if (docker_flag(q, "size"))
+        docker_list_measured(q, on_listed);
     else
         docker_list(q, on_listed);
 }

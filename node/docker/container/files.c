@@ -4,11 +4,13 @@
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/transfer.h"
+#include "store/level.h"
 
 #include <sys/stat.h>
 
 enum {
     LINKS_MAX = 16,
+    USER_OWNS_LEVEL = 10, /* from which all nodes know container_copy_in_request.user_owns */
 };
 
 struct copy {
@@ -89,6 +91,8 @@ static void unpack(struct docker_request *q)
                                                 .path = c->target ? c->target : c->path,
                                                 .upload = c->transfer.upload,
                                                 .owners = true};
+    request.user_owns =
+        docker_flag(q, "copyUIDGID") && store_level(q->daemon->store) >= USER_OWNS_LEVEL;
     docker_container_job(q, "container.copy_in", &request, done);
 }
 

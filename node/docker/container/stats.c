@@ -67,22 +67,28 @@ static char *cpu_text(const struct container_usage *u, int64_t cpus)
 static void put_counters(const struct container_usage *u, struct buf *out)
 {
     int64_t limit = u->memory_limit_bytes ? u->memory_limit_bytes : u->machine_memory_bytes;
+    int64_t inactive = u->memory_bytes - u->memory_working_bytes;
     /* clang-format off */
     buf_printf(out,
         "\"pids_stats\":{" NUMBER("current") "," NUMBER("limit") "},"
         "\"memory_stats\":{" NUMBER("usage") "," NUMBER("max_usage") "," NUMBER("limit") ","
-        "\"stats\":{" NUMBER("file") "," NUMBER("inactive_file") "}},"
+        "\"stats\":{" NUMBER("file") "," NUMBER("cache") "," NUMBER("anon") "," NUMBER("rss") ","
+        NUMBER("active_file") "," NUMBER("inactive_file") "}},"
         "\"blkio_stats\":{\"io_service_bytes_recursive\":["
         "{\"major\":0,\"minor\":0,\"op\":\"read\"," NUMBER("value") "},"
         "{\"major\":0,\"minor\":0,\"op\":\"write\"," NUMBER("value") "}]}",
         u->pids, u->pids_limit, u->memory_bytes, u->memory_peak_bytes, limit, u->memory_file_bytes,
-        u->memory_bytes - u->memory_working_bytes, u->read_bytes, u->write_bytes);
+        u->memory_file_bytes, u->memory_anon_bytes, u->memory_anon_bytes,
+        u->memory_file_bytes > inactive ? u->memory_file_bytes - inactive : 0, inactive,
+        u->read_bytes, u->write_bytes);
     if (u->network_known)
         buf_printf(out,
             ",\"networks\":{\"eth0\":{"
             NUMBER("rx_bytes") "," NUMBER("rx_packets") "," NUMBER("rx_dropped") ","
-            NUMBER("tx_bytes") "," NUMBER("tx_packets") "," NUMBER("tx_dropped") "}}",
-            u->rx_bytes, u->rx_packets, u->rx_dropped, u->tx_bytes, u->tx_packets, u->tx_dropped);
+            NUMBER("tx_bytes") "," NUMBER("tx_packets") "," NUMBER("tx_dropped") ","
+            NUMBER("rx_errors") "," NUMBER("tx_errors") "}}",
+            u->rx_bytes, u->rx_packets, u->rx_dropped, u->tx_bytes, u->tx_packets, u->tx_dropped,
+            u->rx_errors, u->tx_errors);
     /* clang-format on */
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Networks, created, removed and pruned. */
+#include "base/netip.h"
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/swarm_id.h"
@@ -7,8 +8,30 @@
 #include "node/docker/container/removed_networks.h"
 #include "node/docker/swarm/networks.h"
 #include "node/docker/swarm/swarm_use.h"
+#include "store/level.h"
+#include "store/reserved_address.h"
 
 /* --- create ----------------------------------------------------------------------------------- */
+
+static void read_reserved(struct docker_request *q, json_t *range, json_t *notes, struct err *err)
+{
+    json_t *addresses = swarm_map(range, "AuxiliaryAddresses", err), *value;
+    const char *name;
+    json_object_foreach (addresses, name, value) {
+        const char *text = swarm_text(value, "", err);
+        cleanup_free char *key = str_printf(RESERVED_ADDRESS_LABEL "%s", name);
+        struct network_prefix subnet;
+        struct in6_addr address;
+        if (store_level(q->daemon->store) < RESERVED_ADDRESS_LEVEL)
+            swarm_refuse(err, "auxiliary addresses require version 0.10 on all nodes");
+        if (!netip_parse(text, &address) || !netip_is4(&address) ||
+            !netprefix_parse(swarm_text(range, "Subnet", err), &subnet) ||
+            !netprefix_contains(&subnet, &address))
+            swarm_refuse(err, "auxiliary address '%.50s' is not an IPv4 address in its subnet",
+                         text);
+        json_object_set_new(notes, key, json_string(text));
+    }
+}
 
 static void read_range(json_t *range, struct network_create_request *r, json_t *notes,
                        struct err *err)
@@ -19,9 +42,6 @@ static void read_range(json_t *range, struct network_create_request *r, json_t *
     char **to = six ? &r->subnet6 : &r->subnet;
     if (*to)
         swarm_refuse(err, "a network can have at most one IPv4 subnet and one IPv6 subnet");
-    if (!swarm_is_empty(swarm_at(range, "AuxiliaryAddresses", err)))
-        swarm_refuse(err,
-                     "auxiliary addresses are not supported: use an --ip-range that excludes them");
     if (*to || !*subnet || (six && !r->ipv6))
         return;
     *to = str_copy(subnet);
@@ -123,6 +143,7 @@ static void create(struct docker_request *q)
     swarm_choice(q->body, "IPAM.Driver", ipams, &err);
     for (size_t i = 0; i < json_array_size(ranges); i++) {
         read_range(json_array_get(ranges, i), &r, notes, &err);
+        read_reserved(q, json_array_get(ranges, i), notes, &err);
     }
     read_ipam_options(q->body, notes, &err);
     read_options(q->body, &r, notes, &err);

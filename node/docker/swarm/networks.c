@@ -8,6 +8,7 @@
 #include "node/docker/common/swarm_id.h"
 #include "node/docker/common/swarm_json.h"
 #include "node/docker/swarm/swarm_use.h"
+#include "store/reserved_address.h"
 
 static const char *const builtin[] = {"bridge", "host", "none"};
 
@@ -94,6 +95,9 @@ static json_t *ranges_of(const struct network *n)
         put_text(range, "Gateway",
                  n->lan.on ? n->lan.gateway
                            : pair_get(n->labels, n->labels_n, NOTE_PREFIX "gateway"));
+        json_auto_t *reserved = with_notes(json_object(), n, RESERVED_ADDRESS_LABEL);
+        if (json_object_size(reserved) > 0)
+            json_object_set(range, "AuxiliaryAddresses", reserved);
         json_array_append_new(list, range);
     }
     if (*str_or_empty(n->prefix6)) {

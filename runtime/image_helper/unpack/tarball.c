@@ -250,11 +250,19 @@ static int check_kind(struct archive_entry *entry, const char *path, struct err 
                    "cannot copy '%.150s' into a container: it is a device or socket", path);
 }
 
+static int64_t owner_uid, owner_gid;
+
+void tarball_set_owner(int64_t uid, int64_t gid)
+{
+    owner_uid = uid;
+    owner_gid = gid;
+}
+
 /* From what the archive says to what it is on this machine. */
 static int set_owner(struct archive_entry *entry, bool owners, const char *path, struct err *err)
 {
-    int64_t uid = owners ? archive_entry_uid(entry) : 0;
-    int64_t gid = owners ? archive_entry_gid(entry) : 0;
+    int64_t uid = owners ? archive_entry_uid(entry) : owner_uid;
+    int64_t gid = owners ? archive_entry_gid(entry) : owner_gid;
     if (first_id > 0 && (uid < 0 || gid < 0 || uid >= TAR_IDS || gid >= TAR_IDS))
         return err_set(
             err, ERR_INVALID,

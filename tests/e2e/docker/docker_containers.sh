@@ -28,11 +28,18 @@ YAML
 }
 deploy home
 task=$(inspect home.media.1 .Id)
+deploy home 'container_name: media'
+test_case "a service gains its container_name without a restart" is "$task" inspect media .Id
+test_case "docker exec finds a task by its container_name" is media-1 d exec media hostname
+test_case "the list has the container_name after the task's name" is '[true,"/media"]' get /containers/json '.[0].Names | [(.[0] | startswith("/home_media.1.")), .[1]]'
+test_case "a name filter matches the container_name" is "${task:0:12}" d ps -q -f 'name=^/media$'
+test_case "an event filter matches the container_name" grep "exec_start: hostname" <(d events --since 1 --until 0s -f container=media)
 test_case "docker inspect finds a task by its host name" is "$task" inspect media-1 .Id
 test_case "docker rm does not find a task by its host name" is 404 api '/containers/media-1?force=1' -X DELETE -o /dev/null -w '%{http_code}'
 deploy other
 test_case "a host name that two tasks have is refused" says "multiple containers match media-1" d container inspect media-1
 create name=media >/dev/null
+test_case "a container's own name wins over a container_name" is /media inspect media .Name
 
 # --- health ---------------------------------------------------------------------------------------
 
@@ -47,12 +54,16 @@ load_checked_image() {
 }
 load_checked_image >/dev/null
 d run -d --name sick checked:1 sleep 9999 >/dev/null
-test_case "a container shows the health check of its image" is object inspect sick '.Config.Healthcheck | type'
+test_case "a container shows the health check of its image" is '["CMD-SHELL","echo no database; test -e /well"] 2' inspect sick '.Config.Healthcheck | "\(.Test) \(.Retries)"'
+test_case "the health log has the last five results" soon '["unhealthy",true,5,1,"no database\n"]' \
+    inspect sick '.State.Health | [.Status, .FailingStreak > 5, (.Log | length), .Log[-1].ExitCode, .Log[-1].Output]'
+d exec sick touch /well
+test_case "a success ends the failing streak" soon '["healthy",0,0]' inspect sick '.State.Health | [.Status, .FailingStreak, .Log[-1].ExitCode]'
 d rm -f sick >/dev/null
 
 # --- signals and events ---------------------------------------------------------------------------
 
-d network create --subnet 10.78.12.0/29 inner >/dev/null
+d network create --subnet 10.78.12.0/29 --aux-address router=10.78.12.2 inner >/dev/null
 d run -d --name web --network inner --network-alias www -u 65534 -v data:/data --tmpfs /t:size=1% --mount type=tmpfs,target=/ro,readonly $image \
     sh -c 'trap "echo QUIT" QUIT; trap "echo TERM; exit 3" TERM; echo up; while :; do sleep 0.1; done' >/dev/null
 web=$(inspect web .Id)
@@ -60,11 +71,13 @@ logs() { d logs web | paste -sd' '; }
 soon up logs
 test_case "an invalid stop signal is refused" is 400 post '/containers/web/stop?signal=NOPE'
 post '/containers/web/stop?signal=QUIT&t=2' >/dev/null
+test_case "the signal of a stop replaces the stop signal" is "up QUIT" logs
 post /containers/web/start >/dev/null
-wait_for 30 "the second run" eval "logs | grep ' up$'"
+soon "up QUIT up" logs
 d exec web false
 post /containers/web/update '{"PidsLimit":99}' >/dev/null
 post /containers/web/stop >/dev/null
+test_case "the next stop sends the usual signal" is "up QUIT up TERM" logs
 test_case "kill events name their signal" is "3 15" events "select(.Actor.ID == \"$web\" and .Action == \"kill\").Actor.Attributes.signal"
 test_case "exec and update are events" is "exec_create: false exec_start: false exec_die 1 update" \
     events "select(.Actor.ID == \"$web\" and (.Action | test(\"exec|update\"))) | .Action, .Actor.Attributes.exitCode // empty"
@@ -73,12 +86,15 @@ test_case "each run has events of its networks and volumes" soon "connect mount 
 d run --name hungry -m 8m $image dd if=/dev/zero of=/dev/null bs=64M count=1 2>/dev/null
 test_case "a container that runs out of memory has an oom event" soon "create attach start oom die" events 'select(.Actor.Attributes.name == "hungry").Action'
 d run -d --name flaky --restart on-failure:1 $image false >/dev/null
+test_case "the restart count stays after the policy gave up" soon "exited 1" inspect flaky '"\(.State.Status) \(.RestartCount)"'
 
 # --- networks -------------------------------------------------------------------------------------
 
 connect() { post "/networks/$1/${3:-connect}" "{\"Container\":\"$2\"${4:+,$4}}"; } # connect NETWORK CONTAINER [ACTION [FIELDS]]
 endpoint() { inspect web '.NetworkSettings.Networks.inner | "\(.Aliases[0]) \(.IPAddress)"'; }
 test_case "a network is attachable only if that was asked for" is false get /networks/inner .Attachable
+test_case "a network shows its auxiliary addresses" is '{"router":"10.78.12.2"}' get /networks/inner '.IPAM.Config[0].AuxiliaryAddresses'
+test_case "a container does not get an auxiliary address" is "www 10.78.12.3" endpoint
 test_case "a network with only stopped containers is removed" d network rm inner
 test_case "a container does not start without its removed network" says "network inner not found" d start web
 post /networks/create '{"Name":"inner","Attachable":true,"IPAM":{"Config":[{"Subnet":"10.78.13.0/29","Gateway":"10.78.13.1"}]}}' >/dev/null
@@ -108,9 +124,16 @@ test_case "the volume filter takes a volume's name" is web d ps -f volume=data -
 test_case "a mount creates its volume with options" grep -E ' /v tmpfs .*size=1024k' \
     <(d run --rm --mount source=mem,target=/v,volume-label=a=b,volume-opt=type=tmpfs,volume-opt=device=tmpfs,volume-opt=o=size=1m $image cat /proc/mounts)
 test_case "a mount creates its volume with labels" is b get /volumes/mem .Labels.a
-test_case "diff leaves out the mount points that every container has" is '["/data","/ro","/t"]' get /containers/web/changes 'map(.Path)'
+head -c 5000 /dev/zero >"$LAB_RUN/file"
+d cp -a "$LAB_RUN/file" web:/file >/dev/null
+test_case "cp -a gives files to the container's user" is 65534 d exec web stat -c %u /file
+test_case "diff leaves out the mount points that every container has" is '["/data","/file","/ro","/t"]' get /containers/web/changes 'map(.Path)'
+test_case "ps -s shows the size of the writable layer" is "5000 true" get '/containers/json?size=1' '.[] | select(.Names[0] == "/web") | "\(.SizeRw) \(.SizeRootFs > .SizeRw)"'
+test_case "statistics have cache, anonymous memory and network errors" is '[true,true,"number",0,0]' get '/containers/web/stats?stream=0&one-shot=1' \
+    '[(.memory_stats.stats | .rss > 0, .anon > 0, (.cache | type)), (.networks.eth0 | .rx_errors, .tx_errors)]'
 test_case "top shows the columns that -o names" is '["UID","COMMAND"] ["65534","sh"]' get '/containers/web/top?ps_args=-eo+uid,comm' '"\(.Titles) \(.Processes[0])"'
 post /containers/web/stop >/dev/null
+test_case "prune reports the space that it freed" is 5000 eval "api /containers/prune -X POST | jq .SpaceReclaimed"
 
 # --- requests -------------------------------------------------------------------------------------
 

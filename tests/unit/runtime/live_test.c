@@ -239,12 +239,14 @@ static void test_network_without_lo(void **state)
         "    lo:    1000      10    0    0    0     0          0         0     1000      10    0   "
         " "
         "0    0     0       0          0\n"
-        "  eth0: 5000 50 1 2 0 0 0 0 7000 70 0 3 0 0 0 0\n"
+        "  eth0: 5000 50 1 2 0 0 0 0 7000 70 4 3 0 0 0 0\n"
         "eth1:1 1 0 0 0 0 0 0 2 2 0 0 0 0 0 0\n",
         &s);
     assert_true(s.network_known);
     assert_int_equal(s.rx_bytes, 5001);
     assert_int_equal(s.rx_packets, 51);
+    assert_int_equal(s.rx_errors, 1);
+    assert_int_equal(s.tx_errors, 4);
     assert_int_equal(s.rx_dropped, 2);
     assert_int_equal(s.tx_bytes, 7002);
     assert_int_equal(s.tx_packets, 72);
