@@ -6,6 +6,9 @@
 #include "base/process.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
+#include "cli/container/port_forward.h"
+#include "cli/container/port_listen.h"
+#include "cli/machine/cluster_access.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -18,6 +21,7 @@ struct ui_options {
     const char *role;
     int64_t ttl_ms;
     bool no_browser;
+    bool no_tunnel;
 };
 
 static int read_role(const char *name, enum token_role *ret, struct err *err)
@@ -72,19 +76,72 @@ static void open_browser(const char *link)
         puts("Opening it in your browser.");
 }
 
-static void explain(const struct link_reply *reply)
+static int port_of(const struct link_reply *reply)
 {
-    const char *node = str_or_empty(reply->node), *colon = strrchr(str_or_empty(reply->url), ':');
-    long port = colon ? strtol(colon + 1, NULL, 10) : 0;
+    const char *colon = strrchr(str_or_empty(reply->url), ':');
+    return colon ? (int)strtol(colon + 1, NULL, 10) : 0;
+}
+
+static void print_link(const char *node, const char *url, const char *link)
+{
     printf("The web UI of %s is at %s\n"
            "Log in with this one-time link within five minutes:\n\n"
            "  %s\n\n",
-           node, str_or_empty(reply->url), str_or_empty(reply->link));
-    if (reply->loopback)
-        printf("It is only reachable from %s. For remote access, first run 'ssh -L "
-               "%ld:localhost:%ld %s',\n"
-               "or start the daemon with --http 0.0.0.0:%ld.\n",
-               node, port, port, node, port);
+           str_or_empty(node), str_or_empty(url), str_or_empty(link));
+}
+
+/* What to give to ssh to reach @name. The caller frees it. */
+static char *ssh_destination(struct cli *cli, const char *name)
+{
+    cleanup_access struct cluster_access a = {0};
+    struct fleet_options options = {0};
+    struct err ignored;
+    const struct node_info *node = cluster_access_open(&a, cli, &options, true, &ignored) == 0
+                                       ? cluster_access_member(&a, name)
+                                       : NULL;
+    cleanup_free char *host = node ? cluster_access_host(&a, node) : str_copy(name);
+    bool has_port = strchr(host, ':') && strchr(host, ':') == strrchr(host, ':');
+    return str_printf("%s%s", has_port ? "ssh://" : "", host);
+}
+
+static void explain_remote_access(struct cli *cli, const struct link_reply *reply)
+{
+    const char *node = str_or_empty(reply->node);
+    int port = port_of(reply);
+    if (reply->local) {
+        printf("It is only reachable from %s. For remote access, run 'wherry ui' on your laptop,\n",
+               node);
+    } else {
+        cleanup_free char *destination = ssh_destination(cli, node);
+        printf("It is only reachable from %s. First run 'ssh -L %d:localhost:%d %s',\n", node, port,
+               port, destination);
+    }
+    printf("or start the daemon with --http 0.0.0.0:%d.\n", port);
+}
+
+/* Returns only if it fails. The node's own port comes first, because a browser keeps its login and
+ * settings for each port. */
+static int open_tunnel(struct cli *cli, const struct ui_options *o, const struct link_reply *reply,
+                       struct err *err)
+{
+    struct port_pair pair = {.local = port_of(reply), .there = port_of(reply)};
+    struct port_listener listener;
+    int rv = port_forward_check_web_ui(cli, err);
+    if (rv == 0 && port_listen("127.0.0.1", &pair, &listener, err) < 0) {
+        pair.local = 0;
+        rv = port_listen("127.0.0.1", &pair, &listener, err);
+    }
+    if (rv < 0)
+        return rv;
+    const char *scheme = str_starts(reply->url, "https:") ? "https" : "http";
+    cleanup_free char *url = str_printf("%s://%s/", scheme, listener.address);
+    cleanup_free char *link =
+        str_printf("%s%s", url, str_or_empty(strchr(str_or_empty(reply->link), '#')));
+    print_link(reply->node, url, link);
+    if (!o->no_browser)
+        open_browser(link);
+    puts("The link works while this command runs. Press ctrl-c to stop.");
+    port_forward_web_ui(cli, &listener);
 }
 
 static int run_ui(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -99,8 +156,14 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
     } else if (cli->quiet) {
         puts(str_or_empty(reply.link));
     } else {
-        explain(&reply);
-        if (!o->no_browser && (reply.local || !reply.loopback))
+        bool reachable = reply.local || !reply.loopback;
+        struct err why;
+        if (!reachable && !o->no_tunnel && open_tunnel(cli, o, &reply, &why) < 0)
+            cli_warn("cannot open a tunnel to the web UI: %s", why.msg);
+        print_link(reply.node, reply.url, reply.link);
+        if (reply.loopback)
+            explain_remote_access(cli, &reply);
+        if (!o->no_browser && reachable)
             open_browser(str_or_empty(reply.link));
     }
     return 0;
@@ -108,12 +171,15 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
 
 const struct command command_ui = {
     .name = "ui",
-    .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [-q] [--json]",
+    .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [--no-tunnel] [-q] [--json]",
     .summary = "open the web UI and log in",
     .details = "Print a one-time login link for the node's web UI, and open it in a browser if\n"
                "one is available. The web UI uses your current token. Over the local socket, or\n"
                "with --role or --ttl, it gets a new token, which 'wherry token ls' lists as\n"
-               "ui-….",
+               "ui-….\n\n"
+               "If you call a node that serves the web UI only on its loopback, this command\n"
+               "opens a tunnel to it and runs until you press ctrl-c. With --no-tunnel, -q or\n"
+               "--json it prints the node's own link and exits.",
     .examples = "  wherry ui\n"
                 "  wherry ui --role viewer --ttl 168h -q\n",
     .options =
@@ -123,7 +189,9 @@ const struct command command_ui = {
             ARG_OPTION(struct ui_options, ARG_DURATION, ttl_ms, 0, "ttl", "DURATION",
                        "how long the login lasts (default 12h)"),
             ARG_OPTION(struct ui_options, ARG_FLAG, no_browser, 0, "no-browser", NULL,
-                       "only print the link"),
+                       "do not open a browser"),
+            ARG_OPTION(struct ui_options, ARG_FLAG, no_tunnel, 0, "no-tunnel", NULL,
+                       "do not open a tunnel"),
             ARG_END,
         },
     .options_size = sizeof(struct ui_options),

@@ -6,6 +6,8 @@
  * the task, one after the other, and finds the task's successor when it is gone; connections that
  * stand are carried by relays (relays.h), for each task that there was.
  */
+#include "cli/container/port_forward.h"
+
 #include "base/base.h"
 #include "base/clock.h"
 #include "cli/common/cli.h"
@@ -35,8 +37,9 @@ struct forward_options {
 };
 
 struct forward {
-    struct cli *cli; /* the dialer's, once it runs */
-    const char *name;
+    struct cli *cli;     /* the dialer's, once it runs */
+    const char *name;    /* NULL: the web UI */
+    int64_t web_node_id; /* whose web UI it is */
     const char *node;
     struct port_listener *listeners;
     size_t listeners_n;
@@ -76,6 +79,8 @@ static struct relays *current(struct forward *f)
 static int find_target(struct forward *f, struct err *err)
 {
     struct session_target target;
+    if (!f->name)
+        return 0;
     int rv = session_target_find(f->cli, f->name, f->node, &target, err);
     if (rv < 0)
         return rv;
@@ -104,11 +109,28 @@ static int connect_there(struct forward *f, int64_t number, int port, int64_t *r
                                            .connection = number,
                                            .port = port};
     struct port_connect_reply reply;
-    int rv = cli_call_within(f->cli, "port.connect", &request, &reply, CONNECT_MS, err);
-    if (rv == 0) {
-        *ret_node = reply.node_id;
-        record_release(&port_connect_reply_type, &reply);
+    int rv = cli_call_within(f->cli, f->name ? "port.connect" : "page.connect", &request, &reply,
+                             CONNECT_MS, err);
+    if (rv < 0)
+        return rv;
+    *ret_node = reply.node_id;
+    record_release(&port_connect_reply_type, &reply);
+    return 0;
+}
+
+/* The CLI turns to another node when its node fails, and a tunnel belongs to one node. */
+static int connect_relay(struct forward *f, const struct relay *r, int64_t *ret_node,
+                         struct err *err)
+{
+    int rv = connect_there(f, r->number, r->port, ret_node, err);
+    if (rv < 0 || f->name)
+        return rv;
+    bool moved = f->web_node_id != 0 && f->web_node_id != *ret_node;
+    if (moved) {
+        carry_anew(f);
+        rv = connect_there(f, r->number, r->port, ret_node, err);
     }
+    f->web_node_id = *ret_node;
     return rv;
 }
 
@@ -119,7 +141,7 @@ static void dial(struct forward *f, struct relay *r)
 {
     int64_t node_id, until_ms = clock_boot_ms() + SUCCESSOR_MS;
     struct err err;
-    int rv = connect_there(f, r->number, r->port, &node_id, &err);
+    int rv = connect_relay(f, r, &node_id, &err);
     /* It may have been replaced, or its node be lost; what follows may take a moment to listen. */
     bool anew = false;
     while ((rv == ERR_NOTFOUND || cli_may_retry(rv) || (anew && rv == ERR_FAILED)) &&
@@ -128,7 +150,7 @@ static void dial(struct forward *f, struct relay *r)
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
         rv = find_target(f, &err);
         if (rv == 0)
-            rv = connect_there(f, r->number, r->port, &node_id, &err);
+            rv = connect_relay(f, r, &node_id, &err);
     }
     if (rv == 0) {
         relays_add(current(f), node_id, r);
@@ -226,6 +248,39 @@ static void run(struct forward *f, int watch_fd)
     free(fds);
 }
 
+static _Noreturn void forward_until_signal(struct forward *f, int watch_fd)
+{
+    pthread_t dialer;
+    fflush(stdout);
+    check(pthread_create(&dialer, NULL, run_dialer, f) == 0);
+    run(f, watch_fd);
+    for (size_t i = 0; i < f->carried_n; i++)
+        relays_end(f->carried[i], END_MS);
+    /* The threads may be in the midst of calls: nobody waits for them. */
+    _exit(0);
+}
+
+int port_forward_check_web_ui(struct cli *cli, struct err *err)
+{
+    char tunnel[PORT_NAME_LEN + 1] = "";
+    cleanup_of(port_connect_reply) struct port_connect_reply reply = {0};
+    memset(tunnel, '0', PORT_NAME_LEN);
+    return cli_call(cli, "page.connect", &(struct port_connect_request){.tunnel = tunnel}, &reply,
+                    err);
+}
+
+void port_forward_web_ui(struct cli *cli, struct port_listener *listener)
+{
+    struct forward f = {.cli = cli,
+                        .listeners = listener,
+                        .listeners_n = 1,
+                        .target.title = str_copy("the web UI")};
+    pthread_mutex_init(&f.lock, NULL);
+    pthread_cond_init(&f.news, NULL);
+    carry_anew(&f);
+    forward_until_signal(&f, terminal_watch());
+}
+
 /* --- the command -------------------------------------------------------------------------------
  */
 
@@ -255,7 +310,6 @@ static int run_port_forward(struct cli *cli, const void *options, int words_n, c
     const struct forward_options *o = options;
     struct forward f = {.cli = cli, .name = words[0], .node = o->node};
     int64_t node_id;
-    pthread_t dialer;
     int rv = listen_all(&f, &o->addresses, words_n - 1, words + 1, err);
     if (rv < 0)
         return rv;
@@ -267,13 +321,7 @@ static int run_port_forward(struct cli *cli, const void *options, int words_n, c
     for (size_t i = 0; i < f.listeners_n; i++)
         printf("%s -> port %d of %s\n", f.listeners[i].address, f.listeners[i].there,
                f.target.title);
-    fflush(stdout);
-    check(pthread_create(&dialer, NULL, run_dialer, &f) == 0);
-    run(&f, watch_fd);
-    for (size_t i = 0; i < f.carried_n; i++)
-        relays_end(f.carried[i], END_MS);
-    /* The threads may be in the midst of calls: nobody waits for them. */
-    _exit(0);
+    forward_until_signal(&f, watch_fd);
 }
 
 const struct command command_port_forward = {

@@ -81,6 +81,7 @@ enum verb_flags {
     X("notify.remove", name_request, empty, api_notify_remove, 0)                                  \
     X("event.list", event_request, event_reply, api_event_list, VERB_SEE)                          \
     X("page.link", link_request, link_reply, api_page_link, VERB_SEE)                              \
+    X("page.connect", port_connect_request, port_connect_reply, api_page_connect, VERB_VIEWER)     \
     X("page.rights", empty, rights_reply, api_page_rights, VERB_SEE)                               \
     X("usage.list", usage_request, usage_reply, api_usage_list, VERB_MEMBERS | VERB_SEE)           \
     X("compose.inspect", name_request, pasted_source, api_compose_inspect,                         \
@@ -99,11 +100,10 @@ enum verb_flags {
     X("session.end", session_request, empty, api_session_end, VERB_CONTAINER | VERB_DEPLOY)        \
     X("port.connect", port_connect_request, port_connect_reply, api_port_connect,                  \
       VERB_CONTAINER | VERB_DEPLOY)                                                                \
-    X("port.read", port_read_request, port_read_reply, api_port_read,                              \
-      VERB_CONTAINER | VERB_DEPLOY)                                                                \
+    X("port.read", port_read_request, port_read_reply, api_port_read, VERB_CONTAINER | VERB_SEE)   \
     X("port.write", port_write_request, port_write_reply, api_port_write,                          \
-      VERB_CONTAINER | VERB_DEPLOY)                                                                \
-    X("port.end", port_request, empty, api_port_end, VERB_CONTAINER | VERB_DEPLOY)                 \
+      VERB_CONTAINER | VERB_SEE)                                                                   \
+    X("port.end", port_request, empty, api_port_end, VERB_CONTAINER | VERB_SEE)                    \
     X("files.look", files_look_request, files_look_reply, api_files_look, VERB_READ | VERB_SEE)    \
     X("files.path", files_path_request, files_path_reply, api_files_path, VERB_MEMBERS)            \
     X("files.offer", files_request, files_offer_reply, api_files_offer, VERB_SEE)                  \

@@ -14,7 +14,7 @@ void api_port_connect(struct api_call *c, const void *request)
     const struct port_connect_request *r = request;
     char id[40];
     if (enter_find(c, r->task_id, r->container, r->node, false, r, id))
-        tunnel_connect(c->daemon->session->tunnels, c, id, r);
+        tunnel_connect(c->daemon->session->tunnels, c, &(struct tunnel_target){.container = id}, r);
 }
 
 void api_port_read(struct api_call *c, const void *request)

@@ -5,6 +5,8 @@
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
 #include "node/common/daemon.h"
+#include "node/session/daemon_parts.h"
+#include "node/session/tunnel.h"
 #include "node/ui/assets.h"
 #include "node/ui/compose_upload.h"
 #include "node/ui/daemon_parts.h"
@@ -61,6 +63,24 @@ void api_page_link(struct api_call *c, const void *request)
         reply.expires_ms = daemon_now_ms(d) + LINK_MS;
     }
     api_reply(c, &reply);
+}
+
+/* As port.connect, but always to the called node's own HTTP address, so any role may use it.
+ * Tokens that are limited to stacks may not: on the loopback, /metrics names all stacks. */
+void api_page_connect(struct api_call *c, const void *request)
+{
+    const struct port_connect_request *r = request;
+    struct daemon *d = c->daemon;
+    struct err err;
+    if (check_link(d, NULL, &err) < 0)
+        api_fail(c, &err);
+    else if (d->witness)
+        api_fail_with(c, ERR_UNSUPPORTED, "%s is a witness and opens no tunnels", d->name);
+    else if (r->task_id || *str_or_empty(r->container) || *str_or_empty(r->node))
+        api_fail_with(c, ERR_INVALID, "page.connect takes no task, container or node");
+    else
+        tunnel_connect(d->session->tunnels, c, &(struct tunnel_target){.address = d->page->listen},
+                       r);
 }
 
 void api_page_rights(struct api_call *c, const void *request)

@@ -136,7 +136,9 @@ bool verb_only_reads(const struct verb *verb)
     bool reads = verb->flags & (VERB_READ | VERB_VIEWER); /* viewers change nothing */
     for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
         reads |= str_equal(noun, nouns[i]);
-    return reads && !str_equal(verb->name, "page.link"); /* it draws a ticket */
+    /* Viewers may also draw a ticket and use a tunnel. */
+    return reads && !str_equal(verb->name, "page.link") && !str_equal(verb->name, "page.connect") &&
+           !str_starts(verb->name, "port.");
 }
 
 int rights_check_verb(const struct caller *caller, const struct verb *verb, struct err *err)

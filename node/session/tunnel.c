@@ -269,7 +269,7 @@ static struct tunnel *tunnel_new(struct tunnels *all, const char *name, const ch
     return t;
 }
 
-void tunnel_connect(struct tunnels *all, struct api_call *c, const char *container,
+void tunnel_connect(struct tunnels *all, struct api_call *c, const struct tunnel_target *target,
                     const struct port_connect_request *r)
 {
     char owner[24];
@@ -292,7 +292,7 @@ void tunnel_connect(struct tunnels *all, struct api_call *c, const char *contain
     } else {
         t = t ? t : tunnel_new(all, r->tunnel, owner);
         t->used_ms = clock_boot_ms();
-        connection_start(t, c, r->connection, container, (uint16_t)r->port);
+        connection_start(t, c, r->connection, target, (uint16_t)r->port);
     }
 }
 

@@ -39,8 +39,14 @@ void tunnels_stop(struct tunnels *all);
 /* End, when no job runs any more. */
 void tunnels_free(struct tunnels *all);
 
-/* Connect to a port of @container on behalf of @c, which is answered. */
-void tunnel_connect(struct tunnels *all, struct api_call *c, const char *container,
+/* Where a connection goes; one of the two is set. */
+struct tunnel_target {
+    const char *container; /* the request names the port */
+    const char *address;   /* of this node: "127.0.0.1:7480", "[::1]:7480" */
+};
+
+/* Connect to @target on behalf of @c, which is answered. A request for port 0 connects nothing. */
+void tunnel_connect(struct tunnels *all, struct api_call *c, const struct tunnel_target *target,
                     const struct port_connect_request *r);
 
 /* Answer @c, now or later. */

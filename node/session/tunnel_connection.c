@@ -18,6 +18,7 @@ struct dial_job {
     struct connection *connection;
     struct runtime *runtime;
     char container[40];
+    char address[64];
     uint16_t port;
     int fd;
     struct err err;
@@ -66,10 +67,36 @@ void connection_tick(struct connection *c, int64_t now_ms)
     fail(c, &err);
 }
 
+/* Begin to connect to @address, without blocking. */
+static int dial_address(const char *address, int *ret_fd, struct err *err)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in four;
+        struct sockaddr_in6 six;
+    } to;
+    const char *colon = strrchr(address, ':');
+    int six = *address == '[';
+    check(colon);
+    int port = (int)strtol(colon + 1, NULL, 10);
+    cleanup_free char *host = str_printf("%.*s", (int)(colon - address) - 2 * six, address + six);
+    if ((six ? uv_ip6_addr(host, port, &to.six) : uv_ip4_addr(host, port, &to.four)) != 0)
+        return err_set(err, ERR_UNSUPPORTED, "cannot open a tunnel to %s", address);
+    cleanup_close int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 ||
+        (connect(fd, &to.any, six ? sizeof(to.six) : sizeof(to.four)) < 0 && errno != EINPROGRESS))
+        return err_errno(err, errno, "connect to %s", address);
+    *ret_fd = steal_fd(&fd);
+    return 0;
+}
+
 static void work(void *arg)
 {
     struct dial_job *job = arg;
-    container_dial(job->runtime, job->container, job->port, &job->fd, &job->err);
+    if (*job->container)
+        container_dial(job->runtime, job->container, job->port, &job->fd, &job->err);
+    else if (job->port != 0)
+        dial_address(job->address, &job->fd, &job->err);
 }
 
 static void done(void *arg)
@@ -96,7 +123,7 @@ static void done(void *arg)
 }
 
 void connection_start(struct tunnel *t, struct api_call *starter, int64_t number,
-                      const char *container, uint16_t port)
+                      const struct tunnel_target *target, uint16_t port)
 {
     struct connection *c = mem_alloc(1, sizeof(*c));
     c->tunnel = t;
@@ -110,7 +137,8 @@ void connection_start(struct tunnel *t, struct api_call *starter, int64_t number
     struct dial_job *job = mem_alloc(1, sizeof(*job));
     job->connection = c;
     job->runtime = t->all->daemon->runtime;
-    str_fill(job->container, sizeof(job->container), container);
+    str_fill(job->container, sizeof(job->container), str_or_empty(target->container));
+    str_fill(job->address, sizeof(job->address), str_or_empty(target->address));
     job->port = port;
     job->fd = -1;
     jobs_run(t->all->daemon->call_jobs, work, done, job);

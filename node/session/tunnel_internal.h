@@ -67,9 +67,9 @@ void tunnel_remove(struct connection *c);
 
 /* --- tunnel_connection.c --- */
 
-/* Begin to connect to @port of @container; @starter is answered. */
+/* Begin to connect to @target; @starter is answered. */
 void connection_start(struct tunnel *t, struct api_call *starter, int64_t number,
-                      const char *container, uint16_t port);
+                      const struct tunnel_target *target, uint16_t port);
 /* The time to connect may be over. */
 void connection_tick(struct connection *c, int64_t now_ms);
 /* Fill out, up to @max bytes. */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * port_forward - the tunnel of 'wherry port-forward', led to a node's web UI instead of a task.
+ *
+ *     port_forward_check_web_ui()  port_listen()  port_forward_web_ui()
+ *
+ * Main thread.
+ */
+#ifndef WHERRY_CLI_CONTAINER_PORT_FORWARD_H
+#define WHERRY_CLI_CONTAINER_PORT_FORWARD_H
+
+struct cli;
+struct err;
+struct port_listener;
+
+/* Returns 0 if the called node can open a tunnel to its web UI. Releases before 0.10.0 cannot. */
+int port_forward_check_web_ui(struct cli *cli, struct err *err);
+
+/* Forward connections from @listener to the web UI of whichever node @cli calls, until a signal
+ * arrives. Then exit with status 0. */
+_Noreturn void port_forward_web_ui(struct cli *cli, struct port_listener *listener);
+
+#endif
