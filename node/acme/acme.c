@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "cluster/pki/cert.h"
 #include "node/acme/jws.h"
 #include "node/acme/renewal.h"
@@ -13,6 +14,9 @@
 enum {
     NONCE_TRIES = 10,
     URL_MAX = 2000,
+    DETAIL_SHOWN = 160, /* fits into an error, with its prefixes */
+    DETAIL_LINE = 900,  /* fits into a line of the log */
+    DETAIL_MAX = 4 * DETAIL_LINE,
 };
 
 const char *acme_url(const struct acme_settings *settings)
@@ -46,6 +50,22 @@ static const char *problem_type(const json_t *problem)
     return colon ? colon + 1 : "error";
 }
 
+/* Let's Encrypt ends some problems with a long link, which the user must follow. */
+static void log_detail(const char *detail)
+{
+    cleanup_free char *text = str_printf("%.*s", DETAIL_MAX, detail);
+    for (unsigned char *at = (unsigned char *)text; *at; at++)
+        if (*at < ' ' || *at > '~')
+            *at = ' ';
+    for (const char *rest = text; *rest;) {
+        size_t len = strnlen(rest, DETAIL_LINE);
+        const char *space = rest[len] ? memrchr(rest, ' ', len) : NULL;
+        len = space ? (size_t)(space + 1 - rest) : len;
+        log_warn("acme", "the CA says: %.*s", (int)len, rest);
+        rest += len;
+    }
+}
+
 int acme_problem(const json_t *problem, int code, struct err *err)
 {
     const char *type = problem_type(problem);
@@ -53,7 +73,12 @@ int acme_problem(const json_t *problem, int code, struct err *err)
         return err_set(
             err, code,
             "the CA requires an external account: run 'wherry ingress set --eab ID:KEY'");
-    return err_set(err, code, "CA error (%.30s): %s", type, acme_text(problem, "detail"));
+    const char *detail = acme_text(problem, "detail");
+    if (strlen(detail) <= DETAIL_SHOWN)
+        return err_set(err, code, "CA error (%.30s): %s", type, detail);
+    log_detail(detail);
+    return err_set(err, code, "CA error (%.30s): %.*s... (full text in the leader's log)", type,
+                   DETAIL_SHOWN, detail);
 }
 
 static int judge_answer(const struct acme *acme, struct err *err)

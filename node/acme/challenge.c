@@ -11,6 +11,7 @@
 enum {
     PROBE_MS = 5000,
     STRICT_MISSES = 5, /* for so many tries every address must answer: members may be starting */
+    HOOK_MISSES = 2,   /* then a hook replaces HTTP-01; before, HAProxy may lack the route */
     MEMBERS_MS = 30000,
     MEMBERS_POLL_MS = 200,
     HOOK_MS = 300000, /* for the hook, and again for its record to show */
@@ -33,13 +34,17 @@ static const char *base_name(const struct order *o)
 static enum sight look_http(const struct order *o, const char *address, const char *path,
                             const char *expected)
 {
-    /* A proxy in front may redirect to https, and the CA follows. */
+    /* A proxy in front may redirect to https, and the CA follows without verifying the certificate:
+     * there is no valid one yet. */
     for (int tls = 0; tls < 2; tls++) {
         cleanup_free char *url =
             str_printf("%s://%s/.well-known/%s", tls ? "https" : "http", o->row.host, path);
         cleanup_outgoing struct http_client_response answer = {0};
-        struct http_client_request request = {
-            .url = url, .address = address, .timeout_ms = PROBE_MS, .cancel = &o->cancel};
+        struct http_client_request request = {.url = url,
+                                              .address = address,
+                                              .any_certificate = true,
+                                              .timeout_ms = PROBE_MS,
+                                              .cancel = &o->cancel};
         if (http_client_send(&request, &answer, &(struct err){0}) < 0)
             return tls ? SIGHT_WRONG : SIGHT_NONE;
         if (answer.status == 200 && str_starts(str_or_empty(answer.body.data), expected))
@@ -170,13 +175,19 @@ int challenge_choose(struct order *o, struct err *err)
         rv = dns_lookup_records(s->resolver, o->row.host, "AAAA", &addresses, err);
     if (rv < 0 && !no_check)
         return rv;
-    o->row.by_hook = s->has_hook && !has_public(&addresses);
+    /* Port 80 may be closed only to the CA, and a hook may serve only some zones: after a failed
+     * order, try the other challenge. */
+    o->row.by_hook = s->has_hook && (!has_public(&addresses) || o->row.failures % 2 == 1);
     if (o->row.by_hook)
         return 0;
     rv = no_check ? 0 : check_addresses(o, &addresses, err);
     if (rv == 0)
         o->row.thumbprint = acme_thumbprint(&o->keys);
-    return rv;
+    if (rv == 0 || !s->has_hook)
+        return rv;
+    o->dns_is_wrong = false;
+    o->row.by_hook = o->misses >= HOOK_MISSES;
+    return o->row.by_hook ? 0 : rv;
 }
 
 /* --- the proof -------------------------------------------------------------------------------- */

@@ -37,6 +37,7 @@ static void describe(const struct http_client_request *q, int64_t timeout_ms, st
     buf_printf(out, "{\"timeout_ms\":%" PRId64 ",\"mail_plain\":%s", timeout_ms,
                q->mail_plain ? "true" : "false");
     buf_puts(out, q->only_ca ? ",\"only_ca\":true" : "");
+    buf_puts(out, q->any_certificate ? ",\"any_certificate\":true" : "");
     put_text(out, "url", q->url);
     put_text(out, "method", q->method);
     put_text(out, "body", q->body);

@@ -25,9 +25,10 @@ struct http_client_request {
     const char *body;           /* of mail: the whole message, with CRLF */
     const char *username;
     const char *password;
-    const char *ca;      /* PEM to trust besides the system's */
-    bool only_ca;        /* … or instead of them */
-    const char *address; /* connect to this IP address, without DNS or a proxy */
+    const char *ca;       /* PEM to trust besides the system's */
+    bool only_ca;         /* … or instead of them */
+    bool any_certificate; /* do not verify the server; only for probes that send no secret */
+    const char *address;  /* connect to this IP address, without DNS or a proxy */
     const char *mail_from;
     const char *const *mail_to; /* ends with NULL */
     bool mail_plain;            /* smtp:// needs no TLS, nor without @ca a valid certificate */

@@ -90,6 +90,10 @@ static void set_http(struct request *r)
     curl_easy_setopt(r->curl, CURLOPT_USERAGENT, "wherry");
     curl_easy_setopt(r->curl, CURLOPT_HTTPHEADER, r->lines);
     curl_easy_setopt(r->curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+    if (json_is_true(json_object_get(r->json, "any_certificate"))) {
+        curl_easy_setopt(r->curl, CURLOPT_SSL_VERIFYPEER, 0L);
+        curl_easy_setopt(r->curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    }
     if (text_of(r, "body"))
         curl_easy_setopt(r->curl, CURLOPT_POSTFIELDS, text_of(r, "body"));
     if (str_equal(text_of(r, "method"), "HEAD"))

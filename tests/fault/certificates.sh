@@ -65,6 +65,11 @@ misbehaves() { # misbehaves FAULT WORDS
 }
 test_case "a CA that lies leaves the old certificate" misbehaves lie "key does not match.*next retry at"
 long_case "... and so does a rate limit" misbehaves limit "rateLimited.: too many.*next retry at"
+long_refusal() {
+    misbehaves paused "This account is paused.*full text in the leader's log" &&
+        grep -E 'https://ca.test/unpause\?jwt=x{400}end' "$LAB_RUN"/[123].log
+}
+long_case "... and a long refusal, whose link is in the log" long_refusal
 test_case "... and a CA that is down" misbehaves down "HTTP status 503"
 test_case "... until it is back" renewed shop.test fault
 
@@ -99,20 +104,62 @@ by_zone() {
 }
 test_case "a wildcard, by a CNAME into the members' zone" by_zone
 
-by_hook() {
-    printf '#!/bin/sh\r\nexit 7\r\n' >"$world/hook"
-    w 2 ingress set --dns-hook "$world/hook" && site 1 hook '"*.hook.test:80"' &&
-        complains "hook exited with status 7" || return 1
+write_hook() {
     cat >"$world/hook" <<END
 #!/bin/sh
 echo "\$1 \$2" >>$world/hooked
 # The record shows later, as with real providers.
 [ \$1 = cleanup ] || { sleep 1; echo "\$2 0 TXT \$3" >>$world/zone; kill -HUP $(cat "$world/unbound.pid"); } &
 END
+}
+
+by_hook() {
+    printf '#!/bin/sh\r\nexit 7\r\n' >"$world/hook"
+    w 2 ingress set --dns-hook "$world/hook" && site 1 hook '"*.hook.test:80"' &&
+        complains "hook exited with status 7" || return 1
+    write_hook
     w 2 ingress set --dns-hook "$world/hook" && rm "$world/hook" && served any.hook.test 1 2 3 &&
         tail -1 "$world/hooked" | grep -x "cleanup _acme-challenge.hook.test." && w 1 ingress set --dns-hook ''
 }
 test_case "a wildcard, by a hook" by_hook
+
+closed_port() {
+    local n public=203.0.113.9
+    ip -n "$LAB-9" addr add "$public/32" dev eth0 || return 1
+    for n in 1 2 3; do ip -n "$LAB-$n" route add "$public" via "$PREFIX.9" || return 1; done
+    write_hook && w 1 ingress set --dns-hook "$world/hook" && dns closed.test A "$public" &&
+        site 1 closed closed.test:80 && served closed.test 1 && grep -x "present _acme-challenge.closed.test." "$world/hooked" &&
+        w 1 rm closed
+}
+long_case "a hook serves a public name whose port 80 is closed" closed_port
+
+closed_to_the_ca() {
+    echo 'wait; sleep 1' >>"$world/hook" # without checks, the hook itself must wait for its record
+    w 1 ingress set --dns-check off --dns-hook "$world/hook" && dns walled.test A 203.0.113.9 && site 1 walled walled.test:80 &&
+        complains "walled.test .*CA error" && wait_for 150 "the second order" gently visit walled.test 1 &&
+        w 1 rm walled
+}
+long_case "a hook takes over after HTTP-01 failed at the CA" closed_to_the_ca
+[ -z "${LONG:-}" ] || w 1 ingress set --dns-check on --dns-hook '' >/dev/null
+
+behind_redirect() {
+    cat >"$world/balancer.cfg" <<END
+defaults
+    timeout connect 5s
+    timeout client 5s
+    timeout server 5s
+frontend plain
+    mode http
+    bind $PREFIX.8:80
+    http-request redirect scheme https
+listen passed_on
+    bind $PREFIX.8:443
+    server node $PREFIX.1:443
+END
+    ip -n "$LAB-9" addr add "$PREFIX.8/24" dev eth0 && world_run balancer haproxy -db -f "$world/balancer.cfg" &&
+        dns balanced.test A "$PREFIX.8" && site 1 balanced balanced.test:80 && served balanced.test 8 && w 1 rm balanced
+}
+test_case "a site gets its first certificate behind a load balancer that redirects to https" behind_redirect
 
 own() { site 1 own '{host: own.test, port: 80, certificate: tls}' 0 "secrets: {tls: {file: $world/own.pem}}"; }
 

@@ -3,7 +3,8 @@
 """front.py ADDRESS FOLDER: stands before pebble, and adds what pebble 2.4 lacks: faults and ARI.
 
 FOLDER/fault    down, limit (429 for orders), lie (another certificate), hang (after finalize),
-                plain (no ARI), lag (404 at the first read of anything), stuck (challenges stay pending)
+                plain (no ARI), lag (404 at the first read of anything), stuck (challenges stay pending),
+                paused (orders are refused with a long link)
 FOLDER/revoked  ARI wants the next certificate that is issued replaced at once
 FOLDER/orders   gets a line for each order: the host, and what it replaces
 """
@@ -50,6 +51,10 @@ class Front(http.server.BaseHTTPRequestHandler):
         if self.path == "/order-plz" and fault() == "limit":
             problem = {"type": "urn:ietf:params:acme:error:rateLimited", "detail": "too\x1bmany"}
             return self.answer(429, json.dumps(problem).encode(), [("Retry-After", "7200")])
+        if self.path == "/order-plz" and fault() == "paused":
+            detail = "This account is paused. " * 40 + "Visit https://ca.test/unpause?jwt=" + "x" * 400 + "end"
+            problem = {"type": "urn:ietf:params:acme:error:rateLimited", "detail": detail}
+            return self.answer(429, json.dumps(problem).encode())
         if fault() == "lag" and self.path.count("/") == 2 and self.path not in seen:
             seen.add(self.path)
             return self.answer(404, b"")
