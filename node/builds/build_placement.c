@@ -13,6 +13,7 @@
 #include "node/peers/exchange.h"
 #include "runtime/builder/builder.h"
 #include "runtime/common/peers.h"
+#include "runtime/common/tool_version.h"
 #include "runtime/image/image.h"
 
 enum {
@@ -74,12 +75,15 @@ static void look_here(const struct search *s, const struct build_wish *wish,
     found->foreign = wish->may_pull && has_image(s->runtime, wish->image);
     if (*str_or_empty(s->request.node) && !str_equal(s->request.node, s->self))
         return;
+    struct err too_old;
     if (!platform) {
         found->problem = str_printf("the platform of %s is not %.40s", s->self,
                                     str_or_empty(wish->platforms[0]));
     } else if (builder_lacks()) {
         found->problem = str_printf("%s is missing %s (apt install buildah slirp4netns)", s->self,
                                     builder_lacks());
+    } else if (tool_version_check(TOOL_BUILDAH, &too_old) < 0) {
+        found->problem = str_printf("on %s, %s", s->self, too_old.msg);
     } else if (room <= 0) {
         found->problem = str_printf("the disk of %s is nearly full", s->self);
     } else {

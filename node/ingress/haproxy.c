@@ -6,6 +6,7 @@
 #include "base/process.h"
 #include "cluster/pki/seal.h"
 #include "runtime/common/cgroup.h"
+#include "runtime/common/tool_version.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/network.h"
 #include "runtime/runtime.h"
@@ -212,6 +213,8 @@ static int await_start(const struct runtime *rt, pid_t pid, struct err *err)
         kill(pid, SIGKILL);
     if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) == pid && status == 0)
         return 0;
+    if (tool_version_check(TOOL_HAPROXY, err) < 0)
+        return err->code;
     haproxy_read(rt, "output", &said);
     const char *alert = strstr(str_or_empty(said.data), "[ALERT]");
     const char *text = alert ? strstr(alert, ": ") : NULL;

@@ -8,6 +8,7 @@
 #include "base/reason.h"
 #include "node/member/clock_judge.h"
 #include "node/node.h"
+#include "runtime/common/tool_version.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
 #include "runtime/net/listeners.h"
@@ -213,6 +214,14 @@ static void check_runtimes(struct host_checks *checks)
             "neither crun nor runc is installed: install one ('apt install crun')");
 }
 
+static void check_tools(struct host_checks *checks)
+{
+    struct err err;
+    for (enum tool tool = 0; tool < TOOL_COUNT; tool++)
+        if (tool_version_check(tool, &err) < 0)
+            say(checks, "software", warning, REASON_UNSUPPORTED, "%s", err.msg);
+}
+
 static void check_disk(struct host_checks *checks, const char *data_dir)
 {
     cleanup_free char *path = str_copy(data_dir);
@@ -386,6 +395,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     check_cgroups(ret);
     check_network(ret);
     check_runtimes(ret);
+    check_tools(ret);
     check_disk(ret, data_dir ? data_dir : NODE_DATA_DIR);
     check_time(ret);
     check_name(ret);

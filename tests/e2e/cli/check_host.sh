@@ -27,6 +27,15 @@ like_a_pi() { # like_a_pi FILE...: without the memory controller, and with these
 test_case "the advice names a Raspberry Pi's file" says "to /boot/cmdline.txt and" like_a_pi cmdline.txt
 test_case "the newer one where both are" says "to /boot/firmware/cmdline.txt and" like_a_pi cmdline.txt firmware/cmdline.txt
 
+with_haproxy() { # with_haproxy FIRST-LINE: the warnings about software, with an HAProxy that prints this
+    in_host 1 unshare -m bash -ec 'mount -t tmpfs none /usr/local/sbin
+        printf "#!/bin/sh\necho %s\n" "$2" | install /dev/stdin /usr/local/sbin/haproxy
+        "$0" check-host --data "$1" --json' "$WHERRY" "$LAB_DATA/1" "$1" | jq -r '.[] | select(.what == "software") | .text'
+}
+test_case "an old HAProxy is named with both versions" is "$(with_haproxy 'HAProxy version 2.4.24-0ubuntu0.22.04.1')" \
+    "sites require HAProxy 2.6 or newer, but 2.4.24 is installed"
+test_case "versions are compared as numbers" is "$(with_haproxy 'HAProxy version 2.10.0')" ""
+
 in_host 1 python3 -c "
 import os, socket, time
 s = socket.socket(); s.bind(('0.0.0.0', 7400)); s.listen(1)
