@@ -16,6 +16,11 @@ has() { command -v "$1" >/dev/null 2>&1; }
 # How the version of a package for this release of Debian ends: "-deb12".
 debian_suffix() { sed -n 's/^\([0-9][0-9]*\).*/-deb\1/p' /etc/debian_version 2>/dev/null || true; }
 
+release_name() { # "Debian 12", "Ubuntu 24.04"
+    # shellcheck disable=SC1091
+    (NAME=Linux && { [ ! -r /etc/os-release ] || . /etc/os-release; } && echo "${NAME% GNU/Linux}${VERSION_ID:+ $VERSION_ID}")
+}
+
 # Run a command; if it fails, say the line of its output that tells most.
 quietly() {
     said=$("$@" 2>&1 </dev/null) && return

@@ -159,6 +159,8 @@ static int check_host(struct machine *m, const struct enroll_options *o, struct 
         if (!text || str_equal(result, "ok") || reason == REASON_OCI_RUNTIME_MISSING ||
             reason == REASON_NO_DEFAULT_ADDRESS || reason == REASON_INVALID_NODE_NAME)
             continue;
+        if (reason == REASON_UNSUPPORTED && !o->dry_run)
+            continue; /* note_old_tools() reports it */
         bool closed = reason == REASON_FIREWALL_BLOCKS_NODES;
         if (str_equal(result, "failed") && rv == 0)
             rv = err_set(err, ERR_FAILED, "%s", text);
@@ -190,6 +192,20 @@ int enroll_runtime(struct machine *m, struct err *err)
     if (!str_equal(runtime, "crun") && !str_equal(runtime, "runc"))
         return 0;
     return ssh_step(m, LIST("provide", runtime), err);
+}
+
+/* Only after the installation is it known which versions the distribution has. */
+static void note_old_tools(struct machine *m)
+{
+    cleanup_buf struct buf out = BUF_INIT;
+    cleanup_free char *lead = str_printf("%s/warning=", reason_name(REASON_UNSUPPORTED));
+    struct err ignored; /* the machine has passed this check before */
+    ssh_exchange(m, LIST("check"), NULL, &out, &ignored);
+    for (char *rest = out.data; rest;) {
+        const char *line = strsep(&rest, "\n");
+        if (str_starts(line, lead))
+            buf_printf(&m->notes, "%s\n", line + strlen(lead));
+    }
 }
 
 static int start(struct machine *m, const char *options, struct err *err)
@@ -224,8 +240,10 @@ static int prepare(struct machine *m, void *arg, struct err *err)
                                  : o->bundle_root
                                      ? LIST("install", "haproxy")
                                      : LIST("install", "haproxy", "buildah", "slirp4netns");
-    if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
-        start(m, m->options, err) < 0)
+    if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0)
+        return err->code;
+    note_old_tools(m);
+    if (start(m, m->options, err) < 0)
         return err->code;
     machine_say(m, "ready to join");
     return 0;

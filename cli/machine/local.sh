@@ -30,6 +30,7 @@ step_offer_programs() {
         ! has_vm_package || repack "$1/$offered.vm" wherry-vm
     fi
     packages_of "$2/wherry" "$2/wherry-image" >"$5/needs"
+    ! grep -q . "$5/needs" || release_name >"$5/release"
     tar -C "${5%/*}" -cf "$1/new.tar" "${5##*/}"
     gzip -1n <"$1/new.tar" >"$1/new"
     rm "$1/new.tar"

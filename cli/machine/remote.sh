@@ -59,6 +59,12 @@ free_mb() { # of the file system that a path is on, or would be
     df -Pk "$path/" | awk 'NR == 2 {print int($4 / 1024), $6}'
 }
 
+require_exec() { # require_exec DIRECTORY: binaries must be able to run from it
+    mount=$(free_mb "$1" | cut -d' ' -f2)
+    awk -v mount="$mount" '$2 == mount {found = $4 ~ /(^|,)noexec(,|$)/} END {exit found}' /proc/mounts ||
+        fail "$mount is mounted noexec, but Wherry must run binaries from $1: run 'mount -o remount,exec $mount' on the machine"
+}
+
 # --- the daemon ---------------------------------------------------------------------------------------
 
 daemon_pid() { # fails if it does not run
@@ -207,9 +213,20 @@ step_take_vm() { # the package of wherry-vm is on standard input. Only a machine
 
 staged() { LD_LIBRARY_PATH=$(find $stage/libraries -type d -name '*-linux-gnu*' | paste -sd:) $stage/programs/wherry "$@"; }
 
+# REASON [unknown]: fail if the staged binaries are for another release; with "unknown", also if they do not say.
+refuse_other_release() {
+    here=$(release_name) built_for=$(cat root/release 2>/dev/null) || true
+    [ ! -e package ] || built_for=$(dpkg-deb -f package Version | sed -n 's/.*-deb\([0-9]*\)$/Debian \1/p')
+    [ "$built_for" != "$here" ] && [ "$built_for$2" ] || return 0
+    [ "$built_for" ] && built_for="are for $built_for" || built_for="may be for another release"
+    fail "the binaries $built_for, but the machine runs $here: run 'make tarball' and add --from build ($1)"
+}
+
 # KIND SHA-256: the programs are on standard input. Prints "same" if they are the ones that run.
 step_stage() {
     for tool in tar gzip timeout sha256sum; do has $tool || fail "$tool not found: install it first"; done
+    require_exec $state
+    if [ "$1" = package ]; then require_exec /usr/lib/wherry; else require_exec $prefix/lib/wherry; fi
     mkdir -p $stage
     cd $stage
     rm -rf package archive root programs libraries
@@ -237,7 +254,10 @@ step_stage() {
     fi
     echo "$needs" >needs
     if [ "$needs" ]; then
-        fetch "$needs"
+        if ! why=$(fetch "$needs" 2>&1); then
+            case $why in *Depends:*) refuse_other_release "${why#*packages: }" unknown ;; esac
+            fail "$why"
+        fi
         # Unpacked only: the machine is checked before anything is installed. The largest libraries take most of the
         # time and are only wherry-image's, so begin with the smallest.
         for library in $(ls -Sr cache | grep '^lib.*\.deb$' | grep -v ^libc6); do
@@ -245,7 +265,10 @@ step_stage() {
             dpkg-deb -x "cache/$library" libraries
         done
     fi
-    why=$(staged version 2>&1) || fail "the binaries do not run on this machine (try a static 'make tarball' archive): ${why#*: }"
+    if ! why=$(staged version 2>&1); then
+        refuse_other_release "${why#*: }"
+        fail "the binaries do not run on this machine (try a static 'make tarball' archive): ${why#*: }"
+    fi
     if [ -e programs/wherry-vm ]; then
         cmp -s programs/wherry-vm $prefix/lib/wherry/wherry-vm || return 0
     elif [ -e $prefix/lib/wherry/wherry-vm ]; then

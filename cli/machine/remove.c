@@ -103,11 +103,7 @@ static void give_up(struct machine *m, bool force, bool listed)
                    m->name);
         return;
     }
-    buf_printf(&m->notes,
-               "%s\n"
-               "its disk still contains the cluster's keys; unless it is wiped, run 'wherry key "
-               "rotate' and 'wherry ca rotate'\n",
-               m->err.msg);
+    buf_printf(&m->notes, "%s\n", m->err.msg);
     m->err = (struct err){0};
     m->connected = false;
 }
@@ -200,6 +196,14 @@ static int wipe(struct machine *m, void *arg, struct err *err)
         if (ssh_exchange(m, LIST("remove", r->options->keep_volumes ? "--keep-volumes" : NULL),
                          installer, NULL, err) < 0)
             return err->code;
+    } else {
+        buf_printf(&m->notes,
+                   "Wherry is still installed there, and may start its containers when the machine "
+                   "comes back; to wipe it then, run 'wherry machine rm --force %s'\n",
+                   m->host);
+        if (!r->all)
+            buf_puts(&m->notes, "its disk still contains the cluster's keys; unless it is wiped, "
+                                "run 'wherry key rotate' and 'wherry ca rotate'\n");
     }
     machine_say(m, m->connected ? "removed" : "removed from the cluster only");
     return 0;

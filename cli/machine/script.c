@@ -23,11 +23,14 @@ EMBED(sysusers_conf, "deploy/systemd/sysusers.conf");
 EMBED(wherry_network, "deploy/systemd/wherry.network");
 EMBED(wherry_service, "deploy/systemd/wherry.service");
 
-static char *prepare(const char *script, const char *const *step, struct buf *input)
+#define STEP_BEGINS "wherry-step-begins"
+
+static char *prepare(const char *first, const char *script, const char *const *step,
+                     struct buf *input)
 {
     size_t before = input->len;
     /* In braces, so that a script that was cut off does nothing. */
-    buf_printf(input, "{\n%s%sstep_%s", common_sh, script, *step);
+    buf_printf(input, "{\n%s%s%sstep_%s", first, common_sh, script, *step);
     while (*++step) {
         buf_puts(input, " '");
         for (const char *c = *step; *c; c++) {
@@ -44,14 +47,23 @@ static char *prepare(const char *script, const char *const *step, struct buf *in
 
 char *script_remote(const char *const *step, struct buf *input)
 {
-    return prepare(remote_sh, step, input);
+    return prepare("echo " STEP_BEGINS "; echo " STEP_BEGINS " >&2\n", remote_sh, step, input);
+}
+
+bool script_drop_greeting(struct buf *stream)
+{
+    static const char mark[] = STEP_BEGINS "\n";
+    const char *at = stream->len ? memmem(stream->data, stream->len, mark, strlen(mark)) : NULL;
+    if (at)
+        buf_consume(stream, (size_t)(at - stream->data) + strlen(mark));
+    return at != NULL;
 }
 
 int script_local(const char *const *step, struct buf *out, struct err *err)
 {
     cleanup_subprocess struct subprocess child = {0};
     cleanup_buf struct buf notes = BUF_INIT;
-    cleanup_free char *command = prepare(local_sh, step, &child.input);
+    cleanup_free char *command = prepare("", local_sh, step, &child.input);
     child.argv = LIST("/bin/sh", "-c", command);
     if (subprocess_run(&child, err) < 0 || script_outcome(&child, &notes, err) < 0)
         return err->code;

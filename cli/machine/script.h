@@ -12,9 +12,15 @@
 
 #include "cli/machine/subprocess.h"
 
+#include <stdbool.h>
+
 /* Append to @input what makes a machine run @step, a name and its arguments. Returns the command
  * that reads just so much, which the caller frees: what follows is the step's own input. */
 char *script_remote(const char *const *step, struct buf *input);
+
+/* Drop what the login shell printed before a remote step began, from its output or its errors.
+ * Returns false, and drops nothing, if the step never began. */
+bool script_drop_greeting(struct buf *stream);
 
 /* Run @step of local.sh and print its notes. @out, which may be NULL, gets its result. */
 int script_local(const char *const *step, struct buf *out, struct err *err);

@@ -13,6 +13,7 @@
 
 enum {
     SSH_FAILED = 255, /* ssh's own status */
+    COMMAND_NOT_FOUND = 127,
     ARGUMENTS_MAX = 40,
     HOST_MAX = 255,
     FILE_MAX = 1 << 29,
@@ -96,8 +97,10 @@ static int run(struct machine *m, const char *const *first, const char *command,
     append(argv, LIST("--", host, command));
     child->argv = argv;
     int rv = subprocess_run(child, err);
-    if (rv == 0)
+    if (rv == 0) {
+        script_drop_greeting(&child->errors);
         rv = script_outcome(child, &m->notes, err);
+    }
     child->argv = NULL;
     return child->status == SSH_FAILED ? explain(m, str_or_empty(child->errors.data), err) : rv;
 }
@@ -120,6 +123,10 @@ int ssh_exchange(struct machine *m, const char *const *step, const char *file, s
     if ((file && file_read(file, FILE_MAX, &child.input, err) < 0) ||
         run(m, LIST(NULL), command, &child, err) < 0)
         return err->code;
+    if (!script_drop_greeting(&child.out))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "this user's shell does not run commands from ssh: check its startup files, "
+                       "such as .bashrc, and any forced command in authorized_keys");
     if (out)
         buf_puts(out, str_or_empty(child.out.data));
     return 0;
@@ -155,12 +162,20 @@ static int try_sudo(struct machine *m, struct err *err)
         str_printf("env LC_ALL=C %ssh -c true", become_root(m, &child.input));
     if (run(m, LIST(NULL), command, &child, err) == 0)
         return 0;
-    if (err->code != ERR_FAILED || !strstr(str_or_empty(child.errors.data), "password"))
-        return err_wrap(err, "the user is not root, and sudo failed");
-    return err_set(err, ERR_DENIED,
-                   m->password
-                       ? "sudo rejected the password"
-                       : "sudo requires a password: run this in a terminal, or log in as root");
+    if (err->code == ERR_FAILED && child.status == COMMAND_NOT_FOUND)
+        return err_set(err, ERR_FAILED,
+                       "the user is not root, and sudo is not installed: log in as root");
+    /* sudo and sudo-rs word their refusals differently, so any refusal is worth one password. */
+    const char *said = str_or_empty(child.errors.data);
+    bool about_password = strcasestr(said, "password") || strcasestr(said, "authenticat");
+    if (err->code == ERR_FAILED && about_password)
+        return err_set(err, ERR_DENIED,
+                       m->password
+                           ? "sudo rejected the password"
+                           : "sudo requires a password: run this in a terminal, or log in as root");
+    if (err->code == ERR_FAILED && !m->password)
+        err->code = ERR_DENIED;
+    return err_wrap(err, "the user is not root, and sudo failed");
 }
 
 /* One command may connect to a host twice, for a tunnel and for its work, and asks only once. */

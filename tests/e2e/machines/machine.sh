@@ -29,6 +29,24 @@ test_case "a user without a shell" says 'cannot run commands' laptop machine add
 test_case "a host twice" says 'specified twice' laptop machine add "$a" "$a"
 test_case "a bundle as a host" says 'use .--bundle shop.bundle' laptop machine add shop.bundle
 test_case "a pool that is too small" says 'invalid address range .*from /8 to /18' laptop machine add --pool 10.9.0.0/24 "$a"
+on 1 mount -o remount,noexec /var
+test_case "a /var that is mounted noexec is named" says '/var is mounted noexec' laptop machine add "$a"
+on 1 mount -o remount,exec /var
+mkdir -pm 755 "$home/older/"{DEBIAN,usr/lib/wherry}
+printf 'Package: wherry\nVersion: 1-deb11\nArchitecture: %s\nDepends: libicu67\nMaintainer: -\nDescription: -\n' \
+    "$(dpkg --print-architecture)" >"$home/older/DEBIAN/control"
+dpkg-deb -b "$home/older" "$home/older.deb" >/dev/null
+test_case "a package for another release is refused with both releases and the fix" \
+    says "are for Debian 11, but the machine runs Debian 1.: run 'make tarball'" laptop machine add --from older.deb "$a"
+script() { on "$1" sh -c 'printf "#!/bin/sh\n%s\n" "$1" >"$0" && chmod +x "$0"' "${@:2}"; } # script N FILE COMMANDS
+script 2 /usr/local/bin/sudo 'echo "sudo-rs: interactive authentication is required" >&2; exit 1'
+test_case "the refusal of sudo-rs is taken for a missing password" says 'sudo requires a password' laptop machine add "$b"
+on 2 rm /usr/local/bin/sudo
+script 1 /bin/greeter 'echo welcome'
+on 1 sed -i '/^root:/s,/bin/sh,/bin/greeter,' /etc/passwd
+test_case "a login shell that ignores commands is named" says 'shell does not run commands' laptop machine add "$a"
+# From here on, all steps on this machine follow a greeting without a newline.
+script 1 /bin/greeter 'printf "\033]0;title\007"; printf hello >&2; exec /bin/sh "$@"'
 test_case "none of it changed the machine" untouched 1
 
 # --- add ------------------------------------------------------------------------------------------
@@ -38,8 +56,31 @@ test_case "no space on one of three" says "$c: not enough disk space: 20 MiB fre
 test_case "the others are a cluster, one through sudo, and the laptop is logged in" wait_for 10 members members_are a b
 on 3 umount /usr/local
 before=$(daemons 1 2)
-test_case "the same command goes on" prints 'has 3 nodes' laptop machine add "$a" "$b" "$c"
+script 3 /usr/local/bin/buildah 'echo "buildah version 1.23.1 (image-spec 1.0.1, runtime-spec 1.0.2-dev)"'
+laptop machine add "$a" "$b" "$c" >"$home/added" 2>&1
+test_case "the same command goes on" [ $? = 0 ]
+test_case "the cluster then has all three nodes" prints 'has 3 nodes' cat "$home/added"
+test_case "add names a buildah that is too old" prints 'builds require buildah 1.27 or newer, but 1.23.1' cat "$home/added"
+on 3 rm /usr/local/bin/buildah
 test_case "and leaves members alone" [ "$(daemons 1 2)" = "$before" ]
+
+# --- the web UI from the laptop -------------------------------------------------------------------
+node_a() { on 9 wherry -H "$PREFIX.1" --token "$@"; } # node_a TOKEN ARGUMENT...
+viewer=$(laptop token create -q --role viewer)
+tunnel() { # tunnel NAME ARGUMENT...: 'wherry ui' stays, and its link logs in
+    local link
+    on 9 sh -c 'echo $$ >"$0.pid"; exec wherry "$@" ui >"$0.out" 2>&1' "$@" >/dev/null 2>&1 &
+    wait_for 20 "the tunnel" grep -q ctrl-c "$home/$1.out" || { cat "$home/$1.out"; return 1; }
+    link=$(grep -o 'http://127.0.0.1:[0-9]*/#.*' "$home/$1.out") &&
+        prints '"token"' on 9 curl -fsS -m 20 -d '' -H "Origin: ${link%%/#*}" -H "Authorization: Bearer ${link##*/}" "${link%%#*}page/login"
+}
+test_case "wherry ui on the laptop opens a tunnel to the web UI" tunnel first
+test_case "a viewer gets a tunnel too, on a free port" tunnel second -H "$PREFIX.1" --token "$viewer"
+on 9 sh -c 'kill -TERM $(cat first.pid second.pid)'
+test_case "the tunnel ends with the command" wait_for 10 "its end" not on 9 curl -s -m 5 http://127.0.0.1:7480/
+test_case "without a tunnel, the advice names the ssh host" prints "ssh -L 7480:localhost:7480 (root@)?$PREFIX" laptop ui --no-tunnel
+test_case "a token of one stack gets no tunnel, which would show it all metrics" \
+    prints 'cannot open a tunnel' node_a "$(laptop token create -q --role deployer --stack mine)" ui
 
 # --- apply ----------------------------------------------------------------------------------------
 cat >"$home/cluster.yaml" <<YAML
@@ -174,5 +215,14 @@ test_case "nor removed" says 'belongs to another cluster' laptop machine rm --ye
 test_case "a mistyped member" says 'no node is named fra' laptop machine rm --yes fra
 test_case "the last member goes, with its container" prints '^This deletes all' laptop machine rm --yes far
 test_case "and so does the login" [ "$(laptop context ls -q)" = default ]
+# The first cluster ends while b is out of reach.
+laptop machine add "$a" >/dev/null 2>&1
+on 2 iptables -I INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset
+laptop machine rm --yes --force a b >"$home/removed" 2>&1
+test_case "rm says how to wipe a machine that was off" prints "run 'wherry machine rm --force .*$PREFIX.2'" cat "$home/removed"
+test_case "rm advises no key rotation for a cluster that has ended" not grep rotate "$home/removed"
+on 2 iptables -D INPUT 1
+test_case "the advised command wipes the machine" laptop machine rm --yes --force "$b"
+test_case "the wiped machine has no keys" [ ! -e "$LAB_DATA/2/identity" ]
 test_case "no connection stays open" wait_for 10 "the end of ssh" not on 9 pgrep -x ssh
 finish
