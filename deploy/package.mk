@@ -3,6 +3,7 @@
 #   make install [DESTDIR=…] [PREFIX=/usr/local]    programs, unit, completion, manual page, documents
 #   make uninstall                                  … away again; 'wherry uninstall' first
 #   make deb                                        build/wherry_VERSION_ARCH.deb, for this release of Debian
+#   make deb-client                                 build/wherry-client_VERSION_ARCH.deb, without the daemon's service
 #   make deb-vm                                     build/wherry-vm_VERSION_amd64.deb, for "runtime: vm"
 #   make tarball                                    build/wherry-VERSION-linux-ARCH.tar.xz, for any Linux
 #   make deb ARCH=arm64, make tarball ARCH=arm64    the same for another kind of machine, with no library needed
@@ -21,7 +22,7 @@ DEB_VERSION = $(VERSION)$(REVISION:%=-%)
 STAGE = build/stage-$(ARCH)
 ARCHIVE = wherry-$(VERSION)-linux-$(ARCH)
 
-.PHONY: install uninstall deb deb-vm tarball release
+.PHONY: install uninstall deb deb-client deb-vm tarball release
 
 INSTALL = PREFIX='$(PREFIX)' DESTDIR='$(DESTDIR)' UNITDIR='$(UNITDIR)' deploy/install.sh
 
@@ -46,13 +47,16 @@ licenses = mkdir -p $(1) && $(call llhttp_license,$(1)) && cp /usr/share/doc/lib
   for p in $(LINKED_PACKAGES); do cp $(CROSS)/usr/share/doc/$$p/copyright $(1)/$$p; done
 
 # Linked with Debian's own libraries, which it keeps up to date; for another kind of machine with none.
-deb: $(if $(CROSS),static,all)
-	rm -rf $(STAGE) $(STAGE).programs
-	mkdir -p $(STAGE).programs
-	$(call stripped,$(if $(CROSS),$(STATIC),$(O)/bin),$(STAGE).programs)
-	PREFIX=/usr DESTDIR=$(abspath $(STAGE)) PROGRAMS=$(abspath $(STAGE).programs) RUN='$(RUN)' deploy/install.sh
-	@$(call $(if $(CROSS),licenses,llhttp_license),$(STAGE)/usr/share/doc/wherry/licenses)
-	deploy/debian/build.sh $(STAGE) $(DEB_VERSION) $(ARCH) build/wherry_$(DEB_VERSION)_$(ARCH).deb
+DEB_NAME = $(subst deb,wherry,$@)
+DEB_STAGE = $(STAGE)$(subst deb,,$@)
+deb deb-client: $(if $(CROSS),static,all)
+	rm -rf $(DEB_STAGE) $(DEB_STAGE).programs
+	mkdir -p $(DEB_STAGE).programs
+	$(call stripped,$(if $(CROSS),$(STATIC),$(O)/bin),$(DEB_STAGE).programs)
+	PREFIX=/usr DESTDIR=$(abspath $(DEB_STAGE)) PROGRAMS=$(abspath $(DEB_STAGE).programs) RUN='$(RUN)' \
+	  deploy/install.sh $(if $(filter deb-client,$@),client)
+	@$(call $(if $(CROSS),licenses,llhttp_license),$(DEB_STAGE)/usr/share/doc/wherry/licenses)
+	deploy/debian/build.sh $(DEB_STAGE) $(DEB_VERSION) $(ARCH) build/$(DEB_NAME)_$(DEB_VERSION)_$(ARCH).deb $(DEB_NAME)
 
 deb-vm: $(O)/bin/wherry-vm
 	deploy/debian/build-vm.sh $< $(DEB_VERSION) build/wherry-vm_$(DEB_VERSION)_amd64.deb

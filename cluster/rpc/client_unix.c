@@ -26,8 +26,8 @@ static int explain(int errnum, const char *path, struct err *err)
 {
     if (errnum == ENOENT || errnum == ECONNREFUSED)
         return err_set(err, ERR_UNAVAILABLE,
-                       "cannot connect to the daemon at %s; start it with 'wherry node', or "
-                       "specify another with -H",
+                       "cannot connect to the daemon at %s; start it with 'wherry node', "
+                       "specify another with -H, or create a cluster with 'wherry machine add'",
                        path);
     if (errnum == EACCES || errnum == EPERM)
         return err_set(err, ERR_DENIED,

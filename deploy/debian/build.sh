@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A package of a folder that "make install" filled: build.sh FOLDER VERSION ARCHITECTURE OUT.deb
+# A package of a folder that "make install" filled: build.sh FOLDER VERSION ARCHITECTURE OUT.deb [wherry-client]
 set -e
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(realpath "$1") version=$2 arch=$3 out=$4
@@ -15,6 +15,24 @@ if objdump -p "$root/usr/lib/wherry/wherry" | grep -q NEEDED; then
     libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/lib/wherry/wherry" "$root/usr/lib/wherry/wherry-image" 2>/dev/null |
         sed -n 's/^shlibs:Depends=//p')
     [ -n "$libraries" ] || { echo "build.sh: dpkg-shlibdeps found no dependencies: is dpkg-dev installed?" >&2; exit 1; }
+fi
+if [ "${5-}" = wherry-client ]; then
+    cat >"$root/DEBIAN/control" <<CONTROL
+Package: wherry-client
+Version: $version
+Architecture: $arch
+Maintainer: The Wherry developers <wherry@localhost>
+Section: admin
+Priority: optional
+Depends: ${libraries:+$libraries, }ca-certificates, openssh-client
+Conflicts: wherry
+Description: container orchestrator for small clusters (command-line client)
+ Manages Wherry clusters from a laptop, and sets up their nodes over ssh.
+ It starts no service. To create a cluster, run "wherry machine add HOST...".
+CONTROL
+    install -Dm 644 "$doc/LICENSE" "$doc-client/copyright"
+    "$here/pack.sh" "$root" "$out"
+    exit
 fi
 cat >"$root/DEBIAN/control" <<CONTROL
 Package: wherry

@@ -45,6 +45,14 @@ unit() { sed "s,/usr/lib/wherry/wherry,$WHERRY," "$root/x/usr/lib/systemd/system
 if command -v systemd-analyze >/dev/null; then test_case "its unit is one" unit; fi
 zsh_finds() { zsh -fc 'for folder in $fpath; do [ ! -e "$0$folder/_wherry" ] || exit 0; done; exit 1' "$1"; }
 test_case "zsh looks where its completion is" zsh_finds "$root/x"
+client_package() {
+    local client
+    flock "$top/build/deb.lock" make -s -C "$top" deb-client >/dev/null || return 1
+    client=$top/build/wherry-client_${version}_$(dpkg --print-architecture).deb
+    dpkg-deb -x "$client" "$root/client" && [ "$("$root/client/usr/bin/wherry" version)" = "wherry $version" ] &&
+        ! dpkg-deb -c "$client" | grep -E 'systemd|/etc/' && ! dpkg-deb -f "$client" | grep -E 'crun|haproxy|buildah'
+}
+test_case "the client package has the command, but no service and no runtime" client_package
 manual() { # the page has a section for each command of the help
     local command
     gzip -dc "$root/x/usr/share/man/man1/wherry.1.gz" >"$root/wherry.1" || return 1
