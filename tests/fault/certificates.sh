@@ -151,7 +151,7 @@ defaults
 frontend plain
     mode http
     bind $PREFIX.8:80
-    http-request redirect scheme https
+    http-request redirect prefix https://balanced.test
 listen passed_on
     bind $PREFIX.8:443
     server node $PREFIX.1:443
