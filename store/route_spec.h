@@ -40,6 +40,9 @@ struct route_rules {
     int64_t timeout_ms;     /* how long a task may stay silent; 0: 10 min */
     int64_t max_body_bytes; /* 0: no limit */
     int64_t rate_limit;     /* requests a minute from one address to one member; 0: no limit */
+
+    bool strip_auth FIELD(.since = 10); /* the task gets no Authorization header */
+    bool add_slash FIELD(.since = 10);  /* the route's own path redirects to PATH/ */
 } RECORD(route_rules);
 
 struct route_spec {

@@ -127,6 +127,15 @@ static void put_handling(const struct route_spec *spec, struct buf *out)
 {
     const struct route_rules *rules = &spec->rules;
     const char *path = str_or_empty(spec->path);
+    if (rules->strip_auth)
+        buf_puts(out, "    http-request del-header authorization\n");
+    if (rules->add_slash && *path)
+        buf_printf(out,
+                   "    acl bare path -m len %zu\n"
+                   "    http-request redirect location %%[path]/?%%[query] code 308"
+                   " if bare { query -m found }\n"
+                   "    http-request redirect location %%[path]/ code 308 if bare\n",
+                   strlen(path));
     if (rules->strip && *path)
         buf_printf(out,
                    "    http-request replace-path '^.{%zu}/?(.*)' '/\\1'\n"

@@ -37,6 +37,11 @@ static void apply_compress(struct applying *a, struct traefik_label label)
     a->route->rules.compress = traefik_is_on(label);
 }
 
+static void apply_strip_auth(struct applying *a, struct traefik_label label)
+{
+    a->route->rules.strip_auth = traefik_is_on(label);
+}
+
 static void apply_strip(struct applying *a, struct traefik_label label)
 {
     cleanup_free char *copy = str_copy(label.value);
@@ -124,6 +129,7 @@ static const struct option {
     {"redirectregex.regex=*", .apply = apply_regex},
     {"stripprefix.prefixes=*", .apply = apply_strip},
     {"basicauth.users=*", .apply = apply_users},
+    {"basicauth.removeheader=*", .apply = apply_strip_auth},
     {"ipallowlist.sourcerange=*", .apply = apply_ranges},
     {"ipwhitelist.sourcerange=*", .apply = apply_ranges},
     {"compress=*", .apply = apply_compress},

@@ -68,6 +68,7 @@ services:
         - shop.test
         - canary.test
         - {host: shop.test, path: /admin, auth: users}
+        - {host: shop.test, path: /staff, auth: users, strip-auth: true, strip: true, add-slash: true}
         - {host: shop.test, path: /office, allow: 192.0.2.0/24}
         - {host: shop.test, path: /small, max-body: 10, hsts: true, compress: true}
         - {host: shop.test, path: /rare, rate-limit: 2}
@@ -96,7 +97,7 @@ configs:
         server {
           listen 80; listen 81 proxy_protocol; listen 443 ssl;
           ssl_certificate /run/secrets/pem; ssl_certificate_key /run/secrets/pem;
-          return 200 "task=$$hostname uri=$$request_uri for=$$http_x_forwarded_for by=$$http_x_forwarded_proto proxied=$$proxy_protocol_addr at=$$http_x_forwarded_host,$$http_x_forwarded_port\n";
+          return 200 "task=$$hostname uri=$$request_uri for=$$http_x_forwarded_for by=$$http_x_forwarded_proto proxied=$$proxy_protocol_addr login=$$http_authorization at=$$http_x_forwarded_host,$$http_x_forwarded_port\n";
         }
       }
 YAML
@@ -135,6 +136,10 @@ for user in ann:one "bob:a password of some length"; do
     test_case "admits ${user%:*}" status_is 200 1 https://shop.test/admin -u "$user"
     test_case "but not with a wrong one" status_is 401 1 https://shop.test/admin -u "${user}x"
 done
+test_case "the task gets the password" answers "login=Basic " 1 https://shop.test/admin -u ann:one
+test_case "with strip-auth the task gets no password" answers "uri=/ .* login= " 1 https://shop.test/staff/ -u ann:one
+test_case "add-slash redirects to the path with a slash" answers '^location: /staff/$' 1 https://shop.test/staff -u ann:one
+test_case "add-slash keeps the query" answers '^location: /staff/\?a=b$' 1 "https://shop.test/staff?a=b" -u ann:one
 test_case "guessing is slowed down" status_is 429 1 "https://shop.test/admin/[1-40]" -u ann:guess
 test_case "while a user who is logged in goes on" status_is 200 1 https://shop.test/admin -u ann:one
 for path in //admin /x/../admin /%61dmin '/admin;x'; do

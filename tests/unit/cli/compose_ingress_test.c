@@ -145,6 +145,7 @@ static void labels_become_routes(void **state)
         {LABELS(USING("ipWhiteList.sourceRange=10.0.0.0/8, ::1")), "[\"10.0.0.0/8\", \"::1\"]"},
         {LABELS(USING("basicauth.users=u:$$apr1$$salt$$0123456789012345678901")),
          "\"users\": [\"u:$apr1$salt$0123456789012345678901\"]"},
+        {LABELS(USING("basicauth.removeHeader=true")), "\"strip_auth\": true"},
         {LABELS(USING("headers.stsSeconds=60") LABEL("http.middlewares.m.headers.stsPreload=true")),
          "\"max-age=60; preload\""},
         {LABELS(USING("chain.middlewares=z") LABEL("http.middlewares.z.compress=true")),

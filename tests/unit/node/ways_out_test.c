@@ -133,7 +133,7 @@ static const struct {
     {"attachment", "network aliases full address address6"},
     {"route", "path exact redirect port protocol proxy_protocol weight tls rules"},
     {"route_rules", "strip allow_http compress sticky hsts users allow timeout_ms max_body_bytes "
-                    "rate_limit"},
+                    "rate_limit strip_auth add_slash"},
     {"healthcheck", "test interval_ms timeout_ms retries start_period_ms start_interval_ms probe "
                     "port path host service on_unhealthy image_check"},
     {"logging", "driver options"},
