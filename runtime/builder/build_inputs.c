@@ -205,6 +205,7 @@ static int gather_image(struct build *b, const char *name, bool as_cache, struct
     if (!b->order->recipe.whole_context && has_triggers(config))
         return err_set(err, ERR_CONFLICT,
                        "the ONBUILD steps of %.100s require the full build context", name);
+    b->adjusts_steps |= has_triggers(config);
     if (!as_cache) { /* see script_settings.c */
         json_t *settings = json_object_get(config, "config");
         json_object_del(settings, "Volumes");

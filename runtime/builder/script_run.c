@@ -92,6 +92,24 @@ static void salt_source(const struct script *s, const char *source, const char *
     }
 }
 
+/* @path from the root, without "." and "..", which would also apply to a prefix. The root is "/.".
+ * The caller frees it. */
+static char *clean_path(const char *path)
+{
+    struct buf out = BUF_INIT;
+    cleanup_free char *copy = str_copy(path);
+    for (char *rest = copy, *name; (name = strsep(&rest, "/"));) {
+        if (str_equal(name, "..") && out.len > 0) {
+            out.len = (size_t)(strrchr(out.data, '/') - out.data);
+            out.data[out.len] = '\0';
+        } else if (*name && !str_equal(name, ".") && !str_equal(name, "..")) {
+            buf_printf(&out, "/%s", name);
+        }
+    }
+    buf_puts(&out, out.len > 0 ? "" : "/.");
+    return buf_take(&out);
+}
+
 static int put_secret(const struct script *s, const struct mount *m, struct buf *out,
                       struct err *err)
 {
@@ -99,14 +117,36 @@ static int put_secret(const struct script *s, const struct mount *m, struct buf 
     const char *others = str_or_empty(m->others.data);
     if (!*id)
         return err_set(err, ERR_INVALID, "a secret mount requires id= or target=");
-    cleanup_free char *path =
+    cleanup_free char *absolute =
         m->target ? script_absolute(s, m->target) : str_printf("/run/secrets/%s", id);
+    cleanup_free char *path = clean_path(absolute);
     if (m->env)
         buf_printf(out, "--mount=type=secret,id=%s,target=" BUILD_STEP_ENV "%s%s ", id, m->env,
                    others);
     if (m->target || !m->env)
         buf_printf(out, "--mount=type=secret,id=%s,target=" BUILD_STEP_MOUNT "%s%s ", id, path,
                    others);
+    return 0;
+}
+
+/* Append @source with its links resolved inside the context that is called @name. */
+static int put_source(const struct script *s, const char *name, const char *source, struct buf *out,
+                      struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/work/%s", s->build->root, name);
+    cleanup_free char *top = realpath(path, NULL);
+    cleanup_close int context = open(path, O_PATH | O_CLOEXEC);
+    cleanup_close int fd = build_open_inside(context, source, O_PATH);
+    cleanup_free char *link = str_printf("/proc/self/fd/%d", fd);
+    cleanup_free char *resolved = fd < 0 ? NULL : realpath(link, NULL);
+    if (!top || !resolved || !str_starts(resolved, top))
+        return err_set(err, ERR_NOTFOUND,
+                       "%.100s not found in the build context, or excluded by .dockerignore",
+                       source);
+    if (strpbrk(resolved + strlen(top), ", \t\r\n\"'$\\"))
+        return err_set(err, ERR_UNSUPPORTED, "cannot mount %.100s: its path has special characters",
+                       source);
+    buf_printf(out, ",source=.%s", resolved + strlen(top));
     return 0;
 }
 
@@ -117,7 +157,8 @@ static int put_file_system(const struct script *s, const struct mount *m, const 
     bool seeded = from && str_equal(m->type, "cache"), bind = seeded || str_equal(m->type, "bind");
     bool ssh = str_equal(m->type, "ssh"); /* its target is also in SSH_AUTH_SOCK */
     bool overlay = seeded ? !m->read_only : bind && m->writable;
-    cleanup_free char *path = script_absolute(s, str_or_empty(m->target));
+    cleanup_free char *absolute = script_absolute(s, str_or_empty(m->target));
+    cleanup_free char *path = clean_path(absolute);
     if (!m->target && !ssh)
         return err_set(err, ERR_INVALID, "a %.20s mount requires target=", m->type);
     if (bind)
@@ -127,8 +168,11 @@ static int put_file_system(const struct script *s, const struct mount *m, const 
         buf_puts(out, ",from=");
         script_put_name(s, from, out);
     }
-    if (m->source)
-        buf_printf(out, ",source=%s", m->source);
+    const struct build_base *base = from ? script_base(s, from) : NULL;
+    bool narrowed = bind && *str_or_empty(m->source), in_context = !from || (base && base->folder);
+    if (narrowed && in_context &&
+        put_source(s, base ? base->id : "context", m->source, out, err) < 0)
+        return err->code;
     if (m->id && !bind)
         buf_printf(out, ",id=%s", m->id);
     if (m->target)
@@ -137,6 +181,10 @@ static int put_file_system(const struct script *s, const struct mount *m, const 
                    : overlay ? BUILD_STEP_OVERLAY
                              : BUILD_STEP_MOUNT,
                    path);
+    if (narrowed && !in_context) {
+        cleanup_free char *source = clean_path(m->source);
+        buf_printf(out, BUILD_STEP_SOURCE "%s", source);
+    }
     buf_printf(out, "%s%s ", m->read_only ? ",ro" : "", seeded ? "" : str_or_empty(m->others.data));
     return 0;
 }

@@ -96,11 +96,29 @@ void script_put_args(const struct instruction *step, const struct build_scope *s
         put_variable(name, value_of(scope, name), out);
 }
 
-static void note_args(struct script_stage *stage, const char *rest)
+/* For buildah, as for Docker's classic builder, ENV wins over a later ARG. For BuildKit it loses.
+ */
+static int note_args(struct script *s, const struct instruction *step, struct err *err)
 {
-    for (char *name; (name = next_name(&rest)); free(name))
-        if (value_of(&stage->scope, name))
-            set(&stage->args, name, value_of(&stage->scope, name));
+    cleanup_of(build_scope) struct build_scope before = {0};
+    struct script_stage *stage = s->stage;
+    struct build *b = s->build;
+    const char *rest = step->rest;
+    record_copy(&build_scope_type, &stage->scope, &before);
+    if (dockerfile_declare(&b->file, &b->order->recipe, step, &stage->scope, err) < 0)
+        return err->code;
+    for (char *name; (name = next_name(&rest)); free(name)) {
+        const char *old = value_of(&before, name), *value = value_of(&stage->scope, name);
+        if (old && !str_equal(old, value) && !str_equal(old, value_of(&stage->args, name))) {
+            build_say(b,
+                      "warning: %s:%lld: ARG %.60s is ignored, because ENV has set it: rename it",
+                      b->file.name, (long long)step->line, name);
+            set(&stage->scope, name, old);
+        } else if (value) {
+            set(&stage->args, name, value);
+        }
+    }
+    return 0;
 }
 
 int script_note(struct script *s, const struct instruction *step, struct err *err)
@@ -111,12 +129,12 @@ int script_note(struct script *s, const struct instruction *step, struct err *er
         return dockerfile_add_ports(step, &stage->scope, &stage->ports, err);
     if (str_equal(keyword, "VOLUME"))
         return dockerfile_add_volumes(step, &stage->scope, &stage->volumes, err);
-    if ((str_equal(keyword, "ARG") || str_equal(keyword, "ENV")) &&
-        dockerfile_declare(&s->build->file, &s->build->order->recipe, step, &stage->scope, err) < 0)
-        return err->code;
-    if (str_equal(keyword, "ARG")) {
-        note_args(stage, step->rest);
-    } else if (str_equal(keyword, "WORKDIR")) {
+    if (str_equal(keyword, "ARG"))
+        return note_args(s, step, err);
+    if (str_equal(keyword, "ENV"))
+        return dockerfile_declare(&s->build->file, &s->build->order->recipe, step, &stage->scope,
+                                  err);
+    if (str_equal(keyword, "WORKDIR")) {
         cleanup_free char *expanded = dockerfile_expand(step->rest, &stage->scope, true);
         cleanup_free char *path = script_absolute(s, expanded);
         set(&stage->scope, SCRIPT_WORKDIR, path);
@@ -124,6 +142,7 @@ int script_note(struct script *s, const struct instruction *step, struct err *er
         free(stage->shell);
         stage->shell = str_copy(step->rest);
     }
+    s->build->adjusts_steps |= str_equal(keyword, "ONBUILD");
     stage->has_user |= str_equal(keyword, "USER");
     return 0;
 }

@@ -93,6 +93,40 @@ static int make_disposable(json_t *mount, size_t number, struct err *err)
     return 0;
 }
 
+/* Narrow the source of @mount to @path within it. */
+static int resolve_source(json_t *mount, const char *path, struct err *err)
+{
+    cleanup_close int top = open(text_of(mount, "source"), O_PATH | O_CLOEXEC);
+    cleanup_close int fd = open_in_root(top, *path ? path : "/");
+    cleanup_free char *link = str_printf("/proc/self/fd/%d", fd);
+    cleanup_free char *resolved = fd < 0 ? NULL : realpath(link, NULL);
+    if (!resolved || json_object_set_new(mount, "source", json_string(resolved)) < 0)
+        return err_errno(err, errno, "mount source %.150s", path);
+    return 0;
+}
+
+/* buildah has bound @source into the bundle. Its line in mountinfo still tells where it is from. */
+static bool is_from_context(const char *source)
+{
+    cleanup_buf struct buf mounts = BUF_INIT;
+    cleanup_free char *field = str_printf(" %s ", source);
+    file_read("/proc/self/mountinfo", TEXT_MAX, &mounts, NULL);
+    for (char *rest = mounts.data, *line; (line = strsep(&rest, "\n"));)
+        if (strstr(line, field) && strstr(line, "/work/work/context"))
+            return true;
+    return str_starts(source, "/work/context");
+}
+
+/* The builder does not rewrite the ONBUILD steps of a base image. */
+static bool writes_to_context(const json_t *mount)
+{
+    const json_t *options = json_object_get(mount, "options");
+    for (size_t i = 0; i < json_array_size(options); i++)
+        if (str_equal(json_string_value(json_array_get(options, i)), "rw"))
+            return is_from_context(text_of(mount, "source"));
+    return false;
+}
+
 static int set_variable(json_t *process, const char *name, const char *path, struct err *err)
 {
     cleanup_buf struct buf text = BUF_INIT;
@@ -158,6 +192,11 @@ static int apply_mount(json_t *config, json_t *mount, size_t number, json_t *mis
         return set_script(process, text_of(mount, "source"), err);
     if (str_equal(marked, BUILD_STEP_NO_NETWORK))
         return isolate_network(config, err);
+    char *source = strstr(marked, BUILD_STEP_SOURCE);
+    if (source && resolve_source(mount, source + strlen(BUILD_STEP_SOURCE), err) < 0)
+        return err->code;
+    if (source)
+        *source = '\0';
     if (overlay || str_starts(marked, BUILD_STEP_MOUNT)) {
         const char *target = marked + strlen(overlay ? BUILD_STEP_OVERLAY : BUILD_STEP_MOUNT);
         cleanup_close int root = open_root(config);
@@ -165,7 +204,7 @@ static int apply_mount(json_t *config, json_t *mount, size_t number, json_t *mis
         note_missing(root, target, missing);
     }
     add_mount(json_object_get(config, "mounts"), mount);
-    return overlay ? make_disposable(mount, number, err) : 0;
+    return overlay || writes_to_context(mount) ? make_disposable(mount, number, err) : 0;
 }
 
 int step_bundle_prepare(struct err *err)

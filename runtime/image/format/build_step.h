@@ -14,6 +14,9 @@
 #define BUILD_STEP_MOUNT BUILD_STEP_PREFIX "mount"
 /* Likewise, and what the step writes there is discarded. */
 #define BUILD_STEP_OVERLAY BUILD_STEP_PREFIX "overlay"
+/* May follow either target, and is followed by the path to mount within the source. buildah 1.28
+ * would follow that path's links out of the stage. */
+#define BUILD_STEP_SOURCE "/.wherry-source"
 /* Followed by the name of a variable, which gets the file's content. */
 #define BUILD_STEP_ENV BUILD_STEP_PREFIX "env/"
 /* The file's content replaces the last argument of the command. */

@@ -61,6 +61,23 @@ test_case "an unchanged here-document is cached" eval 'shows " cached$" w 1 buil
 sed -i s/one/two/ Dockerfile
 test_case "a changed here-document runs again" shows 'found: two$' w 1 build
 
+project links . <<'END'
+FROM demo/busybox:1 AS first
+RUN mkdir -p /usr/share && touch /usr/share/staged && ln -s /usr/share /link
+ENV V=env
+ARG V=arg
+ONBUILD RUN --mount=target=/m,rw rm /m/usr/own
+FROM first
+RUN --mount=from=first,source=/link,target=/a --mount=source=link,target=../../b --mount=from=first,source=/,target=/c \
+    echo "found:" $(ls /a) $(ls /b) $(ls /c/usr/share)
+END
+mkdir usr
+touch usr/own
+ln -s /usr link
+test_case "a mount's source follows links inside its stage or context, and ONBUILD's writes are discarded" \
+    shows 'found: staged own staged$' w 1 build
+test_case "an ARG that ENV overrides is warned about" showed 'Dockerfile:4: ARG V is ignored'
+
 export TOKEN='a "b"'
 project run '{secrets: [t]}' <<'END'
 FROM demo/busybox:1
