@@ -21,7 +21,7 @@ struct ui_options {
     const char *role;
     int64_t ttl_ms;
     bool no_browser;
-    bool no_tunnel;
+    bool tunnel, no_tunnel;
 };
 
 static int read_role(const char *name, enum token_role *ret, struct err *err)
@@ -158,7 +158,9 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
     } else {
         bool reachable = reply.local || !reply.loopback;
         struct err why;
-        if (!reachable && !o->no_tunnel && open_tunnel(cli, o, &reply, &why) < 0)
+        /* A script expects the command to return. */
+        bool tunnels = o->tunnel || (!o->no_tunnel && isatty(STDOUT_FILENO));
+        if (!reachable && tunnels && open_tunnel(cli, o, &reply, &why) < 0)
             cli_warn("cannot open a tunnel to the web UI: %s", why.msg);
         print_link(reply.node, reply.url, reply.link);
         if (reply.loopback)
@@ -171,7 +173,7 @@ static int run_ui(struct cli *cli, const void *options, int words_n, char **word
 
 const struct command command_ui = {
     .name = "ui",
-    .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [--no-tunnel] [-q] [--json]",
+    .usage = "[--role ROLE] [--ttl DURATION] [--no-browser] [--[no-]tunnel] [-q] [--json]",
     .summary = "open the web UI and log in",
     .details = "Print a one-time login link for the node's web UI, and open it in a browser if\n"
                "one is available. The web UI uses your current token. Over the local socket, or\n"
@@ -179,7 +181,8 @@ const struct command command_ui = {
                "ui-….\n\n"
                "If you call a node that serves the web UI only on its loopback, this command\n"
                "opens a tunnel to it and runs until you press ctrl-c. With --no-tunnel, -q or\n"
-               "--json it prints the node's own link and exits.",
+               "--json, or if its output is not a terminal, it prints the node's own link and\n"
+               "exits.",
     .examples = "  wherry ui\n"
                 "  wherry ui --role viewer --ttl 168h -q\n",
     .options =
@@ -190,6 +193,8 @@ const struct command command_ui = {
                        "how long the login lasts (default 12h)"),
             ARG_OPTION(struct ui_options, ARG_FLAG, no_browser, 0, "no-browser", NULL,
                        "do not open a browser"),
+            ARG_OPTION(struct ui_options, ARG_FLAG, tunnel, 0, "tunnel", NULL,
+                       "open a tunnel even if the output is not a terminal"),
             ARG_OPTION(struct ui_options, ARG_FLAG, no_tunnel, 0, "no-tunnel", NULL,
                        "do not open a tunnel"),
             ARG_END,

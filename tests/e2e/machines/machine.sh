@@ -69,7 +69,7 @@ node_a() { on 9 wherry -H "$PREFIX.1" --token "$@"; } # node_a TOKEN ARGUMENT...
 viewer=$(laptop token create -q --role viewer)
 tunnel() { # tunnel NAME ARGUMENT...: 'wherry ui' stays, and its link logs in
     local link
-    on 9 sh -c 'echo $$ >"$0.pid"; exec wherry "$@" ui >"$0.out" 2>&1' "$@" >/dev/null 2>&1 &
+    on 9 sh -c 'echo $$ >"$0.pid"; exec wherry "$@" ui --tunnel >"$0.out" 2>&1' "$@" >/dev/null 2>&1 &
     wait_for 20 "the tunnel" grep -q ctrl-c "$home/$1.out" || { cat "$home/$1.out"; return 1; }
     link=$(grep -o 'http://127.0.0.1:[0-9]*/#.*' "$home/$1.out") &&
         prints '"token"' on 9 curl -fsS -m 20 -d '' -H "Origin: ${link%%/#*}" -H "Authorization: Bearer ${link##*/}" "${link%%#*}page/login"
@@ -78,9 +78,9 @@ test_case "wherry ui on the laptop opens a tunnel to the web UI" tunnel first
 test_case "a viewer gets a tunnel too, on a free port" tunnel second -H "$PREFIX.1" --token "$viewer"
 on 9 sh -c 'kill -TERM $(cat first.pid second.pid)'
 test_case "the tunnel ends with the command" wait_for 10 "its end" not on 9 curl -s -m 5 http://127.0.0.1:7480/
-test_case "without a tunnel, the advice names the ssh host" prints "ssh -L 7480:localhost:7480 (root@)?$PREFIX" laptop ui --no-tunnel
+test_case "in a script it returns, and the advice names the ssh host" prints "ssh -L 7480:localhost:7480 (root@)?$PREFIX" laptop ui
 test_case "a token of one stack gets no tunnel, which would show it all metrics" \
-    prints 'cannot open a tunnel' node_a "$(laptop token create -q --role deployer --stack mine)" ui
+    prints 'cannot open a tunnel' node_a "$(laptop token create -q --role deployer --stack mine)" ui --tunnel
 
 # --- apply ----------------------------------------------------------------------------------------
 cat >"$home/cluster.yaml" <<YAML
