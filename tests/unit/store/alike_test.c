@@ -299,7 +299,8 @@ static void change_node(struct world *w)
     unsigned char key[] = {(unsigned char)any(200), (unsigned char)name[1]};
     if (chance(50))
         add.node.public_key = (struct bytes){.data = key, .len = 2};
-    struct change_node_status status = {row_id(w, TABLE_NODE), chance(70) ? NODE_UP : NODE_DOWN};
+    struct change_node_status status = {.node_id = row_id(w, TABLE_NODE),
+                                        .status = chance(70) ? NODE_UP : NODE_DOWN};
     struct change_node_remove removal = {row_id(w, TABLE_NODE), chance(10)};
     struct change_node_update update = {.node_id = row_id(w, TABLE_NODE),
                                         .set_availability = true,
