@@ -7,6 +7,7 @@
 #include "node/api/callers.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include "base/digest.h"
+#include "node/member/space.h"
 
 enum {
     CALLS_MAX = 200,
@@ -41,6 +42,11 @@ int64_t heartbeat_unsynced_ms(struct heartbeat *h)
 {
     (void)h;
     return unsynced_ms;
+}
+bool space_is_short(const struct daemon *daemon)
+{
+    (void)daemon;
+    return false;
 }
 const char *server_source(const struct server_call *handle)
 {
