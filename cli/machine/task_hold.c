@@ -19,11 +19,13 @@ static int set_rebalance(struct cli *cli, bool on, struct err *err)
     return cli_call(cli, "cluster.set", &request, &(struct empty){0}, err);
 }
 
-static int set_availability(struct cli *cli, char *node, char *availability, struct err *err)
+static int set_availability(struct cli *cli, const char *node, const char *availability,
+                            struct err *err)
 {
     cleanup_of(node_change_reply) struct node_change_reply reply = {0};
-    const struct node_set_request request = {
-        .name = node, .availability = availability, .yes = true};
+    const struct node_set_request request = {.name = (char *)(uintptr_t)node,
+                                             .availability = (char *)(uintptr_t)availability,
+                                             .yes = true};
     return cli_call(cli, "node.set", &request, &reply, err);
 }
 
@@ -61,7 +63,7 @@ int task_hold_node(struct task_hold *hold, struct machine *m, struct err *err)
         if (hold->paused_n == 0)
             machine_say(m, "pausing the other nodes, so that its tasks stay with their data");
         LIST_ADD(hold->paused) = str_copy(node->name); /* a call that fails may still take effect */
-        if (set_availability(hold->cli, node->name, (char[]){"pause"}, err) < 0)
+        if (set_availability(hold->cli, node->name, "pause", err) < 0)
             return err_wrap(err, "pause %s", node->name);
     }
     return 0;
@@ -72,7 +74,7 @@ void task_hold_release_node(struct task_hold *hold)
     for (size_t i = 0; i < hold->paused_n; i++) {
         cleanup_free char *node = hold->paused[i];
         struct err err;
-        if (set_availability(hold->cli, node, (char[]){"active"}, &err) < 0)
+        if (set_availability(hold->cli, node, "active", &err) < 0)
             cli_warn("%s is still paused (%s); run 'wherry node activate %s'", node, err.msg, node);
     }
     free(steal(&hold->paused));

@@ -51,9 +51,9 @@ static void entry_free(struct entry *entry)
     free(entry);
 }
 
-static void entry_remove(struct entry *entry)
+static void entry_remove(struct file_watch *w, struct entry *entry)
 {
-    struct entry **at = &entry->watch->entries;
+    struct entry **at = &w->entries;
     while (*at != entry)
         at = &(*at)->next;
     *at = entry->next;
@@ -145,7 +145,7 @@ static void done_check(void *arg)
     if (entry->check.written)
         report(entry);
     else if (!entry->check.exists && entry->due_ms == 0)
-        entry_remove(entry);
+        entry_remove(w, entry);
     else if (!entry->check.watched)
         check_at(entry, clock_boot_ms() + UNWATCHED_MS);
     arm(w);
@@ -252,7 +252,7 @@ void file_watch_on_removed(struct file_watch *w, const struct agent *a)
     for (size_t i = 0; w && i < a->spec.mounts_n; i++) {
         struct entry *entry = find(w, a->task.stack, &a->spec.mounts[i]);
         if (entry && entry->reported && !entry->busy) {
-            entry_remove(entry);
+            entry_remove(w, entry);
         } else if (entry) {
             check_at(entry, clock_boot_ms());
             arm(w);
