@@ -6,12 +6,18 @@
 #include "node/common/tick.h"
 
 #include <link.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 enum {
     LOOK_MS = 10000,
     TIDY_LOOKS = 3,
+    /* The defaults of glibc's per-thread cache: so many blocks of each of 64 sizes. */
+    TCACHE_DEPTH = 7,
+    TCACHE_BLOCKS = 64 * TCACHE_DEPTH,
+    TCACHE_FIRST_BYTES = 24,
+    TCACHE_STEP_BYTES = 16,
 };
 
 struct tidy {
@@ -42,6 +48,29 @@ static int forget_code(struct dl_phdr_info *object, size_t size, void *arg)
     return 0;
 }
 
+static void *free_cached(void *arg)
+{
+    void **blocks = arg;
+    for (size_t i = 0; i < TCACHE_BLOCKS; i++)
+        free(blocks[i]);
+    return NULL;
+}
+
+/* glibc caches the small blocks that a thread frees, also those that workers allocated, and each
+ * keeps a page of its arena resident. Only the end of a thread empties its cache. So take the
+ * blocks out of the loop's, and let a short-lived thread free them. */
+static void empty_malloc_cache(void)
+{
+    void *blocks[TCACHE_BLOCKS];
+    pthread_t thread;
+    for (size_t i = 0; i < TCACHE_BLOCKS; i++)
+        blocks[i] = malloc(TCACHE_FIRST_BYTES + TCACHE_STEP_BYTES * (i / TCACHE_DEPTH));
+    if (pthread_create(&thread, NULL, free_cached, (void *)blocks) == 0)
+        pthread_join(thread, NULL);
+    else
+        free_cached((void *)blocks);
+}
+
 /* Once state and transfers have rested for a whole period: a trim in the midst of work would only
  * make the kernel clear the same pages again. Twice more after that, since an idle member
  * reads its state once more. */
@@ -57,6 +86,7 @@ static void on_look(uv_timer_t *timer)
     } else if (t->quiet < TIDY_LOOKS) {
         if (t->quiet++ == 0 && t->daemon->store)
             store_rest(t->daemon->store);
+        empty_malloc_cache();
         mem_trim();
         dl_iterate_phdr(forget_code, NULL);
     }

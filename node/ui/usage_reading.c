@@ -13,13 +13,28 @@ enum {
     PROC_FILE_MAX = 1 << 20,
 };
 
-void usage_reading_init(struct reading *reading, struct daemon *d)
+static void copy_tasks(struct reading *reading, const struct reading *before)
+{
+    reading->tasks = mem_alloc(before->tasks_n, sizeof(*reading->tasks));
+    for (size_t i = 0; i < before->tasks_n; i++)
+        reading->tasks[reading->tasks_n++] =
+            (struct reading_task){.id = before->tasks[i].id,
+                                  .stack = str_copy(before->tasks[i].stack),
+                                  .service = str_copy(before->tasks[i].service),
+                                  .own_network = before->tasks[i].own_network};
+}
+
+void usage_reading_init(struct reading *reading, const struct reading *before, struct daemon *d)
 {
     struct task *tasks;
     size_t n;
+    *reading = (struct reading){.at_ms = daemon_now_ms(d), .index = store_index(d->store)};
+    if (before->at_ms != 0 && before->index == reading->index) {
+        copy_tasks(reading, before);
+        return;
+    }
     store_list(d->store, TABLE_TASK, BY_NODE_ID, d->id, &tasks, &n);
-    *reading =
-        (struct reading){.at_ms = daemon_now_ms(d), .tasks = mem_alloc(n, sizeof(*reading->tasks))};
+    reading->tasks = mem_alloc(n, sizeof(*reading->tasks));
     for (size_t i = 0; i < n; i++)
         if (tasks[i].state == TASK_RUNNING)
             reading->tasks[reading->tasks_n++] = (struct reading_task){

@@ -17,6 +17,7 @@ struct counters {
 
 struct reading {
     int64_t at_ms;
+    int64_t index; /* of the state that @tasks is from */
     struct counters machine;
     int64_t disk_bytes, disk_total_bytes;
     struct reading_task {
@@ -29,8 +30,9 @@ struct reading {
     size_t tasks_n;
 };
 
-/* List the tasks that run here. Loop thread. */
-void usage_reading_init(struct reading *reading, struct daemon *d);
+/* List the tasks that run here. They are copied from @before if the state has not changed since, so
+ * that an idle node keeps SQLite out of memory. Loop thread. */
+void usage_reading_init(struct reading *reading, const struct reading *before, struct daemon *d);
 
 /* Fill in the counters. Blocking. */
 void usage_reading_take(struct reading *reading, const struct daemon *d);

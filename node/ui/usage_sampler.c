@@ -98,7 +98,8 @@ static void note(struct sampler *s)
             usage_samples_add(&series->samples, &series->sum);
             machine.rx_bytes += series->sum.rx_bytes;
             machine.tx_bytes += series->sum.tx_bytes;
-        } else if (at_ms - series->sum.at_ms > DAY_MS || is_removed(s, series)) {
+        } else if (at_ms - series->sum.at_ms > DAY_MS ||
+                   (s->now.index != s->before.index && is_removed(s, series))) {
             drop(s, i);
         }
     }
@@ -136,7 +137,7 @@ static void on_timer(uv_timer_t *timer)
         usage_sampler_free(steal(&d->page->sampler));
         return;
     }
-    usage_reading_init(&s->now, d);
+    usage_reading_init(&s->now, &s->before, d);
     jobs_run(d->call_jobs, work_read, done_read, s);
 }
 

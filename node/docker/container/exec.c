@@ -59,10 +59,11 @@ static void forget_unstarted(struct docker_request *fork)
 
 static void on_end(struct docker_request *fork)
 {
-    const struct exec *e = fork->state;
+    struct exec *e = fork->state;
     json_object_set_new(docker_get(e->actor, "Attributes"), "exitCode",
                         json_sprintf("%d", e->relay.code < 0 ? STATUS_LOST : e->relay.code));
     docker_event(fork, "container", "exec_die", e->stack, e->actor);
+    json_decref(steal(&e->actor)); /* the record is kept for minutes, and this is most of it */
     docker_after(fork, 0, KEPT_MS, docker_end);
 }
 
