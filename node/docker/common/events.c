@@ -8,7 +8,7 @@
 
 enum {
     JOURNAL_MAX = 2048,
-    HISTORY_MAX = JOURNAL_MAX / 2, /* a new reader goes back no further */
+    HISTORY_MAX = 256, /* a new reader goes back no further, as in Docker */
     UNUSED_MS = 3600 * 1000,
 };
 
