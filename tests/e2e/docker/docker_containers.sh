@@ -33,7 +33,7 @@ test_case "a service gains its container_name without a restart" is "$task" insp
 test_case "docker exec finds a task by its container_name" is media-1 d exec media hostname
 test_case "the list has the container_name after the task's name" is '[true,"/media"]' get /containers/json '.[0].Names | [(.[0] | startswith("/home_media.1.")), .[1]]'
 test_case "a name filter matches the container_name" is "${task:0:12}" d ps -q -f 'name=^/media$'
-test_case "an event filter matches the container_name" grep "exec_start: hostname" <(d events --since 1 --until 0s -f container=media)
+test_case "an event filter matches the container_name" grep "exec_start: hostname" <(d events --since 1 --until "$(date +%s.%N)" -f container=media)
 test_case "docker inspect finds a task by its host name" is "$task" inspect media-1 .Id
 test_case "docker rm does not find a task by its host name" is 404 api '/containers/media-1?force=1' -X DELETE -o /dev/null -w '%{http_code}'
 deploy other
