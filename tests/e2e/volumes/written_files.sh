@@ -33,7 +33,7 @@ test_case "a stack with writable files deploys" deploy_on_n2
 reads() { equal "$(inside "app.$1" 'cat /conf')" "$2"; }
 home_is() { equal "$(cli path ls --json | jq -r --arg p "app:./$1.conf" '.[] | select(.path == $p) | .homes[]')" "$2"; }
 
-inside app.idle 'echo deployed >/conf'
+inside app.idle 'echo deployed 1<>/conf' # without truncating, which could be seen as a change
 inside app.writer 'echo changed >/conf'
 inside app.live 'echo changed >/conf'
 test_case "a change gives the file a home" wait_for 15 "the home" home_is writer n2
