@@ -114,7 +114,7 @@ enum {
 };
 
 enum unhealthy_action {
-    UNHEALTHY_RESTART, /* the run is ended and begun anew, as restart_policy says */
+    UNHEALTHY_RESTART, /* the container is restarted, as restart_policy says */
     UNHEALTHY_KEEP,    /* it runs on, out of sight of those who look for the service */
 } WORDS(unhealthy_action);
 

@@ -90,7 +90,7 @@ struct agent {
     struct health_log *health_log; /* NULL until the first check has ended */
     int64_t deadline_ms;           /* of a single service's run, as its shim has it */
     bool stopping;                 /* the run is being ended for task.stopped */
-    bool ailing;                   /* the run is to be ended and begun anew */
+    bool ailing;                   /* the container is to be restarted */
     char ailment[120];             /* … for that reason */
 
     /* What we say of it. */
