@@ -54,6 +54,8 @@ struct err;
     X(NO_SUCH_IMAGE, "no_such_image")                                                              \
     X(NO_SUCH_REGISTRY, "no_such_registry")                                                        \
     X(NO_SUCH_NOTIFIER, "no_such_notifier")                                                        \
+    X(NO_SUCH_TARGET, "no_such_target")                                                            \
+    X(NO_SUCH_BACKUP, "no_such_backup")                                                            \
     X(NO_SUCH_SITE, "no_such_site")                                                                \
     X(NO_SUCH_CERTIFICATE, "no_such_certificate")                                                  \
     X(NO_SUCH_DNS_RECORD, "no_such_dns_record")                                                    \
@@ -132,6 +134,9 @@ struct err;
     X(VOLUME_UNAVAILABLE, "volume_unavailable")                                                    \
     X(COPY_BEHIND, "copy_behind")                                                                  \
     X(COPY_FAILED, "copy_failed")                                                                  \
+    X(HELD_FOR_BACKUP, "held_for_backup")                                                          \
+    X(RESTORING, "restoring")                                                                      \
+    X(RESTORE_FAILED, "restore_failed")                                                            \
     X(NO_FAILOVER, "no_failover")                                                                  \
     X(ROLLOUT_PAUSED, "rollout_paused")                                                            \
     X(ROLLED_BACK, "rolled_back")                                                                  \
@@ -181,6 +186,21 @@ struct err;
     X(FLOATING_IP_FAILED, "floating_ip_failed")                                                    \
     X(DNS_ZONE_FAILED, "dns_zone_failed")                                                          \
     X(NOTIFIER_FAILING, "notifier_failing")                                                        \
+    X(OFFSITE_BACKUP_FAILED, "offsite_backup_failed")                                              \
+    X(OFFSITE_BACKUP_OVERDUE, "offsite_backup_overdue")                                            \
+    X(BACKUP_INTERRUPTED, "backup_interrupted")                                                    \
+    X(BACKUP_INCONSISTENT, "backup_inconsistent")                                                  \
+    X(BACKUP_DAMAGED, "backup_damaged")                                                            \
+    X(DUMP_FAILED, "dump_failed")                                                                  \
+    X(DRILL_FAILED, "drill_failed")                                                                \
+    X(PRUNE_FAILED, "prune_failed")                                                                \
+    X(TARGET_UNREACHABLE, "target_unreachable")                                                    \
+    X(TARGET_DENIED, "target_denied")                                                              \
+    X(TARGET_FULL, "target_full")                                                                  \
+    X(TARGET_LOCKED, "target_locked")                                                              \
+    X(NO_REPOSITORY, "no_repository")                                                              \
+    X(WRONG_RECOVERY_KEY, "wrong_recovery_key")                                                    \
+    X(RESTIC_MISSING, "restic_missing")                                                            \
     /* Checks of a host */                                                                         \
     X(OK, "ok")                                                                                    \
     X(NOT_ROOT, "not_root")                                                                        \

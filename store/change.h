@@ -21,6 +21,7 @@
 #include "store/host_path.h"
 #include "store/model.h"
 #include "store/notifier.h"
+#include "store/offsite.h"
 #include "store/site.h"
 #include "store/storage_mark.h"
 
@@ -95,6 +96,12 @@
     X(VOLUME_HOME, 57, volume_home)                                                                \
     X(COPY, 106, copy)                                                                             \
     X(STORAGE_MARK, 105, storage_mark)                                                             \
+    X(OFFSITE_SET, 120, offsite_set)                                                               \
+    X(OFFSITE_REMOVE, 121, offsite_remove)                                                         \
+    X(OFFSITE_REQUEST, 122, offsite_request)                                                       \
+    X(OFFSITE_BEGIN, 123, offsite_begin)                                                           \
+    X(OFFSITE_END, 124, offsite_end)                                                               \
+    X(OFFSITE_RESTORE, 125, offsite_restore)                                                       \
     X(DNS_SET, 58, dns_set)                                                                        \
     X(DNS_REMOVE, 59, dns_remove)
 
@@ -366,6 +373,8 @@ struct change_key_set {
     int64_t issuer_index FIELD(.since = 9); /* of the row that it was taken from */
     struct notifier_resealed *notifiers FIELD(.since = 9);
     size_t notifiers_n;
+    struct offsite_resealed *targets FIELD(.since = 10);
+    size_t targets_n;
 } RECORD(change_key_set);
 
 /* A new CA takes over; the one before stays beside it. Refused (ERR_CONFLICT) as above, or while an

@@ -393,6 +393,7 @@ struct volume {
     int64_t copies FIELD(.since = 10); /* that it is to have; 0: one */
     bool copies_given FIELD(.since = 10); /* by its Compose file, not by the cluster's default */
     struct replication replication FIELD(.since = 10);
+    char *backup FIELD(.since = 10); /* its schedule, as backup_spec.schedule */
 } RECORD(volume);
 
 enum token_kind {
@@ -485,6 +486,7 @@ struct deploy_volume {
     char *checkout FIELD(.since = 10); /* these two as in struct volume */
     char *source FIELD(.since = 10);
     int64_t copies FIELD(.since = 10); /* 0: not given */
+    char *backup FIELD(.since = 10);   /* as in struct volume */
 } RECORD(deploy_volume);
 
 enum content_kind {

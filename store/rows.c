@@ -33,6 +33,9 @@ static const struct table_info tables[TABLE_MAX] = {
     [TABLE_PUSHED] = {INFO(pushed), .named = true},
     [TABLE_SLOT_DATA] = {INFO(slot_data), .named = true},
     [TABLE_STORAGE_MARK] = {INFO(storage_mark), .named = true},
+    [TABLE_OFFSITE_TARGET] = {INFO(offsite_target), .named = true},
+    [TABLE_OFFSITE_JOB] = {INFO(offsite_job), .named = true},
+    [TABLE_OFFSITE_RESTORE] = {INFO(offsite_restore), .named = true},
     [TABLE_REGISTRY] = {INFO(registry), .named = true},
     [TABLE_HOST_PATH] = {INFO(host_path), .named = true},
     [TABLE_ISSUER] = {INFO(issuer)},
@@ -77,6 +80,12 @@ static char *row_name(enum table table, const void *row)
         return str_copy(str_or_empty(((const struct volume *)row)->name));
     case TABLE_NOTIFIER:
         return str_copy(str_or_empty(((const struct notifier *)row)->name));
+    case TABLE_OFFSITE_TARGET:
+        return str_copy(str_or_empty(((const struct offsite_target *)row)->name));
+    case TABLE_OFFSITE_JOB:
+        return str_copy(str_or_empty(((const struct offsite_job *)row)->name));
+    case TABLE_OFFSITE_RESTORE:
+        return str_copy(str_or_empty(((const struct offsite_restore *)row)->name));
     case TABLE_PUSHED:
         return str_copy(str_or_empty(((const struct pushed *)row)->name));
     case TABLE_SLOT_DATA:

@@ -46,6 +46,19 @@ struct attachment {
     char *mac FIELD(.since = 10); /* "02:42:ac:11:00:02"; "": derived */
 } RECORD(attachment);
 
+/* How off-site backups treat the volumes that a service writes to. */
+struct backup_spec {
+    /* Of those that have none of their own: by base/cron.h, or "off". "": the target's. */
+    char *schedule;
+    /* Commands in a task's container. One writes a dump to stdout, the other reads it from stdin.
+     * A string in the Compose file is "/bin/sh", "-c" and that string. */
+    char **dump;
+    size_t dump_n;
+    char **restore;
+    size_t restore_n;
+    bool stop; /* its tasks stop while the files are copied */
+} RECORD(backup_spec);
+
 enum mount_kind {
     MOUNT_VOLUME, /* a named volume; source is its full name, "stack_data"; "" is anonymous */
     MOUNT_BIND,   /* an absolute path on the task's own node, unless mount_travels() */
@@ -370,6 +383,7 @@ struct spec {
     char *ipc_of FIELD(.since = 10);
     char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
     size_t exposed_n;
+    struct backup_spec backup FIELD(.since = 10);
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */

@@ -19,6 +19,7 @@ cli                  | the binary: runs a command, or the daemon                
 cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
 cli/push             | sends local images to the cluster                         | cli
 cli/import           | takes over what runs in Docker                            | cli
+cli/backup           | commands about off-site backups, and restores from them   | cli
 cli/cluster          | commands about nodes, keys and backups                    | cli
 cli/ingress          | commands about sites and their certificates               | cli
 cli/resource         | commands about images, volumes, networks and secrets      | cli
@@ -36,6 +37,8 @@ node/oci_registry    | the registry protocol                                    
 node/http            | the HTTP server                                           | node/common
 node/api             | the API methods, one file for each noun                   | node
 node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common
+node/restore         | restores from off-site backups                            | node/offsite node/backup node/task node/images node/trust node/member node/call node/common
+node/offsite         | off-site backups: due, claimed, captured and saved        | node/backup node/task node/images node/trust node/member node/call node/common
 node/ingress         | sites: routes, and the HAProxy that serves them           | node/acme node/status node/task node/trust node/auth node/common
 node/acme            | certificates of sites: ordered, signed and renewed        | node/status node/dns node/trust node/member node/peers node/auth node/common
 node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
@@ -69,6 +72,7 @@ cluster              | backup files and node addresses                          
 runtime              | containers, images, volumes and networks of one node      | runtime base
 runtime/builder      | images from Dockerfiles: buildah in a sandbox             | runtime
 runtime/files        | files of containers: copied, compared and saved           | runtime
+runtime/restic       | a repository of off-site backups: restic in a sandbox     | runtime
 runtime/replica      | a copy of a replicated volume: its image, DRBD and XFS    | runtime
 runtime/volume       | volumes and their snapshots                               | runtime/container runtime/bundle runtime/image runtime/common
 runtime/container    | a container's lifecycle                                   | runtime
@@ -84,6 +88,7 @@ store/apply          | how each kind of change is checked and applied           
 store                | the replicated state                                      | store base
 base/dockerfile      | Dockerfiles, and what else an image is built from         | base
 base/container       | the options of a container                                | base
+base/offsite         | where off-site backups go, and their credentials          | base
 base/delta           | finds what two large files share                          | base
 base/record          | records on disk and on the wire                           | base
 base                 | what every directory uses                                 |

@@ -475,6 +475,11 @@ static int check_sender(struct store *store, const struct change *change, int64_
     if (change->kind == CHANGE_STORAGE_MARK &&
         ((const struct change_storage_mark *)change->body)->node_id != from)
         return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
+    if ((change->kind == CHANGE_OFFSITE_BEGIN &&
+         ((const struct change_offsite_begin *)change->body)->node_id != from) ||
+        (change->kind == CHANGE_OFFSITE_END &&
+         ((const struct change_offsite_end *)change->body)->run.node_id != from))
+        return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
     const struct change_copy *copy = change->body;
     if (change->kind == CHANGE_COPY &&
         (copy->node_id != from ||

@@ -13,6 +13,7 @@
 #include "node/peers/forward.h"
 #include "node/trust/keys.h"
 #include "node/trust/notifiers.h"
+#include "node/trust/offsite_targets.h"
 #include "node/trust/registries.h"
 #include "node/trust/site_key.h"
 
@@ -136,7 +137,8 @@ static void propose(struct keychange *c)
     if (err.code != 0 || seal_all(c, &change.keys, &err) < 0 ||
         (c->fresh.generation != c->cluster.keys.generation &&
          (seal_registries(c, &change, &err) < 0 || seal_secrets(c, &change, &err) < 0 ||
-          notifiers_seal_anew(d, &c->fresh, &change, &err) < 0)))
+          notifiers_seal_anew(d, &c->fresh, &change, &err) < 0 ||
+          offsite_targets_seal_anew(d, &c->fresh, &change, &err) < 0)))
         end(c, &err);
     else
         propose_change(d->member->propose, CHANGE_KEY_SET, &change, NULL, PROPOSE_TIMEOUT_MS,

@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/plural.h"
+#include "store/apply/apply_offsite.h"
 
 enum {
     KEY_SEALED_MAX = 4096, /* bytes of a sealed key */
@@ -70,6 +71,8 @@ static int set_keys(struct apply *apply, struct cluster *cluster,
     if (!same && sites_reseal(apply, change, err) < 0)
         return err->code;
     if (!same && notifiers_reseal(apply, change, err) < 0)
+        return err->code;
+    if (!same && offsite_targets_reseal(apply, change, err) < 0)
         return err->code;
     bool was_locked = old->locked;
     replace_keys(cluster, keys);

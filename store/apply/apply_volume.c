@@ -111,6 +111,8 @@ static void redescribe(struct apply *apply, struct volume *volume,
     record_copy(&volume_type, volume, &before);
     set_pairs(&volume->options, &volume->options_n, given->options, given->options_n);
     set_pairs(&volume->labels, &volume->labels_n, given->labels, given->labels_n);
+    free(volume->backup);
+    volume->backup = str_copy(given->backup);
     set_source(apply, volume, given);
     set_bind_home(apply, volume, given);
     if (!record_equal(&volume_type, &before, volume))

@@ -4,6 +4,7 @@
 #include "store/apply/address.h"
 #include "store/apply/apply.h"
 #include "store/apply/apply_host_path.h"
+#include "store/apply/apply_offsite.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
 
@@ -193,6 +194,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     drop_tokens(apply, result);
     drop_logins(apply, result);
     notifiers_reseal(apply, NULL, err);
+    offsite_targets_reseal(apply, NULL, err);
     empty_secrets(apply, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     sites_refound(apply, &refound->site_key);

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_access - where an off-site backup target is, and the secrets that open it.
+ *
+ * The recovery key is the password of a restic repository, so plain restic can read the backups.
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_BASE_OFFSITE_OFFSITE_ACCESS_H
+#define WHERRY_BASE_OFFSITE_OFFSITE_ACCESS_H
+
+#include "base/record/record.h"
+
+struct err;
+
+enum {
+    OFFSITE_URL_MAX = 1024,
+    OFFSITE_ACCESS_MAX = 64 << 10, /* all fields together */
+};
+
+struct offsite_access {
+    /* As restic writes it, without secrets: "s3:https://HOST/BUCKET[/PREFIX]",
+     * "sftp:USER@HOST:PATH", "sftp://USER@HOST[:PORT]//PATH" or "/PATH". */
+    char *url;
+    char *recovery_key FIELD(.secret = true);
+    char *access_key_id; /* S3 */
+    char *secret_access_key FIELD(.secret = true);
+    char *region;
+    char *ca;                            /* PEM of certificates to trust for S3 */
+    char *ssh_key FIELD(.secret = true); /* SFTP: a private key without a passphrase */
+    char *ssh_known_hosts;               /* … and the server's public keys */
+} RECORD(offsite_access);
+
+enum offsite_protocol {
+    OFFSITE_S3,
+    OFFSITE_SFTP,
+    OFFSITE_DIRECTORY,
+} WORDS(offsite_protocol);
+
+/* The parts of a URL. */
+struct offsite_url {
+    enum offsite_protocol protocol;
+    char *user;
+    char *host;
+    int64_t port; /* 0: the protocol's */
+    char *path;   /* of S3: the bucket and prefix */
+    bool plain_http;
+} RECORD(offsite_url);
+
+/* Split @text. ERR_INVALID says how it should look, and never repeats a password that is in it. */
+int offsite_url_parse(const char *text, struct offsite_url *ret, struct err *err);
+
+/* ERR_INVALID or ERR_TOOBIG unless @access has a valid URL, a recovery key and the credentials that
+ * its protocol needs. */
+int offsite_access_check(const struct offsite_access *access, struct err *err);
+
+/* Overwrite the secrets with zeros, and release the record. */
+void offsite_access_wipe(struct offsite_access *access);
+#define cleanup_access __attribute__((cleanup(offsite_access_wipe)))
+
+#endif

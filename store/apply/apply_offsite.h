@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * apply_offsite - what the changes of store/offsite.h share, and what other changes do to its rows.
+ */
+#ifndef WHERRY_STORE_APPLY_APPLY_OFFSITE_H
+#define WHERRY_STORE_APPLY_APPLY_OFFSITE_H
+
+#include "store/apply/apply.h"
+
+/* Get the target called @name. ERR_NOTFOUND with a message for users. */
+int offsite_target_get(struct apply *apply, const char *name, struct offsite_target *ret,
+                       struct err *err);
+
+/* Refuse a @schedule that is not empty, OFFSITE_OFF or valid by base/cron.h. */
+int offsite_schedule_check(const char *schedule, struct err *err);
+
+/* As registries_reseal() for the targets' credentials. Without @change they are dropped. */
+int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
+                           struct err *err);
+
+/* True while a restore needs @target. With @now, only if a node has begun to read from it. */
+bool offsite_restore_reads(struct apply *apply, const char *target, bool now);
+
+#endif

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Jobs of off-site backups: requested, claimed and ended. */
+#include "store/apply/apply_offsite.h"
+
+#include "base/base.h"
+#include "base/list.h"
+#include "base/reason.h"
+
+enum {
+    ITEM_MAX = 512,
+};
+
+static const char *label_of(const struct offsite_job *job)
+{
+    return *str_or_empty(job->item) ? job->item : offsite_kind_names[job->kind];
+}
+
+static int find_or_create(struct apply *apply, const char *target,
+                          const struct offsite_job_key *key, struct offsite_job *ret,
+                          struct err *err)
+{
+    if (strlen(str_or_empty(key->item)) > ITEM_MAX)
+        return err_set(err, ERR_TOOBIG, "the name '%.64s...' is too long to back up", key->item);
+    if (offsite_job_find(apply->store, target, key->kind, key->item, ret) == 0)
+        return 0;
+    if (store_count(apply->store, TABLE_OFFSITE_JOB) >= OFFSITE_JOBS_MAX)
+        return err_set(err, ERR_TOOBIG, "too many things to back up (limit %d)", OFFSITE_JOBS_MAX);
+    *ret = (struct offsite_job){.id = apply_next_id(apply),
+                                .name = offsite_job_name(target, key->kind, key->item),
+                                .target = str_copy(target),
+                                .kind = key->kind,
+                                .item = str_copy(str_or_empty(key->item)),
+                                .created_ms = apply->now_ms};
+    return 0;
+}
+
+int apply_offsite_request(struct apply *apply, const struct change_offsite_request *change,
+                          struct err *err)
+{
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    if (offsite_target_get(apply, change->target, &target, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < change->jobs_n; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        if (find_or_create(apply, target.name, &change->jobs[i], &job, err) < 0)
+            return err->code;
+        job.read_all = change->read_all || (job.read_all && offsite_job_is_requested(&job));
+        job.requested_index = apply->index;
+        apply_put(apply, TABLE_OFFSITE_JOB, &job);
+    }
+    return 0;
+}
+
+/* --- the end of a run ------------------------------------------------------------------------- */
+
+static void finish(struct apply *apply, struct offsite_job *job, const struct offsite_run *result)
+{
+    bool failed = *str_or_empty(result->error);
+    struct offsite_run *last = failed ? &job->failed : &job->good;
+    struct offsite_run run = *result; /* borrows */
+    run.index = job->running.index;
+    run.node_id = job->running.node_id;
+    run.node = job->running.node;
+    run.started_ms = job->running.started_ms;
+    run.ended_ms = apply->now_ms;
+    if (failed != (job->failures > 0))
+        apply_event(apply, job->kind == OFFSITE_VOLUME ? "volume" : "cluster", label_of(job),
+                    "backup job for target %s %s%.300s", job->target,
+                    failed ? "failed: " : "succeeded again", str_or_empty(run.error));
+    record_release(&offsite_run_type, &job->failed);
+    record_release(&offsite_run_type, last);
+    record_copy(&offsite_run_type, &run, last);
+    record_release(&offsite_run_type, &job->running);
+    job->failures = failed ? job->failures + 1 : 0;
+    job->successes += !failed;
+    job->read_all = job->read_all && offsite_job_is_requested(job);
+    apply_put(apply, TABLE_OFFSITE_JOB, job);
+}
+
+static bool is_listed(char *const *list, size_t n, const char *id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_equal(list[i], id))
+            return true;
+    return false;
+}
+
+static void update_target(struct apply *apply, struct offsite_target *target,
+                          const struct change_offsite_end *change, bool is_current)
+{
+    cleanup_of(offsite_target) struct offsite_target before;
+    size_t kept = 0;
+    record_copy(&offsite_target_type, target, &before);
+    for (size_t i = 0; i < target->rejected_n; i++) {
+        if (is_listed(change->forgotten, change->forgotten_n, target->rejected[i]))
+            free(target->rejected[i]);
+        else
+            target->rejected[kept++] = target->rejected[i];
+    }
+    target->rejected_n = kept;
+    if (*str_or_empty(change->rejected) && kept < OFFSITE_REJECTED_MAX &&
+        !is_listed(target->rejected, kept, change->rejected))
+        LIST_ADD(target->rejected) = str_copy(change->rejected);
+    if (is_current && change->repaired) {
+        target->damaged = false;
+        target->repaired_index = apply->index;
+    }
+    target->damaged |= is_current && change->found_damage;
+    if (!record_equal(&offsite_target_type, &before, target))
+        apply_put(apply, TABLE_OFFSITE_TARGET, target);
+}
+
+static void delete_obsolete(struct apply *apply, const struct change_offsite_end *change)
+{
+    for (size_t i = 0; i < change->obsolete_n; i++) {
+        const struct offsite_job_key *key = &change->obsolete[i];
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        if (offsite_job_find(apply->store, change->target, key->kind, key->item, &job) == 0 &&
+            job.running.index == 0)
+            apply_delete(apply, TABLE_OFFSITE_JOB, job.id);
+    }
+}
+
+int apply_offsite_end(struct apply *apply, const struct change_offsite_end *change, struct err *err)
+{
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    cleanup_of(offsite_job) struct offsite_job job = {0};
+    if (strlen(str_or_empty(change->run.error)) > OFFSITE_ERROR_MAX ||
+        strlen(str_or_empty(change->run.note)) > OFFSITE_ERROR_MAX)
+        return err_set(err, ERR_TOOBIG, "the report of a backup job is too long");
+    if (offsite_target_get(apply, change->target, &target, err) < 0)
+        return err->code;
+    offsite_job_find(apply->store, target.name, change->job.kind, change->job.item, &job);
+    bool is_current = job.running.index != 0 && job.running.index == change->run.index &&
+                      job.running.node_id == change->run.node_id;
+    update_target(apply, &target, change, is_current);
+    if (is_current) {
+        finish(apply, &job, &change->run);
+        delete_obsolete(apply, change);
+    }
+    return 0;
+}
+
+/* --- its beginning ---------------------------------------------------------------------------- */
+
+static bool is_up(struct apply *apply, int64_t node_id)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_get(apply->store, TABLE_NODE, node_id, &node) == 0 && node.status == NODE_UP;
+}
+
+static void abandon(struct apply *apply, struct offsite_job *job)
+{
+    cleanup_of(offsite_run) struct offsite_run run = {
+        .reason = str_copy(reason_name(REASON_BACKUP_INTERRUPTED)),
+        .error = str_printf("node %s went down during the run", str_or_empty(job->running.node))};
+    finish(apply, job, &run);
+}
+
+/* A prune deletes data that a backup may be counting on. */
+static int check_exclusion(struct apply *apply, const char *target, bool is_prune, struct err *err)
+{
+    struct offsite_job *jobs;
+    size_t n;
+    int rv = 0;
+    store_list(apply->store, TABLE_OFFSITE_JOB, BY_NONE, 0, &jobs, &n);
+    for (size_t i = 0; i < n && rv == 0; i++) {
+        if (jobs[i].running.index == 0 || !str_equal(jobs[i].target, target))
+            continue;
+        if (!is_up(apply, jobs[i].running.node_id))
+            abandon(apply, &jobs[i]);
+        else if (is_prune || jobs[i].kind == OFFSITE_PRUNE)
+            rv = err_set(err, ERR_BUSY, "job %s is running", jobs[i].name);
+    }
+    record_free_list(&offsite_job_type, jobs, n);
+    if (rv == 0 && is_prune && offsite_restore_reads(apply, target, false))
+        return err_set(err, ERR_BUSY, "a restore needs target %s", target);
+    return rv;
+}
+
+int apply_offsite_begin(struct apply *apply, const struct change_offsite_begin *change,
+                        struct err *err)
+{
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    cleanup_of(node) struct node node = {0};
+    bool is_prune = false;
+    for (size_t i = 0; i < change->jobs_n; i++)
+        is_prune |= change->jobs[i].kind == OFFSITE_PRUNE;
+    if (offsite_target_get(apply, change->target, &target, err) < 0 ||
+        apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0 ||
+        check_exclusion(apply, target.name, is_prune, err) < 0)
+        return err->code;
+    if (node.status != NODE_UP)
+        return err_set(err, ERR_UNAVAILABLE, "node %s is down", node.name);
+    for (size_t i = 0; i < change->jobs_n; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        if (find_or_create(apply, target.name, &change->jobs[i], &job, err) < 0)
+            return err->code;
+        if (job.running.index != 0)
+            return err_set(err, ERR_BUSY, "job %s is running", job.name);
+        if (job.good.index > change->seen_index || job.failed.index > change->seen_index)
+            return err_set(err, ERR_CONFLICT, "job %s has run meanwhile", job.name);
+        job.running = (struct offsite_run){.index = apply->index,
+                                           .node_id = node.id,
+                                           .node = str_copy(node.name),
+                                           .started_ms = apply->now_ms};
+        apply_put(apply, TABLE_OFFSITE_JOB, &job);
+    }
+    return 0;
+}

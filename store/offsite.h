@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite - off-site backups in the state: targets, the jobs that write to them, and restores.
+ *
+ * Nobody sends orders. Each node works out which jobs are its own and due (offsite_items.h), claims
+ * one with BEGIN, and reports with END. Raft orders the claims, so a job runs once at a time, and a
+ * prune runs alone. The list of snapshots is not in the state: the repository has it.
+ */
+#ifndef WHERRY_STORE_OFFSITE_H
+#define WHERRY_STORE_OFFSITE_H
+
+#include "store/model.h"
+
+struct store;
+
+#define OFFSITE_SCHEDULE "@daily"
+#define OFFSITE_OFF      "off"
+
+enum {
+    OFFSITE_LEVEL = 10,
+    OFFSITE_TARGETS_MAX = 8,
+    OFFSITE_JOBS_MAX = 50000,
+    OFFSITE_REJECTED_MAX = 1000,
+    OFFSITE_RESTORES_MAX = 20000,
+    OFFSITE_ERROR_MAX = 1000,
+};
+
+/* --- targets ---------------------------------------------------------------------------------- */
+
+/* How many hours, days, weeks and months keep their last backup. */
+struct offsite_retention {
+    int64_t hourly;
+    int64_t daily;
+    int64_t weekly;
+    int64_t monthly;
+} RECORD(offsite_retention);
+
+#define OFFSITE_RETENTION                                                                          \
+    ((struct offsite_retention){.hourly = 24, .daily = 7, .weekly = 4, .monthly = 6})
+
+struct offsite_settings {
+    char *schedule; /* base/cron.h, of whatever has none of its own; OFFSITE_OFF: only on request */
+    char *zone;     /* of all schedules; "": UTC */
+    struct offsite_retention keep;
+    int64_t limit_bytes; /* per second, for each node; 0: none */
+} RECORD(offsite_settings);
+
+/* A cluster that this one was restored from. Its snapshots up to @until_ms count as this one's. */
+struct offsite_ancestor {
+    char *cluster;
+    int64_t until_ms;
+} RECORD(offsite_ancestor);
+
+struct offsite_target {
+    int64_t id;
+    char *name;
+    char *url;
+    char *repository_id;
+    struct sealed access; /* a struct offsite_access; empty after a restore from a file */
+    struct offsite_settings settings;
+    struct offsite_ancestor *ancestors;
+    size_t ancestors_n;
+    char **rejected; /* snapshots that failed runs left: never restored, and pruned next */
+    size_t rejected_n;
+    bool damaged;           /* a job found damaged data, which the next prune repairs */
+    int64_t repaired_index; /* when that was last done: older backups are made again, in full */
+    int64_t created_ms;
+    int64_t created_index;
+    int64_t modified_index;
+} RECORD(offsite_target);
+
+/* Add the target, or change the one of that name. Only its name, URL, repository ID, access and
+ * settings count. With another repository ID, its jobs start again. */
+struct change_offsite_set {
+    struct offsite_target target;
+} RECORD(change_offsite_set);
+
+/* Its jobs go with it. Refused while a restore reads from it. */
+struct change_offsite_remove {
+    char *name;
+} RECORD(change_offsite_remove);
+
+/* A target's access under the next cluster key. */
+struct offsite_resealed {
+    int64_t target_id;
+    struct sealed before; /* what it was made from */
+    struct sealed access;
+} RECORD(offsite_resealed);
+
+/* --- jobs ------------------------------------------------------------------------------------- */
+
+enum offsite_kind {
+    OFFSITE_STATE,
+    OFFSITE_VOLUME, /* a named volume, a project directory or a slot volume */
+    OFFSITE_FILE,   /* a project file that a program has changed (written_file.h) */
+    OFFSITE_IMAGE,  /* an image that no registry has, or a file set; its item is the digest */
+    OFFSITE_PRUNE,
+    OFFSITE_DRILL,
+} WORDS(offsite_kind);
+
+/* How the files were kept consistent. */
+enum offsite_method {
+    OFFSITE_NONE WORD(""),
+    OFFSITE_SNAPSHOT,
+    OFFSITE_DUMP,
+    OFFSITE_STOP,
+    OFFSITE_LIVE,
+} WORDS(offsite_method);
+
+/* One run of a job. */
+struct offsite_run {
+    int64_t index; /* of the change that began it; 0: there is none */
+    int64_t node_id;
+    char *node;
+    int64_t started_ms;
+    int64_t ended_ms;
+    char *snapshot;
+    enum offsite_method method;
+    int64_t files;
+    int64_t bytes;
+    int64_t added_bytes;
+    char *note;   /* for people: what a drill restored, or a warning */
+    char *reason; /* of a failure (base/reason.h) */
+    char *error;  /* "": it succeeded */
+} RECORD(offsite_run);
+
+/* A row exists from the first request or run. */
+struct offsite_job {
+    int64_t id;
+    char *name; /* offsite_job_name() */
+    char *target;
+    enum offsite_kind kind;
+    char *item;              /* "" for the state, a prune and a drill */
+    int64_t requested_index; /* a user waits for a run that begins after this */
+    bool read_all;           /* … a drill that reads all data */
+    struct offsite_run running;
+    struct offsite_run good;   /* the last that succeeded */
+    struct offsite_run failed; /* the last, if it failed */
+    int64_t failures;          /* in a row */
+    int64_t successes;         /* in all */
+    int64_t created_ms;
+    int64_t created_index;
+    int64_t modified_index;
+} RECORD(offsite_job);
+
+struct offsite_job_key {
+    enum offsite_kind kind;
+    char *item;
+} RECORD(offsite_job_key);
+
+/* A user wants these jobs to run now. */
+struct change_offsite_request {
+    char *target;
+    struct offsite_job_key *jobs;
+    size_t jobs_n;
+    bool read_all;
+} RECORD(change_offsite_request);
+
+/* A node claims all of these jobs, or none. ERR_BUSY while one of them runs, while a prune runs, or
+ * for a prune while anything else does. Runs on nodes that are down or gone are ended first. */
+struct change_offsite_begin {
+    char *target;
+    struct offsite_job_key *jobs;
+    size_t jobs_n;
+    int64_t node_id;
+    int64_t seen_index; /* ERR_CONFLICT if a run of one of them began after this */
+} RECORD(change_offsite_begin);
+
+/* The run with run.index has ended. If the job has gone on without it, only @rejected counts. */
+struct change_offsite_end {
+    char *target;
+    struct offsite_job_key job;
+    struct offsite_run run; /* its times and node name are filled in */
+    char *rejected;         /* a snapshot that it saved although it failed */
+    bool found_damage;
+    bool repaired;
+    char **forgotten; /* rejected snapshots that a prune has forgotten */
+    size_t forgotten_n;
+    struct offsite_job_key *obsolete; /* jobs whose rows can go, unless they run */
+    size_t obsolete_n;
+} RECORD(change_offsite_end);
+
+/* "TARGET/KIND/ITEM", as a new string. */
+char *offsite_job_name(const char *target, enum offsite_kind kind, const char *item);
+
+/* Get a job's row. ERR_NOTFOUND: it has never been requested or run. */
+int offsite_job_find(struct store *store, const char *target, enum offsite_kind kind,
+                     const char *item, struct offsite_job *ret);
+
+/* True when a user has asked for a run of @job, and none has ended since. */
+bool offsite_job_is_requested(const struct offsite_job *job);
+
+/* The directory of an item's snapshots (runtime/restic/restic.h), as a new string. */
+char *offsite_path(enum offsite_kind kind, const char *item);
+
+/* True when a snapshot with these properties belongs to the cluster @own or one of its ancestors,
+ * and was not rejected. */
+bool offsite_snapshot_counts(const struct offsite_target *target, const char *own, const char *id,
+                             const char *cluster, int64_t time_ms);
+
+/* --- restores --------------------------------------------------------------------------------- */
+
+/*
+ *     HELD ──► FETCHING ──► SWAPPING ──► LOADING ──► DONE
+ *                               └─────────────────────┘
+ */
+enum offsite_restore_phase {
+    RESTORE_HELD,     /* it waits until the machines of a restored cluster have joined */
+    RESTORE_FETCHING, /* the node with the destination gets the files, once there is such a node */
+    RESTORE_SWAPPING, /* tasks stop, and the files take the place of the old ones */
+    RESTORE_LOADING,  /* one service runs and reads its dump */
+    RESTORE_DONE,
+    RESTORE_FAILED, /* given up before anything was changed */
+} WORDS(offsite_restore_phase);
+
+struct offsite_restore {
+    int64_t id;
+    char *name; /* "KIND/DESTINATION" */
+    enum offsite_kind kind;
+    char *destination; /* an item of this cluster */
+    char *source;      /* the item that was backed up */
+    char *target;
+    char *snapshot;
+    int64_t snapshot_ms;
+    enum offsite_method method;
+    int64_t bytes; /* of the snapshot; 0: not known */
+    char *entry;   /* the only file or directory to restore; "": all */
+    char *stack;   /* that it is restored with; "": it is restored alone */
+    bool fresh;    /* the destination has no data yet, so its tasks wait from the start */
+    enum offsite_restore_phase phase;
+    int64_t node_id; /* that does it; 0: none yet */
+    int64_t percent;
+    char *kept;   /* the volume that has what it replaced */
+    char *note;   /* for people: what is left to do */
+    char *reason; /* of @error */
+    char *error;  /* of the last try */
+    int64_t failures;
+    int64_t created_ms;
+    int64_t updated_ms;
+    int64_t created_index;
+    int64_t modified_index;
+} RECORD(offsite_restore);
+
+enum offsite_restore_operation {
+    RESTORE_OP_CREATE,  /* all of @restores, or none */
+    RESTORE_OP_RELEASE, /* all that are held begin */
+    RESTORE_OP_REPORT,  /* by node @node_id */
+    RESTORE_OP_CANCEL,
+    RESTORE_OP_REMOVE, /* rows that have ended */
+} WORDS(offsite_restore_operation);
+
+struct change_offsite_restore {
+    enum offsite_restore_operation operation;
+    int64_t node_id;
+    struct offsite_restore *restores;
+    size_t restores_n;
+} RECORD(change_offsite_restore);
+
+#endif
