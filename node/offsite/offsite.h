@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite - runs this node's off-site backups, prunes and drills when they are due.
+ *
+ * It is level-triggered: changes and one timer only wake it, and the state decides. It runs one
+ * claim (store/offsite.h) at a time for each target. Without a target, it has no timer, thread or
+ * memory. Loop thread.
+ */
+#ifndef WHERRY_NODE_OFFSITE_OFFSITE_H
+#define WHERRY_NODE_OFFSITE_OFFSITE_H
+
+#include "store/offsite.h"
+
+struct daemon;
+
+/* These tables changed (mask of 1 << enum table). Call it once with all bits at the start. */
+void offsite_on_change(struct daemon *d, unsigned tables);
+
+/* The daemon stops: cancel what runs. The memory is gone once the workers have returned. */
+void offsite_stop(struct daemon *d);
+
+/* What a job that runs on this node is doing. */
+struct offsite_progress {
+    const char *step; /* static, for people: "dumping", "uploading", ... */
+    int64_t done_bytes;
+    int64_t total_bytes; /* 0: not known */
+};
+
+/* False when this node is not running that job. */
+bool offsite_progress_get(const struct daemon *d, const char *target, enum offsite_kind kind,
+                          const char *item, struct offsite_progress *ret);
+
+#endif
