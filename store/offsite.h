@@ -201,8 +201,13 @@ bool offsite_snapshot_counts(const struct offsite_target *target, const char *ow
 /* --- restores --------------------------------------------------------------------------------- */
 
 /*
- *     HELD ──► FETCHING ──► SWAPPING ──► LOADING ──► DONE
- *                               └─────────────────────┘
+ *     HELD ──► FETCHING ──► SWAPPING ◄──► LOADING ──► DONE
+ *                 │           │  └─────────────────────┘
+ *                 └───────────┴──► FAILED
+ *
+ * A load that was cut short begins again with SWAPPING. A restore that changes nodes, or whose
+ * files are lost, begins again with FETCHING. offsite_restores.h says who does it, and which tasks
+ * wait.
  */
 enum offsite_restore_phase {
     RESTORE_HELD,     /* it waits until the machines of a restored cluster have joined */
@@ -210,7 +215,7 @@ enum offsite_restore_phase {
     RESTORE_SWAPPING, /* tasks stop, and the files take the place of the old ones */
     RESTORE_LOADING,  /* one service runs and reads its dump */
     RESTORE_DONE,
-    RESTORE_FAILED, /* given up before anything was changed */
+    RESTORE_FAILED, /* given up or canceled; the destination is as it was */
 } WORDS(offsite_restore_phase);
 
 struct offsite_restore {
@@ -227,8 +232,11 @@ struct offsite_restore {
     char *entry;   /* the only file or directory to restore; "": all */
     char *stack;   /* that it is restored with; "": it is restored alone */
     bool fresh;    /* the destination has no data yet, so its tasks wait from the start */
+    char *service; /* "shop.db", which is to load the snapshot's dump; "": only files */
     enum offsite_restore_phase phase;
+    bool undoing;    /* SWAPPING: the old files are put back, and then it has FAILED */
     int64_t node_id; /* that does it; 0: none yet */
+    char *storage;   /* the volume's name on that node */
     int64_t percent;
     char *kept;   /* the volume that has what it replaced */
     char *note;   /* for people: what is left to do */
@@ -243,15 +251,17 @@ struct offsite_restore {
 
 enum offsite_restore_operation {
     RESTORE_OP_CREATE,  /* all of @restores, or none */
-    RESTORE_OP_RELEASE, /* all that are held begin */
-    RESTORE_OP_REPORT,  /* by node @node_id */
-    RESTORE_OP_CANCEL,
-    RESTORE_OP_REMOVE, /* rows that have ended */
+    RESTORE_OP_RELEASE, /* those begin that are held and have these names; without any, all */
+    RESTORE_OP_REPORT,  /* by node @node_id: one row, with the modified_index that it saw */
+    RESTORE_OP_CANCEL,  /* by name; a fresh one only if it is given as fresh */
+    RESTORE_OP_REMOVE,  /* rows that have ended, by name; without any, all */
+    RESTORE_OP_CLAIM,   /* node @node_id takes on the row with this ID */
 } WORDS(offsite_restore_operation);
 
 struct change_offsite_restore {
     enum offsite_restore_operation operation;
-    int64_t node_id;
+    int64_t
+        node_id; /* of CREATE: the new home of a volume whose home is lost; 0: it keeps its own */
     struct offsite_restore *restores;
     size_t restores_n;
 } RECORD(change_offsite_restore);

@@ -24,7 +24,7 @@ const struct restic_snapshot *offsite_choose(const struct offsite_choice *choice
                                              const struct restic_snapshot *snapshots, size_t n,
                                              struct err *err);
 
-/* Fill the snapshot, snapshot_ms, method and bytes of @row from @snapshot. */
+/* Fill the snapshot, snapshot_ms, method, bytes and service of @row from @snapshot. */
 void offsite_restore_set_snapshot(struct offsite_restore *row,
                                   const struct restic_snapshot *snapshot);
 
