@@ -10,12 +10,16 @@
  *     /state            cluster.backup, cluster.key
  *     /volumes/NAME     data/, and dump if there is one
  *     /files/NAME       data
- *     /images/HEX       image.tar
+ *     /images/HEX       image/, in the OCI image layout
+ *
+ * Beside those is backup.json, which says what the snapshot is and is read back after saving.
+ *
+ * Reading takes no lock, so it works on a full or read-only target, and beside a stale lock.
  *
  * Errors have a reason where restic tells one: TARGET_UNREACHABLE, TARGET_DENIED, TARGET_FULL,
  * TARGET_LOCKED, NO_REPOSITORY, WRONG_RECOVERY_KEY, BACKUP_DAMAGED or RESTIC_MISSING. Their
  * messages say what to do, and contain no secret. A call that makes no progress ends with
- * ERR_TIMEOUT.
+ * ERR_TIMEOUT and TARGET_UNREACHABLE.
  *
  * Blocking; any thread.
  */
@@ -39,8 +43,9 @@ typedef void (*restic_progress_cb)(void *arg, int64_t done_bytes, int64_t total_
 struct restic {
     const struct runtime *rt;
     const struct offsite_access *access;
-    const char *holder;          /* the host name in its locks; see restic_unlock() */
+    const char *holder;          /* the host name in its locks, up to 64 bytes; NULL: "wherry" */
     int64_t limit_bytes;         /* per second, in each direction; 0: none */
+    int64_t stall_ms;            /* how long it may make no progress; 0: one to ten minutes */
     const atomic_bool *cancel;   /* may be NULL */
     restic_progress_cb progress; /* may be NULL */
     void *arg;
@@ -49,8 +54,12 @@ struct restic {
 /* 0 when the programs that @url needs are installed. Otherwise the error names the package. */
 int restic_check_installed(const char *url, struct err *err);
 
-/* Check that the repository opens, and return its ID. With @ret_created, a missing repository is
- * created, and that is reported there. */
+/* Delete this node's caches of all targets except those at the @n @urls. Cheap if there is none. */
+void restic_drop_caches(const struct runtime *rt, const char *const *urls, size_t n);
+
+/* Check that the repository opens, and return its ID. With @ret_created, it must also be writable;
+ * a missing one is created, and that is reported there. No other call creates a repository. Pass
+ * NULL where one is known to have been: its share may only be unmounted. */
 int restic_open(const struct restic *r, char ret_id[RESTIC_ID_SIZE], bool *ret_created,
                 struct err *err);
 
@@ -81,7 +90,8 @@ struct restic_saved {
 };
 
 /* Save a snapshot and read it back from the target. A missing source or an unreadable file is a
- * failure. On failure, ret->id is the snapshot that must not be used, or "" if none was saved. */
+ * failure. The sources' file systems stay busy until it returns. On failure, ret->id is the
+ * snapshot that must not be used, or "" if none was saved. */
 int restic_backup(const struct restic *r, const struct restic_backup *backup,
                   struct restic_saved *ret, struct err *err);
 
@@ -107,11 +117,13 @@ const char *restic_snapshot_tag(const struct restic_snapshot *snapshot, const ch
 /* Restore @entry ("data", "data/conf/a.ini", "dump") of @snapshot to @destination, which must not
  * exist, and verify it. It keeps owners, modes, times, links and extended attributes. It appears
  * whole and synced, or not at all; the work is done in "@destination.part". ERR_NOTFOUND when the
- * snapshot has no such entry, ERR_NOSPACE when this disk is too small. */
+ * snapshot has no such entry, ERR_NOSPACE when this disk is too small. restic 0.14 fills the holes
+ * of sparse files. */
 int restic_restore(const struct restic *r, const struct restic_snapshot *snapshot,
                    const char *entry, const char *destination, struct err *err);
 
-/* Write @entry of @snapshot to @fd: a file as it is, a directory as a tar archive. */
+/* Write @entry of @snapshot to @fd: a file as it is, a directory as a tar archive, whose names
+ * start with the snapshot's path ("volumes/NAME/data/"). */
 int restic_dump(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,
                 int fd, struct err *err);
 
@@ -133,24 +145,32 @@ struct restic_retention {
 };
 
 /* Forget the snapshots of @cluster that @keep does not cover, for each path. The newest one, all of
- * the 24 hours before it, and those below /images stay. */
+ * the 24 hours before it, and those below /images stay. Periods are in UTC. Forget failed snapshots
+ * first, or they take the place of good ones. */
 int restic_forget_old(const struct restic *r, const char *cluster,
                       const struct restic_retention *keep, struct err *err);
 
 /* Forget these snapshots. Unknown ones are fine. */
 int restic_forget(const struct restic *r, const char *const *ids, size_t n, struct err *err);
 
-/* Delete the data that no snapshot needs. */
+/* Delete the data that no snapshot needs. BACKUP_DAMAGED while a snapshot lacks data. */
 int restic_prune(const struct restic *r, struct err *err);
 
 /* Check the repository, and read part @part (from 1) of @parts of its data. Backups may run
  * meanwhile, a prune may not. */
 int restic_check(const struct restic *r, int64_t part, int64_t parts, struct err *err);
 
-/* After BACKUP_DAMAGED: take the damaged data out of the index, so that backups with @force save it
- * again. *@ret_lost gets the IDs of the snapshots that lack data until then. Nothing else may run.
- */
+/* After BACKUP_DAMAGED: read all data, keep what is intact and remove the rest, so that backups
+ * with @force save it again. *@ret_lost gets the result of restic_find_lost(). Nothing else may
+ * run.
+ *
+ * Those backups also complete every older snapshot that lacked only data that still exists. A
+ * snapshot that stays lost still has its other files, but makes restic_check() and restic_prune()
+ * fail. So after the backups, forget what restic_find_lost() returns. */
 int restic_repair(const struct restic *r, char ***ret_lost, size_t *ret_n, struct err *err);
+
+/* The IDs of the snapshots that lack data. It reads no file contents. Free each and the array. */
+int restic_find_lost(const struct restic *r, char ***ret_lost, size_t *ret_n, struct err *err);
 
 /* True when whoever ran restic as @holder is known to have stopped. */
 typedef bool (*restic_has_ended_cb)(void *arg, const char *holder);
