@@ -182,6 +182,25 @@ static bool has_changes(const char *dir, const char *digest)
     return files_stamp_is(stamp, digest) && (file_exists(noted) || is_written(dir, false));
 }
 
+static int mark_changed(const char *dir, const char *digest, struct err *err)
+{
+    cleanup_free char *noted = written_mark(dir, digest);
+    return mark(dir, "written", err) < 0 ? err->code : mark(dir, noted + strlen(dir) + 1, err);
+}
+
+int files_copy_mark_changed(const char *folder, const char *digest, struct err *err)
+{
+    cleanup_free char *dir = str_printf("%.*s", (int)(strlen(folder) - strlen("/data")), folder);
+    return mark_changed(dir, digest, err);
+}
+
+char *files_copy_changed(struct runtime *rt, const struct files_copy *copy)
+{
+    cleanup_free char *key = key_of(copy->stack, copy->source);
+    cleanup_free char *dir = fileset_is_digest(copy->digest) ? find_inherited(rt, copy, key) : NULL;
+    return dir && has_changes(dir, copy->digest) ? str_printf("%s/data", dir) : NULL;
+}
+
 static void watch(const char *dir, struct files_copy_check *check)
 {
     cleanup_free char *stamp = str_printf("%s/stamp", dir);
@@ -217,10 +236,7 @@ void files_copy_check(struct runtime *rt, const struct files_copy *copy,
         if (check->inotify_fd >= 0)
             watch(dir, check); /* first, so that no write falls between the two */
         check->written = has_changes(dir, copy->digest);
-        if (!check->written)
-            continue;
-        cleanup_free char *noted = written_mark(dir, copy->digest);
-        if (mark(dir, "written", &err) < 0 || mark(dir, noted + strlen(dir) + 1, &err) < 0)
+        if (check->written && mark_changed(dir, copy->digest, &err) < 0)
             log_warn("volume", "%s", err.msg);
     }
     if (all)

@@ -47,6 +47,12 @@ void files_copy_release(struct runtime *rt, const char *user);
 char *files_copy_written(struct runtime *rt, const char *stack, const char *source,
                          const char *digest);
 
+/* As files_copy_written(), but also a copy whose file was changed back since. */
+char *files_copy_changed(struct runtime *rt, const struct files_copy *copy);
+
+/* Note, durably, that the copy of @digest in @folder (from files_copy_take()) has changes. */
+int files_copy_mark_changed(const char *folder, const char *digest, struct err *err);
+
 enum {
     FILES_COPY_WATCHES = 4,
 };
