@@ -93,7 +93,7 @@ static void print_link(const char *node, const char *url, const char *link)
 /* What to give to ssh to reach @name. The caller frees it. */
 static char *ssh_destination(struct cli *cli, const char *name)
 {
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     struct fleet_options options = {0};
     struct err ignored;
     const struct node_info *node = cluster_access_open(&a, cli, &options, true, &ignored) == 0

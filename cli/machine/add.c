@@ -85,7 +85,7 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
 {
     cleanup_free char *path = str_printf("%s/cluster.yaml", root);
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     if (bundle_unpack(o->bundle, o->since, root, err) < 0 ||
         (file_exists(path) && cluster_file_load(path, &d, err) < 0) ||
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
@@ -111,7 +111,7 @@ static int add_bundle(struct cli *cli, struct add_options *o, const char *root, 
 static int run_add(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     struct add_options o = *(const struct add_options *)options;
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     cleanup_scratch struct scratch scratch = {0};
     if (o.bundle && (o.enroll.programs.from || cli->json))
         return err_set(err, ERR_INVALID, "--bundle cannot be used with --from or --json");

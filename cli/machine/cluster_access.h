@@ -38,7 +38,7 @@ int cluster_access_open(struct cluster_access *a, struct cli *cli,
 
 /* Free it, and close the tunnel. */
 void cluster_access_release(struct cluster_access *a);
-#define cleanup_access __attribute__((cleanup(cluster_access_release)))
+#define cleanup_cluster_access __attribute__((cleanup(cluster_access_release)))
 
 /* Have the member @m make an admin's token, keep that as the current context, and use it. */
 int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct err *err);

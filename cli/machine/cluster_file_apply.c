@@ -238,7 +238,7 @@ static int run_apply(struct cli *cli, const void *options, int words_n, char **w
 {
     const struct apply_options *o = options;
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     if (cluster_file_load(words_n ? words[0] : "cluster.yaml", &d, err) < 0 ||
         apply_open(&a, cli, &d, &o->enroll, err) < 0)
         return err->code;

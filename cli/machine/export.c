@@ -116,7 +116,7 @@ static int run_export(struct cli *cli, const void *options, int words_n, char **
 {
     const struct export_options *o = options;
     cleanup_of(definition) struct definition d = {0};
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     cleanup_fleet struct fleet fleet = {0};
     cleanup_buf struct buf out = BUF_INIT;
     (void)words_n, (void)words;

@@ -282,7 +282,7 @@ int remove_machines(struct cluster_access *a, const struct remove_options *o, ch
 static int run_rm(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct remove_options *o = options;
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     if (cluster_access_open(&a, cli, &o->fleet, false, err) < 0 &&
         !(o->force && a.cluster && cli_may_retry(err->code)))
         return err->code;

@@ -200,7 +200,7 @@ static int run_upgrade(struct cli *cli, const void *options, int words_n, char *
                        struct err *err)
 {
     const struct upgrade_options *o = options;
-    cleanup_access struct cluster_access a = {0};
+    cleanup_cluster_access struct cluster_access a = {0};
     cleanup_fleet struct fleet fleet = {0};
     struct upgrade u = {.options = o};
     if (cluster_access_open(&a, cli, &o->fleet, true, err) < 0 ||
