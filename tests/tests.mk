@@ -56,7 +56,7 @@ $(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_r
 $(O)/tests/unit/runtime/container_test $(O)/tests/unit/runtime/options_test \
   $(O)/tests/unit/runtime/exec_test: \
   | $(O)/bin/wherry-shim $(O)/bin/wherry-image
-$(O)/tests/unit/runtime/image_load_test: | $(O)/bin/wherry-image
+$(O)/tests/unit/runtime/image_load_test $(O)/tests/unit/node/offsite_content_test: | $(O)/bin/wherry-image
 
 include tests/fuzz.mk
 include tests/docs/docs.mk
