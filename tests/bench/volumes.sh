@@ -21,6 +21,7 @@ hand_mounted|power cut until mounted, by hand|ms|||
 mounted|power cut until mounted, two copies|ms|1.4 x|hand_mounted|by hand
 recovered|from then until PostgreSQL commits|ms|||
 memory|daemon's growth with its first volume|KiB|< 5 MB||
+memory_heap|of that, other than code, which it locks in memory once|KiB|||
 memory_more|and with each further one|KiB|< 5 MB||
 idle_written|written to both disks per idle minute|B|0||
 ROWS
@@ -54,10 +55,19 @@ by_hand() { # by_hand N COMMAND
         $2"
 }
 
+# A guest's disk is made with holes in place of zeros, also in PostgreSQL's preallocated WAL. Each commit there
+# would allocate a block, but not in the copy for DRBD by hand, since BusyBox's cp fills holes.
+fill_holes() {
+    guest "$p" "for f in \$DATA/volumes/{shop,plain}_db/pg_wal/0*; do
+        dd if=\$f of=\$f bs=1M iflag=direct oflag=direct conv=notrunc,fsync; done"
+}
+
+# The new mount empties the page cache: copied files are in large folios, and a small write to one writes all of it.
 create_by_hand() {
     by_hand 1 'hand_create && hand_connect' && by_hand 2 'hand_create && hand_connect' &&
         await 30 "DRBD" by_hand "$p" 'hand_is cs:Connected' &&
-        by_hand "$p" "hand_format && cp -a \$DATA/volumes/plain_db /srv/hand/db" && deploy_baseline hand 5434 /srv/hand/db
+        by_hand "$p" "hand_format && cp -a \$DATA/volumes/plain_db /srv/hand/db && umount /srv/hand && hand_mount" &&
+        deploy_baseline hand 5434 /srv/hand/db
 }
 
 remove_by_hand() {
@@ -66,18 +76,19 @@ remove_by_hand() {
 
 # --- what is measured -----------------------------------------------------------------------------
 
-daemon_kib() { guest "$p" "awk '/^Rss/ {print \$2}' /proc/\$(</run/wherry.pid)/smaps_rollup"; }
+daemon_kib() { guest "$p" "awk '/^${1:-Rss}:/ {print \$2}' /proc/\$(</run/wherry.pid)/smaps_rollup"; }
 
 sectors_written() { echo $(($(guest 1 "awk '{print \$7}' /sys/block/vdb/stat") + $(guest 2 "awk '{print \$7}' /sys/block/vdb/stat"))); }
 
 # XFS writes to its log for up to 90 s after the last change, and ext4 below it for 40 s after that.
-measure_idle() { # measure_idle KIB-BEFORE
+measure_idle() { # measure_idle KIB-BEFORE ANONYMOUS-KIB-BEFORE
     local before
     sleep 160
     before=$(sectors_written)
     sleep "$seconds"
     sample idle_written $((($(sectors_written) - before) * 512 * 60 / seconds))
     sample memory $(($(daemon_kib) - $1))
+    sample memory_heap $(($(daemon_kib Anonymous) - $2))
 }
 
 measure_more_volumes() {
@@ -95,11 +106,7 @@ YAML
 # Short runs take turns, in random order, so that all three meet the same noise.
 measure_transactions() {
     local clients kind kinds=(copies:5432 plain:5433 hand:5434)
-    for kind in 5432 5433 5434; do must await 60 "a database" pgbench "$kind" -N -n -T 5; done
-    # Only the files that were copied by hand are in the page cache already.
-    for kind in shop plain hand; do
-        must w 3 exec "$kind.db" sh -c 'cd /var/lib/postgresql/data && cat base/5/* pg_wal/0* >/dev/null'
-    done
+    for kind in 5432 5433 5434; do must await 60 "a database" pgbench "$kind" -N -n -T 15; done
     for _ in $(seq $((rounds * 3))); do
         for clients in 1 4; do
             for kind in $(shuf -e "${kinds[@]}"); do
@@ -109,6 +116,9 @@ measure_transactions() {
         done
     done
 }
+
+# A guest that stalls can cause a failover, and one copy is faster than two.
+stayed_replicated() { is_primary "$p" && copies_are current && ! grep 'shop_db: asking to write' "$LAB_RUN/$p.log" | tail -n +2 | grep .; }
 
 # cut_until KEY COMMAND...: cuts the power of the primary, and times the COMMAND that waits on the other node
 cut_until() {
@@ -151,17 +161,19 @@ say "three databases"
 must create_databases
 must replicas_boot
 sleep 20
-before=$(daemon_kib)
+before=$(daemon_kib) heap_before=$(daemon_kib Anonymous)
 must deploy_shop "$replicated" -d
 must await 120 "two copies" copies_are current
 say "an idle volume"
-measure_idle "$before"
+measure_idle "$before" "$heap_before"
 must measure_more_volumes
 say "transactions"
+must fill_holes
 must create_by_hand
 must w 3 start plain
 must w 3 start shop
 measure_transactions
+must stayed_replicated
 must remove_by_hand
 say "power cuts"
 ledger_start
