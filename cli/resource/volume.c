@@ -286,12 +286,6 @@ static int remove_volume(struct cli *cli, const struct volume_options *o, char *
         .node = TEXT(o->node), .volume = name, .force = o->force};
     cleanup_of(volume_info) struct volume_info known = {0};
     struct empty reply;
-    if (o->node && volume_locate(cli, name, &known) && str_equal(known.node, o->node) &&
-        *str_or_empty(known.copies.second_node))
-        return err_set(err, ERR_CONFLICT,
-                       "%.40s has the primary copy of volume %.80s, which cannot be removed alone: "
-                       "leave out --node to delete both copies",
-                       o->node, name);
     int rv = cli_call_within(cli, "volume.remove", &request, &reply, WAIT_MS, err);
     if (o->node || (rv < 0 && rv != ERR_NOTFOUND && rv != ERR_UNSUPPORTED))
         return rv;

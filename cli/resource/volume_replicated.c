@@ -47,7 +47,6 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
     const struct volume_home_request request = {.volume = volume->name, .to = node};
     cleanup_buf struct buf shown = BUF_INIT;
     int64_t deadline = 0;
-    bool began = false;
     if (str_equal(volume->node, node))
         return err_set(err, ERR_INVALID, "volume %s is already on %s", volume->name, node);
     if (cli_call(cli, "volume.home", &request, &(struct empty){0}, err) < 0)
@@ -57,16 +56,15 @@ int volume_switch(struct cli *cli, const struct volume_info *volume, char *node,
         cleanup_buf struct buf state = BUF_INIT;
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
         volume_locate(cli, volume->name, &now);
-        if (str_equal(now.node, node)) {
+        if (str_equal(now.node, node) && !now.copies.moving && !now.copies.held) {
             printf("Volume %s is now on %s.\n", volume->name, node);
             fflush(stdout);
             await_old_primary(cli, volume->name);
             return 0;
         }
-        if (began && str_equal(now.copies.state, COPIES_CURRENT) && *str_or_empty(now.copies.error))
+        if (!now.copies.moving && *str_or_empty(now.copies.error))
             return err_set(err, ERR_BUSY, "volume %.60s stays on %.40s: %.140s", volume->name,
-                           now.node, now.copies.error);
-        began |= str_equal(now.copies.state, COPIES_SWITCHING);
+                           volume->node, now.copies.error);
         now.copies.behind_ms = 0; /* a growing age is no progress */
         volume_put_copies(&now.copies, &state);
         if (str_equal(state.data, shown.data))

@@ -112,6 +112,8 @@ struct copies_info {
     int64_t percent;        /* of a resync under way */
     int64_t reserved_bytes; /* on each of the two nodes */
     char *error;
+    bool moving; /* a user's move is under way, of it or of the volumes that go with it */
+    bool held;   /* the last one was given up, as @error says */
 } RECORD(copies_info);
 
 /* Values of volume_info.status. */

@@ -13,10 +13,34 @@
 #include "node/task/volume_gate.h"
 #include "runtime/replica/replica_fs.h"
 #include "store/replication_text.h"
+#include "store/volume_users.h"
 
 enum {
     FORWARD_MS = 30000,
 };
+
+/* Volumes that a service mounts together move together, so one that is held open keeps the others
+ * from moving. Returns why, or NULL. */
+static char *held_with(struct store *store, const struct volume *volume)
+{
+    struct service *services;
+    size_t n;
+    char *text = NULL;
+    volume_users_list(store, volume->name, &services, &n);
+    for (size_t i = 0; i < n; i++) {
+        for (size_t m = 0; m < services[i].spec.mounts_n && !text; m++) {
+            const struct mount_spec *mount = &services[i].spec.mounts[m];
+            cleanup_of(volume) struct volume other = {0};
+            if (mount->kind == MOUNT_VOLUME &&
+                store_find(store, TABLE_VOLUME, str_or_empty(mount->source), &other) == 0 &&
+                *str_or_empty(other.replication.handover_error))
+                text =
+                    str_printf("%s cannot move: %s", other.name, other.replication.handover_error);
+        }
+    }
+    record_free_list(&service_type, services, n);
+    return text;
+}
 
 void api_describe_copies(struct store *store, const struct volume *volume, struct copies_info *ret)
 {
@@ -26,14 +50,16 @@ void api_describe_copies(struct store *store, const struct volume *volume, struc
         return;
     store_get(store, TABLE_NODE, r->second_node_id, &second);
     const char *error = *str_or_empty(r->primary.error) ? r->primary.error : r->second.error;
-    if (*str_or_empty(r->handover_error))
-        error = r->handover_error;
+    cleanup_free char *held =
+        *str_or_empty(r->handover_error) ? str_copy(r->handover_error) : held_with(store, volume);
     *ret = (struct copies_info){.state = str_copy(replication_state_text(r)),
                                 .second_node = str_copy(second.name),
                                 .behind_ms = r->second_state == COPY_CURRENT ? 0 : r->behind_ms,
                                 .percent = r->resync_percent,
                                 .reserved_bytes = r->size_bytes,
-                                .error = str_copy(error)};
+                                .error = str_copy(held ? held : error),
+                                .moving = r->move_to != 0,
+                                .held = held != NULL};
 }
 
 static bool find_replicated(const struct daemon *d, const char *name, struct volume *ret)
@@ -98,6 +124,11 @@ bool api_remove_replicated(struct api_call *c, const struct volume_remove_reques
                       node.name, volume.name);
     else if (*str_or_empty(request->node) && (node.id == 0 || node.id != volume.home_node_id))
         return false;
+    else if (node.id != 0 && !request->row_only && volume.replication.second_node_id != 0)
+        api_fail_with(c, ERR_CONFLICT,
+                      "%.40s has the primary copy of volume %.80s, which cannot be removed alone: "
+                      "leave out --node to delete both copies",
+                      node.name, volume.name);
     else
         api_propose(c, CHANGE_VOLUME_REMOVE,
                     &(struct change_volume_remove){volume.name, volume.home_node_id});

@@ -206,7 +206,9 @@ static void on_measured(struct docker_request *q, const struct err *err, const v
 {
     const struct volume_list_reply *found = reply;
     struct removal *r = q->state;
-    r->current.row_only = !found;
+    /* The copies of a replicated volume go with its row. */
+    r->current.row_only =
+        !found || (found->volumes_n && *str_or_empty(found->volumes->copies.state));
     r->current_bytes = found && found->volumes_n ? found->volumes->size_bytes : 0;
     if (err && err->code != ERR_NOTFOUND)
         on_removed(q, err, NULL, arg);

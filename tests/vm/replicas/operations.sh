@@ -99,12 +99,13 @@ test_case "a drain switches both volumes to the other node" drains
 moves_back() { w 3 volume move app_db "n$p" && copies_are current app_db && arrives "$p" three && settles; }
 test_case "a move of one volume takes the other along" moves_back
 
-stays() { # stays COMMAND: it holds the volume app_logs open
+stays() { # stays COMMAND [VOLUME]: it holds the volume app_logs open while VOLUME is to move
     guest "$p" "$1 >/dev/null 2>&1 & echo \$! >/run/holder" &&
-        says 'stays on .*process [0-9]+ \(sleep\)' w 3 volume move app_logs "n$s" &&
+        says 'stays on .*process [0-9]+ \(sleep\)' w 3 volume move "${2:-app_logs}" "n$s" &&
         await 60 "the data" arrives "$p" three && guest "$p" "kill \$(</run/holder)" && settles
 }
 test_case "a move is given up while a shell is in the volume" stays "env -C \$DATA/volumes/app_logs sleep 600"
+test_case "so is that of the volume that goes with it" stays "env -C \$DATA/volumes/app_logs sleep 600" app_db
 test_case "and while its device is open" stays "sleep 600 3<\$(grep app_logs /proc/mounts | cut -d' ' -f1)"
 
 keeps_data() { w 3 "$@" && await 60 "the data" arrives "$p" three; }
