@@ -15,17 +15,21 @@ struct store;
 /* The holder's name, as a new string. */
 char *lock_holder_name(const char *cluster, int64_t node_id, int64_t run_index);
 
+struct lock_node {
+    int64_t id;
+    bool up;
+} RECORD(lock_node);
+
 /* What the state says about holders, copied so that a worker thread can use it. */
 struct lock_holders {
     char *cluster;
     int64_t index; /* of the state */
-    int64_t *up;   /* nodes */
-    size_t up_n;
-    int64_t *down;
-    size_t down_n;
-    int64_t *running; /* runs, by their index */
+    int64_t last_node_id;
+    struct lock_node *nodes;
+    size_t nodes_n;
+    char **running; /* holders whose claims are in force */
     size_t running_n;
-    int64_t *reported; /* runs whose end their own node has reported */
+    char **reported; /* holders that have reported their own end */
     size_t reported_n;
 } RECORD(lock_holders);
 
