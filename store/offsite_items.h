@@ -12,14 +12,18 @@
 
 struct offsite_item {
     enum offsite_kind kind;
-    char *item;     /* as in its job. Of a slot volume: its name without a generation */
+    /* As in its job. Of a slot volume: its name without a generation. Each node's volume of a
+     * global service is "NAME@NODE". An image has no job: it is saved with the state. */
+    char *item;
     char *storage;  /* the volume's name on its node, or a reference to the image */
     char *stack;    /* "": it belongs to none, or to several */
     char *schedule; /* "": the target's; OFFSITE_OFF: it is not backed up */
     /* That has it. 0: an image, which any node may have; or it has no data anywhere yet. */
     int64_t node_id;
-    char *lost_node; /* it has held data on this node, which is no longer in the cluster */
-    char **writers;  /* the services that can write to it, "shop.db" */
+    /* It has held data on this node, which is no longer in the cluster. With @node_id: its slot has
+     * started there without that data, and the user has not dismissed the loss. */
+    char *lost_node;
+    char **writers; /* the services that can write to it, "shop.db" */
     size_t writers_n;
     char *dump_service; /* the writer whose dump is saved with it; "": none */
     bool stop;          /* a writer asks to be stopped for it */
@@ -27,7 +31,8 @@ struct offsite_item {
 } RECORD(offsite_item);
 
 /* The state, and all volumes, changed files and images, also those that are not backed up. Volumes
- * on a file server or in memory are not listed. Free the list with record_free_list(). */
+ * on a file server or in memory are not listed. No string is NULL. Free the list with
+ * record_free_list(). */
 void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n);
 
 /* The node that backs up the state and prunes: the oldest that is up and no witness. 0: none. */

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_database - guess whether a service is a database, and which of its mounts has its files.
+ *
+ * Pure functions; any thread.
+ */
+#ifndef WHERRY_STORE_OFFSITE_DATABASE_H
+#define WHERRY_STORE_OFFSITE_DATABASE_H
+
+#include "store/spec.h"
+
+/* How likely a mount is to hold a service's data. Higher is more likely. */
+enum data_rank {
+    DATA_RANK_UNLIKELY, /* configuration, logs, sockets, dumps */
+    DATA_RANK_POSSIBLE,
+    DATA_RANK_DATABASE, /* a well-known data directory */
+};
+
+/* The rank of the mount at @target in the containers of @spec. */
+enum data_rank offsite_data_rank(const struct spec *spec, const char *target);
+
+/* The database that @spec seems to keep at @target: "postgres", "mysql", "mariadb", "mongo",
+ * "mssql", "clickhouse", "elasticsearch", "influxdb" or "". @is_main: no other mount of it has a
+ * higher rank. The result is static. */
+const char *offsite_database_at(const struct spec *spec, const char *target, bool is_main);
+
+#endif

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/offsite_items.h"
+
+#include "base/base.h"
+#include "base/cron.h"
+#include "store/offsite_database.h"
+#include "store/offsite_images.h"
+#include "store/slot_data.h"
+#include "store/storage.h"
+#include "store/storage_mark.h"
+#include "store/store.h"
+#include "store/written_file.h"
+
+struct listing {
+    struct store *store;
+    struct node *nodes;
+    size_t nodes_n;
+    struct service *services;
+    size_t services_n;
+    struct slot_data *slots;
+    size_t slots_n;
+    struct offsite_item *items;
+    size_t items_n;
+};
+
+static const struct node *node_named(const struct listing *l, const char *name)
+{
+    for (size_t i = 0; i < l->nodes_n; i++)
+        if (str_equal(l->nodes[i].name, name))
+            return &l->nodes[i];
+    return NULL;
+}
+
+static bool is_service(const struct service *service, const char *stack, const char *name)
+{
+    return str_equal(service->stack, stack) && str_equal(service->name, name);
+}
+
+/* --- who writes ------------------------------------------------------------------------------- */
+
+static bool is_writable_volume(const struct mount_spec *mount)
+{
+    return mount->kind == MOUNT_VOLUME && !mount->read_only && *str_or_empty(mount->source);
+}
+
+static void consider(const struct spec *spec, const char *target, const char **best)
+{
+    if (!*best || offsite_data_rank(spec, target) > offsite_data_rank(spec, *best))
+        *best = target;
+}
+
+/* The target of the volume that most likely has the data of @service; NULL: it writes to none. */
+static const char *main_target(const struct listing *l, const struct service *service)
+{
+    const struct spec *spec = &service->spec;
+    const char *best = NULL;
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        cleanup_of(volume) struct volume volume = {0};
+        if (is_writable_volume(&spec->mounts[i]) &&
+            store_find(l->store, TABLE_VOLUME, spec->mounts[i].source, &volume) == 0 &&
+            storage_of_volume(&volume) == STORAGE_VOLUME)
+            consider(spec, spec->mounts[i].target, &best);
+    }
+    for (const struct slot_data *slot = l->slots; slot < l->slots + l->slots_n; slot++)
+        if (is_service(service, slot->stack, slot->service) && slot_data_is_used(slot))
+            for (size_t i = 0; i < slot->current.targets_n; i++)
+                consider(spec, slot->current.targets[i], &best);
+    return best;
+}
+
+/* A writer's schedule outweighs another writer's "off". */
+static void add_writer(struct offsite_item *item, const struct service *service,
+                       bool has_own_schedule)
+{
+    cleanup_free char *name = str_printf("%s.%s", service->stack, service->name);
+    const char *schedule = str_or_empty(service->spec.backup.schedule);
+    if (!has_own_schedule && *schedule &&
+        (!item->schedule || str_equal(item->schedule, OFFSITE_OFF))) {
+        free(item->schedule);
+        item->schedule = str_copy(schedule);
+    }
+    if (item->writers_n == 0 || !str_equal(item->writers[item->writers_n - 1], name))
+        LIST_ADD(item->writers) = steal(&name);
+}
+
+static void add_volume_writer(const struct listing *l, struct offsite_item *item,
+                              const struct service *service, const char *target,
+                              bool has_own_schedule)
+{
+    bool is_main = str_equal(target, main_target(l, service));
+    add_writer(item, service, has_own_schedule);
+    item->stop |= service->spec.backup.stop;
+    if (is_main && service->spec.backup.dump_n > 0 && !item->dump_service)
+        item->dump_service = str_printf("%s.%s", service->stack, service->name);
+    const char *database = offsite_database_at(&service->spec, target, is_main);
+    if (*database && !item->database)
+        item->database = str_copy(database);
+}
+
+/* --- named volumes ---------------------------------------------------------------------------- */
+
+static bool has_task_on(const struct listing *l, const struct service *service, int64_t node_id)
+{
+    struct task *tasks;
+    size_t n;
+    bool found = false;
+    store_list(l->store, TABLE_TASK, BY_SERVICE_ID, service->id, &tasks, &n);
+    for (size_t i = 0; i < n; i++)
+        found |= tasks[i].node_id == node_id;
+    record_free_list(&task_type, tasks, n);
+    return found;
+}
+
+/* Fill in the writers of @volume. A global service sets @on_node for the nodes of its tasks. */
+static void find_writers(const struct listing *l, const struct volume *volume,
+                         struct offsite_item *item, bool *on_node)
+{
+    for (const struct service *s = l->services; s < l->services + l->services_n; s++)
+        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++) {
+            const struct mount_spec *mount = &s->spec.mounts[i];
+            if (!is_writable_volume(mount) || !str_equal(mount->source, volume->name))
+                continue;
+            add_volume_writer(l, item, s, mount->target, *str_or_empty(volume->backup));
+            for (size_t k = 0; k < l->nodes_n && mode_is_global(s->spec.mode); k++)
+                on_node[k] = on_node[k] || has_task_on(l, s, l->nodes[k].id);
+        }
+}
+
+/* Global services give a volume no home: each node has its own. Marks outlast their tasks. */
+static size_t add_copies(struct listing *l, const struct volume *volume,
+                         const struct offsite_item *item, const bool *on_node)
+{
+    cleanup_free char *key = storage_key_of_volume(volume);
+    bool has_home = volume->home_node_id != 0 || *str_or_empty(volume->home_name);
+    size_t added = 0;
+    for (size_t i = 0; i < l->nodes_n; i++) {
+        const struct node *node = &l->nodes[i];
+        if (node->id == volume->home_node_id ||
+            (!on_node[i] && (has_home || !storage_is_marked(l->store, node->name, key))))
+            continue;
+        struct offsite_item *copy = &LIST_ADD(l->items);
+        record_copy(&offsite_item_type, item, copy);
+        free(copy->item);
+        copy->item = str_printf("%s@%s", volume->name, node->name);
+        copy->node_id = node->id;
+        added++;
+    }
+    return added;
+}
+
+static void add_volume(struct listing *l, const struct volume *volume)
+{
+    cleanup_of(stack) struct stack stack = {0};
+    cleanup_free bool *on_node = mem_alloc(l->nodes_n + 1, sizeof(*on_node));
+    store_get(l->store, TABLE_STACK, volume->stack_id, &stack);
+    struct offsite_item item = {.kind = OFFSITE_VOLUME,
+                                .item = str_copy(volume->name),
+                                .storage = str_copy(volume->name),
+                                .stack = str_copy(stack.name),
+                                .schedule = *str_or_empty(volume->backup) ? str_copy(volume->backup)
+                                                                          : NULL};
+    find_writers(l, volume, &item, on_node);
+    size_t copies = add_copies(l, volume, &item, on_node);
+    item.node_id = volume->home_node_id;
+    if (item.node_id == 0 && *str_or_empty(volume->home_name))
+        item.lost_node = str_copy(volume->home_name);
+    if (copies == 0 || item.node_id != 0 || item.lost_node)
+        LIST_ADD(l->items) = item;
+    else
+        record_release(&offsite_item_type, &item);
+}
+
+/* --- slot volumes and files ------------------------------------------------------------------- */
+
+static void add_slot_volume(struct listing *l, const struct slot_data *slot, const char *target)
+{
+    const struct slot_copy *copy = &slot->current;
+    const struct node *node = node_named(l, copy->node);
+    cleanup_free char *name = slot_volume_name(slot->stack, slot->service, slot->slot, 0, target);
+    struct offsite_item item = {
+        .kind = OFFSITE_VOLUME,
+        .item = slot->slot == 0 ? str_printf("%s@%s", name, copy->node) : str_copy(name),
+        .storage =
+            slot_volume_name(slot->stack, slot->service, slot->slot, copy->generation, target),
+        .stack = str_copy(slot->stack),
+        .node_id = node ? node->id : 0};
+    if (!node)
+        item.lost_node = str_copy(copy->node);
+    else if (slot->lost_ms != 0 && slot_copy_has(&slot->previous, target))
+        item.lost_node = str_copy(slot->previous.node);
+    for (const struct service *s = l->services; s < l->services + l->services_n; s++)
+        if (!s->removed && !slot->unused && is_service(s, slot->stack, slot->service))
+            add_volume_writer(l, &item, s, target, false);
+    LIST_ADD(l->items) = item;
+}
+
+static struct offsite_item *find_file(const struct listing *l, const char *name)
+{
+    for (size_t i = l->items_n; i > 0 && l->items[i - 1].kind == OFFSITE_FILE; i--)
+        if (str_equal(l->items[i - 1].item, name))
+            return &l->items[i - 1];
+    return NULL;
+}
+
+static void add_file(struct listing *l, const struct service *service,
+                     const struct mount_spec *mount)
+{
+    cleanup_free char *name = written_file_name(service->stack, mount->source);
+    cleanup_of(host_path) struct host_path row = {0};
+    struct offsite_item *item = find_file(l, name);
+    store_find(l->store, TABLE_HOST_PATH, name, &row);
+    for (size_t i = 0; i < row.homes_n && !item; i++) {
+        if (!str_equal(row.homes[i].digest, mount->digest))
+            continue;
+        const struct node *node = node_named(l, row.homes[i].node);
+        item = &LIST_ADD(l->items);
+        *item = (struct offsite_item){.kind = OFFSITE_FILE,
+                                      .item = str_copy(name),
+                                      .storage = str_copy(name),
+                                      .stack = str_copy(service->stack),
+                                      .node_id = node ? node->id : 0,
+                                      .lost_node = node ? NULL : str_copy(row.homes[i].node)};
+    }
+    if (item)
+        add_writer(item, service, false);
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+static void add_images(struct listing *l)
+{
+    struct offsite_image *images;
+    size_t n;
+    offsite_images_list(l->store, NULL, &images, &n);
+    for (size_t i = 0; i < n; i++)
+        LIST_ADD(l->items) = (struct offsite_item){.kind = OFFSITE_IMAGE,
+                                                   .item = steal(&images[i].item),
+                                                   .storage = steal(&images[i].reference),
+                                                   .stack = steal(&images[i].stack)};
+    record_free_list(&offsite_image_type, images, n);
+}
+
+static void add_volumes(struct listing *l)
+{
+    struct volume *volumes;
+    size_t n;
+    store_list(l->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);
+    for (size_t i = 0; i < n; i++)
+        if (storage_of_volume(&volumes[i]) == STORAGE_VOLUME)
+            add_volume(l, &volumes[i]);
+    record_free_list(&volume_type, volumes, n);
+    for (size_t i = 0; i < l->slots_n; i++)
+        for (size_t k = 0; k < l->slots[i].current.targets_n; k++)
+            add_slot_volume(l, &l->slots[i], l->slots[i].current.targets[k]);
+}
+
+static void fill_empty(char **text)
+{
+    if (!*text)
+        *text = str_copy("");
+}
+
+void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *ret_n)
+{
+    struct listing l = {.store = store};
+    store_list(store, TABLE_NODE, BY_NONE, 0, &l.nodes, &l.nodes_n);
+    store_list(store, TABLE_SERVICE, BY_NONE, 0, &l.services, &l.services_n);
+    store_list(store, TABLE_SLOT_DATA, BY_NONE, 0, &l.slots, &l.slots_n);
+    int64_t coordinator = offsite_coordinator(store);
+    LIST_ADD(l.items) = (struct offsite_item){.kind = OFFSITE_STATE, .node_id = coordinator};
+    add_volumes(&l);
+    for (const struct service *s = l.services; s < l.services + l.services_n; s++)
+        for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
+            if (written_file_may_have_home(&s->spec, &s->spec.mounts[i]))
+                add_file(&l, s, &s->spec.mounts[i]);
+    add_images(&l);
+    for (struct offsite_item *item = l.items; item < l.items + l.items_n; item++) {
+        char **texts[] = {&item->item,      &item->storage,      &item->stack,   &item->schedule,
+                          &item->lost_node, &item->dump_service, &item->database};
+        for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+            fill_empty(texts[i]);
+    }
+    record_free_list(&node_type, l.nodes, l.nodes_n);
+    record_free_list(&service_type, l.services, l.services_n);
+    record_free_list(&slot_data_type, l.slots, l.slots_n);
+    *ret = l.items;
+    *ret_n = l.items_n;
+}
+
+static void find_coordinator(void *arg, const void *row)
+{
+    const struct node *node = row;
+    int64_t *id = arg;
+    if (*id == 0 && node->status == NODE_UP && !node->witness)
+        *id = node->id;
+}
+
+int64_t offsite_coordinator(struct store *store)
+{
+    int64_t id = 0;
+    store_each(store, TABLE_NODE, find_coordinator, &id);
+    return id;
+}
+
+int64_t offsite_due_ms(const struct offsite_target *target, const struct offsite_item *item,
+                       int64_t good_ms)
+{
+    const char *schedule = *str_or_empty(item->schedule)              ? item->schedule
+                           : *str_or_empty(target->settings.schedule) ? target->settings.schedule
+                                                                      : OFFSITE_SCHEDULE;
+    struct cron cron;
+    struct zone zone = {0};
+    struct err ignored;
+    if (str_equal(schedule, OFFSITE_OFF) || cron_parse(schedule, &cron, &ignored) < 0)
+        return INT64_MAX;
+    if (good_ms == 0)
+        return 0;
+    /* A node that lacks the zone uses UTC: a backup at another hour is better than none. */
+    if (cron.every_ms == 0)
+        zone_load(str_or_empty(target->settings.zone), &zone, &ignored);
+    int64_t due_ms = cron_next(&cron, &zone, good_ms);
+    zone_release(&zone);
+    return due_ms;
+}
