@@ -3,6 +3,7 @@
 
 #include "base/container/vm_options.h"
 #include "base/mem.h"
+#include "store/held_task.h"
 
 #include <stdlib.h>
 
@@ -118,7 +119,7 @@ static bool failed_lately(const struct task *task, int64_t now_ms)
 {
     bool failed = task->state == TASK_FAILED || (task->state == TASK_WAITING && task->run > 0) ||
                   (task->state == TASK_RUNNING && task->health == HEALTH_UNHEALTHY);
-    return failed && minus(now_ms, task->state_ms) <= FAILING_MS;
+    return failed && !task_is_held(task) && minus(now_ms, task->state_ms) <= FAILING_MS;
 }
 
 static bool is_meant(const struct task *task)

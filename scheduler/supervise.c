@@ -4,6 +4,7 @@
 #include "scheduler/depends.h"
 
 #include "base/base.h"
+#include "store/held_task.h"
 
 #include <sys/param.h>
 
@@ -42,11 +43,13 @@ void supervise_count(struct rollout_tally *tally, const struct task *task, int64
         return;
     if (!task_is_healthy(task) && task->state != TASK_COMPLETE)
         tally->unsettled++;
-    if (has_failed(task, now_ms)) {
+    if (task_is_held(task)) { /* the rollout's deadline waits too */
+        tally->newest_ms = now_ms;
+    } else if (has_failed(task, now_ms)) {
         tally->failed++;
         tally->culprit = task;
     }
-    if (!tally->started || task->state_ms > tally->newest_ms)
+    if (task->state_ms > tally->newest_ms)
         tally->newest_ms = task->state_ms;
     tally->started = true;
 }

@@ -12,6 +12,7 @@
 #include "node/status/task_condition.h"
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_tag_version.h"
+#include "store/held_task.h"
 
 /* One service, looked at. */
 struct looked {
@@ -27,6 +28,7 @@ struct looked {
     const struct node *down;    /* a node that is down and has one of its tasks */
     const struct task *failing; /* the one in the worst condition, if that is degraded or worse */
     enum task_condition worst;
+    const struct task *held;      /* one that waits for a backup or restore */
     const struct unplaced *waits; /* a slot that no member takes, the first */
     const struct unplaced *after; /* one that waits for another service */
 };
@@ -64,6 +66,8 @@ static bool count_task(struct looked *l, const struct task *t)
     }
     if (heir || (condition == CONDITION_AWAY && l->service->spec.mode == MODE_GLOBAL))
         return false;
+    if (task_is_held(t))
+        l->held = t;
     l->away += condition == CONDITION_AWAY;
     if (condition == CONDITION_AWAY)
         l->down = node_of(l->view, t->node_id);
@@ -253,10 +257,13 @@ static void say_starts(const struct looked *l, struct health_reply *to)
         buf_printf(&text, "%" PRId64 " of %" PRId64 " tasks running, ", l->well, l->wanted);
     if (l->after)
         unplaced_explain(l->after, &text);
+    else if (l->held)
+        buf_puts(&text, str_or_empty(l->held->message));
     else
         buf_puts(&text, l->well > 0 ? "the others are starting" : "starting");
-    diagnose_add(to, l->after ? unplaced_reason(l->after) : REASON_STARTING, FINDING_NOTE,
-                 "service", l->name, "", "%s", text.data);
+    int reason = l->held ? reason_parse(l->held->reason) : REASON_STARTING;
+    diagnose_add(to, l->after ? unplaced_reason(l->after) : reason, FINDING_NOTE, "service",
+                 l->name, "", "%s", text.data);
 }
 
 /* What became of the newest revision, beside how its tasks are. */

@@ -6,6 +6,7 @@
 #include "base/netip.h"
 #include "base/plural.h"
 #include "base/reason.h"
+#include "store/held_task.h"
 
 static bool is_up(const struct view *view, int64_t node_id)
 {
@@ -91,6 +92,8 @@ enum task_condition task_condition(const struct view *view, const struct task *t
         return CONDITION_FAILED;
     if (waits_for_storage(task))
         return CONDITION_NO_DATA;
+    if (task_is_held(task))
+        return CONDITION_STARTING;
     if (task->health == HEALTH_UNHEALTHY || disabled_network(view, task))
         return CONDITION_FAILING;
     if (has_problem(task))

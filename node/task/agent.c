@@ -20,7 +20,9 @@
 #include "node/task/task_drain.h"
 #include "node/task/task_files.h"
 #include "node/task/volume_gate.h"
+#include "node/task/volume_hold.h"
 #include "runtime/container/update.h"
+#include "store/held_task.h"
 
 enum {
     RETRY_FIRST_MS = 1000,
@@ -89,6 +91,12 @@ void agent_wake_companions(const struct agent *a)
          other = other->next)
         if (other->task.network_task == a->task_id && other->phase == AGENT_CREATE)
             reconcile_wake(a->daemon->task->reconcile);
+}
+
+bool agent_may_run(const struct agent *a)
+{
+    return (a->phase >= AGENT_RUN && a->phase <= AGENT_ANEW) || a->phase == AGENT_DRAIN ||
+           a->phase == AGENT_STOP || (a->busy && a->phase != AGENT_FETCH);
 }
 
 static bool should_end(const struct agent *a)
@@ -214,7 +222,8 @@ static bool keeps_reason(const struct agent *a, enum task_state state)
 {
     bool starting = state == TASK_FETCHING || state == TASK_CREATING || state == TASK_STARTING;
     bool waited = a->reason == REASON_READY || a->reason == REASON_WAITING_FOR_LEASE ||
-                  a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA;
+                  a->reason == REASON_WAITING_FOR_NETWORK || a->reason == REASON_WAITING_FOR_DATA ||
+                  reason_is_hold(a->reason);
     return starting && !waited && a->attempts + a->failures > 0 && !spec_is_solo(&a->spec);
 }
 
@@ -498,6 +507,8 @@ void agent_adopt(struct agent *a, const struct container_state *state)
         a->phase = AGENT_RUN;
         a->started_ms = clock_boot_ms();
         a->poll_ms = a->started_ms;
+        a->held = reason_is_hold(a->reason) &&
+                  (state->status != CONTAINER_RUNNING || state->stop_due_ms != 0);
         if (state
                 ->stop_due_ms) { /* it has its signal: agent_step() says whether it ends for good */
             a->phase = AGENT_ANEW;
@@ -515,8 +526,9 @@ void agent_adopt(struct agent *a, const struct container_state *state)
             bool unhealthy = a->task.health == HEALTH_UNHEALTHY && a->task.run == a->run;
             if (unhealthy)
                 a->health = HEALTH_UNHEALTHY;
-            agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
-                      unhealthy ? str_or_empty(a->task.message) : "");
+            if (!a->held)
+                agent_say(a, TASK_RUNNING, REASON_UNHEALTHY,
+                          unhealthy ? str_or_empty(a->task.message) : "");
             agent_wake_companions(a);
         }
     }
@@ -683,13 +695,14 @@ void agent_step(struct agent *a)
     agent_stop_step(a, now);
     if (should_end(a) && a->phase < AGENT_DRAIN)
         begin_end(a);
+    volume_hold_step(a);
     if (a->busy)
         return;
     step_clock(a, now);
     step_work(a, now);
     if (!a->busy)
         slot_gate_step(a);
-    if (a->phase == AGENT_RUN && hooks_post_start(a))
+    if (a->phase == AGENT_RUN && !a->held && hooks_post_start(a))
         health_step(a);
     report_problem(a);
     reconcile_arm(a->daemon->task->reconcile);
@@ -704,7 +717,8 @@ int64_t agent_due_ms(const struct agent *a)
         return 0;
     if (looks && (due == 0 || a->poll_ms < due || a->killed))
         due = a->poll_ms;
-    if (a->phase == AGENT_RUN && a->check_due_ms && !a->checking && a->check_due_ms < due)
+    if (a->phase == AGENT_RUN && !a->held && a->check_due_ms && !a->checking &&
+        a->check_due_ms < due)
         due = a->check_due_ms;
     return due;
 }

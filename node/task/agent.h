@@ -90,6 +90,7 @@ struct agent {
     struct health_log *health_log; /* NULL until the first check has ended */
     int64_t deadline_ms;           /* of a single service's run, as its shim has it */
     bool stopping;                 /* the run is being ended for task.stopped */
+    bool held;                     /* … or for a hold (volume_hold.h) */
     bool ailing;                   /* the container is to be restarted */
     char ailment[120];             /* … for that reason */
 
@@ -130,6 +131,9 @@ void agent_adopt(struct agent *a, const struct container_state *state);
 
 /* True while it waits for storage that has held data (runtime/volume/identity.h). */
 bool agent_waits_for_storage(const struct agent *a);
+
+/* True when its container may be running, or is being created or started. */
+bool agent_may_run(const struct agent *a);
 
 /* Do what is due. */
 void agent_step(struct agent *a);

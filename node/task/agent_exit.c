@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "node/task/agent.h"
 #include "node/task/hooks.h"
+#include "node/task/volume_hold.h"
 #include "store/docker_run.h"
 
 #include <signal.h>
@@ -56,7 +57,8 @@ static void on_run_ended(struct agent *a, int64_t exit_code, bool rebooted, int 
     a->exit_code = exit_code;
     if (rebooted || (a->started_ms && clock_boot_ms() - a->started_ms >= window))
         a->attempts = 0;
-    if (agent_stop_on_run_ended(a))
+    bool was_held = volume_hold_on_run_ended(a);
+    if (agent_stop_on_run_ended(a) || (was_held && !agent_docker_run_is_over(a)))
         return;
     if (agent_docker_run_is_over(a) || (spec_is_solo(&a->spec) && !may_restart(a, exit_code))) {
         agent_docker_run_rest(a, reason, message);
@@ -231,7 +233,7 @@ void agent_on_looked(struct agent *a, const struct err *err, const struct contai
         }
         a->phase = AGENT_REMOVE;
         a->due_ms = 0; /* the rest of its grace is not needed */
-    } else if (restarting && !spec_is_solo(&a->spec) && !a->task.stopped) {
+    } else if (restarting && !spec_is_solo(&a->spec) && !a->task.stopped && !a->held) {
         on_run_ended(a, code ? code : EXIT_UNHEALTHY, rebooted, a->ailment_reason, a->ailment);
     } else {
         on_run_ended(a, code, rebooted, reason, message);

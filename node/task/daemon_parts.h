@@ -25,7 +25,8 @@ struct task_parts {
     /* Of node/volume, which volume_gate.h asks. NULL once it stops. */
     struct copies *copies;
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
-    struct jobs *volume_jobs; /* NULL until the first */
+    struct volume_hold *holds; /* a list */
+    struct jobs *volume_jobs;  /* NULL until the first */
 };
 
 #endif

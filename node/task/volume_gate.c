@@ -7,6 +7,7 @@
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "node/task/volume_hold.h"
 #include "store/replication.h"
 
 bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
@@ -20,6 +21,8 @@ bool volume_gate_is_open(const struct daemon *d, const struct volume *volume)
 
 bool volume_gate_holds(struct agent *a)
 {
+    if (volume_hold_waits(a))
+        return true;
     for (size_t i = 0; i < a->spec.mounts_n; i++) {
         const struct mount_spec *mount = &a->spec.mounts[i];
         cleanup_of(volume) struct volume volume = {0};
@@ -38,18 +41,12 @@ bool volume_gate_holds(struct agent *a)
     return false;
 }
 
-static bool may_run(const struct agent *a)
-{
-    return (a->phase >= AGENT_RUN && a->phase <= AGENT_ANEW) || a->phase == AGENT_DRAIN ||
-           a->phase == AGENT_STOP || (a->busy && a->phase != AGENT_FETCH);
-}
-
 bool volume_gate_is_in_use(const struct daemon *d, const char *name)
 {
     if (!reconcile_has_read(d->task->reconcile))
         return true;
     for (const struct agent *a = reconcile_agents(d->task->reconcile); a; a = a->next)
-        for (size_t i = 0; i < a->spec.mounts_n && may_run(a); i++)
+        for (size_t i = 0; i < a->spec.mounts_n && agent_may_run(a); i++)
             if (a->spec.mounts[i].kind == MOUNT_VOLUME && str_equal(a->spec.mounts[i].source, name))
                 return true;
     return false;

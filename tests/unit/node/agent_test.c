@@ -17,7 +17,9 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/reason.h"
 #include "node/task/volume_gate.h"
+#include "node/task/volume_hold.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -171,8 +173,7 @@ bool slot_gate_holds(struct agent *a)
 
 bool volume_gate_holds(struct agent *a)
 {
-    (void)a;
-    return false;
+    return volume_hold_waits(a);
 }
 
 void slot_gate_step(struct agent *a)
@@ -234,6 +235,11 @@ const struct agent *reconcile_agents(const struct reconcile *r)
 {
     (void)r;
     return agents;
+}
+bool reconcile_has_read(const struct reconcile *r)
+{
+    (void)r;
+    return true;
 }
 void report_task(struct report *r, const struct task_observation *o)
 {
@@ -1290,9 +1296,91 @@ static void a_companion_waits_for_the_other(void **state)
     play_end(host);
 }
 
+/* --- held for a backup ------------------------------------------------------------------------ */
+
+static struct mount_spec data_mount = {.source = "app_data", .target = "/data"};
+
+static struct volume_hold *hold_data(struct play *p)
+{
+    agents = p->agent;
+    struct volume_hold *hold =
+        volume_hold_take(&p->daemon, (const char *[]){"app_data"}, 1, true, "the backup");
+    agent_step(p->agent);
+    return hold;
+}
+
+static void row_has_what_was_said(struct play *p)
+{
+    struct task task = p->task;
+    task.run = said.run;
+    task.reason = said.reason;
+    agent_set_task(p->agent, &task);
+    agent_step(p->agent);
+}
+
+static void a_hold_stops_a_task_and_starts_it_again_whatever_its_restart_policy(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){
+        .mounts = &data_mount, .mounts_n = 1, .restart = {.condition = RESTART_NONE}});
+    run_it(p);
+    struct volume_hold *hold = hold_data(p);
+    assert_int_equal(job, NO_JOB);
+    assert_string_equal(said_message, "stopping for the backup");
+    row_has_what_was_said(p);
+    ends(p, SIGNAL, 0);
+    assert_false(volume_hold_is_quiet(hold));
+    looked(p, CONTAINER_EXITED, 143);
+    assert_true(volume_hold_is_quiet(hold));
+    assert_int_equal(said.state, TASK_WAITING);
+    assert_string_equal(said_message, "waits for the backup");
+    assert_int_equal(said.attempts, 0);
+    volume_hold_release(hold);
+    agent_step(p->agent);
+    ends(p, START, 0);
+    assert_int_equal(said.state, TASK_RUNNING);
+    play_end(p);
+}
+
+static void a_hold_for_a_backup_leaves_readers_and_jobs_running(void **state)
+{
+    (void)state;
+    for (int is_job = 0; is_job < 2; is_job++) {
+        struct mount_spec mount = data_mount;
+        mount.read_only = !is_job;
+        struct play *p =
+            play_new((struct spec){.mounts = &mount,
+                                   .mounts_n = 1,
+                                   .mode = is_job ? MODE_REPLICATED_JOB : MODE_REPLICATED});
+        run_it(p);
+        struct volume_hold *hold = hold_data(p);
+        row_has_what_was_said(p);
+        assert_int_equal(job, NO_JOB);
+        assert_int_equal(volume_hold_is_quiet(hold), !is_job);
+        volume_hold_release(hold);
+        play_end(p);
+    }
+}
+
+static void a_task_that_a_dead_daemon_held_starts_again(void **state)
+{
+    (void)state;
+    struct play *p = play_new((struct spec){.restart = {.condition = RESTART_NONE}});
+    p->agent->state = TASK_RUNNING;
+    p->agent->reason = REASON_HELD_FOR_BACKUP;
+    agent_adopt(p->agent, &(struct container_state){.status = CONTAINER_EXITED, .run = 1});
+    agent_step(p->agent);
+    looked(p, CONTAINER_EXITED, 0);
+    run_it(p);
+    play_end(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_hold_stops_a_task_and_starts_it_again_whatever_its_restart_policy),
+        cmocka_unit_test(a_hold_for_a_backup_leaves_readers_and_jobs_running),
+        cmocka_unit_test(a_task_that_a_dead_daemon_held_starts_again),
         cmocka_unit_test(a_companion_waits_for_the_other),
         cmocka_unit_test(a_task_runs),
         cmocka_unit_test(an_end_during_a_look_is_looked_at_again),

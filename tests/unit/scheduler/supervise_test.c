@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rollouts: what follows is ready before what it follows stops; and what happens
  * when it is no good. */
+#include "scheduler/supervise.h"
 #include "world.h"
 
 static struct world *world_of(int nodes, int64_t replicas)
@@ -609,9 +610,22 @@ static void single_tasks_of_many_services_are_shared_out(void **state)
     world_free(w);
 }
 
+static void a_task_that_waits_for_a_backup_does_not_fail_its_rollout(void **state)
+{
+    (void)state;
+    struct task task = {
+        .state = TASK_WAITING, .run = 1, .state_ms = 5, .reason = "held_for_backup"};
+    struct rollout_tally tally = {0};
+    supervise_count(&tally, &task, 1000);
+    assert_int_equal(tally.failed, 0);
+    assert_int_equal(tally.unsettled, 1);
+    assert_int_equal(tally.newest_ms, 1000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_task_that_waits_for_a_backup_does_not_fail_its_rollout),
         cmocka_unit_test(what_follows_is_ready_before_what_it_follows_stops),
         cmocka_unit_test(tasks_stay_spread),
         cmocka_unit_test(start_first_never_serves_less),
