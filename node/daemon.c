@@ -56,6 +56,7 @@
 #include "node/member/space.h"
 #include "node/member/witness.h"
 #include "node/notify/notify.h"
+#include "node/offsite/offsite_repository.h"
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
 #include "node/registry/replication.h"
@@ -427,11 +428,22 @@ static void on_consensus_stopped(void *arg)
 static void stop_next(void *arg)
 {
     struct daemon *d = arg;
-    struct jobs **kinds[] = {&d->notify_jobs,        &d->update_jobs,       &d->jobs,
-                             &d->task->boot_jobs,    &d->call_jobs,         &d->image_jobs,
-                             &d->images->build_jobs, &d->copy_jobs,         &d->check_jobs,
-                             &d->resolve_jobs,       &d->images->push_jobs, &d->blob_jobs,
-                             &d->network_jobs,       &d->ingress_jobs,      &d->task->volume_jobs};
+    struct jobs **kinds[] = {&d->backup->offsite_jobs,
+                             &d->notify_jobs,
+                             &d->update_jobs,
+                             &d->jobs,
+                             &d->task->boot_jobs,
+                             &d->call_jobs,
+                             &d->image_jobs,
+                             &d->images->build_jobs,
+                             &d->copy_jobs,
+                             &d->check_jobs,
+                             &d->resolve_jobs,
+                             &d->images->push_jobs,
+                             &d->blob_jobs,
+                             &d->network_jobs,
+                             &d->ingress_jobs,
+                             &d->task->volume_jobs};
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
         if (*kinds[i]) {
             jobs_stop(steal(kinds[i]), stop_next, d);
@@ -461,6 +473,7 @@ static void stop_parts(struct daemon *d)
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     docker_free(steal(&d->docker));
+    offsite_repositories_cancel(d);
     notify_stop(d->notify);
     updater_stop(d->updater);
     portcheck_stop(d);

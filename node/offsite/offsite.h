@@ -13,7 +13,10 @@
 
 struct daemon;
 
-/* These tables changed (mask of 1 << enum table). Call it once with all bits at the start. */
+/* The node has become part of a cluster. */
+void offsite_start(struct daemon *d);
+
+/* These tables changed (mask of 1 << enum table). */
 void offsite_on_change(struct daemon *d, unsigned tables);
 
 /* The daemon stops: cancel what runs. The memory is gone once the workers have returned. */

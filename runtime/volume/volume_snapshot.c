@@ -155,22 +155,42 @@ void volume_snapshot_recover(struct runtime *rt)
 
 /* --- make ---------------------------------------------------------------------------------- */
 
-/* Copy @v as @fresh, of one moment unless @running. */
-static int copy_frozen(struct runtime *rt, const struct volume_state *v, const char *fresh,
-                       bool running, int64_t *ret_frozen_ms, struct err *err)
+int volume_snapshot_while_frozen(struct runtime *rt, char *const *ids, size_t n,
+                                 int (*copy)(void *arg, struct err *err), void *arg,
+                                 int64_t *ret_frozen_ms, struct err *err)
 {
     static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER; /* freezes at a time */
     cleanup_buf struct buf frozen = BUF_INIT;
     int64_t since = clock_boot_ms();
     check(pthread_mutex_lock(&one) == 0);
-    int rv = running ? 0 : freeze(rt, v->users, v->users_n, &frozen, err);
+    int rv = freeze(rt, ids, n, &frozen, err);
     if (rv == 0)
-        rv = copy_to(v->path, fresh, NULL, err);
+        rv = copy(arg, err);
     if (frozen.len > 0)
         thaw(rt, frozen.data);
     check(pthread_mutex_unlock(&one) == 0);
     *ret_frozen_ms = frozen.len > 0 ? clock_boot_ms() - since : 0;
     return rv;
+}
+
+struct copy_paths {
+    const char *from;
+    const char *fresh;
+};
+
+static int copy_volume(void *arg, struct err *err)
+{
+    const struct copy_paths *paths = arg;
+    return copy_to(paths->from, paths->fresh, NULL, err);
+}
+
+/* Copy @v as @fresh, of one moment unless @running. */
+static int copy_frozen(struct runtime *rt, const struct volume_state *v, const char *fresh,
+                       bool running, int64_t *ret_frozen_ms, struct err *err)
+{
+    struct copy_paths paths = {.from = v->path, .fresh = fresh};
+    return volume_snapshot_while_frozen(rt, v->users, running ? 0 : v->users_n, copy_volume, &paths,
+                                        ret_frozen_ms, err);
 }
 
 /* What was written as @fresh is @path now, durably. */

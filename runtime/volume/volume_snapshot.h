@@ -48,6 +48,12 @@ int volume_snapshot_remove(struct runtime *rt, const char *volume, const char *n
 int volume_snapshot_restore(struct runtime *rt, const char *volume, const char *name,
                             struct err *err);
 
+/* Call @copy while those of the containers @ids that run are frozen, which they are for
+ * *@ret_frozen_ms. Returns its result, or the error of freezing them. */
+int volume_snapshot_while_frozen(struct runtime *rt, char *const *ids, size_t n,
+                                 int (*copy)(void *arg, struct err *err), void *arg,
+                                 int64_t *ret_frozen_ms, struct err *err);
+
 /* At the start of a daemon: let those containers go on that another one froze and could not thaw.
  */
 void volume_snapshot_recover(struct runtime *rt);

@@ -61,8 +61,9 @@ static void finish(struct apply *apply, struct offsite_job *job, const struct of
     run.index = job->running.index;
     run.node_id = job->running.node_id;
     run.node = job->running.node;
-    run.started_ms = job->running.started_ms;
-    run.ended_ms = apply->now_ms;
+    /* The state's time stands still after a clock was ahead, so schedules go by the node's. */
+    run.started_ms = run.started_ms > 0 ? run.started_ms : job->running.started_ms;
+    run.ended_ms = run.ended_ms > 0 ? run.ended_ms : apply->now_ms;
     if (failed != (job->failures > 0))
         apply_event(apply, job->kind == OFFSITE_VOLUME ? "volume" : "cluster", label_of(job),
                     "backup job for target %s %s%.300s", job->target,
@@ -101,10 +102,11 @@ static void update_target(struct apply *apply, struct offsite_target *target,
     if (*str_or_empty(change->rejected) && kept < OFFSITE_REJECTED_MAX &&
         !is_listed(target->rejected, kept, change->rejected))
         LIST_ADD(target->rejected) = str_copy(change->rejected);
-    if (is_current && change->repaired) {
+    bool pruned = change->job.kind == OFFSITE_PRUNE && !*str_or_empty(change->run.error);
+    if (is_current && (change->repaired || pruned))
         target->damaged = false;
+    if (is_current && change->repaired)
         target->repaired_index = apply->index;
-    }
     target->damaged |= is_current && change->found_damage;
     if (!record_equal(&offsite_target_type, &before, target))
         apply_put(apply, TABLE_OFFSITE_TARGET, target);
@@ -115,9 +117,15 @@ static void delete_obsolete(struct apply *apply, const struct change_offsite_end
     for (size_t i = 0; i < change->obsolete_n; i++) {
         const struct offsite_job_key *key = &change->obsolete[i];
         cleanup_of(offsite_job) struct offsite_job job = {0};
-        if (offsite_job_find(apply->store, change->target, key->kind, key->item, &job) == 0 &&
-            job.running.index == 0)
+        if (offsite_job_find(apply->store, change->target, key->kind, key->item, &job) < 0 ||
+            job.running.index != 0)
+            continue;
+        if (offsite_job_is_requested(&job)) { /* a user waits for this row */
+            record_release(&offsite_run_type, &job.good);
+            apply_put(apply, TABLE_OFFSITE_JOB, &job);
+        } else {
             apply_delete(apply, TABLE_OFFSITE_JOB, job.id);
+        }
     }
 }
 

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * volume_capture - temporary copies of volumes, which an off-site backup then uploads.
+ *
+ * They are in DATA_DIR/volumes/.offsite, so that they can share blocks with the volumes, and no
+ * command about volumes or snapshots sees them. They are not synced. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
+#define WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct err;
+struct runtime;
+
+/* The directory for such copies, which may not exist yet. The caller frees it. Does not block. */
+char *volume_capture_dir(const struct runtime *rt);
+
+/* True when files in the directory @from can be reflinked into the directory @to. */
+bool volume_capture_can_reflink(const char *from, const char *to);
+
+/* The bytes that a copy of the directory @path needs; INT64_MAX if that is not known. */
+int64_t volume_capture_measure(const char *path);
+
+/* The bytes that may be written to the directory @dir. That leaves the services a share of the
+ * disk, and @reserve_bytes on top of it. Negative when even less is free. */
+int64_t volume_capture_room(const char *dir, int64_t reserve_bytes);
+
+struct volume_capture {
+    const char *volume; /* its name */
+    const char *from;   /* the directory with its content */
+    const char *to;     /* must not exist */
+};
+
+/* Copy one volume that nothing writes to. */
+int volume_capture_copy(const struct volume_capture *capture, struct err *err);
+
+/* Copy @captures as of one moment: the containers that can write to them are frozen meanwhile. */
+int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
+                          struct err *err);
+
+#endif
