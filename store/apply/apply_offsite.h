@@ -14,6 +14,9 @@ int offsite_target_get(struct apply *apply, const char *name, struct offsite_tar
 /* Refuse a @schedule that is not empty, OFFSITE_OFF or valid by base/cron.h. */
 int offsite_schedule_check(const char *schedule, struct err *err);
 
+/* Refuse spec->backup of the service @object if it is invalid. */
+int backup_spec_validate(const struct spec *spec, const char *object, struct err *err);
+
 /* As registries_reseal() for the targets' credentials. Without @change they are dropped. */
 int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
                            struct err *err);

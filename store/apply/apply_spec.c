@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/cron.h"
 #include "base/netip.h"
+#include "store/apply/apply_offsite.h"
 #include "store/options.h"
 #include "store/route.h"
 
@@ -348,7 +349,8 @@ int spec_validate(const struct spec *spec, const char *object, struct err *err)
         if (rv < 0)
             return rv;
     }
-    if (routes_validate(spec, object, err) < 0 || auto_update_validate(spec, object, err) < 0)
+    if (routes_validate(spec, object, err) < 0 || auto_update_validate(spec, object, err) < 0 ||
+        backup_spec_validate(spec, object, err) < 0)
         return err->code;
     int rv = options_validate(spec, err);
     return rv < 0 ? err_wrap(err, "%s", object) : 0;

@@ -5,6 +5,7 @@
 #include "base/base.h"
 #include "base/fileset.h"
 #include "base/reason.h"
+#include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
@@ -44,6 +45,8 @@ int volume_given_check(struct apply *apply, const struct deploy_volume *given, s
     const char *folder = str_or_empty(given->folder);
     if (*str_or_empty(given->files) && !fileset_is_digest(given->files))
         return err_set(err, ERR_INVALID, "volume %s: its files have no digest", given->name);
+    if (offsite_schedule_check(given->backup, err) < 0)
+        return err_wrap(err, "volume %s", given->name);
     if (!*folder)
         return 0;
     if (*folder != '/' ||

@@ -48,6 +48,10 @@ static const char *right_place(const struct reader *r, const char *name,
 {
     if (str_equal(name, "copies"))
         return "under a volume's x-wherry:";
+    if (str_equal(name, "backup") && compose_has_key(keys, n, "driver_opts"))
+        return "under a volume's x-wherry:";
+    if (str_equal(name, "dump") && !compose_has_key(keys, n, "dump"))
+        return "under a service's x-wherry.backup:";
     if (compose_has_key(keys, n, "copies") || compose_has_key(keys, n, "driver_opts"))
         return str_equal(name, "size") ? "under a volume's driver_opts:" : NULL;
     if (!str_ends(str_or_empty(r->path), "x-wherry") && !compose_has_key(keys, n, "x-wherry") &&
@@ -73,7 +77,7 @@ void compose_unknown(struct reader *r, const struct yaml *at, const char *name,
     }
     const char *place = best > 1 ? right_place(r, name, keys, n) : NULL;
     if (!meant && compose_has_key(keys, n, "copies"))
-        meant = "copies"; /* the only key of its section */
+        meant = strstr(name, "back") || str_equal(name, "schedule") ? "backup" : "copies";
     if (place)
         compose_error(r, at, "unknown key '%s' (it belongs %s)", name, place);
     else if (meant)

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/path_dots.h"
 #include "cli/compose/compose_sources.h"
+#include "cli/compose/keys/compose_backup.h"
 #include "store/options.h"
 
 #include <strings.h>
@@ -414,6 +415,7 @@ static void read_copies(struct reader *r, const struct yaml *value, void *object
 }
 
 static const struct compose_key volume_wherry_keys[] = {
+    {"backup", .read = compose_read_volume_backup},
     {"copies", .read = read_copies},
 };
 
@@ -436,6 +438,7 @@ static void read_volume(struct reader *r, const struct yaml_pair *pair)
     struct compose_volume *def = &LIST_ADD(r->volume_defs);
     *def = (struct compose_volume){.key = str_copy(pair->key->text)};
     compose_section(r, pair->value, volume_keys, ARRAY_SIZE(volume_keys), def);
+    compose_check_volume_backup(r, pair->value, def);
     if (def->volume.copies > 1 &&
         (def->external || pair_get(def->volume.options, def->volume.options_n, "type")))
         compose_error(r, pair->value, "copies: 2 cannot be combined with %s",

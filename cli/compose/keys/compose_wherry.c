@@ -3,6 +3,7 @@
 #include "cli/compose/compose_reader.h"
 
 #include "base/base.h"
+#include "cli/compose/keys/compose_backup.h"
 #include "store/docker_access.h"
 
 #define DOCKER_SOCKET "/var/run/docker.sock"
@@ -110,6 +111,7 @@ void compose_settle_docker(struct spec *spec)
 }
 
 static const struct compose_key keys[] = {
+    {"backup", .read = compose_read_service_backup},
     {"docker", .read = read_docker},
     {"failover", .read = read_failover},
     {"ingress", .state = KEY_NOTED}, /* compose_read_ingress */
