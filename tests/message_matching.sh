@@ -19,6 +19,9 @@ node/ui/app/screens/plan.jsx          | detail.split      | a list of field name
 cli/compose/yaml/text_encoding.c      | habits            | output of libfyaml
 cli/machine/ssh.c                     | said              | output of ssh
 runtime/builder/build_output.c        | *                 | output of buildah
+runtime/restic/restic_check.c         | *                 | output of restic
+runtime/restic/restic_errors.c        | *                 | output of restic and ssh
+runtime/restic/restic_backup.c        | no such file      | output of restic
 runtime/container/shim_answer.c       | output            | output of crun and runc
 runtime/image_helper/registry/http.c  | wrong version     | output of OpenSSL
 cluster/pki/identity.c                | wherry member 1   | a file format

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restic_cache - a target's directory on this node, DATA/restic/HASH. Blocking; any thread.
+ *
+ * It has cache/, restic's encrypted copy of the repository's metadata, and tmp/ for packs on their
+ * way. Either can be deleted while no restic runs, which a lock on the directory tells.
+ */
+#ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H
+#define WHERRY_RUNTIME_RESTIC_RESTIC_CACHE_H
+
+struct err;
+struct runtime;
+
+/* The path of @name in the directory of the target at @url. The caller frees it. */
+char *restic_cache_path(const struct runtime *rt, const char *url, const char *name);
+
+/* Create the directory, and return a descriptor that keeps its content until restic_cache_close().
+ */
+int restic_cache_open(const struct runtime *rt, const char *url, struct err *err);
+
+/* Close @fd. The last user empties tmp/, and cache/ too if it has grown past its limit. */
+void restic_cache_close(const struct runtime *rt, const char *url, int fd);
+
+#endif

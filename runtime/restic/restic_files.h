@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restic_files - write or delete one file of a repository, which restic has no command for.
+ *
+ * Only for repairs. sftp or curl does it in restic's sandbox. A @name is like "data/ab/ab12...".
+ * Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_RESTIC_RESTIC_FILES_H
+#define WHERRY_RUNTIME_RESTIC_RESTIC_FILES_H
+
+struct buf;
+struct err;
+struct restic;
+
+/* Write the file @name. After a failure, a part of it may be there. */
+int restic_file_put(const struct restic *r, const char *name, const struct buf *content,
+                    struct err *err);
+
+/* Delete the file @name. */
+int restic_file_delete(const struct restic *r, const char *name, struct err *err);
+
+#endif

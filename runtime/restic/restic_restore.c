@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Getting files out of a snapshot. */
+#include "runtime/restic/restic_run.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/open_inside.h"
+#include "base/reason.h"
+#include "runtime/restic/restic_layout.h"
+#include "runtime/restic/restic_program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static char *escape_pattern(const char *path)
+{
+    struct buf pattern = BUF_INIT;
+    for (const char *c = path; *c; c++) {
+        if (strchr("\\[]*?", *c))
+            buf_putc(&pattern, '\\');
+        buf_putc(&pattern, *c);
+    }
+    return buf_take(&pattern);
+}
+
+static bool on_output(void *arg, const char *line)
+{
+    (void)arg;
+    (void)line;
+    return true;
+}
+
+static int fetch(const struct restic *r, const char *id, const char *path, const char *part,
+                 struct err *err)
+{
+    cleanup_free char *pattern = escape_pattern(path);
+    cleanup_restic_run struct restic_run run;
+    restic_run_init(&run, r, RESTIC_READS | RESTIC_COPIES, "restore", id, "--json", "--verify",
+                    "--target=/restore", "--include", pattern, NULL);
+    if (restic_program_is_at_least("0.15"))
+        restic_run_add(&run, "--sparse");
+    /* Other attributes, such as SELinux labels, cannot be set and would fail the restore. */
+    if (restic_program_is_at_least("0.18")) {
+        restic_run_add(&run, "--include-xattr=user.*");
+        restic_run_add(&run, "--include-xattr=system.posix_acl_*");
+        restic_run_add(&run, "--include-xattr=security.capability");
+    }
+    int rv = file_remove_tree(part, err);
+    if (rv < 0)
+        return rv;
+    if (mkdir(part, 0700) < 0)
+        return err_errno(err, errno, "create %s", part);
+    restic_sandbox_mount(&run.box, part, "/restore", RESTIC_MOUNT_WRITE);
+    run.box.capabilities = 1U << CAP_CHOWN | 1U << CAP_DAC_OVERRIDE | 1U << CAP_FOWNER |
+                           1U << CAP_FSETID | 1U << CAP_MKNOD | 1U << CAP_SETFCAP;
+    run.on_output = on_output;
+    return restic_run(&run, err);
+}
+
+/* What restic wrote is the repository's word, so its links are not followed out of @part. */
+static int move_out(const char *part, const char *path, const char *entry, const char *destination,
+                    struct err *err)
+{
+    cleanup_free char *parent = str_printf("%s", path);
+    char *name = strrchr(parent, '/');
+    struct stat st;
+    check(name);
+    *name++ = '\0';
+    cleanup_close int part_fd = open(part, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int parent_fd =
+        open_inside(part_fd, *parent ? parent : "/", O_PATH | O_DIRECTORY);
+    /* restic succeeds when nothing matches. */
+    if (parent_fd < 0 || fstatat(parent_fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+        return errno == ENOENT ? restic_layout_no_entry(entry, err)
+                               : err_errno(err, errno, "open %s", part);
+    if (syncfs(part_fd) < 0)
+        return err_errno(err, errno, "sync %s", part);
+    /* NFS does not know the flag. */
+    if (renameat2(parent_fd, name, AT_FDCWD, destination, RENAME_NOREPLACE) < 0 &&
+        (errno != EINVAL || renameat(parent_fd, name, AT_FDCWD, destination) < 0))
+        return err_errno(err, errno, "create %s", destination);
+    return file_sync_parent(destination, err);
+}
+
+int restic_restore(const struct restic *r, const struct restic_snapshot *snapshot,
+                   const char *entry, const char *destination, struct err *err)
+{
+    cleanup_free char *path = restic_layout_path(snapshot, entry, err);
+    cleanup_free char *part = str_printf("%s.part", destination);
+    struct err cause;
+    if (!path)
+        return ERR_INVALID;
+    if (file_exists(destination))
+        return err_set(err, ERR_EXISTS, "cannot restore to %s: it already exists", destination);
+    int rv = fetch(r, snapshot->id, path, part, &cause);
+    /* A prune may have moved the data meanwhile. */
+    if (rv < 0 && cause.reason == REASON_BACKUP_DAMAGED)
+        rv = fetch(r, snapshot->id, path, part, &cause);
+    rv = rv < 0 ? err_set_from(err, &cause, rv, "%s", cause.msg)
+                : move_out(part, path, entry, destination, err);
+    file_remove_tree(part, &cause);
+    return rv;
+}
+
+int restic_dump(const struct restic *r, const struct restic_snapshot *snapshot, const char *entry,
+                int fd, struct err *err)
+{
+    cleanup_free char *path = restic_layout_path(snapshot, entry, err);
+    if (!path)
+        return ERR_INVALID;
+    cleanup_restic_run struct restic_run run;
+    restic_run_init(&run, r, RESTIC_READS | RESTIC_COPIES, "dump", snapshot->id, path, NULL);
+    run.out_fd = fd;
+    int rv = restic_run(&run, err);
+    return rv < 0 && run.errors.fault == RESTIC_FAULT_NO_ENTRY ? restic_layout_no_entry(entry, err)
+                                                               : rv;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restic_target - give a sandbox its way to the repository. Blocking; any thread.
+ */
+#ifndef WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
+#define WHERRY_RUNTIME_RESTIC_RESTIC_TARGET_H
+
+#include <stdbool.h>
+
+struct err;
+struct offsite_url;
+struct restic;
+struct restic_sandbox;
+
+/* What ssh calls the server in the sandbox. */
+#define RESTIC_SSH_HOST "target"
+#define RESTIC_CA_FILE  "/secrets/ca.pem"
+
+/* Add the location and the credentials of @r, whose parsed URL is @url, to @box. A directory is
+ * mounted read-only unless restic @writes, and only if it has a repository or restic @creates one.
+ */
+int restic_target_attach(const struct restic *r, const struct offsite_url *url, bool writes,
+                         bool creates, struct restic_sandbox *box, struct err *err);
+
+#endif
