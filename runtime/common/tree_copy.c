@@ -2,6 +2,8 @@
 #include "runtime/common/tree_copy.h"
 
 #include "base/base.h"
+#include "base/clock.h"
+#include "base/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,6 +19,7 @@ enum {
     XATTR_NAMES_MAX = 65536,
     XATTR_VALUE_MAX = 65536,
     CHUNK_BYTES = 1 << 20,
+    SETTLED_MS = 1000, /* a newer file could change again and keep its change time */
 };
 
 /* A file of several names that was copied. */
@@ -26,7 +29,15 @@ struct linked {
     char *path; /* of the copy */
 };
 
+/* A file that was copied ahead. */
+struct early_file {
+    uint64_t copy_inode;
+    uint64_t inode;
+    int64_t changed_ns;
+};
+
 struct copying {
+    const struct tree_ahead *ahead; /* NULL: the destination is empty */
     int depth;
     struct linked *links;
     size_t links_n;
@@ -181,7 +192,7 @@ static int copy_folder(struct copying *c, int from_dir, int to_dir, const char *
                        struct err *err)
 {
     const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-    if (mkdirat(to_dir, name, 0700) < 0)
+    if (mkdirat(to_dir, name, 0700) < 0 && !(c->ahead && errno == EEXIST))
         return err_errno(err, errno, "create directory %.100s", name);
     cleanup_close int from = openat(from_dir, name, flags);
     cleanup_close int to = openat(to_dir, name, flags);
@@ -193,9 +204,55 @@ static int copy_folder(struct copying *c, int from_dir, int to_dir, const char *
     return rv;
 }
 
+static int64_t changed_ns(const struct stat *st)
+{
+    return st->st_ctim.tv_sec * 1000000000 + st->st_ctim.tv_nsec;
+}
+
+static int compare_early(const void *a, const void *b)
+{
+    const struct early_file *x = a, *y = b;
+    return (x->copy_inode > y->copy_inode) - (x->copy_inode < y->copy_inode);
+}
+
+static bool is_current(const struct tree_ahead *ahead, const struct stat *copy,
+                       const struct stat *st)
+{
+    const struct early_file key = {.copy_inode = copy->st_ino};
+    const struct early_file *file =
+        ahead->files_n ? bsearch(&key, ahead->files, ahead->files_n, sizeof(key), compare_early)
+                       : NULL;
+    if (S_ISDIR(copy->st_mode) || S_ISDIR(st->st_mode))
+        return S_ISDIR(copy->st_mode) && S_ISDIR(st->st_mode);
+    return file && file->inode == st->st_ino && file->changed_ns == changed_ns(st);
+}
+
+/* Delete what was copied ahead into @to and has changed or gone since. */
+static int remove_outdated(const struct tree_ahead *ahead, int from, int to, struct err *err)
+{
+    int fd = openat(to, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    int rv = dir ? 0 : err_errno(err, errno, "read directory");
+    for (struct dirent *e; dir && rv == 0 && (e = readdir(dir));) {
+        struct stat copy, st;
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+            (fstatat(to, e->d_name, &copy, AT_SYMLINK_NOFOLLOW) < 0 ||
+             fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+             !is_current(ahead, &copy, &st)))
+            rv = file_remove_at(to, e->d_name, err);
+    }
+    if (dir)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+    return rv;
+}
+
 static int copy_entry(struct copying *c, int from, int to, const char *name, struct err *err)
 {
     struct stat st;
+    if (c->ahead && fstatat(to, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode))
+        return 0;
     if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
         return err_errno(err, errno, "stat %.100s", name);
     if (S_ISDIR(st.st_mode))
@@ -223,6 +280,8 @@ static int copy_tree(struct copying *c, int from, int to, struct err *err)
             close(copy);
         return rv;
     }
+    if (c->ahead)
+        rv = remove_outdated(c->ahead, from, to, err);
     for (struct dirent *e; rv == 0 && (e = readdir(dir));)
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
             rv = copy_entry(c, from, to, e->d_name, err);
@@ -230,9 +289,63 @@ static int copy_tree(struct copying *c, int from, int to, struct err *err)
     return rv < 0 ? rv : copy_owner(from, to, &st, err);
 }
 
+static void copy_file_ahead(struct tree_ahead *ahead, int from, int to, const char *name,
+                            const struct stat *st)
+{
+    struct stat copy;
+    struct err ignored;
+    if (copy_file(&(struct copying){0}, from, to, name, st, &ignored) < 0 ||
+        fstatat(to, name, &copy, AT_SYMLINK_NOFOLLOW) < 0)
+        return;
+    if ((ahead->files_n & (ahead->files_n - 1)) == 0) /* grow at powers of two */
+        ahead->files = mem_resize(ahead->files, ahead->files_n ? ahead->files_n * 2 : 1,
+                                  sizeof(*ahead->files));
+    ahead->files[ahead->files_n++] = (struct early_file){
+        .copy_inode = copy.st_ino, .inode = st->st_ino, .changed_ns = changed_ns(st)};
+}
+
+/* Directories get their attributes only later, or new files would inherit their access lists. */
+static void copy_ahead(struct tree_ahead *ahead, int from, int to, int depth)
+{
+    const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+    int fd = depth <= DEPTH_MAX ? openat(from, ".", flags) : -1;
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    for (struct dirent *e; dir && (e = readdir(dir));) {
+        struct stat st;
+        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
+            fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+            continue;
+        if (S_ISDIR(st.st_mode) && mkdirat(to, e->d_name, 0700) == 0) {
+            cleanup_close int in = openat(from, e->d_name, flags);
+            cleanup_close int out = openat(to, e->d_name, flags);
+            copy_ahead(ahead, in, out, depth + 1);
+        } else if (S_ISREG(st.st_mode) && st.st_nlink == 1 &&
+                   changed_ns(&st) / 1000000 < clock_wall_ms() - SETTLED_MS) {
+            copy_file_ahead(ahead, from, to, e->d_name, &st);
+        }
+    }
+    if (dir)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+}
+
+void tree_copy_ahead(int from, int to, struct tree_ahead *ret)
+{
+    *ret = (struct tree_ahead){0};
+    copy_ahead(ret, from, to, 0);
+    if (ret->files_n > 0)
+        qsort(ret->files, ret->files_n, sizeof(*ret->files), compare_early);
+}
+
 int tree_copy(int from, int to, struct err *err)
 {
-    struct copying c = {0};
+    return tree_copy_rest(from, to, NULL, err);
+}
+
+int tree_copy_rest(int from, int to, const struct tree_ahead *ahead, struct err *err)
+{
+    struct copying c = {.ahead = ahead};
     int rv = copy_tree(&c, from, to, err);
     for (size_t i = 0; i < c.links_n; i++)
         free(c.links[i].path);

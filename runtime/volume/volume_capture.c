@@ -54,21 +54,45 @@ int64_t volume_capture_room(const char *dir, int64_t reserve_bytes)
     return (int64_t)(fs.f_bavail * fs.f_frsize) - MIN(share, SERVICES_MAX_BYTES) - reserve_bytes;
 }
 
-int volume_capture_copy(const struct volume_capture *capture, struct err *err)
+/* The directories of one capture, open. */
+struct copy {
+    const struct volume_capture *capture;
+    int from, to;
+    struct tree_ahead ahead;
+};
+
+static int copy_open(const struct volume_capture *capture, struct copy *ret, struct err *err)
 {
-    if (mkdir(capture->to, 0700) < 0)
-        return err_errno(err, errno, "create %s", capture->to);
-    cleanup_close int from = open(capture->from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (from < 0)
+    const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
+    *ret = (struct copy){.capture = capture, .from = open(capture->from, flags), .to = -1};
+    if (ret->from < 0)
         return err_errno(err, errno, "open %s", capture->from);
-    cleanup_close int to = open(capture->to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (to < 0)
-        return err_errno(err, errno, "open %s", capture->to);
-    return tree_copy(from, to, err) < 0 ? err_wrap(err, "copy volume %.100s", capture->volume) : 0;
+    if (mkdir(capture->to, 0700) == 0)
+        ret->to = open(capture->to, flags);
+    return ret->to < 0 ? err_errno(err, errno, "create %s", capture->to) : 0;
 }
 
-struct captures {
-    const struct volume_capture *list;
+static void copy_close(struct copy *copy)
+{
+    if (copy->from >= 0)
+        close(copy->from);
+    if (copy->to >= 0)
+        close(copy->to);
+    free(copy->ahead.files);
+}
+
+int volume_capture_copy(const struct volume_capture *capture, struct err *err)
+{
+    struct copy copy;
+    int rv = copy_open(capture, &copy, err);
+    if (rv == 0)
+        rv = tree_copy(copy.from, copy.to, err);
+    copy_close(&copy);
+    return rv < 0 ? err_wrap(err, "copy volume %.100s", capture->volume) : 0;
+}
+
+struct copies {
+    struct copy *list;
     size_t n;
 };
 
@@ -80,33 +104,32 @@ static bool is_in(const char *path, const char *dir)
 /* A volume that binds a directory is mounted by its own path, and others may mount that directory.
  */
 static bool can_write(const struct runtime *rt, const struct container_spec *spec,
-                      const struct captures *captures)
+                      const struct copies *copies)
 {
-    for (size_t i = 0; i < captures->n; i++) {
-        cleanup_free char *own = volume_folder(rt, captures->list[i].volume);
+    for (size_t i = 0; i < copies->n; i++) {
+        const struct volume_capture *capture = copies->list[i].capture;
+        cleanup_free char *own = volume_folder(rt, capture->volume);
         for (size_t k = 0; k < spec->mounts_n; k++) {
             const char *source = spec->mounts[k].source;
-            if (!spec->mounts[k].read_only &&
-                (is_in(source, own) || is_in(source, captures->list[i].from)))
+            if (!spec->mounts[k].read_only && (is_in(source, own) || is_in(source, capture->from)))
                 return true;
         }
     }
     return false;
 }
 
-static int copy_all(void *arg, struct err *err)
+static int copy_rest(void *arg, struct err *err)
 {
-    const struct captures *captures = arg;
-    int rv = 0;
-    for (size_t i = 0; i < captures->n && rv == 0; i++)
-        rv = volume_capture_copy(&captures->list[i], err);
-    return rv;
+    const struct copies *copies = arg;
+    for (const struct copy *c = copies->list; c < copies->list + copies->n; c++)
+        if (tree_copy_rest(c->from, c->to, &c->ahead, err) < 0)
+            return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
+    return 0;
 }
 
-int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
-                          struct err *err)
+static int copy_frozen(struct runtime *rt, struct copies *copies, int64_t *ret_frozen_ms,
+                       struct err *err)
 {
-    struct captures all = {.list = captures, .n = n};
     cleanup_free char **writers = NULL;
     size_t writers_n = 0;
     char **ids;
@@ -118,11 +141,30 @@ int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captu
         struct err why;
         int loaded = container_record_load(rt, *id, &record, &why);
         /* One whose record is unreadable may be a writer. */
-        if (loaded == 0 ? can_write(rt, &record.spec, &all) : loaded != ERR_NOTFOUND)
+        if (loaded == 0 ? can_write(rt, &record.spec, copies) : loaded != ERR_NOTFOUND)
             ARRAY_ADD(writers, writers_n) = *id;
     }
-    int64_t frozen_ms;
-    rv = volume_snapshot_while_frozen(rt, writers, writers_n, copy_all, &all, &frozen_ms, err);
+    rv =
+        volume_snapshot_while_frozen(rt, writers, writers_n, copy_rest, copies, ret_frozen_ms, err);
     image_strings_free(ids);
+    return rv;
+}
+
+int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
+                          int64_t *ret_frozen_ms, struct err *err)
+{
+    struct copies copies = {.list = mem_alloc(n, sizeof(*copies.list))};
+    int rv = 0;
+    for (; copies.n < n && rv == 0; copies.n++) {
+        struct copy *copy = &copies.list[copies.n];
+        rv = copy_open(&captures[copies.n], copy, err);
+        if (rv == 0)
+            tree_copy_ahead(copy->from, copy->to, &copy->ahead);
+    }
+    if (rv == 0)
+        rv = copy_frozen(rt, &copies, ret_frozen_ms, err);
+    for (size_t i = 0; i < copies.n; i++)
+        copy_close(&copies.list[i]);
+    free(copies.list);
     return rv;
 }

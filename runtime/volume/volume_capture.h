@@ -37,8 +37,9 @@ struct volume_capture {
 /* Copy one volume that nothing writes to. */
 int volume_capture_copy(const struct volume_capture *capture, struct err *err);
 
-/* Copy @captures as of one moment: the containers that can write to them are frozen meanwhile. */
+/* Reflink @captures as of one moment. Most files are done ahead; for the rest, the containers that
+ * can write to them are frozen, for *@ret_frozen_ms. */
 int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captures, size_t n,
-                          struct err *err);
+                          int64_t *ret_frozen_ms, struct err *err);
 
 #endif
