@@ -56,7 +56,7 @@
 #include "node/member/space.h"
 #include "node/member/witness.h"
 #include "node/notify/notify.h"
-#include "node/offsite/offsite_repository.h"
+#include "node/offsite/offsite.h"
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
 #include "node/registry/replication.h"
@@ -152,6 +152,7 @@ static void on_watch(void *arg, unsigned tables)
             dns_on_change(d->dns, tables);
         imagecare_on_change(d->images->imagecare, tables);
     }
+    offsite_on_change(d, tables);
     callers_on_change(d->verbs->callers, tables);
     docker_on_change(d->docker, tables);
     waiters_wake(d->waiters);
@@ -356,6 +357,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
         d->backup->schedule = backup_schedule_new(d);
     d->waiters = waiters_new(&d->loop);
     replication_on_change(d, 1U << TABLE_PUSHED);
+    offsite_start(d);
     blobs_on_member(d->images->blobs);
     members_on_change(d->member->members);
     keys_on_change(d->trust->keys);
@@ -473,7 +475,7 @@ static void stop_parts(struct daemon *d)
     /* No new work; what runs is finished first, what is long gives up. */
     atomic_store(&d->giving_up, true);
     docker_free(steal(&d->docker));
-    offsite_repositories_cancel(d);
+    offsite_stop(d);
     notify_stop(d->notify);
     updater_stop(d->updater);
     portcheck_stop(d);

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/offsite/capture.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/common/daemon.h"
+#include "node/offsite/dump.h"
+#include "runtime/volume/volume_capture.h"
+#include "store/replication.h"
+
+enum {
+    NOTED_FREEZE_MS = 1000,
+};
+
+static char *path_for(const struct claim *claim, const struct capture *c, const char *what)
+{
+    return str_printf("%s/%td.%s", claim->dir, c->job - claim->jobs, what);
+}
+
+/* A replicated volume has a file system of its own, and any call on it may hang. */
+static bool can_snapshot(const struct claim *claim, const struct item_source *source)
+{
+    return !source->is_new && replication_uses_directory(&source->volume) &&
+           volume_capture_can_reflink(source->path, claim->dir);
+}
+
+static void choose_method(const struct claim *claim, struct capture *c, int64_t *room_bytes)
+{
+    const struct offsite_item *item = &c->job->item;
+    bool has_dump = *str_or_empty(item->dump_service);
+    if (item->kind == OFFSITE_VOLUME && can_snapshot(claim, &c->source)) {
+        c->method = OFFSITE_SNAPSHOT;
+    } else if (has_dump && !c->is_idle && c->source.path) {
+        c->method = OFFSITE_DUMP;
+    } else if (c->source.is_new) {
+        c->method = OFFSITE_NONE;
+    } else if (item->stop) {
+        int64_t bytes = volume_capture_measure(c->source.path);
+        c->method = OFFSITE_STOP;
+        c->needs_hold = true;
+        c->in_place = bytes > *room_bytes;
+        c->bytes = bytes == INT64_MAX ? 0 : bytes;
+        *room_bytes -= c->in_place ? 0 : bytes;
+    } else {
+        c->method = has_dump ? OFFSITE_STOP : OFFSITE_LIVE;
+    }
+}
+
+static int check_target(const struct claim *claim, struct err *err)
+{
+    char id[RESTIC_ID_SIZE];
+    if (restic_open(&claim->repository->restic, id, NULL, err) < 0)
+        return err->code;
+    if (str_equal(id, claim->target.repository_id))
+        return 0;
+    return err_set_reason(err, ERR_CONFLICT, REASON_NO_REPOSITORY, claim->target.name,
+                          "the repository of target %s was replaced: run 'wherry backup target "
+                          "set' again",
+                          claim->target.name);
+}
+
+int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err)
+{
+    int64_t room_bytes = volume_capture_room(claim->dir, claim->reserve_bytes);
+    bool disturbs = false;
+    for (struct capture *c = captures; c < captures + n; c++) {
+        if (c->err.code != 0 || item_source_open(claim->daemon->runtime, &c->source, &c->err) < 0)
+            continue;
+        choose_method(claim, c, &room_bytes);
+        /* The check takes a good part of a second, so a freeze or dump is risked once. */
+        disturbs |= c->needs_hold || (c->job->row.failures > 0 &&
+                                      (c->method == OFFSITE_SNAPSHOT || c->method == OFFSITE_DUMP));
+    }
+    return disturbs ? check_target(claim, err) : 0;
+}
+
+int capture_dump(struct claim *claim, struct capture *c, struct err *err)
+{
+    cleanup_free char *path = path_for(claim, c, "dump");
+    const struct dump dump = {.rt = claim->daemon->runtime,
+                              .container = c->container,
+                              .command = c->backup.dump,
+                              .command_n = c->backup.dump_n,
+                              .path = path,
+                              .reserve_bytes = claim->reserve_bytes,
+                              .deadline_ms = DUMP_DEADLINE_MS,
+                              .silence_ms = DUMP_SILENCE_MS,
+                              .cancel = &claim->repository->cancel,
+                              .bytes = &claim->repository->done_bytes};
+    c->time_ms = claim_now_ms(claim);
+    claim->repository->total_bytes = 0;
+    claim->current = c->job;
+    int rv = dump_run(&dump, err);
+    claim->current = NULL;
+    if (rv == 0)
+        c->dump = steal(&path);
+    return rv;
+}
+
+void capture_copy(struct claim *claim, struct capture *captures, size_t n)
+{
+    cleanup_free struct volume_capture *frozen = NULL;
+    size_t frozen_n = 0;
+    int64_t frozen_ms = 0;
+    struct err err = {0};
+    for (struct capture *c = captures; c < captures + n; c++) {
+        bool copies = c->method == OFFSITE_SNAPSHOT || (c->needs_hold && !c->in_place);
+        if (c->err.code != 0 || !copies)
+            continue;
+        c->copy = path_for(claim, c, "data");
+        c->time_ms = claim_now_ms(claim);
+        const struct volume_capture copy = {
+            .volume = c->job->item.storage, .from = c->source.path, .to = c->copy};
+        if (c->method == OFFSITE_SNAPSHOT)
+            ARRAY_ADD(frozen, frozen_n) = copy;
+        else if (volume_capture_copy(&copy, &c->err) == 0)
+            item_source_verify(&c->source, &c->err);
+    }
+    if (frozen_n > 0)
+        volume_capture_frozen(claim->daemon->runtime, frozen, frozen_n, &frozen_ms, &err);
+    for (struct capture *c = captures; c < captures + n; c++) {
+        if (c->err.code != 0 || c->method != OFFSITE_SNAPSHOT)
+            continue;
+        c->err = err;
+        c->time_ms = claim_now_ms(claim) - frozen_ms;
+        if (frozen_ms >= NOTED_FREEZE_MS)
+            c->job->end.run.note =
+                str_printf("its containers were frozen for %" PRId64 " s", frozen_ms / 1000);
+        if (err.code == 0)
+            item_source_verify(&c->source, &c->err);
+    }
+}
+
+int capture_upload(struct claim *claim, struct capture *c, struct err *err)
+{
+    const struct offsite_item *item = &c->job->item;
+    cleanup_free char *path = offsite_path(item->kind, item->item);
+    cleanup_free char *method = str_printf("method=%s", offsite_method_names[c->method]);
+    cleanup_free char *stack = str_printf("stack=%s", str_or_empty(item->stack));
+    cleanup_free char *bytes = str_printf("bytes=%" PRId64, c->bytes);
+    cleanup_free char *dump = str_printf("dump=%s", str_or_empty(item->dump_service));
+    cleanup_free char *version = str_printf("version=%s", str_or_empty(c->source.file.digest));
+    const char *tags[6] = {method};
+    size_t n = 1;
+    if (*str_or_empty(item->stack))
+        tags[n++] = stack;
+    if (c->bytes > 0)
+        tags[n++] = bytes;
+    if (c->dump)
+        tags[n++] = dump;
+    if (item->kind == OFFSITE_FILE)
+        tags[n++] = version;
+    const struct restic_source sources[] = {{"data", c->copy ? c->copy : c->source.path},
+                                            {"dump", c->dump}};
+    const struct restic_backup backup = {.path = path,
+                                         .tags = tags,
+                                         .sources = sources,
+                                         .sources_n = c->dump ? 2 : 1,
+                                         .time_ms = c->time_ms ? c->time_ms : claim_now_ms(claim),
+                                         .is_copy = c->copy != NULL,
+                                         .is_live = c->method == OFFSITE_LIVE ||
+                                                    c->method == OFFSITE_DUMP ||
+                                                    (c->method == OFFSITE_STOP && !c->needs_hold)};
+    if (claim_save(c->job, &backup, err) < 0)
+        return err->code;
+    return c->copy ? 0 : item_source_verify(&c->source, err);
+}
+
+void capture_release(struct capture *capture)
+{
+    item_source_release(&capture->source);
+    record_release(&backup_spec_type, &capture->backup);
+    free(capture->copy);
+    free(capture->dump);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * capture - the blocking steps of a backup of volumes. save_volumes.c says when each runs.
+ *
+ * The method of each volume is the first that applies: a reflink snapshot, its service's dump, a
+ * stop of its writers, or its live files.
+ */
+#ifndef WHERRY_NODE_OFFSITE_CAPTURE_H
+#define WHERRY_NODE_OFFSITE_CAPTURE_H
+
+#include "node/offsite/claim.h"
+#include "node/offsite/item_source.h"
+
+/* One job of the claim. */
+struct capture {
+    struct claim_job *job;
+    struct item_source source;
+    bool is_idle; /* its dump's service is stopped, so its files need no dump */
+    /* For the dump. */
+    char container[24];
+    struct backup_spec backup;
+    /* The workers'. */
+    struct err err; /* not 0: it has failed */
+    enum offsite_method method;
+    bool needs_hold; /* its writers must be stopped ... */
+    bool in_place;   /* ... until it is uploaded, since there is no room for a copy */
+    int64_t bytes;   /* 0: not known */
+    int64_t time_ms; /* of its content */
+    char *copy;      /* the directory; NULL: it has none */
+    char *dump;      /* the file; NULL: it has none */
+};
+
+/* Open the sources, and choose their methods. It fails if that would stop a service although the
+ * target does not answer. Other failures are in the captures. */
+int capture_inspect(struct claim *claim, struct capture *captures, size_t n, struct err *err);
+
+/* Run the dump of @capture in its container. */
+int capture_dump(struct claim *claim, struct capture *capture, struct err *err);
+
+/* Make the snapshots and the copies of stopped volumes. Failures are in the captures. */
+void capture_copy(struct claim *claim, struct capture *captures, size_t n);
+
+/* Save @capture in the repository. */
+int capture_upload(struct claim *claim, struct capture *capture, struct err *err);
+
+/* Free what @capture holds. Its files stay. */
+void capture_release(struct capture *capture);
+
+#endif

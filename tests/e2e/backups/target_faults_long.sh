@@ -1,0 +1,78 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A backup target is down, hangs, is slow, is full or has a damaged pack.
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/offsite/jobs.sh
+. "$top/tests/e2e/lib/offsite/jobs.sh"
+begin backup-targets 0
+mkdir -p "$LAB_DATA/1/volumes" && mount -t tmpfs volumes "$LAB_DATA/1/volumes"
+kind=sftp
+host_up 1 && cluster_form 1 && load busybox 1 && offsite_start $kind || exit 1
+file=$(
+    compose app <<'YAML'
+services:
+  db:
+    image: demo/busybox:1
+    command: sh -c 'echo first >/data/table; exec sleep 1000'
+    volumes: [db:/data]
+    x-wherry: {backup: {dump: cat /data/table}}
+volumes: {db: {}}
+YAML
+)
+data=$LAB_DATA/1/volumes/app_db
+w 1 deploy -d -f "$file" app >/dev/null && wait_for 30 "the data" test -s "$data/table" || exit 1
+
+set_target 1 || exit 1
+test_case "a volume is backed up without being asked" recovers 1 volume/app_db
+test_case "so is the state" recovers 1 state/
+
+mv "$data/table" "$data/away"
+test_case "a failed dump is a failed backup" says "dump command failed" w 1 backup now app_db
+test_case "'status' reports it" unwell "app_db" 1
+echo second >"$data/table"
+test_case "the next run succeeds by itself" recovers 1 volume/app_db
+
+offsite_stop $kind
+test_case "a target that is down is named" says "cannot reach|refused" w 1 backup now app_db
+offsite_start $kind
+test_case "the next run after the outage succeeds by itself" recovers 1 volume/app_db
+
+offsite_fill $kind 200
+head -c 6M /dev/urandom >"$data/noise" && echo third >"$data/table"
+test_case "a full target is named" says "full|no space" w 1 backup now app_db
+test_case "the newest backup is still the good one" equal "$(saved app_db dump)" second
+offsite_unfill $kind
+test_case "the next run with room succeeds by itself" recovers 1 volume/app_db
+
+pack=$(offsite_damage $kind)
+test_case "a drill finds a damaged pack" says "damaged" w 1 backup verify --read-all
+test_case "the repository is repaired and the drill passes, by themselves" wait_for 60 "the repair" job_says 1 drill/ succeeded
+is_healed() { [ ! -e "$pack" ] && plain check --read-data && saved app_db data/noise | cmp - "$data/noise"; }
+test_case "plain restic finds no damage, and has the data" is_healed
+
+offsite_start directory
+w 1 backup target set --name second --schedule off --key-file "$LAB_RUN/key" "$(offsite_url directory)" >/dev/null
+offsite_slow $kind 100
+head -c 6M /dev/urandom >"$data/noise"
+w 1 backup now --target main app_db >"$LAB_RUN/slow.out" 2>&1 &
+slow=$!
+is_uploading() { compgen -G "$LAB_DATA/1/volumes/.offsite/*/*.dump"; }
+wait_for 30 "the slow upload" is_uploading
+overtakes() { w 1 backup now --target second app_db && kill -0 "$slow"; }
+test_case "a slow target does not hold up another" overtakes
+offsite_slow $kind 0
+wait "$slow"
+test_case "the slow backup succeeds in the end" equal $? 0
+
+offsite_freeze $kind
+w 1 backup now --target main app_db >/dev/null 2>&1 &
+wait_for 30 "the upload" is_uploading
+daemon_stop 1
+test_case "a target that hangs does not keep the daemon from stopping" not grep "still hang" "$LAB_RUN/1.log"
+test_case "the run is reported as interrupted" job_says 1 volume/app_db "was stopped during the run"
+offsite_thaw $kind
+daemon_start 1
+test_case "the next daemon's run succeeds by itself" recovers 1 volume/app_db
+wait
+finish
