@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup ls and schedule: what members write by themselves. */
-#include "cli/cluster/backup_own.h"
+#include "cli/backup/backup_own.h"
 
 #include "base/base.h"
 #include "base/clock.h"

@@ -2,8 +2,8 @@
 /*
  * backup_own - commands about the backups that members write by themselves.
  */
-#ifndef WHERRY_CLI_CLUSTER_BACKUP_OWN_H
-#define WHERRY_CLI_CLUSTER_BACKUP_OWN_H
+#ifndef WHERRY_CLI_BACKUP_BACKUP_OWN_H
+#define WHERRY_CLI_BACKUP_BACKUP_OWN_H
 
 struct command;
 

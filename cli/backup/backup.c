@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/plural.h"
 #include "cli/cluster/backup_file.h"
-#include "cli/cluster/backup_own.h"
+#include "cli/backup/backup_own.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/part_file.h"
