@@ -184,6 +184,21 @@ static void remove_word(int *argc, char **argv, int at)
     (*argc)--;
 }
 
+/* Release 0.9.0 took 'backup --force now' for a file. That stays so where no subcommand fits. */
+static bool is_backup_file(const struct command *parent, const struct command *found,
+                           const struct arg_set sets[2], int argc, char **argv, int at)
+{
+    int rest = argc - at - 1;
+    bool has_file_option = false;
+    if (!parent || !str_equal(parent->name, "backup") || str_equal(found->name, "ls") ||
+        str_equal(found->name, "inspect") || str_equal(found->name, "schedule"))
+        return false;
+    for (int i = 0; i < argc; i++)
+        has_file_option |= str_equal(argv[i], "--force") || str_equal(argv[i], "-f") ||
+                           str_equal(argv[i], "--verify") || (i < at && str_equal(argv[i], "--"));
+    return has_file_option && args_first_word(sets, 2, rest, argv + at + 1) == rest;
+}
+
 /* Take the words of the command out of the arguments. */
 static int choose(const struct program *program, int *argc, char **argv, struct chosen *ret,
                   struct err *err)
@@ -199,6 +214,8 @@ static int choose(const struct program *program, int *argc, char **argv, struct 
         /* "wherry docker ps" is a habit, and gets its advice. */
         if (found && !ret->command && found->subcommands && habit_tool(*argc - at, argv + at) &&
             *argv[at + 1] != '-' && !command_find(found->subcommands, argv[at + 1]))
+            found = NULL;
+        if (found && is_backup_file(ret->command, found, sets, *argc, argv, at))
             found = NULL;
         if (!found && ret->command && ret->command->run && (ret->command->words_max != 0 || at > 0))
             return 0; /* a word for the command itself, or behind an option to complain of */

@@ -50,7 +50,11 @@ static void put_sources(const struct command *command, const struct command *nou
                  {"CONTAINER", "ps"}, {" NODE", "node ls"}, {"[NODE]", "node ls"}};
     const char *usage = str_or_empty(command->usage);
     const char *comma = "";
-    if (noun && takes_of(noun, command))
+    if (noun && str_equal(noun->name, "backup") && !str_equal(command->name, "inspect")) {
+        bool stacks = strstr(usage, "STACK"), volumes = strstr(usage, "VOLUME");
+        buf_printf(out, "%s%s%s", stacks ? "stacks" : "", stacks && volumes ? "," : "",
+                   volumes ? "volume ls" : "");
+    } else if (noun && takes_of(noun, command))
         buf_printf(out, "%.*sls", (int)(strrchr(path, ' ') + 1 - path), path);
     if (noun || command->words_max == 0)
         return;

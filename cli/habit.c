@@ -118,7 +118,6 @@ static const struct same {
     /* Next to the right place */
     {"backup create", "backup"},
     {"backup restore", "restore"},
-    {"backup verify", "backup --verify"},
     {"cluster init", "init"},
     {"cluster join", "join"},
     {"cluster leave", "leave"},

@@ -19,8 +19,8 @@ cli                  | the binary: runs a command, or the daemon                
 cli/machine          | installs and upgrades nodes over ssh; bundles             | cli
 cli/push             | sends local images to the cluster                         | cli
 cli/import           | takes over what runs in Docker                            | cli
-cli/backup           | commands about off-site backups, and restores from them   | cli
-cli/cluster          | commands about nodes, keys and backups                    | cli
+cli/backup           | commands about backups, and restores from them            | cli
+cli/cluster          | commands about nodes and keys                             | cli
 cli/ingress          | commands about sites and their certificates               | cli
 cli/resource         | commands about images, volumes, networks and secrets      | cli
 cli/container        | commands about containers                                 | cli
@@ -44,7 +44,7 @@ node/acme            | certificates of sites: ordered, signed and renewed       
 node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
 node/notify          | notifications to chats and mailboxes                      | node/status node/trust node/member node/call node/common
 node/update          | automatic image updates                                   | node/leader node/member node/call node/common
-node/status          | what is wrong on this node and in the cluster             | node/member
+node/status          | what is wrong on this node and in the cluster             | node/member node/auth
 node/backup          | backups, and clusters that start from one                 | node/join node/trust node/member node/common
 node/join            | joining, replacing the raft log, and leaving              | node/task node/trust node/member node/disk node/peers node/common
 node/leader          | what only the leader does                                 | node/member node/call node/peers node/common

@@ -43,6 +43,9 @@ struct access_options {
 /* The name of the first of these options that was given, such as "--key-file", or NULL. */
 const char *access_options_given(const struct access_options *options);
 
+/* ERR_INVALID for a bad @url, or an option of another protocol. Reads no file. */
+int access_options_check(const struct access_options *options, const char *url, struct err *err);
+
 /* Fill @ret with @url and what the options say; what they leave out is "". The environment counts
  * only for an S3 @url. With @url NULL, nothing is checked against a protocol. ERR_INVALID for a bad
  * URL, an unusable file, or an option of another protocol. The caller wipes @ret. */

@@ -4,8 +4,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/plural.h"
-#include "cli/cluster/backup_file.h"
+#include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_own.h"
+#include "cli/cluster/backup_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/part_file.h"
@@ -197,14 +198,17 @@ static const struct command backup_inspect = {
 const struct command command_backup = {
     .name = "backup",
     .usage = "[--force] FILE|-",
-    .summary = "back up the cluster state to a file",
-    .details = "Write a consistent snapshot of the cluster state, including every acknowledged\n"
-               "change, to FILE or standard output. You can run this on any node, with no\n"
-               "downtime. The backup does not include volume data or the cluster's keys. Use\n"
-               "'wherry restore' to create a new cluster from it, and --verify to check FILE.\n\n"
-               "Nodes also write automatic backups: see 'wherry backup schedule' and\n"
-               "'wherry backup ls'.",
-    .examples = "  wherry backup cluster.backup\n"
+    .summary = "back up the cluster off site, or its state to a file",
+    .details =
+        "To back up everything, including volumes, secrets and images, set an off-site\n"
+        "target with 'wherry backup target set'.\n\n"
+        "With FILE, write a consistent snapshot of the cluster state to it, or with - to\n"
+        "standard output. It has every acknowledged change, but no volume data and not the\n"
+        "cluster's keys. Use 'wherry restore' to create a new cluster from it, and --verify\n"
+        "to check FILE. Write ./now for a file that is named like a subcommand. Nodes also\n"
+        "keep such backups on their own disks: see 'wherry backup schedule'.",
+    .examples = "  wherry backup target set s3:https://s3.example.com/backups\n"
+                "  wherry backup cluster.backup\n"
                 "  wherry backup - | ssh vault 'cat > cluster.backup'\n"
                 "  wherry backup --verify cluster.backup\n",
     .options =
@@ -220,6 +224,8 @@ const struct command command_backup = {
     .words_max = 1,
     .json = true,
     .run = run_backup,
-    .subcommands = (const struct command *const[]){&backup_inspect, &command_backup_ls,
+    .subcommands = (const struct command *const[]){&command_backup_target, &command_backup_now,
+                                                   &command_backup_verify, &command_backup_prune,
+                                                   &backup_inspect, &command_backup_ls,
                                                    &command_backup_schedule, NULL},
 };

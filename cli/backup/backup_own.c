@@ -5,15 +5,15 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/cron.h"
+#include "cli/backup/backup_list.h"
 #include "cli/common/cli.h"
-#include "cli/text/table.h"
-#include "cli/text/units.h"
 
 /* --- ls ----------------------------------------------------------------------------------------
  */
 
 struct ls_options {
     const char *node;
+    const char *target;
 };
 
 /* The answer of one member is added to that of all. */
@@ -62,56 +62,27 @@ static int compare(const void *a, const void *b)
     return strcmp(x->node, y->node);
 }
 
-static void print_backups(const struct cli *cli, const struct backup_list_reply *all)
-{
-    cleanup_buf struct buf out = BUF_INIT;
-    struct table table;
-    char text[UNITS_TEXT];
-    for (size_t i = 0; cli->quiet && i < all->backups_n; i++)
-        puts(all->backups[i].path);
-    if (cli->quiet)
-        return;
-    table_init(&table, (const char *[]){"MADE", "NODE", "INDEX", "SIZE", "FILE", NULL});
-    for (size_t i = 0; i < all->backups_n; i++) {
-        const struct backup_entry *b = &all->backups[i];
-        table_add(&table, units_ago(b->at_ms, clock_wall_ms(), text));
-        table_add(&table, b->node);
-        table_addf(&table, "%" PRId64, b->index);
-        table_add(&table, units_size(b->size, text));
-        table_add(&table, b->path);
-    }
-    table_print(&table, &out);
-    table_release(&table);
-    fputs(out.data, stdout);
-}
-
 static int run_ls(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
 {
     const struct ls_options *o = options;
-    struct backup_list_reply all = {0};
-    size_t silent = 0;
-    (void)words_n;
-    (void)words;
-    if (o->node) {
-        struct backup_list_request request = {.node = (char *)(uintptr_t)o->node};
-        if (cli_call(cli, "backup.list", &request, &all, err) < 0)
-            return err->code;
-    } else {
-        struct node_list_reply nodes;
-        if (cli_call(cli, "node.list", &(struct empty){0}, &nodes, err) < 0)
-            return err->code;
-        silent = ask_members(cli, &nodes, &all);
-        record_release(&node_list_reply_type, &nodes);
-    }
-    if (cli_filter(cli, "backup.list", &all, err) < 0)
+    cleanup_of(backup_list_reply) struct backup_list_reply all = {0};
+    cleanup_of(offsite_list_reply) struct offsite_list_reply offsite = {0};
+    cleanup_of(node_list_reply) struct node_list_reply nodes = {0};
+    struct backup_list_request request = {.node = (char *)(uintptr_t)o->node};
+    if (words_n > 0)
+        return backup_list_snapshots(cli, o->target, words[0], o->node, err);
+    if (!o->target && (o->node ? cli_call(cli, "backup.list", &request, &all, err)
+                               : cli_call(cli, "node.list", &(struct empty){0}, &nodes, err)) < 0)
         return err->code;
+    if (backup_list_fetch(cli, o->target, &offsite, err) < 0)
+        return err->code;
+    /* Only admins see the URL, and the nodes' files. */
+    bool is_limited = offsite.targets_n > 0 && !*str_or_empty(offsite.targets[0].url);
+    size_t silent = is_limited ? 0 : ask_members(cli, &nodes, &all);
     if (all.backups_n > 1)
         qsort(all.backups, all.backups_n, sizeof(*all.backups), compare);
-    if (cli->json)
-        cli_print_json(cli, &backup_entry_type, all.backups, all.backups_n);
-    else
-        print_backups(cli, &all);
-    record_release(&backup_list_reply_type, &all);
+    if (backup_list_print(cli, &all, &offsite, o->node, err) < 0)
+        return err->code;
     return silent == 0 ? 0
                        : err_set(err, ERR_UNAVAILABLE, "%zu node%s did not respond", silent,
                                  silent == 1 ? "" : "s");
@@ -119,21 +90,26 @@ static int run_ls(struct cli *cli, const void *options, int words_n, char **word
 
 const struct command command_backup_ls = {
     .name = "ls",
-    .usage = "[--node NAME] [--filter KEY=VALUE] [--json] [-q]",
+    .usage = "[--target NAME] [--node NAME] [--filter KEY=VALUE] [--json] [-q] [STACK|VOLUME]",
     .filter = true,
-    .summary = "list automatic backups",
-    .details = "List the automatic backups on all nodes, newest first, with the time, node,\n"
-               "state index and path of each. Run 'wherry restore FILE' to create a new cluster\n"
-               "from one.",
+    .summary = "list backups",
+    .details = "Show the last good off-site backup of the state and of each volume, and the last\n"
+               "drill and prune. Then list the state backups on the nodes' own disks, newest\n"
+               "first; -q prints only their paths.\n\n"
+               "With a stack, a volume or 'state', list all its backups at the targets.",
     .examples = "  wherry backup ls\n"
-                "  wherry backup ls --node n2\n",
+                "  wherry backup ls shop_data\n"
+                "  wherry backup ls --filter kind=local --node n2\n",
     .options =
         (const struct arg_option[]){
+            ARG_OPTION(struct ls_options, ARG_TEXT, target, 0, "target", "NAME",
+                       "only list backups at this target"),
             ARG_OPTION(struct ls_options, ARG_TEXT, node, 0, "node", "NAME",
-                       "only list backups on this node"),
+                       "only list backups of this node"),
             ARG_END,
         },
     .options_size = sizeof(struct ls_options),
+    .words_max = 1,
     .json = true,
     .quiet = true,
     .run = run_ls,

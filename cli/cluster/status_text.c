@@ -162,6 +162,23 @@ static void add_services(const struct status_reply *s, const struct health_reply
     buf_release(&text);
 }
 
+static void add_backups(const struct offsite_summary *b, int64_t now_ms, struct table *table)
+{
+    cleanup_buf struct buf text = BUF_INIT;
+    char ago[UNITS_TEXT];
+    buf_printf(&text, "%s: last good %s", b->target,
+               b->oldest_ms ? units_ago(b->oldest_ms, now_ms, ago) : "never");
+    if (b->oldest_ms && b->missing > 0)
+        buf_printf(&text, ", but %" PRId64 " of %" PRId64 " items have none yet", b->missing,
+                   b->items);
+    if (b->drill_ms)
+        buf_printf(&text, "; last drill %s", units_ago(b->drill_ms, now_ms, ago));
+    else
+        buf_puts(&text, "; no drill yet");
+    table_add(table, "backups");
+    table_add(table, text.data);
+}
+
 /* Whose word all this is, and how far that may be from the truth. */
 static void add_source(const struct status_reply *s, struct table *table)
 {
@@ -189,7 +206,8 @@ static void add_source(const struct status_reply *s, struct table *table)
     buf_release(&text);
 }
 
-static void put_facts(const struct status_reply *s, const struct health_reply *h, struct buf *out)
+static void put_facts(const struct status_reply *s, const struct health_reply *h, int64_t now_ms,
+                      struct buf *out)
 {
     struct table table;
     struct buf voters = BUF_INIT;
@@ -206,6 +224,8 @@ static void put_facts(const struct status_reply *s, const struct health_reply *h
         table_add(&table, voters.data);
         add_services(s, h, &table);
     }
+    for (size_t i = 0; i < h->backups_n; i++)
+        add_backups(&h->backups[i], now_ms, &table);
     add_source(s, &table);
     if (str_equal(s->lock, "on") || str_equal(s->lock, "locked")) {
         table_add(&table, "lock");
@@ -271,7 +291,7 @@ void status_text(const struct status_reply *s, const struct health_reply *h, int
                       "'wherry join' to join one.\n\n");
     else
         put_findings(h, width, out);
-    put_facts(s, h, out);
+    put_facts(s, h, now_ms, out);
     if (s->nodes > 0)
         put_members(h, now_ms, out);
 }

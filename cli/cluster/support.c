@@ -12,6 +12,7 @@
 #include "cli/common/commands.h"
 #include "cli/container/container.h"
 #include "cli/text/part_file.h"
+#include "cluster/api/api_offsite.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -65,6 +66,15 @@ static void mask_environment(struct spec *spec)
     }
 }
 
+/* A database's password is often among the arguments. */
+static void mask_words(char **words, size_t n)
+{
+    for (size_t i = 1; i < n; i++) {
+        free(words[i]);
+        words[i] = str_copy("***");
+    }
+}
+
 /* --- what members say ---------------------------------------------------------------------- */
 
 static const struct verb_types {
@@ -84,6 +94,7 @@ static const struct verb_types {
     {"network.list", &name_request_type, &network_list_reply_type, false},
     {"dns.list", &empty_type, &dns_list_reply_type, false},
     {"token.list", &empty_type, &token_list_reply_type, false},
+    {"offsite.list", &empty_type, &offsite_list_reply_type, false},
     {"network.status", &network_status_request_type, &network_status_reply_type, true},
     {"volume.list", &volume_request_type, &volume_list_reply_type, true},
     {"container.list", &container_request_type, &container_list_reply_type, true},
@@ -110,8 +121,12 @@ static void ask(struct support *s, const struct verb_types *verb, const char *no
     }
     if (verb->reply == &service_list_reply_type) {
         struct service_list_reply *services = reply;
-        for (size_t i = 0; i < services->services_n; i++)
-            mask_environment(&services->services[i].spec);
+        for (size_t i = 0; i < services->services_n; i++) {
+            struct spec *spec = &services->services[i].spec;
+            mask_environment(spec);
+            mask_words(spec->backup.dump, spec->backup.dump_n);
+            mask_words(spec->backup.restore, spec->backup.restore_n);
+        }
     }
     record_json(verb->reply, reply, 0, &text);
     buf_putc(&text, '\n');

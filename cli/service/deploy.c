@@ -125,7 +125,8 @@ const struct command command_plan = {
                "It also shows which nodes have each host path (path), where new volumes go\n"
                "(home), which services stay on one node (together, apart), which mounts get\n"
                "other storage than before (data), and which volumes change their number of\n"
-               "copies (convert) or their size (resize). Nothing is changed.",
+               "copies (convert) or their size (resize). With a backup target, it shows what is\n"
+               "backed up, when and how (backup). Nothing is changed.",
     .examples = "  wherry plan\n"
                 "  wherry plan -f compose.yaml -f production.yaml\n"
                 "  wherry plan -f shop/compose.yaml --json\n",
@@ -209,7 +210,10 @@ static bool announce(struct cli *cli, const struct deploy_request *request)
         const struct plan_item *item = &plan.items[i];
         if (str_equal(item->action, "data"))
             cli_warn("%s: %s", item->object, item->detail);
-        if (!str_equal(item->action, "create") && !str_equal(item->action, "update") &&
+        if (str_equal(item->action, PLAN_BACKUP_RISK))
+            cli_warn("warning: %s", item->detail);
+        if (!(plan.changes && str_equal(item->action, PLAN_BACKUP)) &&
+            !str_equal(item->action, "create") && !str_equal(item->action, "update") &&
             !str_equal(item->action, "scale") && !str_equal(item->action, "remove") &&
             !str_equal(item->action, "convert") && !str_equal(item->action, "resize"))
             continue;

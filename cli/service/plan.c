@@ -20,7 +20,9 @@ void plan_print(const struct plan_reply *plan, const char *nothing)
     table_init(&table, (const char *[]){"ACTION", "OBJECT", "NODE", "DETAIL", NULL});
     for (size_t i = 0; i < plan->items_n; i++) {
         const struct plan_item *item = &plan->items[i];
-        if (is_sentence(item)) {
+        if (str_equal(item->action, PLAN_BACKUP_RISK))
+            buf_puts(&sentences, "Warning: ");
+        if (is_sentence(item) || str_equal(item->action, PLAN_BACKUP_RISK)) {
             text_clean(str_or_empty(item->detail), &sentences);
             buf_puts(&sentences, "\n");
             continue;

@@ -11,7 +11,7 @@
 struct health_finding {
     char *level;     /* "broken": something does not work; "warning": it will, or could be lost;
                         "note": meant so, or under way */
-    char *kind;      /* "cluster", "member", "network", "volume", "token", "service" */
+    char *kind;      /* "cluster", "member", "network", "volume", "token", "service", "backup" */
     char *about;     /* "n3", "shop.web"; "": the cluster */
     char *text;      /* what is, and why */
     char *advice;    /* what to do; "": nothing, or @text says it */
@@ -37,6 +37,19 @@ struct health_member {
                                   firewall seems to know no such rule; "": none */
 } RECORD(health_member);
 
+/* How current the off-site backups at one target are. */
+struct offsite_summary {
+    char *target;
+    int64_t items;     /* that are backed up, the state among them */
+    int64_t missing;   /* of those, how many have no good backup yet */
+    int64_t oldest_ms; /* of the others' last good backups; 0: there is none */
+    int64_t newest_ms;
+    int64_t bytes;    /* of those backups */
+    int64_t drill_ms; /* of the last good drill; 0: there was none */
+    int64_t failed;   /* jobs whose last run failed */
+    int64_t overdue;
+} RECORD(offsite_summary);
+
 struct health_reply {
     char *health; /* "well", or the worst level of a finding that is more than a note */
     struct health_finding *findings; /* the worst first */
@@ -45,6 +58,8 @@ struct health_reply {
     size_t members_n;
     int64_t services_wanted; /* that are to run: not stopped, not being removed */
     int64_t services_well;   /* … and do, as wanted */
+    struct offsite_summary *backups;
+    size_t backups_n;
 } RECORD(health_reply);
 
 #endif

@@ -37,6 +37,10 @@ struct start_empty_reply {
 #define PLAN_UNCHECKED "unchecked"
 #define PLAN_ADVICE    "advice"
 
+/* What off-site backups do with some storage; and a sentence about one that may not restore. */
+#define PLAN_BACKUP      "backup"
+#define PLAN_BACKUP_RISK "backup-risk"
+
 struct survey_request {
     char **images; /* names, or "NAME@DIGEST" */
     size_t images_n;
@@ -63,6 +67,7 @@ struct survey_reply {
     size_t images_n;
     struct surveyed_volume *volumes;
     size_t volumes_n;
+    bool reflinks; /* its volumes can have snapshots */
 } RECORD(survey_reply);
 
 #endif

@@ -79,6 +79,18 @@ enum verb_flags {
     X("notify.list", empty, notify_list_reply, api_notify_list, VERB_READ)                         \
     X("notify.test", name_request, empty, api_notify_test, VERB_FRESH)                             \
     X("notify.remove", name_request, empty, api_notify_remove, 0)                                  \
+    X("offsite.set", offsite_set_request, offsite_set_reply, api_offsite_set, VERB_FRESH)          \
+    X("offsite.probe", offsite_probe_request, offsite_probe_reply, api_offsite_probe,              \
+      VERB_MEMBERS)                                                                                \
+    X("offsite.key", offsite_key_request, offsite_key_reply, api_offsite_key, VERB_CATCH_UP)       \
+    X("offsite.remove", name_request, empty, api_offsite_remove, VERB_FRESH)                       \
+    X("offsite.list", empty, offsite_list_reply, api_offsite_list, VERB_READ | VERB_SEE)           \
+    X("offsite.request", offsite_run_request, offsite_run_reply, api_offsite_request,              \
+      VERB_FRESH | VERB_DEPLOY)                                                                    \
+    X("offsite.progress", offsite_progress_request, offsite_progress_reply, api_offsite_progress,  \
+      VERB_MEMBERS | VERB_SEE)                                                                     \
+    X("offsite.snapshots", offsite_snapshots_request, offsite_snapshots_reply,                     \
+      api_offsite_snapshots, VERB_READ | VERB_DEPLOY)                                              \
     X("event.list", event_request, event_reply, api_event_list, VERB_SEE)                          \
     X("page.link", link_request, link_reply, api_page_link, VERB_SEE)                              \
     X("page.connect", port_connect_request, port_connect_reply, api_page_connect, VERB_VIEWER)     \

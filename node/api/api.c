@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "cluster/api/api_offsite.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
 #include "node/api/callers.h"

@@ -34,6 +34,7 @@
 #include "node/peers/portcheck.h"
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_copies.h"
+#include "node/status/diagnose_offsite.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
 #include "node/task/standalone.h"
@@ -342,6 +343,7 @@ static void judge_cluster(struct asking *a, const struct view *view, struct heal
     if (!is_scoped(&call->caller))
         notify_diagnose(d, reply);
     diagnose_copies(view, is_scoped(&call->caller) ? sees_service : NULL, &call->caller, reply);
+    diagnose_offsite(d->store, &call->caller, view->now_ms, reply);
     record_free_list(&token_type, tokens, c.tokens_n);
     reply->members = c.members;
     reply->members_n = c.members_n;

@@ -20,6 +20,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/ingress/route_report.h"
+#include "node/leader/backup_plan.h"
 #include "node/leader/copies_check.h"
 #include "node/leader/foresee.h"
 #include "node/leader/pins.h"
@@ -437,6 +438,8 @@ static void work_plan(void *arg)
         stack_plan(p->state, &change, true, &p->reply, &p->err);
     else
         stack_plan_surveyed(p->state, &change, &w->facts, &p->reply, &p->err);
+    if (p->err.code == 0)
+        backup_plan(p->state, &change, &w->facts, &p->reply);
     free(change.services);
     socket_access_describe(&p->deploying->request, &p->reply);
 }
@@ -474,7 +477,8 @@ static void survey_disks(void *arg)
     struct planning *p = arg;
     struct deploying *w = p->deploying;
     struct daemon *d = w->call->daemon;
-    if (!d->stopping && (!w->request.brief || copies_check_is_needed(p->state, &w->request)))
+    if (!d->stopping && (!w->request.brief || copies_check_is_needed(p->state, &w->request) ||
+                         store_count(p->state, TABLE_OFFSITE_TARGET) > 0))
         storage_survey_run(d, &w->request, &w->facts, on_surveyed, p);
     else
         on_surveyed(p);

@@ -11,6 +11,7 @@ struct verbs_parts {
     struct callers *callers; /* those who call from elsewhere */
     struct quota quota;      /* of other members' calls */
     int backup_readers;      /* calls that list the files of backups now */
+    int snapshot_readers;    /* calls that list the snapshots at a backup target now */
 };
 
 #endif

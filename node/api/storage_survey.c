@@ -2,6 +2,7 @@
 #include "node/api/storage_survey.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "node/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -13,6 +14,9 @@
 #include "runtime/volume/volume.h"
 #include "store/replication.h"
 
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/statvfs.h>
 
 enum {
@@ -67,6 +71,13 @@ static void survey_volume(struct runtime *rt, const char *name, struct survey_re
         LIST_ADD(reply->volumes) = (struct surveyed_volume){str_copy(name), volume.size_bytes};
 }
 
+static bool has_reflinks(const char *dir)
+{
+    cleanup_close int from = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
+    cleanup_close int to = open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
+    return from >= 0 && to >= 0 && ioctl(to, FICLONE, from) == 0;
+}
+
 static void work_survey(void *arg)
 {
     struct question *q = arg;
@@ -76,6 +87,7 @@ static void work_survey(void *arg)
     struct err why;
     if (statvfs(volumes, &disk) == 0 || statvfs(d->data_dir, &disk) == 0)
         q->reply.free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize);
+    q->reply.reflinks = has_reflinks(file_exists(volumes) ? volumes : d->data_dir);
     if (drbd_check(d->run_dir, &why) < 0)
         q->reply.no_copies = str_copy(why.msg);
     for (size_t i = 0; i < q->request.images_n; i++)

@@ -9,6 +9,7 @@
 #include "node/auth/host_access.h"
 #include "node/auth/isolation.h"
 #include "node/auth/network_rights.h"
+#include "node/auth/offsite_rights.h"
 #include "node/auth/shared_access.h"
 #include "node/auth/stack_access.h"
 #include "runtime/image/image.h"
@@ -507,6 +508,8 @@ int rights_check_change(struct store *store, const struct caller *caller, int ki
         return check_by_hand(store, caller, kind, body, err);
     if (kind == CHANGE_STACK_REMOVE)
         return check_stack(caller, ((const struct change_stack_remove *)body)->name, err);
+    if (kind == CHANGE_OFFSITE_REQUEST)
+        return offsite_rights_check(store, caller, body, err);
     return check_service_change(store, caller, kind, body, err);
 }
 

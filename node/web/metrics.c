@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "cluster/raft/consensus.h"
+#include "node/auth/rights.h"
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -16,10 +17,12 @@
 #include "node/leader/leader.h"
 #include "node/member/heartbeat.h"
 #include "node/status/diagnose.h"
+#include "node/status/offsite_report.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
+#include "node/web/metrics_offsite.h"
 #include "node/web/web.h"
 #include "runtime/container/stats.h"
 #include "store/level.h"
@@ -214,6 +217,9 @@ static void put_backups(struct daemon *d, struct buf *out)
     describe(out, last, "gauge", "Last time this node had an up-to-date backup.");
     if (last_ms > 0)
         buf_printf(out, "%s %" PRId64 "\n", last, last_ms / 1000);
+    cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
+    offsite_report(d->store, &(struct caller){.trusted = true}, daemon_now_ms(d), &report);
+    metrics_offsite(&report, out);
 }
 
 static void put_member(struct daemon *d, struct buf *out)

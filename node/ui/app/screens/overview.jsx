@@ -3,6 +3,7 @@
 import { cluster } from "../cluster.js";
 import { count, tone } from "../format.js";
 import { Card, Head, Icon, Loaded, Name, NodeLink, State, Table, Words } from "../widgets.jsx";
+import { BackupTargets } from "./backups.jsx";
 import { NodeTable } from "./nodes.jsx";
 import { DeployLink, FirstStack, Newer, Ready, stacksOf } from "./stacks.jsx";
 
@@ -96,6 +97,7 @@ export function Overview({ health }) {
         ))}
       </div>
       {stacks.length > 12 && <a href="#/stacks">All {stacks.length} stacks</a>}
+      <BackupTargets backups={health.data?.backups} />
       <Card title="Nodes">
         <NodeTable />
       </Card>

@@ -6,11 +6,12 @@ import { call } from "../api.js";
 import { askNodes, cluster, useCall, useLoad } from "../cluster.js";
 import { byName, bytes, count, matches, sum } from "../format.js";
 import { Ago, Card, Filter, Loaded, Missing, Name, NodeLink, Outside, State, Table, Words } from "../widgets.jsx";
+import { LastBackup } from "./backups.jsx";
 
 const EVERY_MS = 300000; // counting the size of a volume reads all its folders
 
 /** `removal(row)` is the request that removes it, or false while it is needed. The node checks that again. */
-function OnNodes({ noun, title, use, removal, warning, typed }) {
+function OnNodes({ noun, title, use, removal, warning, typed, columns = [] }) {
   const [filter, setFilter] = useState("");
   const nodes = cluster.nodes.filter((n) => n.role !== "witness");
   const list = useLoad(
@@ -53,6 +54,7 @@ function OnNodes({ noun, title, use, removal, warning, typed }) {
                 ],
                 ["Node", (row) => <NodeLink name={row.node} />],
                 ["Size", (row) => `${row.size_cut ? "over " : ""}${bytes(row.size_bytes)}`, "tight"],
+                ...columns,
                 ["Created", (row) => <Ago ms={row.created_ms} />, "wide"],
                 [
                   "",
@@ -97,16 +99,20 @@ function volumeUse(volume) {
   return (usersOf(volume) ? `used by ${usersOf(volume)}${pinned}` : "not in use") + copiesOf(volume);
 }
 
-export const Volumes = () => (
-  <OnNodes
-    noun="volume"
-    title="Volume"
-    typed
-    warning="Permanently deletes the volume and its data."
-    use={volumeUse}
-    removal={(v) => !usersOf(v) && { volume: v.name }}
-  />
-);
+export function Volumes() {
+  const { targets = [], jobs = [] } = useCall("offsite.list").data ?? {};
+  return (
+    <OnNodes
+      noun="volume"
+      title="Volume"
+      typed
+      warning="Permanently deletes the volume and its data."
+      use={volumeUse}
+      removal={(v) => !usersOf(v) && { volume: v.name }}
+      columns={targets.length ? [["Last backup", (row) => <LastBackup jobs={jobs} volume={row} />]] : []}
+    />
+  );
+}
 
 function imageUse({ damaged, containers, kept }) {
   if (damaged) return <State is="damaged" />;

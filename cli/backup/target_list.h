@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * target_list - the cluster's backup targets and their jobs, as commands fetch and show them.
+ */
+#ifndef WHERRY_CLI_BACKUP_TARGET_LIST_H
+#define WHERRY_CLI_BACKUP_TARGET_LIST_H
+
+#include "cluster/api/api_offsite.h"
+
+struct cli;
+
+/* Fetch the targets and jobs. ERR_UNSUPPORTED from a node that is older than off-site backups. */
+int target_list_fetch(struct cli *cli, struct offsite_list_reply *ret, struct err *err);
+
+/* As target_list_fetch(), but keep only the target @name unless that is NULL. ERR_NOTFOUND if none
+ * is left. */
+int target_list_require(struct cli *cli, const char *name, struct offsite_list_reply *ret,
+                        struct err *err);
+
+/* "24 hourly, 7 daily, 4 weekly, 6 monthly", without zeros. A new string. */
+char *target_list_retention(const struct offsite_retention *keep);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * target_set - what `backup target set` and `backup target key` hand to the user.
+ */
+#ifndef WHERRY_CLI_BACKUP_TARGET_SET_H
+#define WHERRY_CLI_BACKUP_TARGET_SET_H
+
+#include "cluster/api/api_offsite.h"
+
+/* For --json. */
+struct target_set_result {
+    struct offsite_set_reply target;
+    char *recovery_key; /* "" if it is in a file, or only settings were changed */
+} RECORD(target_set_result);
+
+/* Write @key durably to a new file that only its owner can read. A file that has this key already
+ * is fine; any other is never overwritten. */
+int target_key_write(const char *path, const char *key, struct err *err);
+
+#endif

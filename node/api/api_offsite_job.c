@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* API methods about the jobs of off-site backups, and the snapshots that they have saved. */
+#include "base/base.h"
+#include "base/digest.h"
+#include "base/list.h"
+#include "base/reason.h"
+#include "node/api/api.h"
+#include "node/api/daemon_parts.h"
+#include "node/call/elsewhere.h"
+#include "node/common/daemon.h"
+#include "node/member/daemon_parts.h"
+#include "node/member/propose.h"
+#include "node/offsite/offsite.h"
+#include "node/offsite/offsite_repository.h"
+#include "node/status/offsite_report.h"
+#include "store/offsite_items.h"
+
+enum {
+    READERS_MAX = 4, /* each is a restic process */
+};
+
+static int find_target(struct store *store, const char *name, struct offsite_target *ret,
+                       struct err *err)
+{
+    name = *str_or_empty(name) ? name : OFFSITE_DEFAULT_NAME;
+    if (store_find(store, TABLE_OFFSITE_TARGET, name, ret) == 0)
+        return 0;
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TARGET, name,
+                          "no such backup target: %.64s (see 'wherry backup target ls')", name);
+}
+
+/* True when the user's @name means @item, which may be one node's part of a volume, "NAME@NODE". */
+static bool is_named(const char *name, const char *item, const char *stack)
+{
+    return str_equal(name, item) || (*name && str_equal(name, stack)) ||
+           (str_starts(item, name) && item[strlen(name)] == '@');
+}
+
+void api_offsite_list(struct api_call *c, const void *request)
+{
+    cleanup_of(offsite_list_reply) struct offsite_list_reply reply = {0};
+    (void)request;
+    offsite_report(c->daemon->store, &c->caller, daemon_now_ms(c->daemon), &reply);
+    api_reply(c, &reply);
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+struct requesting {
+    struct api_call *call;
+    struct offsite_item *items;
+    size_t items_n;
+    struct offsite_run_reply reply;
+};
+
+static void requesting_end(struct requesting *q, const struct err *err)
+{
+    if (err->code != 0)
+        api_fail(q->call, err);
+    else
+        api_reply(q->call, &q->reply);
+    record_free_list(&offsite_item_type, q->items, q->items_n);
+    record_release(&offsite_run_reply_type, &q->reply);
+    free(q);
+}
+
+static void add_job(struct offsite_run_reply *reply, enum offsite_kind kind, const char *item)
+{
+    item = str_or_empty(item);
+    for (size_t i = 0; i < reply->jobs_n; i++)
+        if (reply->jobs[i].kind == kind && str_equal(reply->jobs[i].item, item))
+            return;
+    LIST_ADD(reply->jobs) = (struct offsite_job_key){.kind = kind, .item = str_copy(item)};
+}
+
+/* "backup: false" yields only to the item's own name. */
+static void add_item(struct requesting *q, const struct offsite_item *item, bool by_own_name)
+{
+    if (str_equal(item->schedule, OFFSITE_OFF) && !by_own_name)
+        LIST_ADD(q->reply.skipped) = str_printf("%s has 'backup: false'", item->item);
+    else if (item->node_id == 0 && !*str_or_empty(item->lost_node))
+        LIST_ADD(q->reply.skipped) = str_printf("%s has no data yet", item->item);
+    else
+        add_job(&q->reply, item->kind, item->item);
+}
+
+static bool is_data_of(const struct caller *caller, const struct offsite_item *item)
+{
+    return (item->kind == OFFSITE_VOLUME || item->kind == OFFSITE_FILE) &&
+           caller_sees(caller, str_or_empty(item->stack));
+}
+
+/* A stack's services, secrets and images are in the state. */
+static int add_named(struct requesting *q, const char *name, struct err *err)
+{
+    const struct caller *caller = &q->call->caller;
+    cleanup_of(stack) struct stack stack = {0};
+    bool sees_state = caller_sees(caller, "");
+    bool found = (sees_state && str_equal(name, OFFSITE_STATE_NAME)) ||
+                 (caller_sees(caller, name) &&
+                  store_find(q->call->daemon->store, TABLE_STACK, name, &stack) == 0);
+    if (found && sees_state)
+        add_job(&q->reply, OFFSITE_STATE, "");
+    for (size_t i = 0; i < q->items_n; i++) {
+        const struct offsite_item *item = &q->items[i];
+        if (!is_data_of(caller, item) || !is_named(name, item->item, item->stack))
+            continue;
+        add_item(q, item, !str_equal(name, item->stack));
+        found = true;
+    }
+    if (found)
+        return 0;
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, name,
+                          "no stack or volume named '%.100s' is backed up (see 'wherry backup ls')",
+                          name);
+}
+
+static int choose_jobs(struct requesting *q, const struct offsite_run_request *r, struct err *err)
+{
+    if (r->action != OFFSITE_ACTION_BACKUP && r->names_n > 0)
+        return err_set(err, ERR_INVALID, "only a backup can be limited to stacks or volumes");
+    if (r->action != OFFSITE_ACTION_BACKUP) {
+        add_job(&q->reply, r->action == OFFSITE_ACTION_PRUNE ? OFFSITE_PRUNE : OFFSITE_DRILL, "");
+        return 0;
+    }
+    offsite_items_list(q->call->daemon->store, &q->items, &q->items_n);
+    for (size_t i = 0; i < r->names_n; i++)
+        if (add_named(q, str_or_empty(r->names[i]), err) < 0)
+            return err->code;
+    if (r->names_n > 0)
+        return 0;
+    if (caller_sees(&q->call->caller, ""))
+        add_job(&q->reply, OFFSITE_STATE, "");
+    for (size_t i = 0; i < q->items_n; i++)
+        if (is_data_of(&q->call->caller, &q->items[i]))
+            add_item(q, &q->items[i], false);
+    return 0;
+}
+
+static void on_requested(void *arg, const struct change_result *result)
+{
+    struct requesting *q = arg;
+    q->reply.index = result->index;
+    requesting_end(q, &result->err);
+}
+
+void api_offsite_request(struct api_call *c, const void *request)
+{
+    const struct offsite_run_request *r = request;
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    struct requesting *q = mem_alloc(1, sizeof(*q));
+    struct err err = {0};
+    q->call = c;
+    if (find_target(c->daemon->store, r->target, &target, &err) < 0 ||
+        choose_jobs(q, r, &err) < 0 || q->reply.jobs_n == 0) {
+        requesting_end(q, &err);
+        return;
+    }
+    struct change_offsite_request change = {.target = target.name,
+                                            .jobs = q->reply.jobs,
+                                            .jobs_n = q->reply.jobs_n,
+                                            .read_all = r->read_all};
+    propose_request(c->daemon->member->propose, &c->caller, CHANGE_OFFSITE_REQUEST, &change,
+                    c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
+                    on_requested, q);
+}
+
+/* --- progress --------------------------------------------------------------------------------- */
+
+void api_offsite_progress(struct api_call *c, const void *request)
+{
+    const struct offsite_progress_request *r = request;
+    cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
+    cleanup_of(offsite_progress_reply) struct offsite_progress_reply reply = {0};
+    if (call_elsewhere(c, r->node, r, 0))
+        return;
+    offsite_report(c->daemon->store, &c->caller, daemon_now_ms(c->daemon), &report);
+    for (size_t i = 0; i < report.jobs_n; i++) {
+        const struct offsite_job_info *job = &report.jobs[i];
+        const char *item =
+            job->kind == OFFSITE_VOLUME || job->kind == OFFSITE_FILE ? job->name : "";
+        struct offsite_progress progress;
+        if (offsite_progress_get(c->daemon, job->target, job->kind, item, &progress))
+            LIST_ADD(reply.steps) = (struct offsite_step){.target = str_copy(job->target),
+                                                          .job = {job->kind, str_copy(item)},
+                                                          .step = str_copy(progress.step),
+                                                          .done_bytes = progress.done_bytes,
+                                                          .total_bytes = progress.total_bytes};
+    }
+    api_reply(c, &reply);
+}
+
+/* --- snapshots -------------------------------------------------------------------------------- */
+
+struct listing {
+    struct api_call *call;
+    struct offsite_repository *repository;
+    char *name;
+    struct restic_snapshot *snapshots;
+    size_t snapshots_n;
+    struct err err;
+};
+
+static void work_list(void *arg)
+{
+    struct listing *l = arg;
+    restic_snapshots(&l->repository->restic, NULL, &l->snapshots, &l->snapshots_n, &l->err);
+}
+
+/* The item whose snapshots have @path, as a new string; NULL for an image. */
+static char *item_of(const char *path)
+{
+    cleanup_buf struct buf item = BUF_INIT;
+    const char *slash = strchr(path + 1, '/');
+    if (!slash)
+        return str_copy(OFFSITE_STATE_NAME);
+    if (str_starts(path, "/images/"))
+        return NULL;
+    for (const char *c = slash + 1; *c; c++) {
+        unsigned char escaped = 0;
+        if (*c == '%' && c[1] && hex_decode((char[]){c[1], c[2], '\0'}, &escaped, 1)) {
+            buf_putc(&item, (char)escaped);
+            c += 2;
+        } else {
+            buf_putc(&item, *c);
+        }
+    }
+    return buf_take(&item);
+}
+
+static void add_snapshot(const struct listing *l, const struct offsite_target *target,
+                         const struct restic_snapshot *s, struct offsite_snapshots_reply *reply)
+{
+    const char *stack = restic_snapshot_tag(s, "stack");
+    cleanup_free char *item = item_of(s->path);
+    if (!item || !is_named(l->name, item, stack) || !caller_sees(&l->call->caller, stack) ||
+        !offsite_snapshot_counts(target, l->repository->cluster, s->id, s->cluster, s->time_ms))
+        return;
+    LIST_ADD(reply->snapshots) =
+        (struct offsite_snapshot_info){.target = str_copy(target->name),
+                                       .id = str_copy(s->id),
+                                       .name = steal(&item),
+                                       .stack = str_copy(stack),
+                                       .node = str_copy(restic_snapshot_tag(s, "node")),
+                                       .at_ms = s->time_ms,
+                                       .method = str_copy(restic_snapshot_tag(s, "method")),
+                                       .bytes = strtoll(restic_snapshot_tag(s, "bytes"), NULL, 10)};
+}
+
+static void done_list(void *arg)
+{
+    struct listing *l = arg;
+    struct daemon *d = l->call->daemon;
+    cleanup_of(offsite_snapshots_reply) struct offsite_snapshots_reply reply = {0};
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    d->verbs->snapshot_readers--;
+    /* A run may have been rejected meanwhile, so the row is read again. */
+    if (l->err.code == 0 && !d->stopping)
+        find_target(d->store, l->repository->target.name, &target, &l->err);
+    for (size_t i = l->snapshots_n; i > 0 && target.id != 0; i--)
+        add_snapshot(l, &target, &l->snapshots[i - 1], &reply);
+    if (d->stopping)
+        api_fail_with(l->call, ERR_UNAVAILABLE, "this node is shutting down");
+    else if (l->err.code != 0)
+        api_fail(l->call, &l->err);
+    else
+        api_reply(l->call, &reply);
+    record_free_list(&restic_snapshot_type, l->snapshots, l->snapshots_n);
+    offsite_repository_free(l->repository);
+    free(l->name);
+    free(l);
+}
+
+void api_offsite_snapshots(struct api_call *c, const void *request)
+{
+    const struct offsite_snapshots_request *r = request;
+    cleanup_of(offsite_target) struct offsite_target target = {0};
+    struct daemon *d = c->daemon;
+    struct listing l = {.call = c};
+    if (d->verbs->snapshot_readers == READERS_MAX) {
+        api_fail_with(c, ERR_BUSY, "too many requests are reading backup targets; try again");
+        return;
+    }
+    if (find_target(d->store, r->target, &target, &l.err) < 0 ||
+        offsite_repository_open(d, &target, 0, &l.repository, &l.err) < 0) {
+        api_fail(c, &l.err);
+        return;
+    }
+    l.name = str_copy(str_or_empty(r->name));
+    d->verbs->snapshot_readers++;
+    offsite_jobs_run(d, work_list, done_list, mem_copy(&l, sizeof(l)));
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * offsite_rights - which backup jobs a deployer may request. Pure functions; loop thread.
+ */
+#ifndef WHERRY_NODE_AUTH_OFFSITE_RIGHTS_H
+#define WHERRY_NODE_AUTH_OFFSITE_RIGHTS_H
+
+#include "node/auth/rights.h"
+
+/* ERR_DENIED for a prune or a drill, and for a backup of what is not in the token's stacks. */
+int offsite_rights_check(struct store *store, const struct caller *caller,
+                         const struct change_offsite_request *change, struct err *err);
+
+#endif

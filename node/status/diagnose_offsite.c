@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/diagnose_offsite.h"
+
+#include "base/base.h"
+#include "base/list.h"
+#include "base/reason.h"
+#include "node/status/diagnose.h"
+#include "node/status/offsite_report.h"
+
+enum {
+    NAMES_MAX = 3,
+    MINUTE_MS = 60 * 1000,
+    HOUR_MS = 60 * MINUTE_MS,
+    DAY_MS = 24 * HOUR_MS,
+};
+
+struct subject {
+    const struct offsite_target_info *target;
+    const struct offsite_job_info **jobs; /* its own that no finding covers yet; others are NULL */
+    size_t jobs_n;
+    int64_t now_ms;
+    struct health_reply *to;
+};
+
+/* The jobs of one finding. */
+struct group {
+    size_t n;
+    struct buf names;
+    int64_t oldest_ms; /* of their last good runs; 0: one has none */
+};
+
+static void group_release(struct group *g)
+{
+    buf_release(&g->names);
+}
+#define cleanup_group __attribute__((cleanup(group_release)))
+
+static void group_add(struct group *g, const struct offsite_job_info *job)
+{
+    if (g->n < NAMES_MAX)
+        buf_printf(&g->names, "%s%s", g->n > 0 ? ", " : "", job->name);
+    if (g->n == 0 || job->at_ms < g->oldest_ms)
+        g->oldest_ms = job->at_ms;
+    g->n++;
+}
+
+static const char *group_names(struct group *g)
+{
+    if (g->n > NAMES_MAX)
+        buf_printf(&g->names, " and %zu more", g->n - NAMES_MAX);
+    return g->names.data;
+}
+
+static char *last_good(const struct subject *s, int64_t at_ms)
+{
+    int64_t age_ms = s->now_ms > at_ms ? s->now_ms - at_ms : 0;
+    if (at_ms == 0)
+        return str_copy("last good run: never");
+    if (age_ms >= 2 * (int64_t)DAY_MS)
+        return str_printf("last good run: %" PRId64 "d ago", age_ms / DAY_MS);
+    if (age_ms >= HOUR_MS)
+        return str_printf("last good run: %" PRId64 "h ago", age_ms / HOUR_MS);
+    return str_printf("last good run: %" PRId64 "m ago", age_ms / MINUTE_MS);
+}
+
+/* Notifiers that are limited to stacks go by this. */
+static void set_stack(const struct subject *s, const struct offsite_job_info *job)
+{
+    struct health_finding *last = &s->to->findings[s->to->findings_n - 1];
+    if (!last->stack && str_equal(last->about, job->name)) /* else the list was full */
+        last->stack = str_copy(job->stack);
+}
+
+/* --- failures --------------------------------------------------------------------------------- */
+
+/* What to do about a failure that is not the item's own; NULL for any other. */
+static const char *advice_for_target(const struct offsite_job_info *job)
+{
+    static const struct {
+        int reason;
+        const char *advice;
+    } causes[] = {
+        {REASON_TARGET_UNREACHABLE, "check the server and the network; the jobs are retried"},
+        {REASON_TIMEOUT, "check the server and the network; the jobs are retried"},
+        {REASON_TARGET_DENIED, "give it new credentials with 'wherry backup target set'"},
+        {REASON_TARGET_FULL, "free space there, or lower its --keep options and run 'wherry "
+                             "backup prune'"},
+        {REASON_TARGET_LOCKED, "end the other program that uses it; stale locks are cleared"},
+        {REASON_NO_REPOSITORY, "bring the repository back, or start a new one with 'wherry backup "
+                               "target set --replace'"},
+        {REASON_WRONG_RECOVERY_KEY, "run 'wherry backup target set --key-file KEY'"},
+        {REASON_RESTIC_MISSING, "install the package on that node"},
+    };
+    for (size_t i = 0; job && job->state == BACKUP_FAILED && i < ARRAY_SIZE(causes); i++)
+        if (reason_parse(job->reason) == causes[i].reason)
+            return causes[i].advice;
+    return NULL;
+}
+
+static void judge_target_failure(struct subject *s)
+{
+    cleanup_group struct group g = {0};
+    const struct offsite_job_info *latest = NULL;
+    for (size_t i = 0; i < s->jobs_n; i++) {
+        const struct offsite_job_info *job = s->jobs[i];
+        if (!advice_for_target(job))
+            continue;
+        if (!latest || job->run_index > latest->run_index)
+            latest = job;
+        group_add(&g, job);
+        s->jobs[i] = NULL;
+    }
+    if (!latest)
+        return;
+    cleanup_free char *good = last_good(s, s->target->summary.oldest_ms);
+    diagnose_add(s->to, REASON_OFFSITE_BACKUP_FAILED, FINDING_WARNING, "backup", s->target->name,
+                 advice_for_target(latest), "this backup target fails for %s (%s); on %s: %s",
+                 group_names(&g), good, str_or_empty(latest->node), latest->error);
+}
+
+static void judge_failure(const struct subject *s, const struct offsite_job_info *job)
+{
+    const char *target = s->target->name;
+    cleanup_free char *good = last_good(s, job->at_ms);
+    if (job->kind == OFFSITE_DRILL || job->kind == OFFSITE_PRUNE) {
+        bool is_drill = job->kind == OFFSITE_DRILL;
+        diagnose_add(s->to, is_drill ? REASON_DRILL_FAILED : REASON_PRUNE_FAILED, FINDING_WARNING,
+                     "backup", target,
+                     is_drill ? "fix that, and run 'wherry backup verify'"
+                              : "fix that, and run 'wherry backup prune'",
+                     "the %s of this backup target failed (%s): %s",
+                     is_drill ? "restore drill" : "prune", good, job->error);
+        return;
+    }
+    bool is_dump = reason_parse(job->reason) == REASON_DUMP_FAILED;
+    cleanup_free char *advice =
+        str_printf("%s, and run 'wherry backup now %s'",
+                   is_dump ? "fix the service or its x-wherry.backup.dump" : "fix that", job->name);
+    diagnose_add(s->to, is_dump ? REASON_DUMP_FAILED : REASON_OFFSITE_BACKUP_FAILED,
+                 FINDING_WARNING, "backup", job->name, advice, "its backup to %s failed (%s): %s",
+                 target, good, job->error);
+    set_stack(s, job);
+}
+
+/* --- delays ----------------------------------------------------------------------------------- */
+
+static bool is_overdue_backup(const struct offsite_job_info *job)
+{
+    return job && job->state == BACKUP_OVERDUE && job->kind != OFFSITE_DRILL;
+}
+
+static const char *advice_for_delay(const struct offsite_job_info *job)
+{
+    if (*str_or_empty(job->blocked))
+        return "bring that node back, or restore its volumes with 'wherry volume restore'";
+    if (job->running)
+        return "it is running, but slowly: check the connection and the target's --limit";
+    return "run 'wherry backup now', and see that node's log if it does not start";
+}
+
+/* With @first, all later ones of the same node. */
+static void judge_overdue(struct subject *s, size_t first)
+{
+    cleanup_group struct group g = {0};
+    const struct offsite_job_info *job = s->jobs[first];
+    for (size_t i = first; i < s->jobs_n; i++) {
+        if (!is_overdue_backup(s->jobs[i]) || !str_equal(s->jobs[i]->node, job->node))
+            continue;
+        group_add(&g, s->jobs[i]);
+        s->jobs[i] = NULL;
+    }
+    cleanup_free char *good = last_good(s, g.oldest_ms);
+    diagnose_add(s->to, REASON_OFFSITE_BACKUP_OVERDUE, FINDING_WARNING, "backup", job->node,
+                 advice_for_delay(job), "the backup of %s to %s is overdue (%s)%s%s",
+                 group_names(&g), s->target->name, good, *str_or_empty(job->blocked) ? ": " : "",
+                 str_or_empty(job->blocked));
+}
+
+static void judge_overdue_drill(const struct subject *s, const struct offsite_job_info *job)
+{
+    cleanup_free char *good = last_good(s, job->at_ms);
+    diagnose_add(s->to, REASON_DRILL_FAILED, FINDING_WARNING, "backup", s->target->name,
+                 "run 'wherry backup verify'",
+                 "the weekly restore drill of this backup target is overdue (%s)", good);
+}
+
+/* --- a target --------------------------------------------------------------------------------- */
+
+static void judge_live_database(const struct subject *s, const struct offsite_job_info *job)
+{
+    cleanup_free char *again = str_printf("run 'wherry backup now %s'", job->name);
+    diagnose_add(s->to, REASON_BACKUP_INCONSISTENT, FINDING_WARNING, "backup", job->name,
+                 *str_or_empty(job->live_advice) ? job->live_advice : again,
+                 "its %s database was backed up from live files, which may not restore",
+                 job->live_database);
+    set_stack(s, job);
+}
+
+static void judge_job(struct subject *s, size_t at)
+{
+    const struct offsite_job_info *job = s->jobs[at];
+    bool is_damage = s->target->damaged && reason_parse(job->reason) == REASON_BACKUP_DAMAGED;
+    if (job->state == BACKUP_FAILED && !is_damage)
+        judge_failure(s, job);
+    else if (is_overdue_backup(job))
+        judge_overdue(s, at);
+    else if (job->state == BACKUP_OVERDUE)
+        judge_overdue_drill(s, job);
+}
+
+static void judge_target(struct subject *s)
+{
+    const char *name = s->target->name;
+    if (!s->target->has_credentials) {
+        cleanup_free char *advice = str_printf(
+            "run 'wherry backup target set --name %s --key-file KEY URL' with its credentials",
+            name);
+        diagnose_add(s->to, REASON_OFFSITE_BACKUP_FAILED, FINDING_WARNING, "backup", name, advice,
+                     "this backup target lost its credentials in a restore, so it gets no backups");
+        return;
+    }
+    if (s->target->damaged)
+        diagnose_add(s->to, REASON_BACKUP_DAMAGED, FINDING_WARNING, "backup", name,
+                     "check its storage; 'wherry backup prune' repairs it, and all data is then "
+                     "saved again",
+                     "this backup target has damaged data, so some backups may not restore");
+    for (size_t i = 0; i < s->jobs_n; i++)
+        if (s->jobs[i] && *str_or_empty(s->jobs[i]->live_database))
+            judge_live_database(s, s->jobs[i]);
+    judge_target_failure(s);
+    for (size_t i = 0; i < s->jobs_n; i++)
+        if (s->jobs[i])
+            judge_job(s, i);
+}
+
+void diagnose_offsite_report(const struct offsite_list_reply *report, int64_t now_ms,
+                             struct health_reply *to)
+{
+    for (size_t t = 0; t < report->targets_n; t++) {
+        const struct offsite_target_info *target = &report->targets[t];
+        cleanup_free const struct offsite_job_info **jobs =
+            mem_alloc(report->jobs_n, sizeof(const struct offsite_job_info *));
+        for (size_t i = 0; i < report->jobs_n; i++)
+            if (str_equal(report->jobs[i].target, target->name))
+                jobs[i] = &report->jobs[i];
+        judge_target(&(struct subject){
+            .target = target, .jobs = jobs, .jobs_n = report->jobs_n, .now_ms = now_ms, .to = to});
+        record_copy(&offsite_summary_type, &target->summary, &LIST_ADD(to->backups));
+    }
+}
+
+void diagnose_offsite(struct store *store, const struct caller *caller, int64_t now_ms,
+                      struct health_reply *to)
+{
+    cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
+    offsite_report(store, caller, now_ms, &report);
+    diagnose_offsite_report(&report, now_ms, to);
+}

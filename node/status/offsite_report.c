@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/offsite_report.h"
+
+#include "base/base.h"
+#include "base/list.h"
+#include "node/auth/rights.h"
+#include "store/offsite_advice.h"
+
+enum {
+    HOUR_MS = 3600 * 1000,
+    DAY_MS = 24 * HOUR_MS,
+    /* A backup is overdue when it is late by its own interval, within these bounds. */
+    GRACE_MIN_MS = 10 * 60 * 1000,
+    GRACE_MAX_MS = 3 * HOUR_MS,
+    FIRST_UPLOAD_MS = 2 * DAY_MS, /* that the first backups may take, while they are at work */
+    DRILL_MS = 7 * DAY_MS,
+};
+
+struct reporting {
+    struct store *store;
+    int64_t now_ms;
+    const struct offsite_target *target;
+    int64_t coordinator;
+    int64_t active_ms; /* when a job of the target was last at work */
+};
+
+static bool is_backup(enum offsite_kind kind)
+{
+    return kind != OFFSITE_PRUNE && kind != OFFSITE_DRILL;
+}
+
+static void copy_runs(const struct offsite_job *job, struct offsite_job_info *info)
+{
+    const struct offsite_run *good = &job->good;
+    info->requested = offsite_job_is_requested(job);
+    info->run_index = good->index > job->failed.index ? good->index : job->failed.index;
+    info->at_ms = good->started_ms;
+    info->snapshot = str_copy(good->snapshot);
+    info->method = good->method;
+    info->files = good->files;
+    info->bytes = good->bytes;
+    info->added_bytes = good->added_bytes;
+    info->note = str_copy(good->note);
+    info->error = str_copy(job->failed.error);
+    info->reason = str_copy(job->failed.reason);
+    info->failures = job->failures;
+}
+
+static void find_node(const struct reporting *r, const struct offsite_item *item,
+                      const struct offsite_job *job, struct offsite_job_info *info)
+{
+    cleanup_of(node) struct node node = {0};
+    bool has_home = item->kind == OFFSITE_VOLUME || item->kind == OFFSITE_FILE;
+    if (job->running.index != 0)
+        store_get(r->store, TABLE_NODE, job->running.node_id, &node);
+    if (node.id == 0 || node.status != NODE_UP) {
+        record_release(&node_type, &node);
+        store_get(r->store, TABLE_NODE, has_home ? item->node_id : r->coordinator, &node);
+    }
+    if (node.id != 0 || *str_or_empty(item->lost_node))
+        info->node = str_copy(node.id ? node.name : item->lost_node);
+    if (*str_or_empty(item->lost_node))
+        info->blocked = str_printf("its node %s is no longer in the cluster", item->lost_node);
+    else if (node.id != 0 && node.status != NODE_UP)
+        info->blocked = str_printf("its node %s is down", node.name);
+}
+
+/* A volume has no time of creation, but it is no newer than its stack's last deploy. */
+static int64_t known_since_ms(const struct reporting *r, const struct offsite_item *item)
+{
+    int64_t since_ms = r->target->created_ms;
+    for (size_t i = 0; i < item->writers_n; i++) {
+        cleanup_of(service) struct service writer = {0};
+        store_find(r->store, TABLE_SERVICE, item->writers[i], &writer);
+        since_ms = writer.updated_ms > since_ms ? writer.updated_ms : since_ms;
+    }
+    return since_ms;
+}
+
+static bool is_first_overdue(const struct reporting *r, const struct offsite_item *item)
+{
+    int64_t waited_ms = r->now_ms - known_since_ms(r, item);
+    return waited_ms > (r->now_ms - r->active_ms < HOUR_MS ? FIRST_UPLOAD_MS : HOUR_MS);
+}
+
+static bool is_overdue(const struct reporting *r, const struct offsite_item *item,
+                       const struct offsite_job_info *info)
+{
+    if (str_equal(info->schedule, OFFSITE_OFF) || item->kind == OFFSITE_PRUNE)
+        return false;
+    if (item->kind == OFFSITE_DRILL)
+        return r->now_ms - (info->at_ms ? info->at_ms : r->target->created_ms) > DRILL_MS + DAY_MS;
+    if (info->at_ms == 0)
+        return info->blocked || is_first_overdue(r, item);
+    int64_t grace_ms = info->due_ms - info->at_ms;
+    grace_ms = grace_ms < GRACE_MIN_MS ? GRACE_MIN_MS : grace_ms;
+    grace_ms = grace_ms > GRACE_MAX_MS ? GRACE_MAX_MS : grace_ms;
+    return info->due_ms != 0 && r->now_ms - info->due_ms > grace_ms;
+}
+
+static enum offsite_job_state state_of(const struct reporting *r, const struct offsite_item *item,
+                                       const struct offsite_job *job,
+                                       const struct offsite_job_info *info)
+{
+    bool has_run = job->good.index != 0;
+    if (str_equal(item->schedule, OFFSITE_OFF) && !info->running)
+        return BACKUP_OFF;
+    if (job->failures > 0)
+        return BACKUP_FAILED;
+    if (!info->node && !has_run)
+        return BACKUP_EMPTY;
+    if (info->node && is_overdue(r, item, info))
+        return BACKUP_OVERDUE;
+    if (info->running)
+        return BACKUP_RUNNING;
+    if (has_run)
+        return is_backup(item->kind) && !*str_or_empty(info->snapshot) ? BACKUP_EMPTY : BACKUP_OK;
+    return str_equal(info->schedule, OFFSITE_OFF) ? BACKUP_OFF : BACKUP_PENDING;
+}
+
+static struct offsite_job_info describe(const struct reporting *r, const struct offsite_item *item)
+{
+    const struct offsite_target *target = r->target;
+    cleanup_of(offsite_job) struct offsite_job job = {0};
+    offsite_job_find(r->store, target->name, item->kind, item->item, &job);
+    struct offsite_job_info info = {
+        .target = str_copy(target->name),
+        .kind = item->kind,
+        .name = str_copy(*str_or_empty(item->item) ? item->item : offsite_kind_names[item->kind]),
+        .storage = str_copy(item->storage),
+        .stack = str_copy(item->stack),
+        .schedule =
+            str_copy(*str_or_empty(item->schedule) ? item->schedule : target->settings.schedule)};
+    copy_runs(&job, &info);
+    find_node(r, item, &job, &info);
+    int64_t due_ms = is_backup(item->kind) ? offsite_due_ms(target, item, info.at_ms) : 0;
+    info.due_ms = due_ms == INT64_MAX ? 0 : due_ms;
+    info.running = job.running.index != 0 && !info.blocked;
+    info.state = state_of(r, item, &job, &info);
+    if (info.state != BACKUP_OFF && info.method == OFFSITE_LIVE && *str_or_empty(item->database) &&
+        item->writers_n > 0) {
+        info.live_database = str_copy(item->database);
+        if (!item->stop && !*str_or_empty(item->dump_service))
+            info.live_advice = offsite_advice(r->store, item);
+    }
+    return info;
+}
+
+static void summarize(const struct offsite_job_info *job, struct offsite_summary *summary)
+{
+    summary->failed += job->state == BACKUP_FAILED;
+    summary->overdue += job->state == BACKUP_OVERDUE;
+    if (job->kind == OFFSITE_DRILL)
+        summary->drill_ms = job->at_ms;
+    if (!is_backup(job->kind) || job->state == BACKUP_EMPTY || job->state == BACKUP_OFF)
+        return;
+    summary->items++;
+    summary->missing += job->at_ms == 0;
+    summary->bytes += job->bytes;
+    if (job->at_ms > summary->newest_ms)
+        summary->newest_ms = job->at_ms;
+    if (job->at_ms != 0 && (summary->oldest_ms == 0 || job->at_ms < summary->oldest_ms))
+        summary->oldest_ms = job->at_ms;
+}
+
+static void note_activity(void *arg, const void *row)
+{
+    struct reporting *r = arg;
+    const struct offsite_job *job = row;
+    int64_t active_ms = job->running.index != 0 ? r->now_ms : job->good.ended_ms;
+    if (str_equal(job->target, r->target->name) && active_ms > r->active_ms)
+        r->active_ms = active_ms;
+}
+
+static void report_target(struct reporting *r, const struct caller *caller,
+                          const struct offsite_item *items, size_t n,
+                          struct offsite_list_reply *reply)
+{
+    const struct offsite_target *t = r->target;
+    bool is_admin = caller->trusted || caller->token.role == TOKEN_ADMIN;
+    struct offsite_target_info info = {.name = str_copy(t->name),
+                                       .url = str_copy(is_admin ? t->url : ""),
+                                       .has_credentials = t->access.data.len > 0,
+                                       .damaged = t->damaged,
+                                       .created_ms = t->created_ms,
+                                       .summary = {.target = str_copy(t->name)}};
+    record_copy(&offsite_settings_type, &t->settings, &info.settings);
+    store_each(r->store, TABLE_OFFSITE_JOB, note_activity, r);
+    for (size_t i = 0; i < n; i++) {
+        if (items[i].kind == OFFSITE_IMAGE || !caller_sees(caller, str_or_empty(items[i].stack)))
+            continue;
+        struct offsite_job_info job = describe(r, &items[i]);
+        summarize(&job, &info.summary);
+        LIST_ADD(reply->jobs) = job;
+    }
+    LIST_ADD(reply->targets) = info;
+}
+
+void offsite_report(struct store *store, const struct caller *caller, int64_t now_ms,
+                    struct offsite_list_reply *ret)
+{
+    struct offsite_target *targets;
+    struct offsite_item *items;
+    size_t targets_n, items_n;
+    *ret = (struct offsite_list_reply){0};
+    store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &targets, &targets_n);
+    if (targets_n == 0)
+        return;
+    int64_t coordinator = offsite_coordinator(store);
+    offsite_items_list(store, &items, &items_n);
+    ARRAY_ADD(items, items_n) = (struct offsite_item){.kind = OFFSITE_DRILL};
+    ARRAY_ADD(items, items_n) = (struct offsite_item){.kind = OFFSITE_PRUNE};
+    for (size_t i = 0; i < targets_n; i++) {
+        struct reporting r = {
+            .store = store, .now_ms = now_ms, .target = &targets[i], .coordinator = coordinator};
+        report_target(&r, caller, items, items_n, ret);
+    }
+    record_free_list(&offsite_item_type, items, items_n);
+    record_free_list(&offsite_target_type, targets, targets_n);
+}
