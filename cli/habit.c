@@ -117,7 +117,6 @@ static const struct same {
     {"validate", "plan"},
     /* Next to the right place */
     {"backup create", "backup"},
-    {"backup restore", "restore"},
     {"cluster init", "init"},
     {"cluster join", "join"},
     {"cluster leave", "leave"},

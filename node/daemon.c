@@ -60,6 +60,8 @@
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
 #include "node/registry/replication.h"
+#include "node/restore/backup_download.h"
+#include "node/restore/restores.h"
 #include "node/session/session.h"
 #include "node/session/tunnel.h"
 #include "node/task/lease.h"
@@ -145,6 +147,7 @@ static void on_watch(void *arg, unsigned tables)
     if (!d->witness) {
         reconcile_on_change(d->task->reconcile, tables);
         copies_on_change(d->task->copies, tables);
+        restores_on_change(d, tables);
         netsync_on_change(d->task->netsync, tables);
         ingress_on_change(d->ingress, tables);
         floating_ip_on_change(d->floating, tables);
@@ -296,6 +299,7 @@ static void start_machine(struct daemon *d)
     d->task->reconcile = reconcile_new(d);
     d->task->lease = lease_new(d);
     d->task->copies = copies_new(d);
+    restores_on_change(d, 1U << TABLE_OFFSITE_RESTORE);
 }
 
 static int start_member(struct daemon *d, bool bootstrap, struct err *err)
@@ -476,6 +480,8 @@ static void stop_parts(struct daemon *d)
     atomic_store(&d->giving_up, true);
     docker_free(steal(&d->docker));
     offsite_stop(d);
+    restores_stop(d);
+    backup_downloads_stop(d);
     notify_stop(d->notify);
     updater_stop(d->updater);
     portcheck_stop(d);

@@ -8,6 +8,7 @@
 #define WHERRY_STORE_OFFSITE_RESTORES_H
 
 #include "store/offsite.h"
+#include "store/slot_data.h"
 
 /* "KIND/DESTINATION", as a new string. */
 char *offsite_restore_name(enum offsite_kind kind, const char *destination);
@@ -23,5 +24,62 @@ static inline bool offsite_restore_closes(const struct offsite_restore *row)
 {
     return offsite_restore_is_active(row) && (row->fresh || row->phase > RESTORE_FETCHING);
 }
+
+/* True when @spec mounts the destination of @row in @slot (0: in any) of a service of @stack. */
+bool offsite_restore_is_mounted(const struct offsite_restore *row, const char *stack,
+                                const char *service, int64_t slot, const struct spec *spec);
+
+/* True when nothing will happen until a user starts a service or adds a node. */
+bool offsite_restore_waits_for_user(struct store *store, const struct offsite_restore *row);
+
+/* What it is doing, for people: "downloading, 42%". The caller frees it. */
+char *offsite_restore_status(struct store *store, const struct offsite_restore *row);
+
+/* --- the node that does it -------------------------------------------------------------------- */
+
+struct restore_place {
+    int64_t node_id;    /* 0: none yet */
+    bool anywhere;      /* without a node: any node may take it on */
+    char *storage;      /* the volume's name on that node */
+    int64_t generation; /* of a slot volume */
+} RECORD(restore_place);
+
+/* Where the destination of @row is now, or where its first task was placed. */
+void offsite_restore_place(struct store *store, const struct offsite_restore *row,
+                           struct restore_place *ret);
+
+/* Get the row of the slot that has the volume @item (offsite_items.h). ERR_NOTFOUND. */
+int offsite_restore_find_slot(struct store *store, const char *item, struct slot_data *ret);
+
+/* Each node has its own volumes of a global service, whose items are "VOLUME@NODE". These return
+ * the volume's name as a new string, and the node's name or NULL. */
+char *offsite_item_volume(const char *item);
+const char *offsite_restore_node_name(const struct offsite_restore *row);
+
+/* True when @item is a slot volume. */
+bool offsite_item_is_slot(const char *item);
+
+/* --- the tasks that wait ---------------------------------------------------------------------- */
+
+/*
+ * A task waits while something that it mounts, or its image, is not there yet or is being replaced.
+ * Until a dump is loaded, the other services of its stack and of its networks wait too, or they
+ * would fill an empty database. Only what a loading service depends on may run.
+ */
+struct restore_waits;
+
+/* Read what decides that. NULL when no task has to wait. It is outdated once a restore, a service
+ * or a volume changes. */
+struct restore_waits *restore_waits_read(struct store *store);
+
+/* NULL is fine. */
+void restore_waits_free(struct restore_waits *waits);
+
+/* The restore that @task, which runs @spec, waits for; borrowed. NULL if there is none, or @waits
+ * is NULL. With @id, only that restore counts. *@ret_uses is true if the task uses what is being
+ * restored, so that even its container must not be prepared. */
+const struct offsite_restore *restore_waits_find(const struct restore_waits *waits, int64_t id,
+                                                 const struct task *task, const struct spec *spec,
+                                                 bool *ret_uses);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/plural.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_own.h"
+#include "cli/backup/restore_commands.h"
 #include "cli/cluster/backup_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -224,8 +225,10 @@ const struct command command_backup = {
     .words_max = 1,
     .json = true,
     .run = run_backup,
-    .subcommands = (const struct command *const[]){&command_backup_target, &command_backup_now,
-                                                   &command_backup_verify, &command_backup_prune,
-                                                   &backup_inspect, &command_backup_ls,
-                                                   &command_backup_schedule, NULL},
+    .subcommands =
+        (const struct command *const[]){
+            &command_backup_target, &command_backup_now, &command_backup_verify,
+            &command_backup_prune, &command_backup_files, &command_backup_get,
+            &command_backup_restore, &command_backup_restores, &command_backup_cancel,
+            &backup_inspect, &command_backup_ls, &command_backup_schedule, NULL},
 };

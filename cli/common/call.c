@@ -11,6 +11,7 @@
 #include "cli/common/target.h"
 #include "cli/text/table.h"
 #include "cluster/api/api_offsite.h"
+#include "cluster/api/api_offsite_restore.h"
 #include "cluster/api/api_task_stop.h"
 #include "cluster/rpc/client.h"
 

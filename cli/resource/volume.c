@@ -378,10 +378,11 @@ static const struct command volume_prune = {
     .name = "prune",
     .usage = "[--all] [--dry-run] [--node NAME] [--json] [-q]",
     .summary = "remove unused volumes",
-    .details = "Remove anonymous volumes whose container or service no longer exists, and old\n"
-               "copies of those that services use. With --all, also remove named volumes that\n"
-               "no container on the node and no service in the cluster mounts, including those\n"
-               "of removed stacks. Use --dry-run to see what would be removed.",
+    .details = "Remove anonymous volumes whose container or service no longer exists, old copies\n"
+               "of those that services use, and the files that a restore has replaced. With\n"
+               "--all, also remove named volumes that no container on the node and no service in\n"
+               "the cluster mounts, including those of removed stacks. Use --dry-run to see what\n"
+               "would be removed.",
     .examples = "  wherry volume prune --all --dry-run\n",
     .options =
         (const struct arg_option[]){

@@ -221,10 +221,10 @@ static int check_archive(const char *volume, const char *path, struct err *err)
                      : 0;
 }
 
-static int run_restore(struct cli *cli, const void *options, int words_n, char **words,
-                       struct err *err)
+int volume_restore_archive(struct cli *cli, const char *on_node, bool force, char **words,
+                           struct err *err)
 {
-    struct copy_options routed = *(const struct copy_options *)options;
+    struct copy_options routed = {.node = on_node, .force = force};
     cleanup_free char *node = volume_node(cli, routed.node, words[0]);
     const struct copy_options *o = &routed;
     routed.node = node;
@@ -232,7 +232,6 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
     int fd = STDIN_FILENO;
     struct volume_request create = {.node = TEXT(o->node), .volume = words[0]};
     struct empty reply;
-    (void)words_n;
     if (strcmp(words[1], "-") != 0) {
         if (check_archive(words[0], words[1], err) < 0)
             return err->code;
@@ -264,27 +263,6 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
             known.node, known.node);
     return 0;
 }
-
-const struct command command_volume_restore = {
-    .name = "restore",
-    .usage = "[--node NAME] [--force] VOLUME FILE|-",
-    .summary = "restore a volume from a tar archive",
-    .details = "Extract a tar archive (uncompressed, gzip or zstd) into a volume on a node. The\n"
-               "volume is created if it does not exist. File owners are taken from the archive.\n"
-               "Restoring into a volume that is not empty requires --force. A volume that a\n"
-               "container uses cannot be restored: stop its service first.\n\n"
-               "The archive is checked before --force deletes anything. If the volume's node is\n"
-               "permanently lost, remove it with 'wherry node rm' before you restore.",
-    .examples = "  wherry volume restore --node n2 shop_data data.tar\n",
-    .options =
-        (const struct arg_option[]){ARG_OPTION(struct copy_options, ARG_FLAG, force, 'f', "force",
-                                               NULL, "delete the volume's current contents first"),
-                                    COPY_NODE, ARG_END},
-    .options_size = sizeof(struct copy_options),
-    .words_min = 2,
-    .words_max = 2,
-    .run = run_restore,
-};
 
 /* --- move --------------------------------------------------------------------------------------
  */

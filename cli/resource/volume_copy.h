@@ -5,6 +5,8 @@
 #ifndef WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 #define WHERRY_CLI_RESOURCE_VOLUME_COPY_H
 
+#include <stdbool.h>
+
 struct cli;
 struct command;
 struct err;
@@ -13,6 +15,10 @@ struct volume_info;
 /* Ask the members that are up which is the home of @volume. The caller releases *@ret.
  * ERR_NOTFOUND. */
 int volume_find_home(struct cli *cli, char *volume, struct volume_info *ret, struct err *err);
+
+/* Extract the tar archive words[1] into the volume words[0]. @on_node may be NULL. */
+int volume_restore_archive(struct cli *cli, const char *on_node, bool force, char **words,
+                           struct err *err);
 
 extern const struct command command_volume_backup, command_volume_restore, command_volume_move,
     command_volume_snapshot, command_volume_start_empty;

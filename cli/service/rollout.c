@@ -72,8 +72,10 @@ static void weigh(const struct rollout *r, const struct task_info *t, int64_t re
                   struct evidence *e)
 {
     bool ready = legacy_task_reason(t->reason, t->message) == REASON_READY;
-    if (reason_parse(t->reason) == REASON_WAITING_FOR_DATA && !is_state(t, "running") &&
-        has_message(t) && !t->away && !str_equal(t->desired, "end")) {
+    const int waits_for = reason_parse(t->reason);
+    if ((waits_for == REASON_WAITING_FOR_DATA || waits_for == REASON_RESTORING ||
+         waits_for == REASON_HELD_FOR_BACKUP) &&
+        !is_state(t, "running") && has_message(t) && !t->away && !str_equal(t->desired, "end")) {
         e->old += t->id != 0 && t->revision != revision;
         note(&e->waiting, t); /* copying or mounting takes its time, and is no failure */
         return;

@@ -195,6 +195,18 @@ enum verb_flags {
     X("cluster.restore", restore_request, restore_reply, api_restore, VERB_ANYTIME | VERB_LOCAL)   \
     X("backup.read", backup_read_request, backup_read_reply, api_backup_read, VERB_READ)           \
     X("backup.list", backup_list_request, backup_list_reply, api_backup_list, VERB_MEMBERS)        \
+    X("offsite.restore", volume_restore_request, restore_list_reply, api_offsite_restore,          \
+      VERB_MEMBERS | VERB_FRESH)                                                                   \
+    X("offsite.restore_stack", stack_restore_request, restore_list_reply,                          \
+      api_offsite_restore_stack, VERB_MEMBERS | VERB_FRESH)                                        \
+    X("offsite.restores", empty, restore_list_reply, api_offsite_restores,                         \
+      VERB_READ | VERB_VIEWER)                                                                     \
+    X("offsite.cancel", restore_cancel_request, empty, api_offsite_cancel, VERB_FRESH)             \
+    X("offsite.files", backup_files_request, backup_files_reply, api_offsite_files,                \
+      VERB_MEMBERS | VERB_CATCH_UP)                                                                \
+    X("offsite.download", backup_files_request, backup_download_reply, api_offsite_download,       \
+      VERB_MEMBERS | VERB_CATCH_UP)                                                                \
+    X("offsite.read", backup_piece_request, backup_piece_reply, api_offsite_read, VERB_MEMBERS)    \
     X("container.list", container_request, container_list_reply, api_container_list,               \
       VERB_CONTAINER | VERB_SEE)                                                                   \
     X("container.inspect", container_request, container_text_reply, api_container_inspect,         \

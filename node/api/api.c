@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/api/api_offsite.h"
+#include "cluster/api/api_offsite_restore.h"
 #include "cluster/bus/bus.h"
 #include "cluster/rpc/server.h"
 #include "node/api/callers.h"

@@ -22,6 +22,7 @@
 #include "runtime/replica/replica_fs.h"
 #include "runtime/volume/identity.h"
 #include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
 #include "runtime/volume/volume_snapshot.h"
 #include "store/level.h"
 #include "store/options.h"
@@ -576,6 +577,13 @@ void api_volume_remove(struct api_call *c, const void *request)
 
 /* --- prune ------------------------------------------------------------------------------------ */
 
+/* It has the files that a restore replaced. */
+static bool is_replaced(const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+    return suffix && str_starts(suffix, VOLUME_REPLACED) && ends_in_number(name);
+}
+
 static bool may_prune(const struct work *w, const struct volume_state *v)
 {
     const struct known *k = find_known(w, v->name);
@@ -585,7 +593,8 @@ static bool may_prune(const struct work *w, const struct volume_state *v)
     if (slot_volume_is_name(v->name))
         return !slot_volumes_needed(w->slots, v->name) &&
                !slot_volumes_await_recovery(w->slots, v->name);
-    return is_anonymous(v->name) || (w->all && (!k || k->services_n == 0));
+    return is_anonymous(v->name) || (!k && is_replaced(v->name)) ||
+           (w->all && (!k || k->services_n == 0));
 }
 
 static void work_prune(struct work *w)

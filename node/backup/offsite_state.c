@@ -120,3 +120,66 @@ void offsite_state_sweep(const struct daemon *d)
     cleanup_free char *dir = copies_dir(d);
     file_remove_tree(dir, NULL);
 }
+
+/* --- opening ---------------------------------------------------------------------------------- */
+
+static int fetch_file(const struct restic *r, const struct restic_snapshot *snapshot,
+                      const char *name, size_t max, struct buf *out, struct err *err)
+{
+    cleanup_close int fd = memfd_create(name, MFD_CLOEXEC);
+    if (fd < 0)
+        return err_errno(err, errno, "create a file in memory");
+    int rv = restic_dump(r, snapshot, name, fd, err);
+    if (rv == ERR_NOTFOUND && err->reason != REASON_NO_REPOSITORY)
+        return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL, "it has no %s", name);
+    if (rv < 0)
+        return rv;
+    cleanup_free char *path = str_printf("/proc/self/fd/%d", fd);
+    return file_read(path, max, out, err);
+}
+
+static int parse_key(const struct buf *file, struct store *store, struct seal_key *ret,
+                     struct err *err)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    const char *text = str_or_empty(file->data), *space = strrchr(text, ' ');
+    char hex[KEY_DIGITS + 1];
+    if (str_starts(text, "wherry key ") && !str_starts(text, KEY_FORMAT))
+        return err_set(err, ERR_UNSUPPORTED, "a newer release made it; upgrade Wherry");
+    store_get(store, TABLE_CLUSTER, 1, &cluster);
+    ret->generation = cluster.keys.generation;
+    str_fill(hex, sizeof(hex), space ? space + 1 : "");
+    bool fits =
+        hex_decode(hex, ret->bytes, SEAL_KEY_BYTES) && seal_key_matches(ret, &cluster.keys.check);
+    explicit_bzero(hex, sizeof(hex));
+    return fits ? 0 : err_set(err, ERR_CORRUPT, "its " KEY_FILE " is not the key of its state");
+}
+
+int offsite_state_fetch(const struct restic *r, const struct restic_snapshot *snapshot,
+                        struct offsite_state *ret, struct err *err)
+{
+    const size_t max = (size_t)BACKUP_PREFIX_BYTES + BACKUP_HEADER_MAX + BACKUP_STATE_MAX;
+    cleanup_buf struct buf file = BUF_INIT;
+    cleanup_secret struct buf key = BUF_INIT;
+    struct offsite_state state = {.store = store_new()};
+    const void *data;
+    size_t len;
+    if (fetch_file(r, snapshot, STATE_FILE, max, &file, err) < 0 ||
+        backup_open(str_or_empty(file.data), file.len, &state.header, &data, &len, err) < 0 ||
+        store_restore(state.store, data, len, err) < 0 ||
+        fetch_file(r, snapshot, KEY_FILE, KEY_FILE_MAX, &key, err) < 0 ||
+        parse_key(&key, state.store, &state.key, err) < 0) {
+        offsite_state_release(&state);
+        return err->code;
+    }
+    *ret = state;
+    return 0;
+}
+
+void offsite_state_release(struct offsite_state *state)
+{
+    record_release(&backup_header_type, &state->header);
+    store_free(state->store);
+    seal_key_wipe(&state->key);
+    *state = (struct offsite_state){0};
+}

@@ -480,6 +480,10 @@ static int check_sender(struct store *store, const struct change *change, int64_
         (change->kind == CHANGE_OFFSITE_END &&
          ((const struct change_offsite_end *)change->body)->run.node_id != from))
         return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
+    const struct change_offsite_restore *restore = change->body;
+    if (change->kind == CHANGE_OFFSITE_RESTORE && restore->node_id != from &&
+        (restore->operation == RESTORE_OP_REPORT || restore->operation == RESTORE_OP_CLAIM))
+        return err_set(err, ERR_DENIED, "n%lld cannot report for another node", (long long)from);
     const struct change_copy *copy = change->body;
     if (change->kind == CHANGE_COPY &&
         (copy->node_id != from ||

@@ -17,6 +17,7 @@
 #include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/report.h"
+#include "node/task/restore_gate.h"
 #include "node/task/task_drain.h"
 #include "node/task/task_files.h"
 #include "node/task/volume_gate.h"
@@ -594,6 +595,8 @@ static void step_work(struct agent *a, int64_t now)
 {
     switch (a->phase) {
     case AGENT_FETCH:
+        if (restore_gate_holds_files(a))
+            break;
         if (!agent_waits_for_storage(a))
             agent_say(a, TASK_FETCHING, REASON_NONE, "");
         agent_run_fetch(a);

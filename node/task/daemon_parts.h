@@ -25,8 +25,12 @@ struct task_parts {
     /* Of node/volume, which volume_gate.h asks. NULL once it stops. */
     struct copies *copies;
     bool (*copy_is_mounted)(const struct copies *copies, const struct volume *volume);
-    struct volume_hold *holds; /* a list */
-    struct jobs *volume_jobs;  /* NULL until the first */
+    struct volume_hold *holds;           /* a list */
+    struct restore_waits *restore_waits; /* restore_gate.h's */
+    bool has_read_restores;
+    struct restores *restores;         /* of node/restore; NULL while there are none */
+    struct backup_download *downloads; /* likewise; a list */
+    struct jobs *volume_jobs;          /* NULL until the first */
 };
 
 #endif

@@ -151,19 +151,34 @@ static bool shares_kernel(const struct oci_runtime *oci)
     return str_starts(version, "crun") || str_starts(version, "runc");
 }
 
-void port_check_run(struct port_check *ports, struct runtime *rt, const char *id)
+static bool read_listeners(const char *netns, struct listener **ret, size_t *ret_n)
 {
-    if (!shares_kernel(oci_of(rt, id)))
-        return;
-    cleanup_free struct listener *listeners = NULL;
-    size_t n = 0;
     struct err err;
     cleanup_close int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-    cleanup_close int other = open(ports->netns, O_RDONLY | O_CLOEXEC);
+    cleanup_close int other = open(netns, O_RDONLY | O_CLOEXEC);
     if (own < 0 || other < 0 || setns(other, CLONE_NEWNET) < 0)
-        return;
-    int rv = listeners_read_tcp(&listeners, &n, &err);
+        return false;
+    int rv = listeners_read_tcp(ret, ret_n, &err);
     check(setns(own, CLONE_NEWNET) == 0); /* nothing else may run in there */
-    if (rv == 0)
+    return rv == 0;
+}
+
+void port_check_run(struct port_check *ports, struct runtime *rt, const char *id)
+{
+    cleanup_free struct listener *listeners = NULL;
+    size_t n = 0;
+    if (shares_kernel(oci_of(rt, id)) && read_listeners(ports->netns, &listeners, &n))
         port_check_evaluate(ports, listeners, n);
+}
+
+bool port_check_is_reachable(const char *netns)
+{
+    cleanup_free struct listener *listeners = NULL;
+    size_t n = 0;
+    if (!read_listeners(netns, &listeners, &n))
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (!is_loopback(&listeners[i].address))
+            return true;
+    return false;
 }

@@ -39,6 +39,10 @@ void port_check_free(struct port_check *ports);
  * virtual machine. Blocks briefly; any thread. */
 void port_check_run(struct port_check *ports, struct runtime *rt, const char *id);
 
+/* True when something in the namespace @netns listens on a TCP port, and not only on localhost.
+ * Blocks briefly; any thread. */
+bool port_check_is_reachable(const char *netns);
+
 /* Fill in the result from the task's TCP @listeners. Pure. */
 void port_check_evaluate(struct port_check *ports, const struct listener *listeners, size_t n);
 

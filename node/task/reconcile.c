@@ -13,6 +13,7 @@
 #include "node/task/file_watch.h"
 #include "node/task/netsync.h"
 #include "node/task/path_watch.h"
+#include "node/task/restore_gate.h"
 #include "node/task/standalone.h"
 #include "node/task/stopped_logs.h"
 #include "node/task/storage_survey.h"
@@ -428,6 +429,7 @@ void reconcile_free(struct reconcile *r)
         free(r->found[i].id);
     free(r->found);
     free(r->kept.all);
+    restore_gate_release(r->daemon);
     free(r);
 }
 
@@ -437,8 +439,8 @@ void reconcile_on_change(struct reconcile *r, unsigned tables)
     path_watch_on_change(r->paths, tables);
     if (tables & 1U << TABLE_SERVICE)
         r->kept.check_due = true;
-    if (tables & 1U << TABLE_VOLUME && r->agents)
-        reconcile_wake(r); /* for volume_gate.h */
+    if ((restore_gate_on_change(r->daemon, tables) || tables & 1U << TABLE_VOLUME) && r->agents)
+        reconcile_wake(r); /* for restore_gate.h and volume_gate.h */
     /* Slot volumes are recorded as soon as the feature level allows it. */
     if (!(tables & (1U << TABLE_TASK | 1U << TABLE_CLUSTER)))
         return;

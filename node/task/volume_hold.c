@@ -7,6 +7,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/hooks.h"
 #include "node/task/reconcile.h"
+#include "node/task/restore_gate.h"
 #include "store/held_task.h"
 #include "store/written_file.h"
 
@@ -117,17 +118,27 @@ void volume_hold_release(struct volume_hold *hold)
 
 /* --- the agent's side ------------------------------------------------------------------------- */
 
+/* What @a is held for, as a new string, or NULL. A restore holds it through the state. */
+static char *find_purpose(const struct agent *a, int *ret_reason)
+{
+    const struct volume_hold *hold = find_hold(a);
+    *ret_reason = hold ? reason_of(hold) : REASON_RESTORING;
+    return hold ? str_copy(hold->purpose) : restore_gate_purpose(a);
+}
+
 /* The signal waits until the row has the reason, so that the next daemon knows why the run ended.
  * Otherwise a restart policy of "no" would keep the service stopped. */
 static bool announce(struct agent *a)
 {
     const struct volume_hold *hold = find_hold(a);
-    if (!hold && a->state == TASK_RUNNING && reason_is_hold(a->reason))
+    int reason;
+    cleanup_free char *purpose = find_purpose(a, &reason);
+    if (!purpose && a->state == TASK_RUNNING && reason_is_hold(a->reason))
         agent_say(a, TASK_RUNNING, a->note_reason, a->note);
-    if (!hold || a->hooks || has_running(hold, true))
+    if (!purpose || a->hooks || is_one_off(a) || (hold && has_running(hold, true)))
         return false;
-    a->ailment_reason = (unsigned short)reason_of(hold);
-    snprintf(a->ailment, sizeof(a->ailment), "stopping for %s", hold->purpose);
+    a->ailment_reason = (unsigned short)reason;
+    snprintf(a->ailment, sizeof(a->ailment), "stopping for %s", purpose);
     agent_say(a, TASK_RUNNING, a->ailment_reason, a->ailment);
     return a->task.run == a->run && reason_is_hold(reason_parse(a->task.reason));
 }
@@ -154,10 +165,11 @@ bool volume_hold_on_run_ended(struct agent *a)
 
 bool volume_hold_waits(struct agent *a)
 {
-    const struct volume_hold *hold = find_hold(a);
-    if (!hold)
+    int reason;
+    cleanup_free char *purpose = find_purpose(a, &reason);
+    if (!purpose)
         return false;
-    cleanup_free char *text = str_printf("waits for %s", hold->purpose);
-    agent_say(a, TASK_WAITING, reason_of(hold), text);
+    cleanup_free char *text = str_printf("waits for %s", purpose);
+    agent_say(a, TASK_WAITING, reason, text);
     return true;
 }

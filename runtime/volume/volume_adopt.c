@@ -80,7 +80,7 @@ static int put_in_place(const char *from, const char *to)
     if (errno != ENOTEMPTY && errno != EEXIST)
         return errno;
     for (int n = 1;; n++) {
-        cleanup_free char *aside = str_printf("%s.replaced-%d", to, n);
+        cleanup_free char *aside = str_printf("%s" VOLUME_REPLACED "%d", to, n);
         if (!file_exists(aside))
             return rename(to, aside) < 0 || rename(from, to) < 0 ? errno : 0;
     }

@@ -8,6 +8,8 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_ADOPT_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_ADOPT_H
 
+#define VOLUME_REPLACED ".replaced-" /* and a number */
+
 struct err;
 struct runtime;
 

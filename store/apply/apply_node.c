@@ -9,6 +9,7 @@
 #include "base/container/device_request.h"
 #include "base/digest.h"
 #include "base/reason.h"
+#include "store/apply/apply_offsite.h"
 #include "store/apply/storage_marks.h"
 #include "store/node_labels.h"
 #include "store/replication.h"
@@ -84,6 +85,7 @@ static void take_out(struct apply *apply, const struct node *node, int64_t heir)
     delete_tasks(apply, node);
     release_volumes(apply, node, heir);
     host_paths_on_node_removed(apply, node);
+    offsite_restores_on_node_removed(apply, node);
     apply_delete(apply, TABLE_NODE, node->id);
     apply_event(apply, "node", node->name, "%s",
                 heir ? "removed: replaced by another node" : "removed");

@@ -24,4 +24,24 @@ int offsite_targets_reseal(struct apply *apply, const struct change_key_set *cha
 /* True while a restore needs @target. With @now, only if a node has begun to read from it. */
 bool offsite_restore_reads(struct apply *apply, const char *target, bool now);
 
+/* Write @row, with an event if it has ended. */
+void offsite_restore_save(struct apply *apply, struct offsite_restore *row);
+
+/* Apply a claim or a report. */
+int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
+                             struct err *err);
+
+/* Refuse to give @volume another home while it is being restored. */
+int offsite_restore_check_move(struct apply *apply, const char *volume, struct err *err);
+
+/* @volume is being removed, so its restore fails. */
+void offsite_restore_on_volume_removed(struct apply *apply, const char *volume);
+
+/* @node is being removed, and has lost its volumes. Its restores fail, unless tasks wait for them:
+ * those begin again elsewhere. */
+void offsite_restores_on_node_removed(struct apply *apply, const struct node *node);
+
+/* @stack has been deployed: the restores begin that were held for it. */
+void offsite_restores_on_deploy(struct apply *apply, const char *stack);
+
 #endif

@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Restores from off-site backups. */
+/* Restores from off-site backups: what users do with them, and what other changes do to them. */
 #include "store/apply/apply_offsite.h"
 
 #include "base/base.h"
+#include "base/reason.h"
+#include "store/apply/storage_marks.h"
+#include "store/offsite_restores.h"
+#include "store/replication.h"
+
+enum {
+    TEXT_MAX = 1024,
+    KEEP_ENDED_MS = 7 * 24 * 3600 * 1000,
+};
 
 bool offsite_restore_reads(struct apply *apply, const char *target, bool now)
 {
@@ -17,37 +26,348 @@ bool offsite_restore_reads(struct apply *apply, const char *target, bool now)
     return reads;
 }
 
-static int create(struct apply *apply, const struct offsite_restore *given, struct err *err)
+static bool find_active(struct apply *apply, enum offsite_kind kind, const char *destination,
+                        struct offsite_restore *ret)
+{
+    cleanup_free char *name = offsite_restore_name(kind, destination);
+    return store_find(apply->store, TABLE_OFFSITE_RESTORE, name, ret) == 0 &&
+           offsite_restore_is_active(ret);
+}
+
+/* Only what a user does ends a restore here. */
+static void set_error(struct offsite_restore *row, const char *error)
+{
+    free(row->error);
+    free(row->reason);
+    row->error = str_copy(error);
+    row->reason = str_copy(reason_name(REASON_CANCELED));
+}
+
+static void fail(struct apply *apply, struct offsite_restore *row, const char *error)
+{
+    set_error(row, error);
+    row->phase = RESTORE_FAILED;
+    offsite_restore_save(apply, row);
+}
+
+/* --- create ----------------------------------------------------------------------------------- */
+
+/* A relative path without empty, "." or ".." components. */
+static bool is_clean_entry(const char *entry)
+{
+    cleanup_free char *framed = str_printf("/%s/", entry);
+    return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../");
+}
+
+static int check_given(const struct offsite_restore *given, struct err *err)
+{
+    const char *texts[] = {given->destination, given->source,  given->snapshot, given->entry,
+                           given->stack,       given->service, given->note};
+    const char *entry = str_or_empty(given->entry), *snapshot = str_or_empty(given->snapshot);
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        if (strlen(str_or_empty(texts[i])) > TEXT_MAX)
+            return err_set(err, ERR_TOOBIG, "'%.60s...' is too long", texts[i]);
+    if (given->kind != OFFSITE_VOLUME && given->kind != OFFSITE_FILE &&
+        given->kind != OFFSITE_IMAGE)
+        return err_set(err, ERR_INVALID, "only volumes, files and images can be restored");
+    if (!*str_or_empty(given->destination) || !*str_or_empty(given->source) || !*snapshot ||
+        snapshot[strspn(snapshot, "0123456789abcdef")] || given->phase > RESTORE_FETCHING)
+        return err_set(err, ERR_INVALID, "a restore needs a source, a destination and a snapshot");
+    if (*entry && (given->kind != OFFSITE_VOLUME || !is_clean_entry(entry)))
+        return err_set(err, ERR_INVALID, "invalid path '%.150s': it must be inside the volume",
+                       entry);
+    if (given->kind != OFFSITE_VOLUME)
+        return 0;
+    cleanup_free char *volume = offsite_item_volume(given->destination);
+    return volume_name_check(volume + slot_volume_is_name(volume), err); /* without its '_' */
+}
+
+/* Its data is lost with its home, or it never had any. */
+static int move_home(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err)
+{
+    cleanup_of(node) struct node node = {0};
+    if (node_id != 0 && task_node_get(apply, node_id, &node, err) < 0)
+        return err->code;
+    storage_marks_leave_home(apply, volume);
+    volume->home_node_id = node_id;
+    free(steal(&volume->home_name));
+    free(steal(&volume->folder));
+    apply_put(apply, TABLE_VOLUME, volume);
+    return 0;
+}
+
+static int check_home(const struct volume *volume, const struct node *home,
+                      const struct offsite_restore *row, int64_t node_id, struct err *err)
+{
+    const char *name = home->id ? home->name : str_or_empty(volume->home_name);
+    const bool is_lost = home->id ? home->status != NODE_UP : *name != '\0';
+    if (volume_is_anywhere(volume))
+        return err_set(err, ERR_UNSUPPORTED,
+                       "volume %.100s is on a file server or in memory: use 'wherry backup get'",
+                       volume->name);
+    if (!is_lost && home->id && node_id != 0 && node_id != home->id)
+        return err_set(err, ERR_INVALID,
+                       "volume %.80s is on %.40s: restore it there, then run 'wherry volume move'",
+                       volume->name, name);
+    if (!is_lost || (node_id != 0 && !volume_is_replicated(volume) && !*str_or_empty(row->entry)))
+        return 0;
+    return err_set_reason(err, ERR_CONFLICT, REASON_VOLUME_UNAVAILABLE, volume->name,
+                          "volume %.60s is on %.40s, which is %s: %s", volume->name, name,
+                          home->id ? "down" : "no longer in the cluster",
+                          volume_is_replicated(volume)
+                              ? "run 'wherry volume promote' first"
+                              : "to restore all of it on another node, add --node NAME");
+}
+
+static int prepare_volume(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+                          struct err *err)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(node) struct node home = {0};
+    if (store_find(apply->store, TABLE_VOLUME, row->destination, &volume) < 0) {
+        if (row->phase == RESTORE_HELD)
+            return 0; /* a deploy follows */
+        /* As the volume of a stack that is gone, which the next deploy takes over. */
+        volume.id = volume.stack_id = apply_next_id(apply);
+        volume.name = str_copy(row->destination);
+        apply_put(apply, TABLE_VOLUME, &volume);
+    }
+    store_get(apply->store, TABLE_NODE, volume.home_node_id, &home);
+    /* A stack's restore cannot name a node for each volume. */
+    const bool moves = row->phase == RESTORE_HELD && !volume_is_replicated(&volume) &&
+                       (home.id == 0 || home.status != NODE_UP);
+    if (!moves && check_home(&volume, &home, row, node_id, err) < 0)
+        return err->code;
+    if (home.id != 0 && home.status == NODE_UP)
+        return 0;
+    row->fresh = true;
+    return move_home(apply, &volume, node_id, err);
+}
+
+static int prepare(struct apply *apply, struct offsite_restore *row, int64_t node_id,
+                   struct err *err)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_free char *name = offsite_item_volume(row->destination);
+    if (!slot_volume_is_name(name) && !offsite_restore_node_name(row))
+        return prepare_volume(apply, row, node_id, err);
+    if (node_id != 0)
+        return err_set(err, ERR_INVALID,
+                       "this volume is restored where its task runs: omit --node");
+    if (slot_volume_is_name(name))
+        row->fresh |= offsite_restore_find_slot(apply->store, row->destination, &data) < 0;
+    else if (row->phase != RESTORE_HELD &&
+             store_find(apply->store, TABLE_VOLUME, name, &volume) < 0)
+        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_VOLUME, name,
+                              "no such volume: %.130s", name);
+    return 0;
+}
+
+/* One that is stuck gives way to another, but what it has closed stays closed. */
+static int replace_old(struct apply *apply, struct offsite_restore *row, struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    cleanup_of(node) struct node node = {0};
+    if (store_find(apply->store, TABLE_OFFSITE_RESTORE, row->name, &old) < 0)
+        return 0;
+    const bool is_stuck = old.failures > 0 || offsite_restore_waits_for_user(apply->store, &old) ||
+                          store_get(apply->store, TABLE_NODE, old.node_id, &node) < 0 ||
+                          node.status != NODE_UP;
+    if (offsite_restore_is_active(&old) && (!is_stuck || *str_or_empty(row->entry)))
+        return err_set_reason(err, ERR_EXISTS, REASON_RESTORING, old.destination,
+                              "%.130s is already being restored (see 'wherry backup restores')",
+                              old.destination);
+    row->fresh |= offsite_restore_closes(&old);
+    apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
+    return 0;
+}
+
+static int create(struct apply *apply, const struct offsite_restore *given, int64_t node_id,
+                  struct err *err)
 {
     cleanup_of(offsite_target) struct offsite_target target = {0};
-    cleanup_of(offsite_restore) struct offsite_restore old = {0};
-    cleanup_free char *name =
-        str_printf("%s/%s", offsite_kind_names[given->kind], str_or_empty(given->destination));
+    cleanup_free char *name = offsite_restore_name(given->kind, given->destination);
     struct offsite_restore row = *given; /* borrows */
-    if (offsite_target_get(apply, given->target, &target, err) < 0)
+    row.name = name;
+    row.storage = row.kept = row.reason = row.error = NULL;
+    row.node_id = row.percent = row.failures = row.created_index = 0;
+    row.undoing = false;
+    row.created_ms = apply->now_ms;
+    if (check_given(given, err) < 0 || offsite_target_get(apply, given->target, &target, err) < 0 ||
+        replace_old(apply, &row, err) < 0)
         return err->code;
-    bool exists = store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &old) == 0;
-    if (exists && old.phase < RESTORE_DONE)
-        return err_set(err, ERR_BUSY, "%.130s is already being restored", old.destination);
-    if (exists)
-        apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
+    if (row.kind == OFFSITE_VOLUME && prepare(apply, &row, node_id, err) < 0)
+        return err->code;
     if (store_count(apply->store, TABLE_OFFSITE_RESTORE) >= OFFSITE_RESTORES_MAX)
         return err_set(err, ERR_TOOBIG, "too many restores (limit %d)", OFFSITE_RESTORES_MAX);
     row.id = apply->made = apply_next_id(apply);
-    row.name = name;
-    row.created_ms = row.updated_ms = apply->now_ms;
-    row.created_index = 0;
-    apply_put(apply, TABLE_OFFSITE_RESTORE, &row);
+    offsite_restore_save(apply, &row);
+    if (row.kind == OFFSITE_VOLUME)
+        apply_event(apply, "volume", row.destination, "is being restored from backup %.8s",
+                    row.snapshot);
+    return 0;
+}
+
+static void forget_old(struct apply *apply)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (!offsite_restore_is_active(&rows[i]) &&
+            rows[i].updated_ms < apply->now_ms - KEEP_ENDED_MS)
+            apply_delete(apply, TABLE_OFFSITE_RESTORE, rows[i].id);
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+static int create_all(struct apply *apply, const struct change_offsite_restore *change,
+                      struct err *err)
+{
+    forget_old(apply);
+    for (size_t i = 0; i < change->restores_n; i++)
+        if (create(apply, &change->restores[i], change->node_id, err) < 0)
+            return err->code;
+    return 0;
+}
+
+/* --- release, cancel and remove --------------------------------------------------------------- */
+
+static bool is_named(const struct change_offsite_restore *change, const char *name)
+{
+    for (size_t i = 0; i < change->restores_n; i++)
+        if (str_equal(change->restores[i].name, name))
+            return true;
+    return change->restores_n == 0;
+}
+
+static void release(struct apply *apply, struct offsite_restore *row)
+{
+    row->phase = row->kind == OFFSITE_STATE ? RESTORE_DONE : RESTORE_FETCHING;
+    row->created_ms = apply->now_ms;
+    offsite_restore_save(apply, row);
+}
+
+static void release_or_remove(struct apply *apply, const struct change_offsite_restore *change)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct offsite_restore *row = &rows[i];
+        if (!is_named(change, row->name))
+            continue;
+        if (change->operation == RESTORE_OP_REMOVE && !offsite_restore_is_active(row))
+            apply_delete(apply, TABLE_OFFSITE_RESTORE, row->id);
+        else if (change->operation == RESTORE_OP_RELEASE && row->phase == RESTORE_HELD)
+            release(apply, row);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+static int cancel(struct apply *apply, const struct offsite_restore *given, struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (store_find(apply->store, TABLE_OFFSITE_RESTORE, str_or_empty(given->name), &row) < 0 ||
+        !offsite_restore_is_active(&row) || row.kind == OFFSITE_STATE)
+        return err_set(err, ERR_NOTFOUND, "%.130s is not being restored",
+                       str_or_empty(given->name));
+    if (row.fresh && !given->fresh)
+        return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, row.destination,
+                              "%.90s has no other data: restore another backup, or add "
+                              "--start-empty to let its services start without it",
+                              row.destination);
+    if (row.phase <= RESTORE_FETCHING) {
+        fail(apply, &row, "canceled");
+        return 0;
+    }
+    set_error(&row, "canceled");
+    row.phase = RESTORE_SWAPPING;
+    row.undoing = true;
+    offsite_restore_save(apply, &row);
     return 0;
 }
 
 int apply_offsite_restore(struct apply *apply, const struct change_offsite_restore *change,
                           struct err *err)
 {
-    if (change->operation != RESTORE_OP_CREATE)
-        return err_set(err, ERR_UNSUPPORTED, "unknown operation on a restore");
-    for (size_t i = 0; i < change->restores_n; i++)
-        if (create(apply, &change->restores[i], err) < 0)
-            return err->code;
+    switch (change->operation) {
+    case RESTORE_OP_CREATE:
+        return create_all(apply, change, err);
+    case RESTORE_OP_RELEASE:
+    case RESTORE_OP_REMOVE:
+        release_or_remove(apply, change);
+        break;
+    case RESTORE_OP_CANCEL:
+        for (size_t i = 0; i < change->restores_n; i++)
+            if (cancel(apply, &change->restores[i], err) < 0)
+                return err->code;
+        break;
+    case RESTORE_OP_REPORT:
+    case RESTORE_OP_CLAIM:
+        return offsite_restore_progress(apply, change, err);
+    }
     return 0;
+}
+
+/* --- other changes ---------------------------------------------------------------------------- */
+
+int offsite_restore_check_move(struct apply *apply, const char *volume, struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (!find_active(apply, OFFSITE_VOLUME, volume, &row))
+        return 0;
+    return err_set_reason(err, ERR_CONFLICT, REASON_RESTORING, volume,
+                          "volume %.100s is being restored: wait, or run 'wherry backup cancel'",
+                          volume);
+}
+
+void offsite_restore_on_volume_removed(struct apply *apply, const char *volume)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    if (find_active(apply, OFFSITE_VOLUME, volume, &row))
+        fail(apply, &row, "the volume was removed");
+}
+
+/* The volume was to be replaced as a whole, so nothing is gained by waiting for its node. */
+static void start_elsewhere(struct apply *apply, struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    struct err ignored;
+    if (row->kind == OFFSITE_VOLUME &&
+        store_find(apply->store, TABLE_VOLUME, row->destination, &volume) == 0 &&
+        volume.home_node_id == 0 && !volume_is_replicated(&volume))
+        move_home(apply, &volume, 0, &ignored);
+    row->fresh = true;
+    row->phase = RESTORE_FETCHING;
+    row->node_id = row->percent = 0;
+    offsite_restore_save(apply, row);
+}
+
+void offsite_restores_on_node_removed(struct apply *apply, const struct node *node)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct offsite_restore *row = &rows[i];
+        if (row->node_id != node->id || !offsite_restore_is_active(row))
+            continue;
+        if (offsite_restore_closes(row) && !row->undoing && !*str_or_empty(row->entry))
+            start_elsewhere(apply, row);
+        else
+            fail(apply, row, "its node was removed");
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
+void offsite_restores_on_deploy(struct apply *apply, const char *stack)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++)
+        if (rows[i].phase == RESTORE_HELD && str_equal(rows[i].stack, stack))
+            release(apply, &rows[i]);
+    record_free_list(&offsite_restore_type, rows, n);
 }

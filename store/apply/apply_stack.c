@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/apply_offsite.h"
 #include "store/apply/apply_replication.h"
 #include "store/apply/route_weights.h"
 #include "store/apply/storage_marks.h"
@@ -419,6 +420,8 @@ int apply_stack_deploy(struct apply *apply, const struct change_stack_deploy *ch
         rv = replication_deploy(apply, change, deploy.stack.id, first_new_id, err);
     if (rv == 0)
         rv = web_ports_check(apply, web_ports, err);
+    if (rv == 0)
+        offsite_restores_on_deploy(apply, change->name);
     record_free_list(&service_type, deploy.services, deploy.services_n);
     free(deploy.names);
     free(deploy.places);

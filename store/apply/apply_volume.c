@@ -237,6 +237,7 @@ int apply_volume_remove(struct apply *apply, const struct change_volume_remove *
                               service && volume_is_replicated(&volume)
                                   ? ": remove that service first, since the volume has two copies"
                                   : "");
+    offsite_restore_on_volume_removed(apply, volume.name);
     if (replication_remove(apply, &volume))
         return 0;
     storage_marks_leave_home(apply, &volume);
@@ -277,6 +278,8 @@ static int set_home(struct apply *apply, struct volume *volume, int64_t node_id,
 int apply_volume_home(struct apply *apply, const struct change_volume_home *change, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
+    if (offsite_restore_check_move(apply, str_or_empty(change->name), err) < 0)
+        return err->code;
     if (store_find(apply->store, TABLE_VOLUME, str_or_empty(change->name), &volume) == 0 &&
         volume_is_replicated(&volume))
         return replication_move(apply, &volume, change->to_node_id, err);

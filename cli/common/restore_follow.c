@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/common/restore_follow.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/reason.h"
+#include "cli/text/progress.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+enum {
+    POLL_MS = 300,
+    UNREACHABLE_MAX_MS = 120000,
+    FAILURES_MAX = 5, /* of a restore that is retried for ever */
+    IMAGE_DIGITS = 12,
+};
+
+#define GOES_ON "the restore continues; see 'wherry backup restores'"
+
+char *restore_title(const struct restore_info *restore)
+{
+    const char *name = str_or_empty(restore->name), *path = str_or_empty(restore->path);
+    if (str_equal(restore->kind, "image"))
+        return str_printf("%.*s", (int)strlen("sha256:") + IMAGE_DIGITS, name);
+    return *name ? str_printf("%s%s%s", name, *path ? "/" : "", path) : str_copy("the cluster");
+}
+
+static bool has_failed(const struct restore_info *restore)
+{
+    return str_equal(restore->phase, "failed") || restore->failures >= FAILURES_MAX;
+}
+
+static bool is_settled(const struct restore_info *restore)
+{
+    return str_equal(restore->phase, "done") || restore->waits_for_user || has_failed(restore);
+}
+
+static void update(struct restore_info *restore, const struct restore_list_reply *all)
+{
+    for (size_t i = 0; i < all->restores_n; i++)
+        if (all->restores[i].id == restore->id) {
+            record_release(&restore_info_type, restore);
+            record_copy(&restore_info_type, &all->restores[i], restore);
+            return;
+        }
+    if (is_settled(restore))
+        return;
+    free(restore->phase);
+    free(restore->error);
+    restore->phase = str_copy("failed");
+    restore->error = str_copy("another restore has replaced it");
+}
+
+static void show(struct progress *progress, const struct restore_list_reply *started)
+{
+    char **lines = mem_alloc(started->restores_n, sizeof(*lines));
+    for (size_t i = 0; i < started->restores_n; i++) {
+        const struct restore_info *r = &started->restores[i];
+        cleanup_free char *title = restore_title(r);
+        const bool retries = *str_or_empty(r->error) && !str_equal(r->phase, "failed");
+        lines[i] = str_printf("%s: %s%s%s", title, str_or_empty(r->status),
+                              retries ? "; last error: " : "", retries ? r->error : "");
+    }
+    progress_show(progress, lines, started->restores_n);
+    for (size_t i = 0; i < started->restores_n; i++)
+        free(lines[i]);
+    free(lines);
+}
+
+static int wait_for(struct cli *cli, struct restore_list_reply *started, struct progress *progress,
+                    int64_t timeout_ms, struct err *err)
+{
+    const int64_t begin_ms = clock_boot_ms();
+    for (int64_t heard_ms = begin_ms;; poll(NULL, 0, POLL_MS)) {
+        cleanup_of(restore_list_reply) struct restore_list_reply all = {0};
+        struct err why = {0};
+        bool is_over = cli_call(cli, "offsite.restores", &(struct empty){0}, &all, &why) == 0;
+        if (why.code != 0 &&
+            (!cli_may_retry(why.code) || clock_boot_ms() - heard_ms > UNREACHABLE_MAX_MS))
+            return err_set_from(err, &why, why.code, "%.170s; " GOES_ON, why.msg);
+        bool any_failed = false;
+        for (size_t i = 0; i < started->restores_n && why.code == 0; i++) {
+            update(&started->restores[i], &all);
+            is_over &= is_settled(&started->restores[i]);
+            any_failed |= has_failed(&started->restores[i]); /* others may wait for it */
+            heard_ms = clock_boot_ms();
+        }
+        if (progress)
+            show(progress, started);
+        if (is_over || any_failed)
+            return 0;
+        if (timeout_ms > 0 && clock_boot_ms() - begin_ms > timeout_ms)
+            return err_set(err, ERR_TIMEOUT, "timed out; " GOES_ON);
+    }
+}
+
+static void tell(const struct restore_info *r)
+{
+    cleanup_free char *title = restore_title(r);
+    if (r->waits_for_user)
+        printf("The restore of %s is %s, and then continues.\n", title, r->status);
+    if (*str_or_empty(r->kept))
+        printf("The old files of %s are kept in volume %s on %s.\nTo delete them, run 'wherry "
+               "volume prune --node %s'.\n",
+               title, r->kept, str_or_empty(r->node), str_or_empty(r->node));
+}
+
+static int judge(const struct restore_info *r, struct err *err)
+{
+    cleanup_free char *title = restore_title(r);
+    if (!has_failed(r)) {
+        if (*str_or_empty(r->note))
+            cli_warn("%s: %s", title, r->note);
+        return 0;
+    }
+    if (!str_equal(r->phase, "failed"))
+        cli_warn("it is retried until you restore another backup or run 'wherry backup cancel'");
+    if (str_equal(r->kind, "volume") && *str_or_empty(r->service) &&
+        reason_parse(r->reason) == REASON_DUMP_FAILED)
+        cli_warn("to restore the files without the dump, add --files-only");
+    return err_set_reason(err, ERR_FAILED, REASON_RESTORE_FAILED, r->name,
+                          "%.60s was not restored: %s", title, str_or_empty(r->error));
+}
+
+static void on_interrupt(int number)
+{
+    static const char text[] = "\nwherry: " GOES_ON "\n";
+    const ssize_t ignored = write(STDERR_FILENO, text, sizeof(text) - 1);
+    (void)ignored;
+    raise(number);
+}
+
+static int follow(struct cli *cli, struct restore_list_reply *started, int64_t timeout_ms,
+                  struct err *err)
+{
+    const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
+    const bool talks = !cli->json && !cli->quiet;
+    struct sigaction before;
+    struct progress progress;
+    fflush(stdout);
+    if (sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+        sigaction(SIGINT, &action, NULL);
+    progress_init(&progress, stdout);
+    int rv = wait_for(cli, started, talks ? &progress : NULL, timeout_ms, err);
+    progress_end(&progress);
+    sigaction(SIGINT, &before, NULL);
+    for (size_t i = 0; i < started->restores_n && talks; i++)
+        tell(&started->restores[i]);
+    for (size_t i = 0; i < started->restores_n && rv == 0; i++)
+        rv = judge(&started->restores[i], err);
+    return rv;
+}
+
+static void introduce(const struct restore_options *o, const char *what,
+                      const struct restore_list_reply *reply, bool lists)
+{
+    const int64_t now_ms = clock_wall_ms();
+    cleanup_free char *backup = backup_time_describe(&reply->backup, now_ms);
+    printf("%s %s from %s.\n", o->dry_run ? "Would restore" : "Restoring", what, backup);
+    for (size_t i = 0; i < reply->restores_n && lists; i++) {
+        const struct restore_info *r = &reply->restores[i];
+        cleanup_free char *own = backup_time_describe(&r->backup, now_ms);
+        if (!str_equal(r->kind, "image"))
+            printf("  %s: %s\n", r->name, own);
+    }
+}
+
+int restore_follow(struct cli *cli, const struct restore_options *o, const char *what,
+                   struct restore_list_reply *reply, bool lists, struct err *err)
+{
+    const bool talks = !cli->json && !cli->quiet, waits = !o->dry_run && !o->detach;
+    if (talks)
+        introduce(o, what, reply, lists);
+    fflush(stdout);
+    for (size_t i = 0; i < reply->notes_n; i++)
+        cli_warn("%s", reply->notes[i]);
+    const int rv = waits ? follow(cli, reply, o->timeout_ms, err) : 0;
+    if (cli->json)
+        cli_print_json_one(cli, &restore_list_reply_type, reply);
+    else if (talks && o->detach && !o->dry_run)
+        printf("Run 'wherry backup restores' to see its progress.\n");
+    return rv;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restore_follow - the options and output that the commands share that start restores.
+ */
+#ifndef WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
+#define WHERRY_CLI_COMMON_RESTORE_FOLLOW_H
+
+#include "cli/common/backup_time.h"
+#include "cli/common/cli.h"
+
+enum {
+    RESTORE_CALL_MS = 10 * 60 * 1000, /* for a call that waits for the target */
+};
+
+struct restore_options {
+    const char *at, *target, *from, *path, *node, *as;
+    bool force, files_only, with_jobs, dry_run, detach, start_empty;
+    int64_t timeout_ms;
+};
+
+#define RESTORE_OPTION(...) ARG_OPTION(struct restore_options, __VA_ARGS__)
+#define RESTORE_OPTIONS                                                                            \
+    RESTORE_OPTION(ARG_TEXT, at, 0, "at", "TIME", BACKUP_TIME_HELP),                               \
+        RESTORE_OPTION(ARG_TEXT, target, 0, "target", "NAME", "read from this backup target"),     \
+        RESTORE_OPTION(ARG_FLAG, files_only, 0, "files-only", NULL,                                \
+                       "restore a database's files instead of its dump"),                          \
+        RESTORE_OPTION(ARG_FLAG, dry_run, 0, "dry-run", NULL, "only show what would be restored"), \
+        RESTORE_OPTION(ARG_FLAG, detach, 'd', "detach", NULL, "do not wait for the restore"),      \
+        RESTORE_OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",                         \
+                       "stop waiting after this time")
+
+/* Say that @what is being restored, and with @lists from which backup each volume is. Unless the
+ * options say otherwise, show the progress until the restores of @reply have ended or wait for the
+ * user. Fails if one has failed or keeps failing. The restores go on without the caller. */
+int restore_follow(struct cli *cli, const struct restore_options *o, const char *what,
+                   struct restore_list_reply *reply, bool lists, struct err *err);
+
+/* What users call the thing that is restored, as a new string. */
+char *restore_title(const struct restore_info *restore);
+
+#endif

@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/restore/restore_work.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "base/fileset.h"
+#include "base/log.h"
+#include "base/reason.h"
+#include "node/backup/offsite_file.h"
+#include "node/backup/offsite_image.h"
+#include "node/restore/dump_load.h"
+#include "runtime/bundle/container_record.h"
+#include "runtime/container/container.h"
+#include "runtime/container/mount_probe.h"
+#include "runtime/image/image.h"
+#include "runtime/volume/files_sync.h"
+#include "runtime/volume/identity.h"
+#include "runtime/volume/volume.h"
+#include "runtime/volume/volume_adopt.h"
+#include "runtime/volume/volume_swap.h"
+#include "store/offsite_restores.h"
+#include "store/replication.h"
+#include "store/storage.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <unistd.h>
+
+#define WORK_DIRS ".restores"
+#define FETCHED   "fetched"
+#define FINISHED  "finished"
+#define DUMP      "dump"
+
+char *restore_work_name(const struct offsite_restore *row)
+{
+    const char *storage = *str_or_empty(row->storage) ? row->storage : "files";
+    return str_printf("%.98s" VOLUME_REPLACED "%" PRId64, storage, row->id);
+}
+
+static char *work_dir(const struct runtime *rt, const char *name)
+{
+    cleanup_free char *top = volume_folder(rt, WORK_DIRS);
+    return *name ? str_printf("%s/%s", top, name) : steal(&top);
+}
+
+/* The path of @file in the work directory; with "", of that itself. */
+static char *path_of(const struct restore_work *work, const char *file)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *dir = work_dir(work->rt, name);
+    return *file ? str_printf("%s/%s", dir, file) : steal(&dir);
+}
+
+static bool has(const struct restore_work *work, const char *file)
+{
+    cleanup_free char *path = path_of(work, file);
+    return file_exists(path);
+}
+
+static int mark(const struct restore_work *work, const char *file, const char *text,
+                struct err *err)
+{
+    cleanup_free char *path = path_of(work, file);
+    return file_write(path, text, strlen(text), 0600, err);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+static int keep_old(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = work_dir(rt, name);
+    cleanup_free char *old = str_printf("%s/" VOLUME_SWAP_OLD, dir);
+    return files_count(old, 1) > 0 ? volume_adopt_directory(rt, old, name, err) : 0;
+}
+
+/* Without its mark, a part that is left of it is never taken for a download. */
+static int retire(struct runtime *rt, const char *name, struct err *err)
+{
+    cleanup_free char *dir = work_dir(rt, name);
+    cleanup_free char *fetched = str_printf("%s/" FETCHED, dir);
+    if (unlink(fetched) == 0 && file_sync_dir(dir, err) < 0)
+        return err->code;
+    return keep_old(rt, name, err) < 0 ? err->code : file_remove_tree(dir, err);
+}
+
+static int finish(struct restore_work *work, struct err *err)
+{
+    cleanup_free char *name = restore_work_name(&work->in.row);
+    cleanup_free char *kept = volume_folder(work->rt, name);
+    if (mark(work, FINISHED, "", err) < 0 || keep_old(work->rt, name, err) < 0)
+        return err->code;
+    work->has_kept = file_exists(kept);
+    work->next = RESTORE_DONE;
+    return 0;
+}
+
+bool restore_work_is_left(const struct runtime *rt)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    return file_exists(top);
+}
+
+void restore_work_sweep(struct runtime *rt, char *const *in_use, size_t n)
+{
+    cleanup_free char *top = work_dir(rt, "");
+    DIR *list = opendir(top);
+    if (!list)
+        return;
+    for (struct dirent *e; (e = readdir(list));) {
+        bool is_needed = e->d_name[0] == '.';
+        struct err err;
+        for (size_t i = 0; i < n; i++)
+            is_needed |= str_equal(in_use[i], e->d_name);
+        if (!is_needed && retire(rt, e->d_name, &err) < 0)
+            log_warn("restore", "cannot clean up %s/%s: %s", top, e->d_name, err.msg);
+    }
+    closedir(list);
+    if (n == 0)
+        rmdir(top);
+}
+
+/* --- fetch ------------------------------------------------------------------------------------ */
+
+static int fetch_image(struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err)
+{
+    cleanup_free char *dir = path_of(work, OFFSITE_IMAGE_ENTRY);
+    work->next = RESTORE_DONE;
+    if (restic_restore(work->restic, snapshot, OFFSITE_IMAGE_ENTRY, dir, err) < 0)
+        return err->code;
+    return offsite_image_load(work->rt, dir, str_or_empty(work->in.image.tag), work->cancel, err);
+}
+
+static int fetch_file(struct restore_work *work, const struct restic_snapshot *snapshot,
+                      struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    work->next = RESTORE_DONE;
+    if (!str_equal(restic_snapshot_tag(snapshot, "version"), work->in.file.digest)) {
+        work->note = str_copy("it was left as deployed, since the backup has another version");
+        return 0;
+    }
+    if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
+        return err->code;
+    return offsite_file_put(work->rt, &work->in.file, dir, err);
+}
+
+static int fetch_entry(struct restore_work *work, const struct restic_snapshot *snapshot,
+                       struct err *err)
+{
+    const char *entry = work->in.row.entry, *slash = strrchr(entry, '/');
+    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *from = str_printf("data/%s", entry);
+    cleanup_free char *to = str_printf("%s/%s", dir, slash ? slash + 1 : entry);
+    if (file_mkdirs(dir, 0700, err) < 0 ||
+        restic_restore(work->restic, snapshot, from, to, err) < 0)
+        return err->code;
+    return mark(work, FETCHED, "", err);
+}
+
+static char *explain_files_only(const struct restore_work *work, size_t databases)
+{
+    const struct offsite_restore *row = &work->in.row;
+    const char *why = "no service that mounts the volume has a command to load it";
+    if (work->in.loader.load_n > 0)
+        why = databases == 0 ? "the volume has no data directory of a known database"
+                             : "the volume has several databases";
+    return str_printf("only the files were restored, not the dump: %s; to get the dump, run "
+                      "'wherry backup get --dump --at %.8s %s'",
+                      why, row->snapshot, row->source);
+}
+
+static int fetch_volume(struct restore_work *work, const struct restic_snapshot *snapshot,
+                        struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_free char *database = NULL;
+    if (restic_restore(work->restic, snapshot, "data", dir, err) < 0)
+        return err->code;
+    if (!*str_or_empty(work->in.row.service))
+        return mark(work, FETCHED, "", err);
+    const size_t databases = dump_load_find_databases(dir, &database);
+    work->loads = databases == 1 && work->in.loader.load_n > 0;
+    if (!work->loads)
+        work->note = explain_files_only(work, databases);
+    else if (volume_swap_clear(dir, database, err) < 0 ||
+             restic_restore(work->restic, snapshot, DUMP, dump, err) < 0)
+        return err->code;
+    return mark(work, FETCHED, work->loads ? database : "", err);
+}
+
+static int fetch_from(struct restore_work *work, const struct restic_snapshot *snapshot,
+                      struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *name = restore_work_name(row);
+    cleanup_free char *dir = path_of(work, "");
+    cleanup_free char *top = work_dir(work->rt, "");
+    if (retire(work->rt, name, err) < 0 || file_mkdirs(top, 0700, err) < 0 ||
+        file_mkdirs(dir, 0700, err) < 0 || file_sync_parent(top, err) < 0 ||
+        file_sync_parent(dir, err) < 0)
+        return err->code;
+    work->next = RESTORE_SWAPPING;
+    if (row->kind == OFFSITE_IMAGE)
+        return fetch_image(work, snapshot, err);
+    if (row->kind == OFFSITE_FILE)
+        return fetch_file(work, snapshot, err);
+    return *str_or_empty(row->entry) ? fetch_entry(work, snapshot, err)
+                                     : fetch_volume(work, snapshot, err);
+}
+
+static bool is_needless(struct restore_work *work)
+{
+    const struct restore_input *in = &work->in;
+    if (in->row.kind == OFFSITE_FILE)
+        return !in->file.digest;
+    return in->row.kind == OFFSITE_IMAGE &&
+           (!in->image.item || offsite_image_is_here(work->rt, &in->image));
+}
+
+int restore_work_fetch(struct restore_work *work, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *path = offsite_path(row->kind, row->source);
+    struct restic_snapshot *snapshots;
+    size_t n, i = 0;
+    work->next = RESTORE_DONE;
+    if (is_needless(work))
+        return 0;
+    if (restic_snapshots(work->restic, path, &snapshots, &n, err) < 0)
+        return err->code;
+    while (i < n && !str_equal(snapshots[i].id, row->snapshot))
+        i++;
+    const int rv = i < n ? fetch_from(work, &snapshots[i], err)
+                         : err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, row->source,
+                                          "backup %.8s no longer exists", row->snapshot);
+    record_free_list(&restic_snapshot_type, snapshots, n);
+    return rv;
+}
+
+/* --- swap ------------------------------------------------------------------------------------- */
+
+static char *key_of(const struct restore_work *work)
+{
+    return work->in.volume.id ? storage_key_of_volume(&work->in.volume) : NULL;
+}
+
+/* The directory that has the volume's files. It is created or mounted if need be. */
+static int open_volume(const struct restore_work *work, char **ret_dir, struct err *err)
+{
+    const struct volume *v = &work->in.volume;
+    const struct volume_mount mount = {.type = pair_get(v->options, v->options_n, "type"),
+                                       .device = pair_get(v->options, v->options_n, "device"),
+                                       .options = pair_get(v->options, v->options_n, "o")};
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *dir = NULL;
+    if (key && *key == '/') {
+        dir = steal(&key);
+        if (mount_probe(dir, err) < 0 || (!file_exists(dir) && file_mkdirs(dir, 0755, err) < 0))
+            return err->code;
+        /* As in files_sync.h: a container that mounts a directory around it may have made a link.
+         */
+        cleanup_free char *real = realpath(dir, NULL);
+        if (*str_or_empty(v->folder) && !str_equal(real, dir))
+            return err_set(err, ERR_DENIED, "%.150s now passes through a symlink", dir);
+    } else if (volume_ensure(work->rt, work->in.row.storage, &dir, err) < 0 ||
+               (*str_or_empty(mount.type) && volume_mount(dir, &mount, err) < 0)) {
+        return err->code;
+    }
+    if (!replication_uses_directory(v) && !volume_is_mounted(dir))
+        return err_set(err, ERR_UNAVAILABLE, "volume %.100s is not mounted", v->name);
+    *ret_dir = steal(&dir);
+    return 0;
+}
+
+static bool runs_on(struct runtime *rt, const char *id, const char *dir, const char *listed)
+{
+    cleanup_record struct container_record record = {0};
+    struct container_state state;
+    bool mounts = false;
+    if (container_record_load(rt, id, &record, NULL) < 0)
+        return false;
+    for (size_t i = 0; i < record.spec.mounts_n; i++) {
+        const char *source = str_or_empty(record.spec.mounts[i].source);
+        mounts |= fileset_below(source, dir) || fileset_below(source, listed);
+    }
+    return mounts && container_state(rt, id, &state, NULL) == 0 &&
+           state.status == CONTAINER_RUNNING;
+}
+
+/* Tasks that mount the volume have stopped, but not other containers. */
+static int check_unused(const struct restore_work *work, const char *dir, struct err *err)
+{
+    cleanup_free char *listed = volume_folder(work->rt, work->in.row.storage);
+    char **ids = NULL;
+    int rv = container_list(work->rt, &ids, err);
+    for (char **id = ids; rv == 0 && *id; id++)
+        if (runs_on(work->rt, *id, dir, listed))
+            rv = err_set_reason(err, ERR_BUSY, REASON_IN_USE, *id,
+                                "container %.60s is using the volume: stop it first", *id);
+    image_strings_free(ids);
+    return rv;
+}
+
+/* The identity also keeps tasks off a half-swapped volume on a node that boots with an old state.
+ */
+static int swap_files(struct restore_work *work, const char *dir, struct err *err)
+{
+    const struct offsite_restore *row = &work->in.row;
+    cleanup_free char *key = key_of(work);
+    cleanup_free char *own = path_of(work, "");
+    const struct volume_swap swap = {
+        .directory = dir, .work = own, .entry = str_or_empty(row->entry)};
+    if (key && storage_identity_set_restoring(work->rt, key, true, err) < 0)
+        return err->code;
+    if ((row->undoing ? volume_swap_undo(&swap, err) : volume_swap_run(&swap, err)) < 0)
+        return err->code;
+    if (!key)
+        return 0;
+    /* One file, or the old files, do not make up for data that was missing before. */
+    return row->undoing || *swap.entry ? storage_identity_set_restoring(work->rt, key, false, err)
+                                       : storage_identity_accept(work->rt, key, err);
+}
+
+int restore_work_swap(struct restore_work *work, struct err *err)
+{
+    const bool undoing = work->in.row.undoing;
+    cleanup_free char *own = path_of(work, "");
+    cleanup_free char *fetched = path_of(work, FETCHED);
+    cleanup_buf struct buf database = BUF_INIT;
+    cleanup_free char *dir = NULL;
+    if (has(work, FINISHED))
+        return finish(work, err);
+    work->next = undoing ? RESTORE_FAILED : RESTORE_FETCHING;
+    if (undoing ? !volume_swap_has_begun(own) : !file_exists(fetched))
+        return 0;
+    if (open_volume(work, &dir, err) < 0 || check_unused(work, dir, err) < 0 ||
+        (!undoing && file_read(fetched, PATH_MAX, &database, err) < 0) ||
+        swap_files(work, dir, err) < 0)
+        return err->code;
+    if (undoing)
+        return 0;
+    if (database.len == 0)
+        return finish(work, err);
+    work->next = RESTORE_LOADING;
+    return volume_swap_clear(dir, database.data, err);
+}
+
+/* --- load ------------------------------------------------------------------------------------- */
+
+int restore_work_load(struct restore_work *work, struct err *err)
+{
+    cleanup_free char *fetched = path_of(work, FETCHED);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_buf struct buf database = BUF_INIT;
+    cleanup_free char *dir = NULL;
+    if (work->in.loader.load_n == 0)
+        return err_set(err, ERR_FAILED, "%.130s no longer has a command that loads the dump",
+                       work->in.row.service);
+    if (file_read(fetched, PATH_MAX, &database, err) < 0 || open_volume(work, &dir, err) < 0)
+        return err->code;
+    cleanup_free char *data_dir = str_printf("%s/%s", dir, str_or_empty(database.data));
+    const struct dump_load load = {.rt = work->rt,
+                                   .container = work->in.container,
+                                   .netns = work->in.netns,
+                                   .data_dir = data_dir,
+                                   .dump = dump,
+                                   .loader = &work->in.loader,
+                                   .cancel = work->cancel,
+                                   .percent = &work->percent};
+    if (dump_load_run(&load, err) == 0)
+        return finish(work, err);
+    err->reason = REASON_DUMP_FAILED;
+    return err->code;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restores - takes on the restores (store/offsite.h) whose destination is on this node, and runs
+ * them.
+ *
+ * It is level-triggered: the rows decide. Without an active restore it has no timer, thread or
+ * memory. Loop thread.
+ */
+#ifndef WHERRY_NODE_RESTORE_RESTORES_H
+#define WHERRY_NODE_RESTORE_RESTORES_H
+
+struct daemon;
+
+/* These tables changed (mask of 1 << enum table). Call it once with all bits at the start. Not for
+ * a witness. */
+void restores_on_change(struct daemon *d, unsigned tables);
+
+/* The daemon stops: cancel what runs. */
+void restores_stop(struct daemon *d);
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/task/restore_gate.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/common/daemon.h"
+#include "node/task/daemon_parts.h"
+#include "node/task/reconcile.h"
+#include "store/offsite_restores.h"
+
+static const struct restore_waits *get_waits(struct daemon *d)
+{
+    if (!d->task->has_read_restores)
+        d->task->restore_waits = restore_waits_read(d->store);
+    d->task->has_read_restores = true;
+    return d->task->restore_waits;
+}
+
+void restore_gate_release(struct daemon *d)
+{
+    restore_waits_free(steal(&d->task->restore_waits));
+    d->task->has_read_restores = false;
+}
+
+bool restore_gate_on_change(struct daemon *d, unsigned tables)
+{
+    const unsigned others = 1U << TABLE_SERVICE | 1U << TABLE_VOLUME | 1U << TABLE_NODE;
+    if (!(tables & 1U << TABLE_OFFSITE_RESTORE) && !(d->task->restore_waits && tables & others))
+        return false;
+    restore_gate_release(d);
+    return true;
+}
+
+static char *find_purpose(const struct agent *a, bool *ret_uses)
+{
+    const struct offsite_restore *row =
+        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, ret_uses);
+    if (!row)
+        return NULL;
+    cleanup_free char *status = offsite_restore_status(a->daemon->store, row);
+    const char *error = str_or_empty(row->error);
+    return str_printf("the restore of %s (%s)%s%s",
+                      row->kind == OFFSITE_IMAGE ? "its image" : row->destination, status,
+                      *error ? "; last error: " : "", error);
+}
+
+char *restore_gate_purpose(const struct agent *a)
+{
+    bool uses;
+    return find_purpose(a, &uses);
+}
+
+bool restore_gate_holds_files(struct agent *a)
+{
+    bool uses;
+    cleanup_free char *purpose = find_purpose(a, &uses);
+    if (!uses)
+        return false;
+    cleanup_free char *text = str_printf("waits for %s", purpose);
+    agent_say(a, TASK_WAITING, REASON_RESTORING, text);
+    return true;
+}
+
+static bool runs_elsewhere(struct daemon *d, const struct task *task, int64_t id)
+{
+    cleanup_of(node) struct node node = {0};
+    cleanup_of(spec) struct spec spec = {0};
+    bool uses;
+    return (task->state == TASK_STARTING || task->state == TASK_RUNNING) &&
+           task->node_id != d->id && store_get(d->store, TABLE_NODE, task->node_id, &node) == 0 &&
+           node.status == NODE_UP && store_task_spec(d->store, task, &spec) == 0 &&
+           restore_waits_find(get_waits(d), id, task, &spec, &uses);
+}
+
+bool restore_gate_is_quiet(struct daemon *d, int64_t id)
+{
+    struct task *tasks;
+    size_t n;
+    bool quiet = reconcile_has_read(d->task->reconcile), uses;
+    /* A fetch that began before the gate closed may be writing the deploy's files. */
+    for (const struct agent *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
+        quiet = !restore_waits_find(get_waits(d), id, &a->task, &a->spec, &uses) ||
+                !(agent_may_run(a) || (uses && a->busy));
+    if (!quiet)
+        return false;
+    store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);
+    for (size_t i = 0; i < n && quiet; i++)
+        quiet = !runs_elsewhere(d, &tasks[i], id);
+    record_free_list(&task_type, tasks, n);
+    return quiet;
+}

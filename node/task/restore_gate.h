@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restore_gate - keep tasks stopped while they wait for a restore (store/offsite_restores.h).
+ *
+ * Only the state decides, so the gate stays closed through restarts and on every node. The tasks
+ * stop and start as for a hold (volume_hold.h). Loop thread.
+ */
+#ifndef WHERRY_NODE_TASK_RESTORE_GATE_H
+#define WHERRY_NODE_TASK_RESTORE_GATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct agent;
+struct daemon;
+
+/* These tables changed. True when the agents should be stepped. */
+bool restore_gate_on_change(struct daemon *d, unsigned tables);
+
+/* What the task of @a waits for, as a new string: "the restore of shop_db (downloading, 42%)". NULL
+ * if there is nothing. */
+char *restore_gate_purpose(const struct agent *a);
+
+/* True when even the files and image of @a must not be prepared yet, which it then reports. */
+bool restore_gate_holds_files(struct agent *a);
+
+/* True when no task that has to wait for restore @id is running, on any node that is up. */
+bool restore_gate_is_quiet(struct daemon *d, int64_t id);
+
+/* Free what the gate has read. */
+void restore_gate_release(struct daemon *d);
+
+#endif

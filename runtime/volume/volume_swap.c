@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/volume/volume_swap.h"
+
+#include "base/base.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "runtime/common/quota.h"
+#include "runtime/common/tree_copy.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <mntent.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define TOKEN_FILE   "token"
+#define CLEARED_FILE "cleared" /* an undo has deleted the new contents */
+#define TRASH        "trash"
+
+enum {
+    TOKEN_BYTES = 8,
+    NAME_SIZE = 64,
+    MOUNT_LINE_SIZE = 16384,
+};
+
+struct sides {
+    int dir; /* that has the entry, or whose contents are replaced */
+    int work;
+    const char *only; /* the entry's last component; NULL: all */
+    char old[NAME_SIZE], new[NAME_SIZE];
+};
+
+static void sides_close(struct sides *s)
+{
+    cleanup_close_fn(&s->dir);
+    cleanup_close_fn(&s->work);
+}
+#define cleanup_sides __attribute__((cleanup(sides_close)))
+
+/* --- directories ------------------------------------------------------------------------------ */
+
+static int open_below(int dir, const char *path)
+{
+    struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
+                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+    return (int)syscall(SYS_openat2, dir, path, &how, sizeof(how));
+}
+
+static bool has(int dir, const char *name)
+{
+    return faccessat(dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static int sync_dir(int dir, struct err *err)
+{
+    return fsync(dir) < 0 ? err_errno(err, errno, "sync a directory") : 0;
+}
+
+/* Move the entries of @from to @to, or delete them if that is -1. */
+static int move_entries(int from, int to, const char *except, struct err *err)
+{
+    int fd = open_below(from, ".");
+    DIR *list = fd < 0 ? NULL : fdopendir(fd);
+    int rv = 0;
+    if (!list) {
+        rv = err_errno(err, errno, "list a directory");
+        cleanup_close_fn(&fd);
+        return rv;
+    }
+    for (struct dirent *e; rv == 0 && (errno = 0, e = readdir(list));) {
+        const char *name = e->d_name;
+        if (str_equal(name, ".") || str_equal(name, "..") || str_equal(name, except))
+            continue;
+        if (to < 0)
+            rv = file_remove_at(from, name, err);
+        else if (renameat(from, name, to, name) < 0)
+            rv = err_errno(err, errno, "move %.100s", name);
+    }
+    if (rv == 0 && errno != 0)
+        rv = err_errno(err, errno, "list a directory");
+    closedir(list);
+    if (rv == 0 && to >= 0)
+        rv = sync_dir(to, err);
+    return rv < 0 ? rv : sync_dir(from, err);
+}
+
+static int take_owner(int dir, int of, struct err *err)
+{
+    struct stat st;
+    if (fstat(of, &st) < 0 || fchown(dir, st.st_uid, st.st_gid) < 0 ||
+        fchmod(dir, st.st_mode & 07777) < 0)
+        return err_errno(err, errno, "set the owner and mode of a directory");
+    return 0;
+}
+
+static int remove_part(int dir, const char *name, struct err *err)
+{
+    cleanup_free char *part = str_printf("%s.part", name);
+    return has(dir, part) ? file_remove_at(dir, part, err) : 0;
+}
+
+/* The directory @name appears whole in @to. If it was copied, the original is still there. */
+static int transfer(int from, const char *source, int to, const char *name, bool copy,
+                    struct err *err)
+{
+    cleanup_free char *part = str_printf("%s.part", name);
+    if (!copy && renameat(from, source, to, name) == 0)
+        return sync_dir(to, err) < 0 ? err->code : sync_dir(from, err);
+    if (!copy && errno != EXDEV)
+        return err_errno(err, errno, "move the files");
+    if (remove_part(to, name, err) < 0)
+        return err->code;
+    cleanup_close int in = open_below(from, source);
+    cleanup_close int out = in < 0 || mkdirat(to, part, 0700) < 0 ? -1 : open_below(to, part);
+    if (out < 0)
+        return err_errno(err, errno, "copy the files");
+    if (tree_copy(in, out, err) < 0) {
+        file_remove_at(to, part, NULL);
+        return err->code;
+    }
+    if (syncfs(out) < 0 || renameat(to, part, to, name) < 0)
+        return err_errno(err, errno, "sync the files");
+    return sync_dir(to, err);
+}
+
+/* --- the two sides ---------------------------------------------------------------------------- */
+
+/* Missing parents of an entry are created like the directory above them. */
+static int open_parent(const struct volume_swap *swap, struct sides *s, struct err *err)
+{
+    cleanup_free char *path = str_copy(swap->entry);
+    s->dir = open(swap->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (s->dir < 0)
+        return err_errno(err, errno, "open %.150s", swap->directory);
+    char *name = path;
+    for (char *slash; (slash = strchr(name, '/')); name = slash + 1) {
+        *slash = '\0';
+        const bool created = mkdirat(s->dir, name, 0700) == 0;
+        cleanup_close int above = s->dir;
+        s->dir = open_below(above, name);
+        if (s->dir < 0)
+            return err_errno(err, errno, "open directory %.100s in the volume", name);
+        if (created && take_owner(s->dir, above, err) < 0)
+            return err->code;
+    }
+    s->only = *name ? swap->entry + (name - path) : NULL;
+    return 0;
+}
+
+/* The token keeps the names apart from anything that a container or another swap has left. */
+static int open_sides(const struct volume_swap *swap, struct sides *s, struct err *err)
+{
+    cleanup_free char *path = str_printf("%s/" TOKEN_FILE, swap->work);
+    cleanup_buf struct buf token = BUF_INIT;
+    unsigned char random[TOKEN_BYTES];
+    char drawn[2 * TOKEN_BYTES + 1];
+    random_bytes(random, sizeof(random));
+    hex_encode(random, sizeof(random), drawn);
+    if (open_parent(swap, s, err) < 0 ||
+        (!file_exists(path) && file_write(path, drawn, strlen(drawn), 0600, err) < 0) ||
+        file_read(path, sizeof(drawn), &token, err) < 0)
+        return err->code;
+    snprintf(s->old, sizeof(s->old), ".wherry-restore-%s.old", str_or_empty(token.data));
+    snprintf(s->new, sizeof(s->new), ".wherry-restore-%s.new", str_or_empty(token.data));
+    s->work = open(swap->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return s->work < 0 ? err_errno(err, errno, "open %.150s", swap->work) : 0;
+}
+
+/* It would move away with the old files, or be copied. */
+static int check_no_mounts(const struct volume_swap *swap, struct err *err)
+{
+    cleanup_free char *real = realpath(swap->directory, NULL);
+    cleanup_free char *line = mem_alloc(MOUNT_LINE_SIZE, 1);
+    cleanup_free char *inside =
+        str_printf("%s/%s%s", real ? real : swap->directory, swap->entry, *swap->entry ? "/" : "");
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    struct mntent m;
+    int rv = 0;
+    while (mounts && rv == 0 && getmntent_r(mounts, &m, line, MOUNT_LINE_SIZE)) {
+        cleanup_free char *point = str_printf("%s/", m.mnt_dir);
+        if (str_starts(point, inside) && (*swap->entry || !str_equal(point, inside)))
+            rv = err_set(err, ERR_BUSY, "%.150s is a mount point: unmount it first", m.mnt_dir);
+    }
+    if (mounts)
+        endmntent(mounts);
+    return rv;
+}
+
+static int take_out(const struct volume_swap *swap, const struct sides *s, struct err *err)
+{
+    if (!has(s->work, VOLUME_SWAP_NEW))
+        return err_set(err, ERR_NOTFOUND, "the downloaded files are gone");
+    if (mkdirat(s->dir, s->old, 0700) < 0 && errno != EEXIST)
+        return err_errno(err, errno, "create a directory in the volume");
+    cleanup_close int old = open_below(s->dir, s->old);
+    if (old < 0 || (s->only && has(s->dir, s->only) && renameat(s->dir, s->only, old, s->only) < 0))
+        return err_errno(err, errno, "move the old files");
+    if (take_owner(old, s->dir, err) < 0 ||
+        (!s->only && move_entries(s->dir, old, s->old, err) < 0))
+        return err->code;
+    /* Renamed files would still count against the volume's size limit. */
+    return transfer(s->dir, s->old, s->work, VOLUME_SWAP_OLD, disk_quota_of(swap->directory) > 0,
+                    err);
+}
+
+/* Move the contents of the directory @name in the volume up, if it exists. */
+static int unpack(const struct sides *s, const char *name, struct err *err)
+{
+    if (!has(s->dir, name))
+        return 0;
+    cleanup_close int from = open_below(s->dir, name);
+    if (from < 0)
+        return err_errno(err, errno, "open a directory in the volume");
+    if (move_entries(from, s->dir, NULL, err) < 0)
+        return err->code;
+    /* The emptied directory still has the owner, mode and attributes. */
+    if (!s->only && str_equal(name, s->new) && tree_copy(from, s->dir, err) < 0)
+        return err->code;
+    return file_remove_at(s->dir, name, err) < 0 ? err->code : sync_dir(s->dir, err);
+}
+
+static int bring_in(const struct sides *s, const char *name, struct err *err)
+{
+    if (has(s->work, name) && !has(s->dir, s->new) &&
+        transfer(s->work, name, s->dir, s->new, false, err) < 0)
+        return err->code;
+    /* It has to be gone at once, or a part of it would be brought in again. */
+    if (has(s->work, TRASH) && file_remove_at(s->work, TRASH, err) < 0)
+        return err->code;
+    if (has(s->work, name) && (renameat(s->work, name, s->work, TRASH) < 0 || fsync(s->work) < 0))
+        return err_errno(err, errno, "remove the copied files");
+    return unpack(s, s->new, err);
+}
+
+bool volume_swap_has_begun(const char *work)
+{
+    cleanup_free char *path = str_printf("%s/" TOKEN_FILE, work);
+    return file_exists(path);
+}
+
+int volume_swap_run(const struct volume_swap *swap, struct err *err)
+{
+    cleanup_sides struct sides s = {.dir = -1, .work = -1};
+    if (check_no_mounts(swap, err) < 0 || open_sides(swap, &s, err) < 0)
+        return err->code;
+    if (has(s.work, CLEARED_FILE))
+        return err_set(err, ERR_CONFLICT, "the restore was undone");
+    if (!has(s.work, VOLUME_SWAP_OLD) && take_out(swap, &s, err) < 0)
+        return err->code;
+    if (has(s.dir, s.old) && file_remove_at(s.dir, s.old, err) < 0)
+        return err->code;
+    return bring_in(&s, VOLUME_SWAP_NEW, err);
+}
+
+static int delete_new(const struct sides *s, struct err *err)
+{
+    const char *names[] = {s->old, s->new, s->only};
+    if (!s->only)
+        return move_entries(s->dir, -1, NULL, err);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (has(s->dir, names[i]) && file_remove_at(s->dir, names[i], err) < 0)
+            return err->code;
+    return remove_part(s->dir, s->new, err) < 0 ? err->code : sync_dir(s->dir, err);
+}
+
+int volume_swap_undo(const struct volume_swap *swap, struct err *err)
+{
+    cleanup_sides struct sides s = {.dir = -1, .work = -1};
+    cleanup_free char *cleared = str_printf("%s/" CLEARED_FILE, swap->work);
+    if (!volume_swap_has_begun(swap->work))
+        return 0;
+    if (open_sides(swap, &s, err) < 0)
+        return err->code;
+    if (!has(s.work, CLEARED_FILE) && !has(s.work, VOLUME_SWAP_OLD))
+        return unpack(&s, s.old, err);
+    if (!has(s.work, CLEARED_FILE) &&
+        (delete_new(&s, err) < 0 || file_write(cleared, "", 0, 0600, err) < 0))
+        return err->code;
+    return bring_in(&s, VOLUME_SWAP_OLD, err);
+}
+
+int volume_swap_clear(const char *directory, const char *relative, struct err *err)
+{
+    cleanup_close int top = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int dir = top < 0 ? -1 : open_below(top, relative);
+    if (dir < 0)
+        return err_errno(err, errno, "open %.100s in %.100s", relative, directory);
+    return move_entries(dir, -1, NULL, err);
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Restores from off-site backups: a node takes one on, and reports how far it is. */
+#include "store/apply/apply_offsite.h"
+
+#include "base/base.h"
+#include "store/offsite_restores.h"
+
+void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
+{
+    row->updated_ms = apply->now_ms;
+    row->undoing &= row->phase == RESTORE_SWAPPING;
+    apply_put(apply, TABLE_OFFSITE_RESTORE, row);
+    if (row->kind != OFFSITE_VOLUME)
+        return;
+    if (row->phase == RESTORE_DONE)
+        apply_event(apply, "volume", row->destination, "restored from backup %.8s", row->snapshot);
+    else if (row->phase == RESTORE_FAILED)
+        apply_event(apply, "volume", row->destination, "was not restored: %.300s",
+                    str_or_empty(row->error));
+}
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+static void settle_volume(struct apply *apply, const char *name, const struct node *node)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 || volume.home_node_id != 0)
+        return;
+    volume.home_node_id = node->id;
+    free(steal(&volume.folder)); /* it was a directory of a node that is gone */
+    apply_put(apply, TABLE_VOLUME, &volume);
+}
+
+/* Otherwise the task would copy the slot's former data over what is restored, or report it lost. */
+static void settle_slot(struct apply *apply, const char *item, const struct node *node,
+                        int64_t generation)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    if (offsite_restore_find_slot(apply->store, item, &data) < 0 ||
+        slot_copy_is(&data.current, node->name, generation))
+        return;
+    record_release(&slot_copy_type, &data.previous);
+    data.previous = data.current;
+    data.current = (struct slot_copy){
+        .node = str_copy(node->name), .node_joined_ms = node->joined_ms, .generation = generation};
+    apply_put(apply, TABLE_SLOT_DATA, &data);
+}
+
+static int claim(struct apply *apply, struct offsite_restore *row, const struct node *node,
+                 struct err *err)
+{
+    cleanup_of(restore_place) struct restore_place place;
+    offsite_restore_place(apply->store, row, &place);
+    if (row->phase == RESTORE_HELD || node->witness ||
+        (place.node_id != node->id && !place.anywhere))
+        return err_set(err, ERR_CONFLICT, "%.130s is not restored on %s", row->destination,
+                       node->name);
+    if (row->node_id == node->id &&
+        str_equal(str_or_empty(row->storage), str_or_empty(place.storage)))
+        return 0;
+    if (row->kind == OFFSITE_VOLUME && offsite_item_is_slot(row->destination))
+        settle_slot(apply, row->destination, node, place.generation);
+    else if (row->kind == OFFSITE_VOLUME)
+        settle_volume(apply, row->destination, node);
+    row->fresh = offsite_restore_closes(row);
+    row->phase = RESTORE_FETCHING;
+    row->node_id = node->id;
+    row->percent = 0;
+    free(row->storage);
+    row->storage = steal(&place.storage);
+    offsite_restore_save(apply, row);
+    return 0;
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
+
+static bool may_follow(const struct offsite_restore *row, const struct offsite_restore *next)
+{
+    switch (next->phase) {
+    case RESTORE_FETCHING:
+    case RESTORE_SWAPPING:
+        return true;
+    case RESTORE_LOADING:
+        return row->phase > RESTORE_FETCHING && !row->undoing && *str_or_empty(next->service);
+    case RESTORE_DONE:
+        return row->phase > RESTORE_FETCHING || row->kind != OFFSITE_VOLUME;
+    case RESTORE_FAILED:
+        return row->undoing || !offsite_restore_closes(row);
+    case RESTORE_HELD:
+        break;
+    }
+    return false;
+}
+
+/* The restored files are newer than those of the last deploy, unless that came meanwhile. */
+static void keep_restored_files(struct apply *apply, const struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    if (row->kind != OFFSITE_VOLUME || *str_or_empty(row->entry) ||
+        store_find(apply->store, TABLE_VOLUME, row->destination, &volume) < 0 ||
+        volume.files_ms == 0 || volume.files_ms > row->created_ms)
+        return;
+    volume.files_ms = 0;
+    apply_put(apply, TABLE_VOLUME, &volume);
+}
+
+static void set_text(char **field, const char *text)
+{
+    free(*field);
+    *field = str_printf("%.*s", OFFSITE_ERROR_MAX, str_or_empty(text));
+}
+
+static int report(struct apply *apply, struct offsite_restore *row,
+                  const struct offsite_restore *next, int64_t node_id, struct err *err)
+{
+    if (row->node_id != node_id || row->modified_index != next->modified_index)
+        return err_set(err, ERR_CONFLICT, "the restore of %.130s has changed in the meantime",
+                       row->destination);
+    if (!may_follow(row, next) || next->percent < 0 || next->percent > 100)
+        return err_set(err, ERR_INVALID, "a restore cannot go from '%s' to '%s'",
+                       offsite_restore_phase_names[row->phase],
+                       offsite_restore_phase_names[next->phase]);
+    if (next->phase == RESTORE_LOADING || next->phase == RESTORE_DONE)
+        keep_restored_files(apply, row);
+    row->fresh |= next->phase == RESTORE_FETCHING && row->phase > RESTORE_FETCHING;
+    row->undoing |= next->undoing;
+    row->phase = next->phase;
+    row->percent = next->percent;
+    row->failures = next->failures;
+    if (!*str_or_empty(next->service))
+        free(steal(&row->service));
+    set_text(&row->kept, next->kept);
+    set_text(&row->note, next->note);
+    set_text(&row->reason, next->reason);
+    set_text(&row->error, next->error);
+    offsite_restore_save(apply, row);
+    return 0;
+}
+
+int offsite_restore_progress(struct apply *apply, const struct change_offsite_restore *change,
+                             struct err *err)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_of(node) struct node node = {0};
+    if (change->restores_n != 1)
+        return err_set(err, ERR_INVALID, "a node reports one restore at a time");
+    if (apply_get(apply, TABLE_NODE, change->node_id, &node, err) < 0 ||
+        apply_get(apply, TABLE_OFFSITE_RESTORE, change->restores->id, &row, err) < 0)
+        return err->code;
+    if (!offsite_restore_is_active(&row))
+        return err_set(err, ERR_CONFLICT, "the restore of %.130s has ended",
+                       str_or_empty(row.destination));
+    return change->operation == RESTORE_OP_CLAIM
+               ? claim(apply, &row, &node, err)
+               : report(apply, &row, change->restores, node.id, err);
+}

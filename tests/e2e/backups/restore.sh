@@ -1,0 +1,126 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Restores inside a running cluster: a volume, a file, downloads, and a stack.
+# shellcheck disable=SC2016,SC2317
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/offsite/restore.sh
+. "$top/tests/e2e/lib/offsite/restore.sh"
+
+begin restore 2
+load busybox 2
+file=$(compose shop <<'END'
+services:
+  web:
+    image: demo/busybox:1
+    command: [sh, -c, 'ls /data >>/tmp/starts; exec sleep 1d']
+    init: true
+    restart: "no"
+    ports: ["8080:80"]
+    secrets: [token]
+    volumes: [data:/data, /scratch, /mnt:/host:ro]
+    deploy: {placement: {constraints: [node.hostname == n2]}}
+  report:
+    image: demo/busybox:1
+    command: ["true"]
+    deploy: {mode: replicated-job}
+    x-wherry: {schedule: "0 3 1 1 *"}
+secrets:
+  token: {file: token.txt}
+volumes:
+  data:
+END
+)
+echo only-a-test >"${file%/*}/token.txt"
+
+inside() { w 1 exec "$1" sh -c "$2"; }
+web() { inside shop.web "$1"; }
+first_backup() { w 1 backup ls shop_data --json | jq -er 'min_by(.at_ms).id[:8]'; }
+
+back_up() {
+    w 1 deploy -f "$file" &&
+        web 'mkdir /data/sub; echo one >/data/a; echo deep >/data/sub/b; chown -R 70:71 /data; chmod 750 /data
+            head -c 3000000 /dev/urandom >/data/big; echo slot >/scratch/s' &&
+        set_target directory && w 1 backup now -q
+}
+test_case "a stack is backed up" back_up
+[ "$failed" = 0 ] || finish
+
+restores_in_place() {
+    web 'echo two >/data/a; echo new >/data/c; chown 0:0 /data' &&
+        prints '^Restoring shop_data from backup [0-9a-f]{8} of .*\((now|.* ago)\)' w 1 volume restore shop_data --at latest &&
+        await_running shop.web &&
+        prints '^one a big sub 70:71 750$' web 'echo $(cat /data/a) $(ls -A /data) $(stat -c "%u:%g %a" /data)'
+}
+test_case "a volume is restored under a running service, which starts again" restores_in_place
+
+keeps_old_files() {
+    local kept
+    kept=$(kept_dir shop_data) && grep -x two "$kept/a" && grep -x new "$kept/c" &&
+        prints "${kept##*/}" w 1 volume ls && w 1 volume prune --node n2 && [ ! -e "$kept" ] &&
+        wait_for 10 "the work directory to go" has_no_work_directory
+}
+test_case "the replaced files are kept in a volume until they are pruned" keeps_old_files
+
+restores_one_path() {
+    web 'echo changed >/data/sub/b; echo three >/data/a' && w 1 volume restore shop_data --at latest --path /sub/b &&
+        await_running shop.web && prints '^deep three$' web 'echo $(cat /data/sub/b /data/a)' &&
+        grep -x changed "$(kept_dir shop_data)/b"
+}
+test_case "--path restores one file and keeps the old one" restores_one_path
+
+downloads() {
+    cd "$LAB_RUN" && prints '^sub/' w 1 backup files shop_data && w 1 backup get shop_data big &&
+        cmp big "$LAB_DATA/2/volumes/shop_data/big" &&
+        w 1 backup get shop_data sub -o - | tar -xO | grep -x deep
+}
+test_case "files are listed, and a file and a directory are downloaded" downloads
+
+restores_a_copy() {
+    local out
+    out=$(w 1 backup restore shop --as old 2>&1) || { echo "$out"; return 1; }
+    echo "$out"
+    grep 'published port 8080' <<<"$out" && grep 'host path /mnt' <<<"$out" && grep 'report: .*scheduled job' <<<"$out" &&
+        await_running old.web &&
+        prints '^one slot only-a-test a big sub$' inside old.web 'echo $(cat /data/a /scratch/s /run/secrets/token /tmp/starts)' &&
+        prints '^three$' web 'cat /data/a' && not w 1 inspect old.report
+}
+test_case "a stack is restored under another name, and never starts without its data" restores_a_copy
+
+[ -n "${LONG:-}" ] || finish
+
+refuses() {
+    says 'no backup of shop_data that is old enough' w 1 volume restore shop_data --at '2 hours ago' &&
+        says 'no backup of typo' w 1 volume restore typo --at latest &&
+        says 'invalid path' w 1 volume restore shop_data --at latest --path ../x &&
+        says 'was not restored' w 1 volume restore shop_data --at latest --path missing &&
+        says 'is on n2' w 1 volume restore shop_data --at latest --node n1 &&
+        says 'has no dump' w 1 backup get shop_data --dump &&
+        says 'already exists' w 1 backup restore shop &&
+        prints '^three$' web 'cat /data/a'
+}
+test_case "impossible restores are refused, and change nothing" refuses
+
+restores_an_older_backup() {
+    w 1 backup now -q shop_data && w 1 volume restore earlier --from shop_data --at "$(first_backup)" --node n1 &&
+        grep -x one "$LAB_DATA/1/volumes/earlier/a"
+}
+test_case "an older backup is restored into a new volume" restores_an_older_backup
+
+restores_a_slot_volume() {
+    local volume
+    volume=$(w 1 volume ls --json | jq -er '.[].name | select(startswith("_shop.web"))') &&
+        web 'echo lost >/scratch/s' && w 1 volume restore "$volume" --at latest && await_running shop.web &&
+        prints '^slot$' web 'cat /scratch/s'
+}
+test_case "an anonymous volume is restored" restores_a_slot_volume
+
+brings_back_a_stack() {
+    w 1 rm shop && w 1 backup now -q && w 1 volume rm --node n2 shop_data &&
+        prints 'still exists and keeps its data' w 1 backup restore shop && await_running shop.web &&
+        prints '^three only-a-test$' web 'echo $(cat /data/a /run/secrets/token)' &&
+        w 1 plan --exit-code -f "$file"
+}
+test_case "a removed stack comes back as it was deployed" brings_back_a_stack
+
+finish
