@@ -48,7 +48,7 @@ static int read_line(const char *option, const char *path, char **ret, struct er
         return 0;
     if (read_text(option, path, OFFSITE_ACCESS_MAX, &text, err) < 0)
         return err->code;
-    if (strchr(text.data, '\n'))
+    if (strchr(str_or_empty(text.data), '\n'))
         return err_set(err, ERR_INVALID, "%s: %s must contain only the key, on one line", option,
                        path);
     *ret = buf_take(&text);
@@ -64,7 +64,7 @@ static int read_lines(const char *option, const char *path, size_t max, const ch
         return 0;
     if (read_text(option, path, max, &text, err) < 0)
         return err->code;
-    if (marker && !strstr(text.data, marker))
+    if (marker && !strstr(str_or_empty(text.data), marker))
         return err_set(err, ERR_INVALID, "%s: %s does not contain %s", option, path, expected);
     buf_putc(&text, '\n'); /* ssh requires it */
     *ret = buf_take(&text);
@@ -199,11 +199,12 @@ int access_options_require(const struct access_options *options, const char *url
                        "target set'");
     if (access_options_read(options, url, &access, err) < 0)
         return err->code;
-    if (protocol == OFFSITE_S3 && (!*access.access_key_id || !*access.secret_access_key))
+    if (protocol == OFFSITE_S3 &&
+        (!*str_or_empty(access.access_key_id) || !*str_or_empty(access.secret_access_key)))
         return err_set(err, ERR_INVALID,
                        "S3 requires an access key: set AWS_ACCESS_KEY_ID and "
                        "AWS_SECRET_ACCESS_KEY, or use --s3-key-id and --s3-secret-file");
-    if (protocol == OFFSITE_SFTP && !*access.ssh_key)
+    if (protocol == OFFSITE_SFTP && !*str_or_empty(access.ssh_key))
         return err_set(err, ERR_INVALID,
                        "SFTP requires --ssh-key FILE, a private key that the server accepts");
     *ret = access;

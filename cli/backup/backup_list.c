@@ -127,13 +127,13 @@ static void print_text(const struct cli *cli, const struct backup_row *rows, siz
 int backup_list_print(struct cli *cli, const struct backup_list_reply *local,
                       const struct offsite_list_reply *offsite, const char *node, struct err *err)
 {
-    struct backup_row *rows = NULL;
+    struct backup_row *rows = mem_alloc(local->backups_n + offsite->jobs_n, sizeof(*rows));
     size_t n = 0;
     for (size_t i = 0; i < local->backups_n; i++)
-        ARRAY_ADD(rows, n) = row_of_file(&local->backups[i]);
+        rows[n++] = row_of_file(&local->backups[i]);
     for (size_t i = 0; i < offsite->jobs_n; i++)
         if (!node || str_equal(offsite->jobs[i].node, node))
-            ARRAY_ADD(rows, n) = row_of_job(&offsite->jobs[i]);
+            rows[n++] = row_of_job(&offsite->jobs[i]);
     int rv = filter_records(&cli->filters, &backup_row_type, rows, &n, err);
     if (rv == 0 && cli->json)
         cli_print_json(cli, &backup_row_type, rows, n);

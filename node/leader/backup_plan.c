@@ -21,13 +21,18 @@ struct planning {
     struct plan_reply *reply;
 };
 
-/* Takes over @detail. */
-static void add(struct planning *p, const char *action, const char *object, char *detail)
+__attribute__((format(printf, 4, 5))) static void add(struct planning *p, const char *action,
+                                                      const char *object, const char *fmt, ...)
 {
+    struct buf detail = BUF_INIT;
+    va_list args;
+    va_start(args, fmt);
+    buf_vprintf(&detail, fmt, args);
+    va_end(args);
     LIST_ADD(p->reply->items) = (struct plan_item){.action = str_copy(action),
                                                    .object = str_copy(object),
                                                    .node = str_copy(""),
-                                                   .detail = detail};
+                                                   .detail = buf_take(&detail)};
 }
 
 static bool is_in_stack(const struct planning *p, const struct offsite_item *item)
@@ -85,18 +90,18 @@ static void plan_storage(struct planning *p, const struct offsite_item *item)
 {
     cleanup_buf struct buf detail = BUF_INIT;
     if (str_equal(item->schedule, OFFSITE_OFF)) {
-        add(p, PLAN_BACKUP, item->item, str_copy("not backed up: it has 'backup: false'"));
+        add(p, PLAN_BACKUP, item->item, "not backed up: it has 'backup: false'");
         return;
     }
     put_schedules(p, item, &detail);
     bool is_live = put_method(p, item, &detail);
-    add(p, PLAN_BACKUP, item->item, buf_take(&detail));
+    add(p, PLAN_BACKUP, item->item, "%s", detail.data);
     if (!is_live || !*item->database)
         return;
     cleanup_free char *advice = offsite_advice(p->store, item);
     add(p, PLAN_BACKUP_RISK, item->item,
-        str_printf("%s has a %s database, and a backup of its live files may not restore; %s",
-                   item->item, item->database, advice));
+        "%s has a %s database, and a backup of its live files may not restore; %s", item->item,
+        item->database, advice);
 }
 
 static void plan_gaps(struct planning *p)
@@ -105,7 +110,7 @@ static void plan_gaps(struct planning *p)
     size_t n;
     offsite_gaps_list(p->store, p->deploy->name, &gaps, &n);
     for (size_t i = 0; i < n; i++)
-        add(p, PLAN_BACKUP, gaps[i].service, str_printf("not backed up: %s", gaps[i].what));
+        add(p, PLAN_BACKUP, gaps[i].service, "not backed up: %s", gaps[i].what);
     record_free_list(&offsite_gap_type, gaps, n);
 }
 
@@ -130,9 +135,9 @@ static void plan_dump(struct planning *p, const struct deploy_service *service)
         is_saved |= str_equal(p->items[i].dump_service, name);
     if (!is_saved)
         add(p, PLAN_BACKUP_RISK, name,
-            str_printf("the dump of %s is not saved: it goes with a volume that the service writes "
-                       "to, so put its data in a volume of its own",
-                       name));
+            "the dump of %s is not saved: it goes with a volume that the service writes "
+            "to, so put its data in a volume of its own",
+            name);
 }
 
 static void plan_foreign_volume(struct planning *p, const struct deploy_volume *given)
@@ -142,8 +147,7 @@ static void plan_foreign_volume(struct planning *p, const struct deploy_volume *
         store_find(p->store, TABLE_VOLUME, str_or_empty(given->name), &volume) == 0 &&
         !str_equal(volume.backup, given->backup))
         add(p, PLAN_BACKUP_RISK, volume.name,
-            str_printf("'backup' of volume %s is ignored, because this stack did not create it",
-                       volume.name));
+            "'backup' of volume %s is ignored, because this stack did not create it", volume.name);
 }
 
 static void plan_stack(struct planning *p)

@@ -309,6 +309,19 @@ await test("1,000 tasks scroll, with only the visible rows drawn", async () => {
   await lab("w 1 scale -d crowd.app=0");
 });
 
+await test("the overview shows the age of the backups, and each volume its last one", async () => {
+  await logIn();
+  await lab('w 1 backup target set --name vault --schedule off "$LAB_DATA/vault"');
+  await lab("w 1 exec shop.db touch /data/order && w 1 backup now shop_data");
+  await see("Off-site backups");
+  await page.locator("tr", { hasText: /^vault.*ok.*\d+ s ago.*never/ }).waitFor();
+  await audit("overview-backups");
+  await go("volumes");
+  await page.locator("tr", { hasText: /^shop_data.*\d+ s ago.*vault, live/ }).waitFor();
+  await audit("volumes-backups");
+  await lab("w 1 backup target rm --yes vault");
+});
+
 await test("roles: a viewer is offered no change, a deployer only its own stacks; a removed token is logged out", async () => {
   const screens = () => page.locator(".side nav").textContent();
   await logIn("--role viewer");

@@ -257,8 +257,9 @@ static void the_summary_has_the_oldest_good_backup_and_counts_the_missing(void *
 
 /* --- roles ------------------------------------------------------------------------------------ */
 
-static int request_as(const struct caller *caller, enum offsite_kind kind, char *item)
+static int request_as(const struct caller *caller, enum offsite_kind kind, const char *name)
 {
+    cleanup_free char *item = str_copy(name);
     struct change_offsite_request request = {
         .target = "vault", .jobs = &(struct offsite_job_key){kind, item}, .jobs_n = 1};
     struct err err;

@@ -32,7 +32,7 @@ export const BackupTargets = ({ backups }) =>
 /** `jobs` are those in the reply of offsite.list. */
 export function LastBackup({ jobs, volume }) {
   const own = jobs.filter(
-    (job) => job.kind === "volume" && (job.storage === volume.name && (job.node === volume.node || volume.copies?.state)),
+    (job) => job.kind === "volume" && job.storage === volume.name && (job.node === volume.node || volume.copies?.state),
   );
   if (!own.length) return "not backed up";
   return own.map((job) => (
