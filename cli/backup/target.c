@@ -22,9 +22,7 @@ static const char *status_of(const struct offsite_target_info *t)
         return "failing";
     if (t->summary.overdue > 0)
         return "overdue";
-    if (t->summary.missing > 0)
-        return "incomplete";
-    return t->summary.items > 0 ? "ok" : "unused";
+    return t->summary.missing > 0 ? "incomplete" : "ok";
 }
 
 static void add_age(struct table *table, int64_t then_ms)
@@ -96,8 +94,9 @@ static int run_key(struct cli *cli, const void *options, int words_n, char **wor
     const struct key_options *o = options;
     cleanup_of(offsite_key_reply) struct offsite_key_reply reply = {0};
     struct offsite_key_request request = {.name = words_n > 0 ? words[0] : NULL};
-    if (cli_call(cli, "offsite.key", &request, &reply, err) < 0)
-        return err->code;
+    int rv = cli_call(cli, "offsite.key", &request, &reply, err);
+    if (rv < 0)
+        return rv == ERR_UNSUPPORTED ? target_list_too_old(err) : rv;
     if (o->key_out)
         return target_key_write(o->key_out, reply.recovery_key, err);
     if (cli->json)
@@ -132,11 +131,9 @@ struct rm_options {
     bool yes;
 };
 
-static int confirm_removal(const struct offsite_list_reply *list, const char *name, struct err *err)
+static int confirm_removal(const char *name, struct err *err)
 {
     cleanup_free char *what = str_printf("remove target %s", name);
-    if (list->targets_n != 1 || !str_equal(list->targets[0].name, name))
-        return 0;
     return confirm("This is the only target: nothing will be backed up off site any more.\n"
                    "You need the recovery key to read its backups: save it first, with\n"
                    "'wherry backup target key'.\n",
@@ -148,19 +145,23 @@ static int run_rm(struct cli *cli, const void *options, int words_n, char **word
     const struct rm_options *o = options;
     cleanup_of(offsite_list_reply) struct offsite_list_reply list = {0};
     struct empty reply;
+    size_t at = 0;
     (void)words_n;
-    if (target_list_fetch(cli, &list, err) < 0 ||
-        (!o->yes && confirm_removal(&list, words[0], err) < 0) ||
-        cli_call(cli, "offsite.remove", &(struct name_request){.name = words[0]}, &reply, err) < 0)
+    if (target_list_require(cli, NULL, &list, err) < 0)
         return err->code;
-    for (size_t i = 0; i < list.targets_n; i++) {
-        const struct offsite_target_info *t = &list.targets[i];
-        if (str_equal(t->name, words[0]) && cli->json)
-            cli_print_json_one(cli, &offsite_target_info_type, t);
-        else if (str_equal(t->name, words[0]))
-            printf("Removed target %s. Nothing was deleted: its backups are still at %s.\n",
-                   t->name, t->url);
-    }
+    while (at < list.targets_n && !str_equal(list.targets[at].name, words[0]))
+        at++;
+    if (at == list.targets_n)
+        return target_list_no_such(words[0], err);
+    const struct offsite_target_info *t = &list.targets[at];
+    if ((!o->yes && list.targets_n == 1 && confirm_removal(t->name, err) < 0) ||
+        cli_call(cli, "offsite.remove", &(struct name_request){.name = t->name}, &reply, err) < 0)
+        return err->code;
+    if (cli->json)
+        cli_print_json_one(cli, &offsite_target_info_type, t);
+    else
+        printf("Removed target %s. Nothing was deleted: its backups are still at %s.\n", t->name,
+               t->url);
     return 0;
 }
 

@@ -5,13 +5,22 @@
 #include "base/reason.h"
 #include "cli/common/cli.h"
 
+int target_list_too_old(struct err *err)
+{
+    return err_set(err, ERR_UNSUPPORTED,
+                   "off-site backups require version 0.10 on all nodes: run 'wherry upgrade'");
+}
+
+int target_list_no_such(const char *name, struct err *err)
+{
+    return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TARGET, name,
+                          "no such backup target: %.64s (see 'wherry backup target ls')", name);
+}
+
 int target_list_fetch(struct cli *cli, struct offsite_list_reply *ret, struct err *err)
 {
     int rv = cli_call(cli, "offsite.list", &(struct empty){0}, ret, err);
-    if (rv != ERR_UNSUPPORTED)
-        return rv;
-    return err_set(err, rv,
-                   "off-site backups require version 0.10 on all nodes: run 'wherry upgrade'");
+    return rv == ERR_UNSUPPORTED ? target_list_too_old(err) : rv;
 }
 
 static void keep_only(struct offsite_list_reply *list, const char *name)
@@ -46,8 +55,7 @@ int target_list_require(struct cli *cli, const char *name, struct offsite_list_r
     if (name)
         keep_only(&list, name);
     if (list.targets_n == 0)
-        return err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_TARGET, name,
-                              "no such backup target: %.64s (see 'wherry backup target ls')", name);
+        return target_list_no_such(name, err);
     *ret = list;
     list = (struct offsite_list_reply){0};
     return 0;

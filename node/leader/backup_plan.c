@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/list.h"
 #include "node/leader/foresee.h"
+#include "store/level.h"
 #include "store/offsite_advice.h"
 #include "store/offsite_dump.h"
 #include "store/offsite_gaps.h"
@@ -44,14 +45,13 @@ static bool is_in_stack(const struct planning *p, const struct offsite_item *ite
     return found && (item->kind == OFFSITE_VOLUME || item->kind == OFFSITE_FILE);
 }
 
-/* A volume that has no node yet may go to any. */
+/* A volume that has no node yet may go to any. A directory elsewhere may be on another disk. */
 static bool has_reflinks(const struct planning *p, const struct offsite_item *item)
 {
     cleanup_of(volume) struct volume volume = {0};
     store_find(p->store, TABLE_VOLUME, item->storage, &volume);
-    if (volume_is_replicated(&volume))
-        return true;
-    if (*str_or_empty(volume.folder) || pair_get(volume.options, volume.options_n, "type"))
+    if (volume_is_replicated(&volume) || *str_or_empty(volume.folder) ||
+        pair_get(volume.options, volume.options_n, "type"))
         return false;
     const struct survey_reply *home = plan_facts_of(p->facts, item->node_id);
     if (item->node_id != 0)
@@ -138,6 +138,11 @@ static void plan_dump(struct planning *p, const struct deploy_service *service)
             "the dump of %s is not saved: it goes with a volume that the service writes "
             "to, so put its data in a volume of its own",
             name);
+    else if (!offsite_dump_loader(backup, NULL))
+        add(p, PLAN_BACKUP_RISK, name,
+            "a restore cannot load the dump of %s; add 'restore: COMMAND', which reads the dump "
+            "from standard input, beside 'dump'",
+            name);
 }
 
 static void plan_foreign_volume(struct planning *p, const struct deploy_volume *given)
@@ -166,13 +171,43 @@ static void plan_stack(struct planning *p)
     record_free_list(&offsite_target_type, p->targets, p->targets_n);
 }
 
+static bool is_scheduled(const char *schedule)
+{
+    return *str_or_empty(schedule) && !str_equal(schedule, OFFSITE_OFF);
+}
+
+static void plan_without_target(struct planning *p, int level)
+{
+    const struct change_stack_deploy *deploy = p->deploy;
+    bool has_key = false, wants_backups = false;
+    for (size_t i = 0; i < deploy->services_n; i++) {
+        const struct backup_spec *backup = &deploy->services[i].spec.backup;
+        has_key |= *str_or_empty(backup->schedule) != '\0';
+        wants_backups |= is_scheduled(backup->schedule) || backup->dump_n > 0 || backup->stop;
+    }
+    for (size_t i = 0; i < deploy->own_volumes_n; i++) {
+        has_key |= *str_or_empty(deploy->own_volumes[i].backup) != '\0';
+        wants_backups |= is_scheduled(deploy->own_volumes[i].backup);
+    }
+    if ((has_key || wants_backups) && level < OFFSITE_LEVEL)
+        add(p, PLAN_BACKUP_RISK, deploy->name,
+            "x-wherry.backup cannot be deployed until all nodes run version 0.10");
+    else if (wants_backups)
+        add(p, PLAN_BACKUP_RISK, deploy->name,
+            "nothing is backed up despite x-wherry.backup, because no target is set: run 'wherry "
+            "backup target set URL'");
+}
+
 void backup_plan(struct store *store, const struct change_stack_deploy *deploy,
                  const struct plan_facts *facts, struct plan_reply *reply)
 {
     struct planning p = {.deploy = deploy, .facts = facts, .reply = reply};
     struct err ignored; /* the plan itself reports a deploy that is refused */
-    if (store_count(store, TABLE_OFFSITE_TARGET) == 0 ||
-        foresee_copy(store, &p.store, &ignored) < 0)
+    if (store_count(store, TABLE_OFFSITE_TARGET) == 0) {
+        plan_without_target(&p, store_level(store));
+        return;
+    }
+    if (foresee_copy(store, &p.store, &ignored) < 0)
         return;
     if (foresee_apply(p.store, store_time_ms(store), CHANGE_STACK_DEPLOY, deploy, &ignored) == 0)
         plan_stack(&p);

@@ -13,7 +13,7 @@
 
 /* Append a PLAN_BACKUP item to @reply for each piece of the stack's storage, and a PLAN_BACKUP_RISK
  * item for each backup that may not restore. @store is the state before @deploy, and is not
- * changed. Without a target, nothing is appended. */
+ * changed. Without a target, there is only an item if the deploy asks for backups. */
 void backup_plan(struct store *store, const struct change_stack_deploy *deploy,
                  const struct plan_facts *facts, struct plan_reply *reply);
 

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/reason.h"
 #include "node/status/diagnose.h"
+#include "node/status/diagnose_restores.h"
 #include "node/status/offsite_report.h"
 
 enum {
@@ -60,7 +61,9 @@ static char *last_good(const struct subject *s, int64_t at_ms)
         return str_printf("last good run: %" PRId64 "d ago", age_ms / DAY_MS);
     if (age_ms >= HOUR_MS)
         return str_printf("last good run: %" PRId64 "h ago", age_ms / HOUR_MS);
-    return str_printf("last good run: %" PRId64 "m ago", age_ms / MINUTE_MS);
+    if (age_ms >= MINUTE_MS)
+        return str_printf("last good run: %" PRId64 "m ago", age_ms / MINUTE_MS);
+    return str_printf("last good run: %" PRId64 "s ago", age_ms / 1000);
 }
 
 /* Notifiers that are limited to stacks go by this. */
@@ -233,8 +236,8 @@ static void judge_target(struct subject *s)
             judge_job(s, i);
 }
 
-void diagnose_offsite_report(const struct offsite_list_reply *report, int64_t now_ms,
-                             struct health_reply *to)
+static void judge_report(const struct offsite_list_reply *report, int64_t now_ms,
+                         struct health_reply *to)
 {
     for (size_t t = 0; t < report->targets_n; t++) {
         const struct offsite_target_info *target = &report->targets[t];
@@ -254,5 +257,6 @@ void diagnose_offsite(struct store *store, const struct caller *caller, int64_t 
 {
     cleanup_of(offsite_list_reply) struct offsite_list_reply report = {0};
     offsite_report(store, caller, now_ms, &report);
-    diagnose_offsite_report(&report, now_ms, to);
+    judge_report(&report, now_ms, to);
+    diagnose_restores(store, caller, now_ms, to);
 }

@@ -152,7 +152,7 @@ static void summarize(const struct offsite_job_info *job, struct offsite_summary
     summary->overdue += job->state == BACKUP_OVERDUE;
     if (job->kind == OFFSITE_DRILL)
         summary->drill_ms = job->at_ms;
-    if (!is_backup(job->kind) || job->state == BACKUP_EMPTY || job->state == BACKUP_OFF)
+    if (!is_backup(job->kind) || job->state == BACKUP_EMPTY)
         return;
     summary->items++;
     summary->missing += job->at_ms == 0;
@@ -190,7 +190,8 @@ static void report_target(struct reporting *r, const struct caller *caller,
         if (items[i].kind == OFFSITE_IMAGE || !caller_sees(caller, str_or_empty(items[i].stack)))
             continue;
         struct offsite_job_info job = describe(r, &items[i]);
-        summarize(&job, &info.summary);
+        if (!str_equal(items[i].schedule, OFFSITE_OFF))
+            summarize(&job, &info.summary);
         LIST_ADD(reply->jobs) = job;
     }
     LIST_ADD(reply->targets) = info;

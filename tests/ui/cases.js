@@ -312,7 +312,7 @@ await test("1,000 tasks scroll, with only the visible rows drawn", async () => {
 await test("the overview shows the age of the backups, and each volume its last one", async () => {
   await logIn();
   await lab('w 1 backup target set --name vault --schedule off "$LAB_DATA/vault"');
-  await lab("w 1 exec shop.db touch /data/order && w 1 backup now shop_data");
+  await lab("w 1 exec shop.db touch /data/order && w 1 backup now shop");
   await see("Off-site backups");
   await page.locator("tr", { hasText: /^vault.*ok.*\d+ s ago.*never/ }).waitFor();
   await audit("overview-backups");

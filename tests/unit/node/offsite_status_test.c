@@ -255,6 +255,50 @@ static void the_summary_has_the_oldest_good_backup_and_counts_the_missing(void *
                                   "name=\"app_b\""));
 }
 
+static void change_restore(enum offsite_restore_operation operation, struct offsite_restore *row)
+{
+    int64_t node_id = operation == RESTORE_OP_CREATE ? 0 : 2;
+    change(CHANGE_OFFSITE_RESTORE, &(struct change_offsite_restore){operation, node_id, row, 1});
+}
+
+static void report_restore(enum offsite_restore_operation operation,
+                           enum offsite_restore_phase phase, const char *error)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    assert_int_equal(store_find(lab.store, TABLE_OFFSITE_RESTORE, "volume/app_a", &row), 0);
+    row.phase = phase;
+    free(row.error);
+    row.error = str_copy(error);
+    change_restore(operation, &row);
+}
+
+static void a_restore_is_reported_while_it_fails_or_is_stuck_but_not_once_canceled(void **state)
+{
+    struct offsite_restore row = {.kind = OFFSITE_VOLUME,
+                                  .destination = "app_a",
+                                  .source = "app_a",
+                                  .target = "vault",
+                                  .snapshot = "5a",
+                                  .phase = RESTORE_FETCHING};
+    (void)state;
+    save_all();
+    change_restore(RESTORE_OP_CREATE, &row);
+    report_restore(RESTORE_OP_CLAIM, RESTORE_FETCHING, "");
+    assert_findings(0, "restoring app_a");
+    assert_findings(HOUR_MS, "restore_failed app_a");
+    assert_text_has("makes no progress");
+    report_restore(RESTORE_OP_REPORT, RESTORE_FETCHING, "the cause");
+    assert_findings(0, "restore_failed app_a");
+    report_restore(RESTORE_OP_CANCEL, RESTORE_FETCHING, "");
+    assert_findings(0, "");
+
+    change_restore(RESTORE_OP_CREATE, &row);
+    report_restore(RESTORE_OP_CLAIM, RESTORE_FETCHING, "");
+    report_restore(RESTORE_OP_REPORT, RESTORE_FAILED, "the cause");
+    assert_findings(HOUR_MS, "restore_failed app_a");
+    assert_findings(DAY_MS + HOUR_MS, "");
+}
+
 /* --- roles ------------------------------------------------------------------------------------ */
 
 static int request_as(const struct caller *caller, enum offsite_kind kind, const char *name)
@@ -327,11 +371,49 @@ static void a_plan_names_what_is_not_backed_up_or_cannot_be_restored(void **stat
     assert_text_has("backup app_a: not backed up: it has 'backup: false'\n");
     assert_text_has("backup app.a: not backed up: host path /srv/media\n");
     assert_null(strstr(text.data, "localtime"));
+    PLAN(false, POSTGRES(DUMP("my-own-tool")));
+    assert_text_has("backup-risk app.db: a restore cannot load the dump of app.db");
     PLAN(false, SERVICE("db", DUMP("pg_dumpall")));
     assert_text_has("backup-risk app.db: the dump of app.db is not saved");
     change(CHANGE_OFFSITE_REMOVE, &(struct change_offsite_remove){"vault"});
     PLAN(false, POSTGRES());
     assert_int_equal(text.len, 0);
+    PLAN(false, POSTGRES(DUMP("pg_dumpall")));
+    assert_text_has("backup-risk app: nothing is backed up despite x-wherry.backup");
+}
+
+/* The command in @line as the Compose reader would store it. */
+static char *command_of(const char *line)
+{
+    cleanup_buf struct buf command = BUF_INIT;
+    for (const char *c = strchr(line, '\'') + 1; *c != '\''; c += 1 + str_starts(c, "$$"))
+        buf_putc(&command, *c);
+    return buf_take(&command);
+}
+
+static void every_advised_dump_can_be_loaded_and_shows_no_password(void **state)
+{
+    static const struct {
+        const char *database;
+        char *environment[2];
+    } cases[] = {
+        {"postgres", {"POSTGRES_PASSWORD=hunter2", "A=1"}},
+        {"postgres", {"POSTGRES_USER=it's", "A=1"}},
+        {"postgres", {"POSTGRES_USER_FILE=/run/secrets/user", "A=1"}},
+        {"mysql", {"MYSQL_ROOT_PASSWORD=hunter2", "A=1"}},
+        {"mariadb", {"MARIADB_ROOT_PASSWORD_FILE=/run/secrets/root", "A=1"}},
+        {"mongo", {"MONGO_INITDB_ROOT_PASSWORD=hunter2", "MONGO_INITDB_ROOT_USERNAME=root"}},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        char *environment[] = {cases[i].environment[0], cases[i].environment[1]};
+        struct spec spec = {.environment = environment, .environment_n = 2};
+        cleanup_free char *line = offsite_advice_line(cases[i].database, &spec);
+        cleanup_free char *command = command_of(line);
+        struct backup_spec backup = {.dump = (char *[]){"/bin/sh", "-c", command}, .dump_n = 3};
+        if (strstr(line, "hunter2") || !offsite_dump_loader(&backup, NULL))
+            fail_msg("%s", line);
+    }
 }
 
 static void the_state_refuses_an_invalid_backup_setting(void **state)
@@ -364,9 +446,11 @@ int main(void)
         TEST(a_target_without_credentials_is_one_finding),
         TEST(a_database_that_was_copied_live_is_reported_until_it_is_dumped),
         TEST(the_summary_has_the_oldest_good_backup_and_counts_the_missing),
+        TEST(a_restore_is_reported_while_it_fails_or_is_stuck_but_not_once_canceled),
         TEST(a_limited_token_sees_and_requests_only_the_backups_of_its_stacks),
         TEST(a_plan_warns_of_a_live_database_unless_it_has_a_snapshot_or_dump),
         TEST(a_plan_names_what_is_not_backed_up_or_cannot_be_restored),
+        TEST(every_advised_dump_can_be_loaded_and_shows_no_password),
         TEST(the_state_refuses_an_invalid_backup_setting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/diagnose_restores.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/auth/rights.h"
+#include "node/status/diagnose.h"
+#include "store/offsite_restores.h"
+
+enum {
+    STUCK_MS = 30 * 60 * 1000,    /* without a step or one percent of progress */
+    FAILED_MS = 24 * 3600 * 1000, /* that a restore which was given up is reported */
+};
+
+struct subject {
+    struct store *store;
+    const struct offsite_restore *row;
+    const char *about;
+    int64_t idle_ms;
+    bool cluster_is_held; /* then one finding covers all rows that are held */
+    bool others_work;     /* it may be waiting for its turn */
+    struct health_reply *to;
+};
+
+static bool is_visible(struct store *store, const struct caller *caller,
+                       const struct offsite_restore *row)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    cleanup_of(stack) struct stack stack = {0};
+    if (store_find(store, TABLE_VOLUME, str_or_empty(row->destination), &volume) == 0)
+        store_get(store, TABLE_STACK, volume.stack_id, &stack);
+    return caller_sees(caller, str_or_empty(stack.id ? stack.name : row->stack));
+}
+
+static bool is_node_down(struct store *store, int64_t id)
+{
+    cleanup_of(node) struct node node = {0};
+    return store_get(store, TABLE_NODE, id, &node) == 0 && node.status != NODE_UP;
+}
+
+static void judge_active(const struct subject *s)
+{
+    const struct offsite_restore *row = s->row;
+    cleanup_free char *status = offsite_restore_status(s->store, row);
+    cleanup_free char *advice =
+        str_printf("see 'wherry backup restores'; 'wherry backup cancel %s' gives it up", s->about);
+    bool is_stuck =
+        is_node_down(s->store, row->node_id) || (s->idle_ms > STUCK_MS && !s->others_work);
+    if (*str_or_empty(row->error))
+        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about, advice,
+                     "its restore failed and is being retried: %s", row->error);
+    else if (offsite_restore_waits_for_user(s->store, row))
+        diagnose_add(s->to, REASON_RESTORING, FINDING_NOTE, "backup", s->about, advice,
+                     "its restore is %s", status);
+    else if (is_stuck)
+        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about, advice,
+                     "its restore makes no progress: %s", status);
+    else
+        diagnose_add(s->to, REASON_RESTORING, FINDING_NOTE, "backup", s->about,
+                     "see 'wherry backup restores'", "it is being restored: %s", status);
+}
+
+static void judge(const struct subject *s)
+{
+    const struct offsite_restore *row = s->row;
+    if (row->phase == RESTORE_HELD && row->kind == OFFSITE_STATE)
+        diagnose_add(s->to, REASON_RESTORING, FINDING_WARNING, "cluster", "",
+                     "run 'wherry restore --start' once all nodes have joined",
+                     "the restored cluster runs nothing yet");
+    else if (row->phase == RESTORE_FAILED && s->idle_ms < FAILED_MS &&
+             reason_parse(row->reason) != REASON_CANCELED)
+        diagnose_add(s->to, REASON_RESTORE_FAILED, FINDING_WARNING, "backup", s->about,
+                     "fix that, and restore it again", "its restore failed: %s",
+                     str_or_empty(row->error));
+    else if (offsite_restore_is_active(row) && !(row->phase == RESTORE_HELD && s->cluster_is_held))
+        judge_active(s);
+}
+
+void diagnose_restores(struct store *store, const struct caller *caller, int64_t now_ms,
+                       struct health_reply *to)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    bool any_works = false, is_held = false;
+    store_list(store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        any_works |= now_ms - rows[i].updated_ms <= STUCK_MS && !*str_or_empty(rows[i].error);
+        is_held |= rows[i].kind == OFFSITE_STATE && rows[i].phase == RESTORE_HELD;
+    }
+    for (size_t i = 0; i < n; i++)
+        if (is_visible(store, caller, &rows[i]))
+            judge(&(struct subject){.store = store,
+                                    .row = &rows[i],
+                                    .about = str_or_empty(rows[i].destination),
+                                    .idle_ms = now_ms - rows[i].updated_ms,
+                                    .cluster_is_held = is_held,
+                                    .others_work = any_works && rows[i].percent == 0,
+                                    .to = to});
+    record_free_list(&offsite_restore_type, rows, n);
+}
