@@ -109,8 +109,11 @@ void capture_copy(struct claim *claim, struct capture *captures, size_t n)
             continue;
         c->copy = path_for(claim, c, "data");
         c->time_ms = claim_now_ms(claim);
-        const struct volume_capture copy = {
-            .volume = c->job->item.storage, .from = c->source.path, .to = c->copy};
+        const struct volume_capture copy = {.volume = c->job->item.storage,
+                                            .from = c->source.path,
+                                            .to = c->copy,
+                                            .reserve_bytes = claim->reserve_bytes,
+                                            .cancel = &claim->repository->cancel};
         if (c->method == OFFSITE_SNAPSHOT)
             ARRAY_ADD(frozen, frozen_n) = copy;
         else if (volume_capture_copy(&copy, &c->err) == 0)

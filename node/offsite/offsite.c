@@ -16,7 +16,8 @@
 #include <sys/param.h>
 
 enum {
-    GAP_MS = 200, /* the least time between two searches for due jobs */
+    GAP_MS = 200,    /* the least time between two searches for due jobs */
+    GAP_FACTOR = 20, /* ... and as a multiple of how long the last one took */
     RETRY_MS = 1000,
     SLEEP_MAX_MS = 10 * 60000, /* the clock may be set, or the machine suspended */
     LEADERLESS_MS = 30000,
@@ -118,6 +119,7 @@ static void note_changes(struct offsite *o, struct lane *lane, const struct offs
 static void search(struct offsite *o, struct lane *lane, const struct offsite_target *target)
 {
     cleanup_of(due_jobs) struct due_jobs due = {0};
+    int64_t began_ms = clock_boot_ms();
     lane->claim = adopt_orphan(o, target);
     if (lane->claim)
         return;
@@ -128,7 +130,7 @@ static void search(struct offsite *o, struct lane *lane, const struct offsite_ta
     due_jobs_find(&query, &due);
     if (due.items_n > 0)
         lane->claim = claim_begin(o->daemon, target, &due, wake, o);
-    lane->not_before_ms = clock_boot_ms() + GAP_MS;
+    lane->not_before_ms = clock_boot_ms() + MAX(GAP_MS, GAP_FACTOR * (clock_boot_ms() - began_ms));
     lane->search_ms = clock_boot_ms() + MIN(due.wake_ms - query.now_ms, SLEEP_MAX_MS);
 }
 
@@ -155,7 +157,8 @@ static int64_t poll_lane(struct offsite *o, struct lane *lane, bool synced)
         int64_t delay_ms = claim_poll(lane->claim);
         if (delay_ms >= 0)
             return now_ms + delay_ms;
-        lane->not_before_ms = lane->claim->index == 0 ? now_ms + RETRY_MS : 0;
+        if (lane->claim->index == 0)
+            lane->not_before_ms = MAX(lane->not_before_ms, now_ms + RETRY_MS);
         lane->search_ms = 0;
         claim_free(steal(&lane->claim));
     }

@@ -38,12 +38,18 @@ struct early_file {
 
 struct copying {
     const struct tree_ahead *ahead; /* NULL: the destination is empty */
+    const struct tree_guard *guard; /* may be NULL */
     int depth;
     struct linked *links;
     size_t links_n;
 };
 
 /* --- one file --------------------------------------------------------------------------------- */
+
+static int ask(const struct tree_guard *guard, bool writes, struct err *err)
+{
+    return guard ? guard->ask(guard->arg, writes, err) : 0;
+}
 
 static int copy_xattrs(int from, int to, struct err *err)
 {
@@ -73,10 +79,13 @@ static int copy_owner(int from, int to, const struct stat *st, struct err *err)
     return rv;
 }
 
-static int copy_range(int from, int to, off_t at, off_t end, struct err *err)
+static int copy_range(const struct tree_guard *guard, int from, int to, off_t at, off_t end,
+                      struct err *err)
 {
     cleanup_free char *chunk = NULL;
     while (at < end) {
+        if (ask(guard, true, err) < 0)
+            return err->code;
         size_t len = end - at < CHUNK_BYTES ? (size_t)(end - at) : CHUNK_BYTES;
         off_t in = at, out = at;
         ssize_t n =
@@ -95,7 +104,7 @@ static int copy_range(int from, int to, off_t at, off_t end, struct err *err)
 }
 
 /* Holes stay holes: the room for a copy is judged by the blocks that the files use. */
-static int copy_bytes(int from, int to, off_t size, struct err *err)
+static int copy_bytes(const struct tree_guard *guard, int from, int to, off_t size, struct err *err)
 {
     if (ioctl(to, FICLONE, from) == 0)
         return 0;
@@ -108,7 +117,7 @@ static int copy_bytes(int from, int to, off_t size, struct err *err)
             begin = at;
             end = size;
         }
-        if (copy_range(from, to, begin, end, err) < 0)
+        if (copy_range(guard, from, to, begin, end, err) < 0)
             return err->code;
         at = end;
     }
@@ -153,7 +162,7 @@ static int copy_file(struct copying *c, int from_dir, int to_dir, const char *na
     cleanup_close int to = openat(to_dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (from < 0 || to < 0)
         return err_errno(err, errno, "open %.100s", name);
-    int rv = copy_bytes(from, to, st->st_size, err);
+    int rv = copy_bytes(c->guard, from, to, st->st_size, err);
     if (rv == 0)
         rv = copy_owner(from, to, st, err);
     return rv == 0 && st->st_nlink > 1 ? note_copy(c, to_dir, name, st, err) : rv;
@@ -251,6 +260,8 @@ static int remove_outdated(const struct tree_ahead *ahead, int from, int to, str
 static int copy_entry(struct copying *c, int from, int to, const char *name, struct err *err)
 {
     struct stat st;
+    if (ask(c->guard, false, err) < 0)
+        return err->code;
     if (c->ahead && fstatat(to, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode))
         return 0;
     if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
@@ -289,12 +300,12 @@ static int copy_tree(struct copying *c, int from, int to, struct err *err)
     return rv < 0 ? rv : copy_owner(from, to, &st, err);
 }
 
-static void copy_file_ahead(struct tree_ahead *ahead, int from, int to, const char *name,
-                            const struct stat *st)
+static void copy_file_ahead(struct tree_ahead *ahead, const struct tree_guard *guard, int from,
+                            int to, const char *name, const struct stat *st)
 {
     struct stat copy;
     struct err ignored;
-    if (copy_file(&(struct copying){0}, from, to, name, st, &ignored) < 0 ||
+    if (copy_file(&(struct copying){.guard = guard}, from, to, name, st, &ignored) < 0 ||
         fstatat(to, name, &copy, AT_SYMLINK_NOFOLLOW) < 0)
         return;
     if ((ahead->files_n & (ahead->files_n - 1)) == 0) /* grow at powers of two */
@@ -305,12 +316,14 @@ static void copy_file_ahead(struct tree_ahead *ahead, int from, int to, const ch
 }
 
 /* Directories get their attributes only later, or new files would inherit their access lists. */
-static void copy_ahead(struct tree_ahead *ahead, int from, int to, int depth)
+static void copy_ahead(struct tree_ahead *ahead, const struct tree_guard *guard, int from, int to,
+                       int depth)
 {
     const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
     int fd = depth <= DEPTH_MAX ? openat(from, ".", flags) : -1;
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    for (struct dirent *e; dir && (e = readdir(dir));) {
+    struct err ignored;
+    for (struct dirent *e; dir && ask(guard, false, &ignored) == 0 && (e = readdir(dir));) {
         struct stat st;
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
             fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
@@ -318,10 +331,10 @@ static void copy_ahead(struct tree_ahead *ahead, int from, int to, int depth)
         if (S_ISDIR(st.st_mode) && mkdirat(to, e->d_name, 0700) == 0) {
             cleanup_close int in = openat(from, e->d_name, flags);
             cleanup_close int out = openat(to, e->d_name, flags);
-            copy_ahead(ahead, in, out, depth + 1);
+            copy_ahead(ahead, guard, in, out, depth + 1);
         } else if (S_ISREG(st.st_mode) && st.st_nlink == 1 &&
                    changed_ns(&st) / 1000000 < clock_wall_ms() - SETTLED_MS) {
-            copy_file_ahead(ahead, from, to, e->d_name, &st);
+            copy_file_ahead(ahead, guard, from, to, e->d_name, &st);
         }
     }
     if (dir)
@@ -330,22 +343,23 @@ static void copy_ahead(struct tree_ahead *ahead, int from, int to, int depth)
         close(fd);
 }
 
-void tree_copy_ahead(int from, int to, struct tree_ahead *ret)
+void tree_copy_ahead(int from, int to, const struct tree_guard *guard, struct tree_ahead *ret)
 {
     *ret = (struct tree_ahead){0};
-    copy_ahead(ret, from, to, 0);
+    copy_ahead(ret, guard, from, to, 0);
     if (ret->files_n > 0)
         qsort(ret->files, ret->files_n, sizeof(*ret->files), compare_early);
 }
 
 int tree_copy(int from, int to, struct err *err)
 {
-    return tree_copy_rest(from, to, NULL, err);
+    return tree_copy_rest(from, to, NULL, NULL, err);
 }
 
-int tree_copy_rest(int from, int to, const struct tree_ahead *ahead, struct err *err)
+int tree_copy_rest(int from, int to, const struct tree_ahead *ahead, const struct tree_guard *guard,
+                   struct err *err)
 {
-    struct copying c = {.ahead = ahead};
+    struct copying c = {.ahead = ahead, .guard = guard};
     int rv = copy_tree(&c, from, to, err);
     for (size_t i = 0; i < c.links_n; i++)
         free(c.links[i].path);

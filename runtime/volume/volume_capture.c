@@ -28,11 +28,17 @@ char *volume_capture_dir(const struct runtime *rt)
     return volume_folder(rt, ".offsite");
 }
 
-bool volume_capture_can_reflink(const char *from, const char *to)
+static bool can_reflink(const char *from, const char *to)
 {
     cleanup_close int a = open(from, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
     cleanup_close int b = open(to, O_RDWR | O_TMPFILE | O_CLOEXEC, 0600);
     return a >= 0 && b >= 0 && ioctl(b, FICLONE, a) == 0;
+}
+
+/* The probe's file is an event for programs that watch @from, so it is made only if it can help. */
+bool volume_capture_can_reflink(const char *from, const char *to)
+{
+    return can_reflink(to, to) && can_reflink(from, to);
 }
 
 int64_t volume_capture_measure(const char *path)
@@ -59,12 +65,27 @@ struct copy {
     const struct volume_capture *capture;
     int from, to;
     struct tree_ahead ahead;
+    struct tree_guard guard;
 };
+
+/* Even a reflink takes space for what another file system has mounted inside the volume. */
+static int check_progress(const void *arg, bool writes, struct err *err)
+{
+    const struct volume_capture *capture = arg;
+    if (*capture->cancel)
+        return err_set(err, ERR_CANCELED, "canceled");
+    if (writes && volume_capture_room(capture->to, capture->reserve_bytes) < 0)
+        return err_set(err, ERR_NOSPACE, "the copy would fill this node's disk: free some space");
+    return 0;
+}
 
 static int copy_open(const struct volume_capture *capture, struct copy *ret, struct err *err)
 {
     const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
-    *ret = (struct copy){.capture = capture, .from = open(capture->from, flags), .to = -1};
+    *ret = (struct copy){.capture = capture,
+                         .from = open(capture->from, flags),
+                         .to = -1,
+                         .guard = {.ask = check_progress, .arg = capture}};
     if (ret->from < 0)
         return err_errno(err, errno, "open %s", capture->from);
     if (mkdir(capture->to, 0700) == 0)
@@ -86,7 +107,7 @@ int volume_capture_copy(const struct volume_capture *capture, struct err *err)
     struct copy copy;
     int rv = copy_open(capture, &copy, err);
     if (rv == 0)
-        rv = tree_copy(copy.from, copy.to, err);
+        rv = tree_copy_rest(copy.from, copy.to, NULL, &copy.guard, err);
     copy_close(&copy);
     return rv < 0 ? err_wrap(err, "copy volume %.100s", capture->volume) : 0;
 }
@@ -122,7 +143,7 @@ static int copy_rest(void *arg, struct err *err)
 {
     const struct copies *copies = arg;
     for (const struct copy *c = copies->list; c < copies->list + copies->n; c++)
-        if (tree_copy_rest(c->from, c->to, &c->ahead, err) < 0)
+        if (tree_copy_rest(c->from, c->to, &c->ahead, &c->guard, err) < 0)
             return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
     return 0;
 }
@@ -159,7 +180,7 @@ int volume_capture_frozen(struct runtime *rt, const struct volume_capture *captu
         struct copy *copy = &copies.list[copies.n];
         rv = copy_open(&captures[copies.n], copy, err);
         if (rv == 0)
-            tree_copy_ahead(copy->from, copy->to, &copy->ahead);
+            tree_copy_ahead(copy->from, copy->to, &copy->guard, &copy->ahead);
     }
     if (rv == 0)
         rv = copy_frozen(rt, &copies, ret_frozen_ms, err);

@@ -8,6 +8,7 @@
 #ifndef WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
 #define WHERRY_RUNTIME_VOLUME_VOLUME_CAPTURE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -29,9 +30,11 @@ int64_t volume_capture_measure(const char *path);
 int64_t volume_capture_room(const char *dir, int64_t reserve_bytes);
 
 struct volume_capture {
-    const char *volume; /* its name */
-    const char *from;   /* the directory with its content */
-    const char *to;     /* must not exist */
+    const char *volume;    /* its name */
+    const char *from;      /* the directory with its content */
+    const char *to;        /* must not exist */
+    int64_t reserve_bytes; /* as for volume_capture_room() */
+    const atomic_bool *cancel;
 };
 
 /* Copy one volume that nothing writes to. */

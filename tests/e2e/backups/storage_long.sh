@@ -104,7 +104,7 @@ w 1 backup target set --name main --limit 1M --key-file "$LAB_RUN/key" "$(offsit
 w 1 backup now app_big >/dev/null 2>&1 &
 is_held() { [ "$(task_field app.big state) $(task_field app.big message)" = "waiting waits for the backup of volume app_big" ]; }
 test_case "without room for a copy, the service waits for the upload" wait_for 30 "the hold" is_held
-explains() { w 1 why app.big | grep "waits for the backup" && w 1 status --json | jq -e '.findings[] | select(.about == "app.big") | .level == "note"'; }
+explains() { w 1 why app.big | grep "waits for the backup" && w 1 status --json | jq -e '[.. | .findings? // empty | .[] | select(.about == "app.big") | .level + " " + .reason] == ["note held_for_backup"]'; }
 test_case "'why' says so, and for 'status' it is no failure" explains
 daemon_kill 2 && daemon_start 2
 test_case "the next daemon starts the service again" wait_for 30 "the task" running_is 1 app.big 1

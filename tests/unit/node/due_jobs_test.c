@@ -3,6 +3,7 @@
 #include "tests/unit/store/offsite_world.h"
 
 #include "node/offsite/due_jobs.h"
+#include "store/storage_mark.h"
 
 enum {
     HOUR_MS = 3600000,
@@ -202,6 +203,19 @@ static void damage_is_repaired_then_all_is_saved_again_and_then_pruned(void **st
     assert_string_equal(due(w, 3), "drill/");
 }
 
+static void an_empty_volume_is_backed_up_as_soon_as_it_has_data(void **state)
+{
+    struct world *w = *state;
+    save_all(w);
+    struct change_offsite_end end = claim(w, 2, OFFSITE_VOLUME, "app_c");
+    end.run.snapshot = "";
+    must(w, CHANGE_OFFSITE_END, &end);
+    assert_string_equal(due(w, 2), "+3600000");
+    must(w, CHANGE_STORAGE_MARK,
+         &(struct change_storage_mark){.node_id = 2, .held = (char *[]){"app_c"}, .held_n = 1});
+    assert_string_equal(due(w, 2), "volume/app_c");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
 
 int main(void)
@@ -211,6 +225,7 @@ int main(void)
         TEST(a_request_comes_first_and_needs_no_schedule),
         TEST(failures_are_retried_later_and_later_but_at_once_with_new_credentials),
         TEST(a_failed_run_that_stopped_a_service_is_retried_much_later),
+        TEST(an_empty_volume_is_backed_up_as_soon_as_it_has_data),
         TEST(a_backup_from_the_future_does_not_count),
         TEST(the_state_is_saved_soon_after_a_deploy),
         TEST(nothing_that_waits_for_its_restore_is_backed_up),
