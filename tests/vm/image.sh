@@ -93,7 +93,7 @@ add_drbd() {
     local version module
     version=$(basename "$out"/kernel/lib/modules/*)
     name=replicas
-    tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate kmod
+    tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate kmod restic ssh
     ln -sf "$(command -v kmod)" "$root/sbin/modprobe"
     rm -f "$root/bin/modprobe"
     modprobe -d "$out/kernel" -S "$version" -a --show-depends drbd xfs | awk '$1 == "insmod" {print $2}' |
