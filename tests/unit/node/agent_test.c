@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/reason.h"
+#include "node/task/restore_gate.h"
 #include "node/task/volume_gate.h"
 #include "node/task/volume_hold.h"
 
@@ -174,6 +175,19 @@ bool slot_gate_holds(struct agent *a)
 bool volume_gate_holds(struct agent *a)
 {
     return volume_hold_waits(a);
+}
+
+/* Nothing is being restored. */
+char *restore_gate_purpose(const struct agent *a)
+{
+    (void)a;
+    return NULL;
+}
+
+bool restore_gate_holds_files(struct agent *a)
+{
+    (void)a;
+    return false;
 }
 
 void slot_gate_step(struct agent *a)
