@@ -15,7 +15,9 @@
 #include "cli/text/units.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct set_options {
     const char *name;
@@ -95,6 +97,11 @@ static int check_url(const struct offsite_list_reply *list, const struct offsite
     return 0;
 }
 
+static bool keeps_credentials(const struct offsite_target_info *old, const char *url)
+{
+    return old && old->has_credentials && str_equal(old->url, url);
+}
+
 /* Without a URL, the target's own says which options apply, and the environment does not count. */
 static int read_access(const struct set_options *o, const char *url,
                        const struct offsite_target_info *old, struct offsite_access *ret,
@@ -106,8 +113,7 @@ static int read_access(const struct set_options *o, const char *url,
         return err->code;
     /* The ID of one key pair must not meet the stored secret of another. */
     if (!*ret->access_key_id != !*ret->secret_access_key ||
-        (url && str_starts(url, "s3:") && !*ret->access_key_id &&
-         (!old || !old->has_credentials || !str_equal(old->url, url))))
+        (url && str_starts(url, "s3:") && !*ret->access_key_id && !keeps_credentials(old, url)))
         return err_set(err, ERR_INVALID,
                        "S3 requires an access key: set AWS_ACCESS_KEY_ID and "
                        "AWS_SECRET_ACCESS_KEY, or use --s3-key-id and --s3-secret-file");
@@ -140,13 +146,35 @@ int target_key_write(const char *path, const char *key, struct err *err)
     return part_file_end(&file, rv < 0 ? err_errno(err, -rv, "write %s", path) : 0, err);
 }
 
-static void print_key(FILE *out, const char *key)
+static char *key_notice(const char *key)
 {
-    fprintf(out,
-            "\nRecovery key:\n\n    %s\n\n"
-            "Keep it outside the cluster, with the URL and its credentials. Without it, nobody\n"
-            "can read the backups. 'wherry backup target key' shows it while the cluster exists.\n",
-            key);
+    return str_printf(
+        "\nRecovery key:\n\n    %s\n\n"
+        "Keep it outside the cluster, with the URL and its credentials. Without it, nobody\n"
+        "can read the backups. 'wherry backup target key' shows it while the cluster exists.\n",
+        key);
+}
+
+/* The node goes on when the command ends early, so the user must get the key all the same. */
+static const char *parting_notice;
+
+static void on_signal(int number)
+{
+    /* NOLINTNEXTLINE(bugprone-signal-handler, cert-sig30-c): it only calls write() */
+    fd_write_all(STDERR_FILENO, parting_notice, strlen(parting_notice));
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+/* With NULL, the signals have their default action again. */
+static void set_parting_notice(const char *notice)
+{
+    static const int numbers[] = {SIGINT, SIGTERM};
+    if (notice)
+        parting_notice = notice;
+    for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+        if (signal(numbers[i], notice ? on_signal : SIG_DFL) == SIG_IGN)
+            signal(numbers[i], SIG_IGN);
 }
 
 /* --- the result ------------------------------------------------------------------------------- */
@@ -199,8 +227,8 @@ static void print_text(const struct offsite_set_reply *r, const char *key, const
         printf("The recovery key is in %s. Keep it outside the cluster, with the URL and its "
                "credentials.\n",
                key_out);
-    else if (key)
-        print_key(stdout, key);
+    cleanup_free char *notice = key && !key_out ? key_notice(key) : NULL;
+    fputs(str_or_empty(notice), stdout);
 }
 
 static void print_result(struct cli *cli, const struct offsite_set_reply *r, const char *key,
@@ -218,38 +246,30 @@ static void print_result(struct cli *cli, const struct offsite_set_reply *r, con
         cli_warn("warning: %s", r->warnings[i]);
 }
 
-static void explain_failure(const struct offsite_set_request *request, const char *url,
-                            const struct offsite_key_reply *keys, const char *key_to_show,
-                            const struct err *err)
-{
-    if (err->reason == REASON_TARGET_DENIED && str_starts(url, "sftp:") &&
-        !*request->access.ssh_key && (*request->access.url || request->replace))
-        fprintf(stderr,
-                "Add this line to ~/.ssh/authorized_keys on the SFTP server, and run the command "
-                "again:\n\n%s\n\n",
-                keys->ssh_public_key);
-    if (key_to_show &&
-        (err->code == ERR_UNKNOWN || err->code == ERR_TIMEOUT || err->code == ERR_IO)) {
-        fputs("The target may have been set. It is safe to run the command again.\n", stderr);
-        print_key(stderr, key_to_show);
-    }
-}
-
-static int call_set(struct cli *cli, const struct offsite_set_request *request,
+/* @key is shown if it is not known whether the target was set; it may be NULL. */
+static int call_set(struct cli *cli, const struct offsite_set_request *request, const char *key,
                     struct offsite_set_reply *ret, struct err *err)
 {
+    cleanup_free char *shown = key ? key_notice(key) : NULL;
+    cleanup_free char *notice =
+        str_printf("\nThe target may have been set. It is safe to run the command again.\n%s",
+                   str_or_empty(shown));
     struct progress progress;
     char checking[] = "checking the target from every node...";
     progress_init(&progress, stderr);
     if (progress.terminal)
         progress_show(&progress, (char *[]){checking}, 1);
+    set_parting_notice(notice);
     int rv = cli_call_within(cli, "offsite.set", request, ret, OFFSITE_CALL_MS, err);
+    set_parting_notice(NULL);
     progress_clear(&progress);
     progress_end(&progress);
+    if (rv == ERR_UNKNOWN || rv == ERR_TIMEOUT || rv == ERR_IO)
+        fputs(notice, stderr);
     return rv;
 }
 
-static int set_target(struct cli *cli, const struct set_options *o, const char *url,
+static int set_target(struct cli *cli, const struct set_options *o, bool uses_own_ssh_key,
                       struct offsite_set_request *request, struct err *err)
 {
     cleanup_of(offsite_key_reply) struct offsite_key_reply keys = {0};
@@ -264,12 +284,15 @@ static int set_target(struct cli *cli, const struct set_options *o, const char *
         free(request->access.recovery_key);
         request->access.recovery_key = str_copy(key);
     }
-    if (call_set(cli, request, &reply, err) < 0) {
-        explain_failure(request, url, &keys, o->key_out ? NULL : key, err);
-        return err->code;
-    }
-    print_result(cli, &reply, key, o->key_out);
-    return 0;
+    int rv = call_set(cli, request, o->key_out ? NULL : key, &reply, err);
+    if (rv == 0)
+        print_result(cli, &reply, key, o->key_out);
+    else if (err->reason == REASON_TARGET_DENIED && uses_own_ssh_key)
+        fprintf(stderr,
+                "Add this line to ~/.ssh/authorized_keys on the SFTP server, and run the command "
+                "again:\n\n%s\n\n",
+                keys.ssh_public_key);
+    return rv;
 }
 
 static int run_set(struct cli *cli, const void *options, int words_n, char **words, struct err *err)
@@ -290,7 +313,9 @@ static int run_set(struct cli *cli, const void *options, int words_n, char **wor
         return err->code;
     const char *fallback = o->name ? o->name : OFFSITE_DEFAULT_NAME;
     request.name = str_copy(old ? old->name : fallback);
-    int rv = set_target(cli, o, old && !url ? old->url : url, &request, err);
+    bool uses_own_ssh_key =
+        url && str_starts(url, "sftp:") && !o->access.sftp_key && !keeps_credentials(old, url);
+    int rv = set_target(cli, o, uses_own_ssh_key, &request, err);
     offsite_access_wipe(&request.access);
     return rv;
 }

@@ -217,11 +217,11 @@ static int check_repository(const struct setting *s, const struct err *failed, c
         return err_set_from(err, failed, failed->code,
                             "this URL has a repository with another recovery key: pass its key "
                             "with --key-file, or use an empty location");
-    /* A client would try every other node after ERR_UNAVAILABLE. */
+    /* Clients take these codes for a problem of their own connection. */
+    bool misleads =
+        failed->code == ERR_UNAVAILABLE || failed->code == ERR_TIMEOUT || failed->code == ERR_IO;
     if (failed->code != 0)
-        return err_set_from(err, failed,
-                            failed->code == ERR_UNAVAILABLE ? ERR_FAILED : failed->code, "%s",
-                            failed->msg);
+        return err_set_from(err, failed, misleads ? ERR_FAILED : failed->code, "%s", failed->msg);
     return check_unchanged(s, err);
 }
 

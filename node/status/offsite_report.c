@@ -65,10 +65,12 @@ static void find_node(const struct reporting *r, const struct offsite_item *item
         info->blocked = str_printf("its node %s is down", node.name);
 }
 
-/* A volume has no time of creation, but it is no newer than its stack's last deploy. */
-static int64_t known_since_ms(const struct reporting *r, const struct offsite_item *item)
+/* A volume has no time of creation, but it is no newer than its job, or than its stack's last
+ * deploy. */
+static int64_t known_since_ms(const struct reporting *r, const struct offsite_item *item,
+                              const struct offsite_job *job)
 {
-    int64_t since_ms = r->target->created_ms;
+    int64_t since_ms = job->id != 0 ? job->created_ms : r->target->created_ms;
     for (size_t i = 0; i < item->writers_n; i++) {
         cleanup_of(service) struct service writer = {0};
         store_find(r->store, TABLE_SERVICE, item->writers[i], &writer);
@@ -77,21 +79,22 @@ static int64_t known_since_ms(const struct reporting *r, const struct offsite_it
     return since_ms;
 }
 
-static bool is_first_overdue(const struct reporting *r, const struct offsite_item *item)
+static bool is_first_overdue(const struct reporting *r, const struct offsite_item *item,
+                             const struct offsite_job *job)
 {
-    int64_t waited_ms = r->now_ms - known_since_ms(r, item);
+    int64_t waited_ms = r->now_ms - known_since_ms(r, item, job);
     return waited_ms > (r->now_ms - r->active_ms < HOUR_MS ? FIRST_UPLOAD_MS : HOUR_MS);
 }
 
 static bool is_overdue(const struct reporting *r, const struct offsite_item *item,
-                       const struct offsite_job_info *info)
+                       const struct offsite_job *job, const struct offsite_job_info *info)
 {
     if (str_equal(info->schedule, OFFSITE_OFF) || item->kind == OFFSITE_PRUNE)
         return false;
     if (item->kind == OFFSITE_DRILL)
         return r->now_ms - (info->at_ms ? info->at_ms : r->target->created_ms) > DRILL_MS + DAY_MS;
     if (info->at_ms == 0)
-        return info->blocked || is_first_overdue(r, item);
+        return info->blocked || is_first_overdue(r, item, job);
     int64_t grace_ms = info->due_ms - info->at_ms;
     grace_ms = grace_ms < GRACE_MIN_MS ? GRACE_MIN_MS : grace_ms;
     grace_ms = grace_ms > GRACE_MAX_MS ? GRACE_MAX_MS : grace_ms;
@@ -109,7 +112,7 @@ static enum offsite_job_state state_of(const struct reporting *r, const struct o
         return BACKUP_FAILED;
     if (!info->node && !has_run)
         return BACKUP_EMPTY;
-    if (info->node && is_overdue(r, item, info))
+    if (info->node && is_overdue(r, item, job, info))
         return BACKUP_OVERDUE;
     if (info->running)
         return BACKUP_RUNNING;

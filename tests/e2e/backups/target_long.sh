@@ -57,6 +57,24 @@ fingerprint=$(ssh-keygen -lf "$LAB_DATA/offsite/host_key.pub" | cut -d' ' -f2)
 pins_host_key() { set_target --replace "$sftp" | grep -F "host key $fingerprint."; }
 test_case "once the server has that key, the target is set and its host key is pinned" pins_host_key
 
+# ended_early COMMAND...: with the process ID of a 'target set' that waits for a server
+ended_early() {
+    local pid
+    "$WHERRY" -H "unix://$LAB_RUN/2/wherry.sock" backup target set "$sftp" >early.out 2>&1 &
+    pid=$!
+    wait_for 20 "its call" ssh_waits && "$@" "$pid"
+    wait "$pid"
+    cat early.out
+    grep -q "may have been set" early.out && grep -qf key early.out
+}
+ssh_waits() { in_host 2 ss -Htn state established "dst $PREFIX.202" | grep .; }
+restart_node() { daemon_kill 2 && daemon_start 2 && wait_for 30 "the node" w 2 backup target key; }
+offsite_freeze sftp
+test_case "the key is shown when the connection to the node breaks" ended_early restart_node
+wait_for 20 "the end of ssh" not ssh_waits
+test_case "the key is shown when the command is interrupted" ended_early kill
+offsite_thaw sftp
+
 offsite_pick_remote
 second=default
 if [ "$remote" = s3 ]; then

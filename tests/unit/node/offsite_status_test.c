@@ -141,6 +141,24 @@ static void a_first_backup_that_does_not_start_becomes_overdue(void **state)
     assert_findings(2 * HOUR_MS, "offsite_backup_overdue n3");
 }
 
+static void a_first_backup_that_is_at_work_may_take_two_days(void **state)
+{
+    struct change_offsite_begin begin = {.target = "vault",
+                                         .jobs = &(struct offsite_job_key){OFFSITE_VOLUME, "app_b"},
+                                         .jobs_n = 1,
+                                         .node_id = 3};
+    struct err err;
+    (void)state;
+    set_target("@every 1000h", BYTES("sealed"));
+    save("", OFFSITE_NONE);
+    save("app_a", OFFSITE_LIVE);
+    assert_int_equal(foresee_apply(lab.store, store_time_ms(lab.store) + 3 * DAY_MS,
+                                   CHANGE_OFFSITE_BEGIN, &begin, &err),
+                     0);
+    assert_findings(DAY_MS, "");
+    assert_findings(3 * DAY_MS, "offsite_backup_overdue n3");
+}
+
 static void a_volume_without_a_backup_is_reported_as_soon_as_its_node_is_down(void **state)
 {
     (void)state;
@@ -436,6 +454,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_backup_is_overdue_only_after_a_grace_period),
         TEST(a_first_backup_that_does_not_start_becomes_overdue),
+        TEST(a_first_backup_that_is_at_work_may_take_two_days),
         TEST(a_volume_without_a_backup_is_reported_as_soon_as_its_node_is_down),
         TEST(nothing_is_overdue_at_a_target_without_a_schedule),
         TEST(a_failure_stops_counting_once_the_volume_is_left_out),
