@@ -103,8 +103,8 @@ offsite_start() {
     case $1 in
     s3)
         rclone=$(offsite_rclone) || return 1
-        # Without a cache it notices what a test does to its files.
-        offsite_serve "$n" "$rclone" serve s3 --config /dev/null --addr "$PREFIX.$n:9000" --dir-cache-time 0s \
+        # With a short cache it notices what a test does to its files. With none, its timers spin.
+        offsite_serve "$n" "$rclone" serve s3 --config /dev/null --addr "$PREFIX.$n:9000" --dir-cache-time 200ms \
             --auth-key "$AWS_ACCESS_KEY_ID,$AWS_SECRET_ACCESS_KEY" "$store"
         ;;
     sftp)
