@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "cli/backup/cluster_restore.h"
 #include "cli/cluster/backup_file.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -16,6 +17,11 @@ struct restore_options {
     bool dry_run;
     bool forget_homes;
     const char *site_key;
+    struct cluster_restore_options restore;
+    struct access_options access;
+    bool start, status;
+    bool request; /* from 'machine add', on standard input */
+    int64_t timeout_ms;
 };
 
 static const char *plural(int64_t n)
@@ -76,15 +82,13 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
     printf("  wherry join %s --token %s\n", r->address, r->join_token);
 }
 
-static int run_restore(struct cli *cli, const void *options, int words_n, char **words,
-                       struct err *err)
+static int restore_file(struct cli *cli, const struct restore_options *o, char **words,
+                        struct err *err)
 {
-    const struct restore_options *o = options;
     cleanup_free char *upload = NULL;
     cleanup_buf struct buf site_key = BUF_INIT;
     struct backup_header header;
     struct restore_reply reply;
-    (void)words_n;
     /* What is no backup is said before anything of it is sent. */
     if (strcmp(words[0], "-") != 0) {
         int rv = backup_file_check(words[0], &header, err);
@@ -114,19 +118,97 @@ static int run_restore(struct cli *cli, const void *options, int words_n, char *
     return 0;
 }
 
+static void print_next_steps(const struct cluster_restore_info *info)
+{
+    if (*str_or_empty(info->join_token))
+        printf("\nCreated cluster %s with its first node at %s.\n\n"
+               "To add a node, install Wherry on it and run this there within 24 hours:\n\n"
+               "  wherry join %s --token %s\n",
+               info->cluster, info->address, info->address, info->join_token);
+    if (*str_or_empty(info->cluster) && info->held)
+        printf("\nNothing runs yet. Once all nodes have joined, restore the data and start the\n"
+               "services with:\n\n"
+               "  wherry restore --start\n");
+}
+
+static int create_from_target(struct cli *cli, const struct restore_options *o,
+                              struct cluster_restore_info *ret, struct err *err)
+{
+    cleanup_restore_request struct cluster_restore_request request = {.alone = o->start,
+                                                                      .dry_run = o->dry_run};
+    int rv = o->request ? cluster_restore_request_receive(&request, err)
+                        : cluster_restore_read(&o->restore, &o->access, &request, err);
+    if (rv < 0)
+        return rv;
+    return cli_call_within(cli, "offsite.cluster_restore", &request, ret, CLUSTER_RESTORE_CALL_MS,
+                           err);
+}
+
+static int restore_target(struct cli *cli, const struct restore_options *o, struct err *err)
+{
+    cleanup_of(cluster_restore_info) struct cluster_restore_info info = {0};
+    int rv = o->restore.url || o->request
+                 ? create_from_target(cli, o, &info, err)
+                 : cli_call(cli, "offsite.cluster_status", &(struct empty){0}, &info, err);
+    bool starts = o->start && !o->dry_run;
+    if (rv == 0 && starts) {
+        record_release(&cluster_restore_info_type, &info);
+        rv = cluster_restore_start(cli, o->timeout_ms, &info, err);
+    }
+    if (rv == 0 && cli->json) {
+        cli_print_json_one(cli, &cluster_restore_info_type, &info);
+    } else if (rv == 0 && !starts) {
+        cluster_restore_print(&info);
+        print_next_steps(&info);
+    }
+    return rv;
+}
+
+static int run_restore(struct cli *cli, const void *options, int words_n, char **words,
+                       struct err *err)
+{
+    const struct restore_options *o = options;
+    bool from_target = o->restore.url || o->start || o->status || o->request;
+    if (cluster_restore_check_unused(&o->restore, &o->access, "--from", err) < 0)
+        return err->code;
+    if (o->timeout_ms && !o->start)
+        return err_set(err, ERR_INVALID, "--timeout requires --start");
+    if (!from_target)
+        return words_n > 0 ? restore_file(cli, o, words, err)
+                           : err_set(err, ERR_INVALID,
+                                     "specify a backup FILE, or a backup target with --from URL");
+    if (words_n > 0 || o->forget_homes || o->site_key)
+        return err_set(err, ERR_INVALID,
+                       "a backup FILE, --forget-homes and --site-key cannot be used with --from, "
+                       "--start or --status");
+    if (o->status && (o->restore.url || o->start))
+        return err_set(err, ERR_INVALID, "--status cannot be used with --from or --start");
+    if (o->dry_run && !o->restore.url)
+        return err_set(err, ERR_INVALID, "--dry-run requires a backup FILE or --from URL");
+    return restore_target(cli, o, err);
+}
+
+#define OPTION(...) ARG_OPTION(struct restore_options, __VA_ARGS__)
+
 const struct command command_restore = {
     .name = "restore",
-    .usage = "[--dry-run] [--forget-homes] [--site-key FILE] FILE|-",
+    .usage = "[OPTIONS] FILE|- | --from URL --key-file KEY | --start | --status",
     .summary = "create a new cluster from a backup, with this machine as its first node",
-    .details = "Create a new cluster with the stacks, services, networks, volumes and settings\n"
-               "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
-               "first node. The new cluster has its own CA and keys, so you must join the other\n"
-               "nodes and create tokens again.\n\n"
-               "Volumes whose home node had this node's name are expected on this machine. Other\n"
-               "volumes wait until a node with the name of their home node joins. A backup has\n"
-               "no volume contents: tasks wait until their data is back.",
+    .details =
+        "Create a new cluster with the stacks, services, networks, volumes and settings\n"
+        "in a backup. The daemon's machine, which must not be in a cluster, becomes the\n"
+        "first node. The new cluster has its own CA and keys, so you must join the other\n"
+        "nodes and create tokens again.\n\n"
+        "Volumes whose home node had this node's name are expected on this machine. Other\n"
+        "volumes wait until a node with the name of their home node joins. A backup has\n"
+        "no volume contents: tasks wait until their data is back.\n\n"
+        "With --from, restore an off-site backup instead, which also has the volumes,\n"
+        "secrets, images and certificates. Nothing runs until you have joined the other\n"
+        "nodes and run 'wherry restore --start'. 'wherry machine add --restore' does all of\n"
+        "that in one command.",
     .examples = "  wherry restore --dry-run cluster.backup\n"
-                "  wherry restore cluster.backup\n",
+                "  wherry restore cluster.backup\n"
+                "  wherry restore --from s3:https://HOST/BUCKET --key-file KEY --start\n",
     .options =
         (const struct arg_option[]){
             ARG_OPTION(struct restore_options, ARG_FLAG, dry_run, 0, "dry-run", NULL,
@@ -135,10 +217,18 @@ const struct command command_restore = {
                        "start volumes empty on whichever node first needs them"),
             ARG_OPTION(struct restore_options, ARG_TEXT, site_key, 0, "site-key", "FILE",
                        "keep site certificates, using the key from 'wherry ingress key'"),
+            OPTION(ARG_TEXT, restore.url, 0, "from", "URL",
+                   "restore from the backup target at URL"),
+            CLUSTER_RESTORE_OPTIONS(struct restore_options),
+            OPTION(ARG_FLAG, start, 0, "start", NULL,
+                   "restore the data, start the services, and wait for them"),
+            OPTION(ARG_DURATION, timeout_ms, 0, "timeout", "DURATION",
+                   "stop waiting after so long without progress (default 2m)"),
+            OPTION(ARG_FLAG, status, 0, "status", NULL, "show how far the restore has come"),
+            OPTION(ARG_FLAG, request, 0, "request", NULL, NULL),
             ARG_END,
         },
     .options_size = sizeof(struct restore_options),
-    .words_min = 1,
     .words_max = 1,
     .json = true,
     .run = run_restore,

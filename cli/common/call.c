@@ -10,6 +10,7 @@
 #include "cli/common/retry.h"
 #include "cli/common/target.h"
 #include "cli/text/table.h"
+#include "cluster/api/api_cluster_restore.h"
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "cluster/api/api_task_stop.h"

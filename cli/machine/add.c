@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/common/commands.h"
+#include "cli/machine/add_restore.h"
 #include "cli/machine/cluster_file_apply.h"
 #include "cli/machine/node_flags.h"
 #include "cli/machine/offline_bundle.h"
@@ -16,6 +17,8 @@ struct add_options {
     struct arg_texts labels;
     const char *bundle, *since;
     bool witness;
+    struct cluster_restore_options restore;
+    struct access_options access;
 };
 
 /* [NAME=][USER@]HOST[:PORT] */
@@ -61,8 +64,11 @@ static int add_hosts(struct cluster_access *a, const struct add_options *o, int 
     cleanup_of(machine_spec) struct machine_spec spec = {
         .role = str_copy(o->witness ? "witness" : NULL)};
     cleanup_fleet struct fleet fleet = {0};
+    cleanup_restore_request struct cluster_restore_request request = {0};
     int64_t begun_ms = clock_boot_ms();
     int rv = fleet_init(&fleet, a->cli, &o->enroll.fleet, err);
+    if (rv == 0 && o->restore.url)
+        rv = cluster_restore_read(&o->restore, &o->access, &request, err);
     for (size_t i = 0; i < o->labels.n && rv == 0; i++)
         rv = node_flags_add_pair(o->labels.items[i], &spec.labels, &spec.labels_n, err);
     for (int i = 0; i < n && rv == 0; i++)
@@ -70,10 +76,14 @@ static int add_hosts(struct cluster_access *a, const struct add_options *o, int 
     if (rv < 0)
         return rv;
     ssh_connect(&fleet);
-    enroll_admit(&fleet, a);
-    rv = enroll(&fleet, a, &o->enroll, err);
-    fleet_report(&fleet);
-    fleet_print_json(&fleet);
+    if (o->restore.url) {
+        rv = add_restore(&fleet, a, &o->enroll, &request, err);
+    } else {
+        enroll_admit(&fleet, a);
+        rv = enroll(&fleet, a, &o->enroll, err);
+        fleet_report(&fleet);
+        fleet_print_json(&fleet);
+    }
     if (rv == 0 && a->members.nodes_n > 0 && !o->enroll.dry_run && !a->cli->json)
         sum_up(a, clock_boot_ms() - begun_ms);
     return rv;
@@ -117,6 +127,11 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
         return err_set(err, ERR_INVALID, "--bundle cannot be used with --from or --json");
     if (o.since && !o.bundle)
         return err_set(err, ERR_INVALID, "--since requires --bundle");
+    if (cluster_restore_check_unused(&o.restore, &o.access, "--restore", err) < 0)
+        return err->code;
+    if (o.restore.url && (o.bundle || o.witness || o.enroll.address_pool))
+        return err_set(err, ERR_INVALID,
+                       "--restore cannot be used with --bundle, --witness or --pool");
     if (o.bundle)
         return scratch_init(&scratch, err) < 0
                    ? err->code
@@ -124,6 +139,10 @@ static int run_add(struct cli *cli, const void *options, int words_n, char **wor
     if (words_n == 0)
         return err_set(err, ERR_INVALID,
                        "specify at least one machine, as in: wherry machine add root@192.0.2.1");
+    if (o.restore.url)
+        return add_restore_open(&a, cli, &o.enroll, err) < 0
+                   ? err->code
+                   : add_hosts(&a, &o, words_n, words, err);
     if (apply_open(&a, cli, &(struct definition){0}, &o.enroll, err) < 0)
         return a.context
                    ? err_wrap(err, "current cluster (use --context NEW-NAME to create a new one)")
@@ -143,10 +162,15 @@ static const struct command machine_add = {
                "If you are not logged in, or with --context NEW-NAME, the machines form a new\n"
                "cluster and you are logged in to it. If one of them is already in a cluster,\n"
                "that cluster is used instead. After a failure, run the same command again to\n"
-               "resume. Each node is named NAME, or after its host name.",
-    .examples = "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
-                "  wherry machine add --from build --label zone=b attic=pi@192.0.2.4\n"
-                "  wherry machine add --bundle shop.bundle root@192.0.2.1\n",
+               "resume. Each node is named NAME, or after its host name.\n\n"
+               "With --restore, the machines form a new cluster from an off-site backup, with its\n"
+               "services, volumes, secrets, images and certificates. The command waits until the\n"
+               "services run, and exits with 1 if some do not.",
+    .examples =
+        "  wherry machine add root@192.0.2.1 root@192.0.2.2 root@192.0.2.3\n"
+        "  wherry machine add --from build --label zone=b attic=pi@192.0.2.4\n"
+        "  wherry machine add --bundle shop.bundle root@192.0.2.1\n"
+        "  wherry machine add --restore s3:https://HOST/BUCKET --key-file KEY root@a root@b\n",
     .options =
         (const struct arg_option[]){
             OPTION(ARG_FLAG, enroll.dry_run, 0, "dry-run", NULL, "only check the machines"),
@@ -160,6 +184,9 @@ static const struct command machine_add = {
                    "install and deploy offline from a 'wherry bundle' file"),
             OPTION(ARG_TEXT, since, 0, "since", "FILE", BUNDLE_SINCE_HELP),
             ENROLL_OPTIONS,
+            OPTION(ARG_TEXT, restore.url, 0, "restore", "URL",
+                   "restore a lost cluster from the backup target at URL"),
+            CLUSTER_RESTORE_OPTIONS(struct add_options),
             ARG_END,
         },
     .options_size = sizeof(struct add_options),

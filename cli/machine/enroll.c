@@ -22,6 +22,7 @@ struct enrolment {
     struct cluster_access *access;
     const struct enroll_options *options;
     struct binaries programs;
+    const struct machine *prepared; /* before the others */
 };
 
 static bool is_member(const struct machine *m)
@@ -225,6 +226,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
 {
     const struct enrolment *e = arg;
     const struct enroll_options *o = e->options;
+    if (m == e->prepared)
+        return 0;
     if (!is_member(m)) {
         int rv = binaries_stage(&e->programs, m, err);
         if (rv == ERR_NOTFOUND && *m->facts.kind) {
@@ -266,8 +269,10 @@ static int found(struct machine *m, void *arg, struct err *err)
     if (e->access->cluster || is_witness(m))
         return 0;
     machine_say(m, "creating the cluster");
-    if (ssh_step(m, LIST("call", "init", pool ? "--pool" : NULL, pool), err) < 0 ||
-        ssh_probe(m, err) < 0)
+    int rv = e->options->create
+                 ? e->options->create(m, e->options->create_arg, err)
+                 : ssh_step(m, LIST("call", "init", pool ? "--pool" : NULL, pool), err);
+    if (rv < 0 || ssh_probe(m, err) < 0)
         return err->code;
     return cluster_access_log_in(e->access, m, err);
 }
@@ -302,6 +307,22 @@ static int finish(struct machine *m, void *arg, struct err *err)
     return 0;
 }
 
+/* Returns the machine that was to create the cluster, or NULL. */
+static struct machine *create_first(struct fleet *fleet, struct enrolment *e)
+{
+    if (!e->options->create || e->options->dry_run || e->access->cluster)
+        return NULL;
+    for (size_t i = 0; i < fleet->n; i++) {
+        struct machine *m = fleet->machines[i];
+        if (m->err.code || is_witness(m))
+            continue;
+        machine_do(m, prepare, e);
+        machine_do(m, found, e);
+        return m;
+    }
+    return NULL;
+}
+
 int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_options *o,
            struct err *err)
 {
@@ -317,9 +338,12 @@ int enroll(struct fleet *fleet, struct cluster_access *a, const struct enroll_op
         (o->bundle_root ? binaries_open(o->bundle_root, &e.programs, err)
                         : binaries_gather(&o->programs, fleet->scratch.path, &e.programs, err)) < 0)
         return err->code;
-    fleet_each(fleet, prepare, &e);
+    const struct machine *first = create_first(fleet, &e);
+    e.prepared = first;
+    if (!first || !first->err.code)
+        fleet_each(fleet, prepare, &e);
     binaries_clean(fleet);
-    if (o->dry_run)
+    if (o->dry_run || (first && first->err.code))
         return 0;
     for (size_t i = 0; i < fleet->n; i++)
         /* It may have founded one all the same, and there must not be two. */

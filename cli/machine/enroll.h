@@ -16,6 +16,10 @@ struct enroll_options {
     bool open_firewall, minimal, dry_run;
     const char *address_pool; /* of a new cluster */
     const char *bundle_root;  /* an unpacked bundle, which has the programs */
+    /* Creates the cluster instead of 'wherry init'. Since it may refuse, nothing is installed on
+     * the other machines before it has succeeded. */
+    machine_work_cb create;
+    void *create_arg;
 };
 
 /* Their rows, for options that begin with a struct enroll_options. */

@@ -193,6 +193,11 @@ enum verb_flags {
     X("dns.list", empty, dns_list_reply, api_dns_list, VERB_READ | VERB_VIEWER)                    \
     X("dns.remove", dns_request, empty, api_dns_remove, VERB_FRESH)                                \
     X("cluster.restore", restore_request, restore_reply, api_restore, VERB_ANYTIME | VERB_LOCAL)   \
+    X("offsite.cluster_restore", cluster_restore_request, cluster_restore_info,                    \
+      api_cluster_restore, VERB_ANYTIME | VERB_LOCAL)                                              \
+    X("offsite.cluster_start", empty, empty, api_cluster_restore_start, VERB_FRESH)                \
+    X("offsite.cluster_status", empty, cluster_restore_info, api_cluster_restore_status,           \
+      VERB_READ)                                                                                   \
     X("backup.read", backup_read_request, backup_read_reply, api_backup_read, VERB_READ)           \
     X("backup.list", backup_list_request, backup_list_reply, api_backup_list, VERB_MEMBERS)        \
     X("offsite.restore", volume_restore_request, restore_list_reply, api_offsite_restore,          \

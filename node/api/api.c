@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "cluster/api/api_cluster_restore.h"
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "cluster/bus/bus.h"

@@ -9,6 +9,7 @@
 #include "cluster/log/log_found.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/keyring.h"
+#include "node/backup/offsite_state.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/join/daemon_parts.h"
@@ -29,7 +30,8 @@ enum {
 struct restoring {
     struct daemon *daemon;
     char *path;
-    char *dir; /* raft.restored */
+    struct offsite_state *offsite; /* instead of @path; borrowed */
+    char *dir;                     /* raft.restored */
     bool dry_run;
     struct buf site_key; /* as the user gave it */
     struct seal_key cluster_key;
@@ -85,11 +87,19 @@ static void work(void *arg)
         restore_state(r, state, len);
 }
 
+static void work_offsite(void *arg)
+{
+    struct restoring *r = arg;
+    if (store_refound(r->offsite->store, &r->refound, &r->result, &r->err) == 0 && !r->dry_run)
+        write_folder(r, r->offsite->store);
+}
+
 /* --- on the loop ------------------------------------------------------------------------------ */
 
 static void restoring_free(struct restoring *r)
 {
-    unlink(r->path);
+    if (r->path)
+        unlink(r->path);
     seal_wipe(&r->site_key);
     seal_key_wipe(&r->cluster_key);
     record_release(&sealed_type, &r->refound.site_key);
@@ -109,6 +119,8 @@ static int become_member(struct restoring *r, struct err *err)
     if (d->stopping)
         return err_set(err, ERR_CANCELED, "the daemon is shutting down");
     int rv = join_forget_founding(d, err);
+    if (rv == 0 && r->offsite)
+        rv = keyring_add(d->keyring, &r->offsite->key, !r->refound.cluster.keys.locked, err);
     if (rv == 0)
         rv = identity_set_member(d->identity, r->refound.cluster.uuid, 1, err);
     if (rv < 0)
@@ -136,7 +148,7 @@ static void done(void *arg)
     restoring_free(r);
 }
 
-static int check_free(struct daemon *d, struct err *err)
+int restore_check_free(struct daemon *d, struct err *err)
 {
     cleanup_free char *raft = str_printf("%s/raft", d->data_dir);
     if (identity_is_member(d->identity))
@@ -158,6 +170,13 @@ static int check_free(struct daemon *d, struct err *err)
     return clocks_check(NULL, err);
 }
 
+static int inherit_keys(struct restoring *r, struct err *err)
+{
+    cleanup_of(cluster) struct cluster old = {0};
+    store_get(r->offsite->store, TABLE_CLUSTER, 1, &old);
+    return keys_inherit(r->daemon, &old.keys, &r->offsite->key, &r->refound.cluster.keys, err);
+}
+
 /* What CHANGE_CLUSTER_INIT has of a cluster that begins with nothing. */
 static int prepare(struct restoring *r, struct err *err)
 {
@@ -177,34 +196,50 @@ static int prepare(struct restoring *r, struct err *err)
         return 0;
     int rv = *identity_ca_cert(d->identity) ? 0 : identity_make_ca(d->identity, err);
     if (rv == 0)
-        rv = keys_found(d, &c->keys, err);
-    if (rv == 0)
+        rv = r->offsite ? inherit_keys(r, err) : keys_found(d, &c->keys, err);
+    if (rv == 0 && !r->offsite)
         r->cluster_key = *keyring_find(d->keyring, c->keys.generation, &c->keys.check);
     c->ca = str_copy(identity_ca_cert(d->identity));
     return rv;
+}
+
+static void begin(struct restoring *r, struct daemon *d, bool dry_run, restore_cb cb, void *arg)
+{
+    struct err err = {0};
+    r->daemon = d;
+    r->dir = restored_dir(d);
+    r->dry_run = dry_run;
+    r->refound.now_ms = clock_wall_ms();
+    r->cb = cb;
+    r->arg = arg;
+    if (restore_check_free(d, &err) < 0 || prepare(r, &err) < 0) {
+        cb(arg, &err, &r->header, &r->result);
+        restoring_free(r);
+        return;
+    }
+    d->join->joining = true;
+    jobs_run(d->jobs, r->offsite ? work_offsite : work, done, r);
 }
 
 void restore_begin(struct daemon *d, const char *path, const char *site_key, bool forget_homes,
                    bool dry_run, restore_cb cb, void *arg)
 {
     struct restoring *r = mem_alloc(1, sizeof(*r));
-    struct err err = {0};
-    r->daemon = d;
     r->path = str_copy(path);
-    r->dir = restored_dir(d);
-    r->dry_run = dry_run;
     buf_puts(&r->site_key, str_or_empty(site_key));
     r->refound.forget_homes = forget_homes;
-    r->refound.now_ms = clock_wall_ms();
-    r->cb = cb;
-    r->arg = arg;
-    if (check_free(d, &err) < 0 || prepare(r, &err) < 0) {
-        cb(arg, &err, &r->header, &r->result);
-        restoring_free(r);
-        return;
-    }
-    d->join->joining = true;
-    jobs_run(d->jobs, work, done, r);
+    begin(r, d, dry_run, cb, arg);
+}
+
+void restore_begin_offsite(struct daemon *d, struct offsite_state *state,
+                           const struct refound_offsite *offsite, bool dry_run, restore_cb cb,
+                           void *arg)
+{
+    struct restoring *r = mem_alloc(1, sizeof(*r));
+    r->offsite = state;
+    r->refound.offsite = offsite;
+    record_copy(&backup_header_type, &state->header, &r->header);
+    begin(r, d, dry_run, cb, arg);
 }
 
 int restore_adopt(struct daemon *d, struct err *err)

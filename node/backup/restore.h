@@ -19,6 +19,7 @@
 #include <stdbool.h>
 
 struct daemon;
+struct offsite_state;
 
 /* The end. With err->code 0, @header says what the backup was, @result what came of it; this
  * machine is a member then unless it was a dry run. Borrowed. */
@@ -29,6 +30,15 @@ typedef void (*restore_cb)(void *arg, const struct err *err, const struct backup
  * checked and nothing done. @site_key (site_key.h) may be NULL. */
 void restore_begin(struct daemon *d, const char *path, const char *site_key, bool forget_homes,
                    bool dry_run, restore_cb cb, void *arg);
+
+/* The same from an off-site backup. The cluster keeps the key of @state, whose store becomes the
+ * new cluster's first state. Both arguments are borrowed until @cb. */
+void restore_begin_offsite(struct daemon *d, struct offsite_state *state,
+                           const struct refound_offsite *offsite, bool dry_run, restore_cb cb,
+                           void *arg);
+
+/* Fails unless a cluster can be restored on this machine now. */
+int restore_check_free(struct daemon *d, struct err *err);
 
 /* At the start of a member: a folder that a restore made becomes its own. Fine when there is none.
  */

@@ -14,6 +14,7 @@
 #include "node/member/space.h"
 #include "scheduler/slot_home.h"
 #include "store/level.h"
+#include "store/restored_cluster.h"
 
 struct leader {
     struct daemon *daemon;
@@ -33,7 +34,7 @@ struct leader {
 enum {
     RELEVANT = 1U << TABLE_CLUSTER | 1U << TABLE_SERVICE | 1U << TABLE_TASK | 1U << TABLE_NODE |
                1U << TABLE_VOLUME | 1U << TABLE_HOST_PATH | 1U << TABLE_JOB_RUN |
-               1U << TABLE_SLOT_DATA,
+               1U << TABLE_SLOT_DATA | 1U << TABLE_OFFSITE_RESTORE,
     SETTLE_MS = 5,
     SETTLE_MAX_MS = 100, /* changes that keep coming put a round off no longer */
     REST_MS = 100,       /* after a round that changed services gave nothing to do */
@@ -185,6 +186,8 @@ static void on_timer(uv_timer_t *timer)
     bool for_services = l->dirty && !l->urgent;
     l->dirty = l->urgent = false;
     l->refused = false;
+    if (restored_cluster_holds_tasks(l->daemon->store))
+        return;
     struct view view;
     struct plan plan = {0};
     int64_t now = daemon_now_ms(l->daemon);

@@ -15,6 +15,7 @@
 #include "node/registry/push.h"
 #include "runtime/image/image_adopt.h"
 #include "runtime/image/image_catalog.h"
+#include "store/restored_cluster.h"
 
 enum {
     SOON_MS = 2000,
@@ -121,7 +122,7 @@ static void on_timer(uv_timer_t *timer)
     image_strings_free(up);
     if (!ours || d->stopping)
         return;
-    if (u->counting || !daemon_is_synced(d)) {
+    if (u->counting || !daemon_is_synced(d) || restored_cluster_lacks_images(d->store)) {
         uv_timer_start(timer, on_timer, SOON_MS, LOOK_MS);
         return;
     }

@@ -81,6 +81,18 @@ int keys_found(struct daemon *d, struct cluster_keys *ret_keys, struct err *err)
     return rv;
 }
 
+int keys_inherit(struct daemon *d, const struct cluster_keys *old, const struct seal_key *key,
+                 struct cluster_keys *ret_keys, struct err *err)
+{
+    const char *ca_key = identity_ca_key(d->identity);
+    if (!*ca_key)
+        return err_set(err, ERR_CORRUPT, "the CA has no key: delete %s/identity and start again",
+                       d->data_dir);
+    record_copy(&cluster_keys_type, old, ret_keys);
+    seal_close(key, "ca", "", ca_key, strlen(ca_key), &ret_keys->ca_key);
+    return 0;
+}
+
 void keys_founded(struct daemon *d)
 {
     cleanup_free char *path = founding_path(d);

@@ -50,6 +50,11 @@ void keys_free(struct keys *keys);
  * given again, until keys_founded(). Release with record_release(&cluster_keys_type). */
 int keys_found(struct daemon *d, struct cluster_keys *ret_keys, struct err *err);
 
+/* As keys_found() for a cluster that goes on with the @key and lock of the one that had @old. The
+ * caller adds @key to the keyring. */
+int keys_inherit(struct daemon *d, const struct cluster_keys *old, const struct seal_key *key,
+                 struct cluster_keys *ret_keys, struct err *err);
+
 /* The founding is over. */
 void keys_founded(struct daemon *d);
 

@@ -3,6 +3,7 @@
 #include "store/apply/apply_offsite.h"
 
 #include "base/base.h"
+#include "store/apply/apply_replication.h"
 #include "store/offsite_restores.h"
 
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row)
@@ -134,6 +135,8 @@ static int report(struct apply *apply, struct offsite_restore *row,
     set_text(&row->reason, next->reason);
     set_text(&row->error, next->error);
     offsite_restore_save(apply, row);
+    if (row->kind == OFFSITE_VOLUME && row->fresh && row->phase == RESTORE_DONE)
+        replication_resume(apply, row->destination);
     return 0;
 }
 

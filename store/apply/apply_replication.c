@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
+#include "store/offsite_restores.h"
 #include "store/replication_check.h"
 
 int replication_set_default(struct apply *apply, struct cluster *cluster, int64_t copies,
@@ -24,16 +25,40 @@ int replication_set_default(struct apply *apply, struct cluster *cluster, int64_
     return 0;
 }
 
+static bool is_being_restored(struct apply *apply, const struct volume *volume)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, volume->name);
+    return store_find(apply->store, TABLE_OFFSITE_RESTORE, name, &row) == 0 && row.fresh &&
+           offsite_restore_is_active(&row);
+}
+
 /* Lead the phase towards volume->copies. */
 static void settle(struct apply *apply, struct volume *volume)
 {
     replication_follow_copies(volume);
     if (volume->copies != REPLICATION_COPIES || volume_is_replicated(volume) ||
-        (volume->home_node_id == 0 && *str_or_empty(volume->home_name)))
+        (volume->home_node_id == 0 && *str_or_empty(volume->home_name)) ||
+        is_being_restored(apply, volume))
         return;
     int64_t minor = replication_free_minor(apply->store);
     if (minor >= 0)
         replication_begin(volume, minor, apply->now_ms);
+}
+
+void replication_resume(struct apply *apply, const char *name)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    struct err why;
+    if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
+        volume.copies != REPLICATION_COPIES || volume_is_replicated(&volume))
+        return;
+    if (replication_check_new(apply->store, &volume, &why) < 0) {
+        volume.copies = 0;
+        apply_event(apply, "volume", name, "has one copy since it was restored: %s", why.msg);
+    }
+    settle(apply, &volume);
+    apply_put(apply, TABLE_VOLUME, &volume);
 }
 
 /* --- deploys ---------------------------------------------------------------------------------- */

@@ -5,8 +5,10 @@
 #include "store/apply/apply.h"
 #include "store/apply/apply_host_path.h"
 #include "store/apply/apply_offsite.h"
+#include "store/apply/refound_offsite.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
+#include "store/offsite_restores.h"
 
 #include "base/base.h"
 #include "store/apply/apply_replication.h"
@@ -63,6 +65,20 @@ static void drop_requests(struct apply *apply)
     sqlite3_stmt *stmt = sql(&apply->store->sql, SQL_REQUEST_DROP);
     sql_int(stmt, 1, apply->store->meta.last_request);
     sql_run(stmt);
+}
+
+static void drop_rows(struct apply *apply, enum table table)
+{
+    const struct record_type *type = store_table_type(table);
+    char *rows;
+    size_t n;
+    store_list(apply->store, table, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        int64_t id; /* the first field of every row */
+        memcpy(&id, rows + i * type->size, sizeof(id));
+        apply_delete(apply, table, id);
+    }
+    record_free_list(type, rows, n);
 }
 
 /* The new cluster's key opens none of what the old one's sealed. */
@@ -143,6 +159,27 @@ static void unsettle_volumes(struct apply *apply, const struct node *nodes, size
     record_free_list(&volume_type, volumes, n);
 }
 
+/* A volume whose data was still on its way from a target has held data, although no node says so.
+ */
+static void await_unfinished_restores(struct apply *apply)
+{
+    struct offsite_restore *rows;
+    size_t n;
+    store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
+    for (size_t i = 0; i < n; i++) {
+        cleanup_of(volume) struct volume volume = {0};
+        if (rows[i].kind != OFFSITE_VOLUME || !rows[i].fresh ||
+            !offsite_restore_is_active(&rows[i]) ||
+            store_find(apply->store, TABLE_VOLUME, rows[i].destination, &volume) < 0)
+            continue;
+        free(volume.home_name);
+        volume.home_name = str_copy("the backup target"); /* no node can have this name */
+        volume.home_node_id = 0;
+        apply_put(apply, TABLE_VOLUME, &volume);
+    }
+    record_free_list(&offsite_restore_type, rows, n);
+}
+
 /* --- all of it -------------------------------------------------------------------------------- */
 
 static int put_cluster(struct apply *apply, struct cluster *old, const struct refound *refound,
@@ -176,6 +213,23 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     return rv;
 }
 
+/* What a backup file cannot bring back: sealed values, and data. */
+static void refound_from_file(struct apply *apply, const struct refound *refound,
+                              const struct node *nodes, size_t n, struct refound_result *result,
+                              struct err *err)
+{
+    await_unfinished_restores(apply);
+    drop_rows(apply, TABLE_OFFSITE_RESTORE);
+    drop_logins(apply, result);
+    notifiers_reseal(apply, NULL, err);
+    offsite_targets_reseal(apply, NULL, err);
+    empty_secrets(apply, result);
+    sites_refound(apply, &refound->site_key);
+    unsettle_volumes(apply, nodes, n, refound, result);
+    replication_distrust_all(apply, refound->forget_homes);
+    host_paths_on_restore(apply, refound->forget_homes);
+}
+
 static int refound_all(struct apply *apply, const struct refound *refound,
                        struct refound_result *result, struct err *err)
 {
@@ -186,23 +240,20 @@ static int refound_all(struct apply *apply, const struct refound *refound,
         return err_set(err, ERR_NOTFOUND, "the backup does not contain a cluster");
     store_list(apply->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     drop_requests(apply);
+    drop_rows(apply, TABLE_OFFSITE_JOB);
     for (size_t i = 0; i < n; i++)
         storage_marks_assume(apply, &nodes[i], level_of(old.level));
     if (refound->forget_homes)
         storage_marks_delete(apply, NULL);
+    int rv = refound->offsite ? refound_offsite(apply, refound, &old, nodes, n, err) : 0;
     drop_tasks(apply, result);
     drop_tokens(apply, result);
-    drop_logins(apply, result);
-    notifiers_reseal(apply, NULL, err);
-    offsite_targets_reseal(apply, NULL, err);
-    empty_secrets(apply, result);
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
-    sites_refound(apply, &refound->site_key);
-    unsettle_volumes(apply, nodes, n, refound, result);
-    replication_distrust_all(apply, refound->forget_homes);
-    host_paths_on_restore(apply, refound->forget_homes);
+    if (!refound->offsite)
+        refound_from_file(apply, refound, nodes, n, result, err);
     drop_nodes(apply, nodes, n);
-    int rv = put_cluster(apply, &old, refound, err);
+    if (rv == 0)
+        rv = put_cluster(apply, &old, refound, err);
     if (rv == 0)
         rv = node_join(apply, &refound->founder, err);
     record_free_list(&node_type, nodes, n);

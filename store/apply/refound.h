@@ -7,6 +7,9 @@
  * Members, tasks, tokens and remembered requests go: they belong to machines and to a CA that are
  * no more. Tasks of jobs that are complete stay, so that no job runs twice.
  *
+ * A state from an off-site backup keeps its cluster key, and so all that the key sealed. Its data
+ * gets restores, which are held (restored_cluster.h).
+ *
  * The index goes on from the old one, so that a row's modified_index never goes back. Nothing of
  * the state is half done when it fails: the caller throws the store away.
  */
@@ -17,12 +20,31 @@
 
 struct err;
 
+/* The snapshot to restore one item from. */
+struct refound_backup {
+    char *path;                      /* offsite_path() */
+    char *version;                   /* of a changed file: the digest that it was deployed with */
+    bool has_newer;                  /* the user chose an earlier time than that of the newest */
+    struct offsite_restore snapshot; /* only the fields that describe it */
+};
+
+struct refound_offsite {
+    /* The target that is restored from, with the URL and sealed access that it has now. If the
+     * state has none of this name, it is added. */
+    struct offsite_target target;
+    struct refound_backup *backups; /* one of them is the state's */
+    size_t backups_n;
+    char **nodes; /* the names of all new nodes but witnesses; none: they are not known yet */
+    size_t nodes_n;
+};
+
 struct refound {
     struct cluster cluster; /* uuid, ca, keys, vxlan_id, level of the new one; the pool stays */
     struct node founder;    /* as in CHANGE_CLUSTER_INIT; it becomes node 1 */
     bool forget_homes; /* volumes have no home; else those of members that are not there wait */
     struct sealed site_key; /* the backup's, by the new cluster key; empty: it is lost */
     int64_t now_ms;
+    const struct refound_offsite *offsite; /* NULL: the state is from a backup file */
 };
 
 /* How many there were of what does not simply stay. */

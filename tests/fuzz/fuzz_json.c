@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "cluster/api/api.h"
+#include "cluster/api/api_cluster_restore.h"
 #include "cluster/api/api_offsite.h"
 #include "cluster/api/api_offsite_restore.h"
 #include "store/change.h"
