@@ -210,6 +210,11 @@ static void note_old_tools(struct machine *m)
 }
 
 /* A bundle does not have these packages. */
+static int provide_backups(struct machine *m, const struct enroll_options *o, struct err *err)
+{
+    return o->minimal || is_witness(m) ? 0 : ssh_step(m, LIST("backups"), err);
+}
+
 static int provide_replication(struct machine *m, const struct enroll_options *o, struct err *err)
 {
     return o->minimal || o->bundle_root || is_witness(m) ? 0
@@ -243,6 +248,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
     }
     if (o->open_firewall && ssh_step(m, LIST("firewall"), err) < 0)
         return err_wrap(err, "open firewall ports");
+    if (is_member(m) && !o->bundle_root && provide_backups(m, o, err) < 0)
+        return err->code;
     if (is_member(m) && provide_replication(m, o, err) < 0)
         return err->code;
     if (is_member(m))
@@ -253,7 +260,7 @@ static int prepare(struct machine *m, void *arg, struct err *err)
                                      ? LIST("install", "haproxy")
                                      : LIST("install", "haproxy", "buildah", "slirp4netns");
     if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
-        provide_replication(m, o, err) < 0)
+        provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0)
         return err->code;
     note_old_tools(m);
     if (start(m, m->options, err) < 0)

@@ -206,8 +206,9 @@ static int add_packages(const struct compose_project *p, const struct definition
         runc |= str_equal(d->machines[i].runtime, "runc");
     for (size_t i = 0; i < p->services_n; i++)
         runc |= str_equal(p->services[i].spec.options.runtime, "runc");
-    cleanup_free char *needs = str_printf("crun, ca-certificates, haproxy%s", runc ? ", runc" : "");
-    fputs("Downloading crun, haproxy and libraries for this distribution\n", stderr);
+    cleanup_free char *needs =
+        str_printf("crun, ca-certificates, haproxy, restic, curl%s", runc ? ", runc" : "");
+    fputs("Downloading crun, haproxy, restic and libraries for this distribution\n", stderr);
     if (script_local(LIST("packages", root, programs, needs), NULL, err) < 0)
         return err_wrap(err, "download packages (use --no-packages to skip them)");
     return 0;

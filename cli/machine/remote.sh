@@ -312,6 +312,12 @@ step_install() { # PROGRAM...: those that sites and builds need
     why=$(provide "$@" 2>&1) || note "sites and builds need $*, but $why"
 }
 
+step_backups() { # curl repairs a damaged pack on S3, which restic 0.14 cannot
+    ! { has restic && has curl; } || return 0
+    why=$(provide restic curl 2>&1) || has restic || note "off-site backups need restic, but $why"
+    [ -e $stage/programs ] || step_clean
+}
+
 step_provide() {
     provide "$@"
     [ -e $stage/programs ] || step_clean

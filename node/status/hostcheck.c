@@ -16,6 +16,7 @@
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
 #include "runtime/replica/drbd.h"
+#include "runtime/restic/restic.h"
 #include "store/model.h"
 
 #include <arpa/inet.h>
@@ -234,6 +235,16 @@ static void check_drbd(struct host_checks *checks)
         say(checks, "copies", ok, REASON_OK, "volumes can only have one copy: %s", err.msg);
 }
 
+/* Optional too. */
+static void check_restic(struct host_checks *checks)
+{
+    struct err err;
+    if (restic_check_installed("", &err) == 0)
+        say(checks, "backups", ok, REASON_OK, "restic is installed for off-site backups");
+    else
+        say(checks, "backups", ok, REASON_OK, "no off-site backups: %s", err.msg);
+}
+
 static void check_disk(struct host_checks *checks, const char *data_dir)
 {
     cleanup_free char *path = str_copy(data_dir);
@@ -409,6 +420,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     check_runtimes(ret);
     check_tools(ret);
     check_drbd(ret);
+    check_restic(ret);
     check_disk(ret, data_dir ? data_dir : NODE_DATA_DIR);
     check_time(ret);
     check_name(ret);
