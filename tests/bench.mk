@@ -63,6 +63,12 @@ bench-volumes: deps-test
 	$(MAKE) all
 	tests/bench/volumes.sh
 
+.PHONY: bench-backup
+bench-backup: deps
+	$(call install,restic)
+	$(MAKE) all
+	tests/bench/backup.sh
+
 .PHONY: bench-page
 bench-page: deps-test
 	$(MAKE) all
