@@ -13,6 +13,13 @@
 
 #define UPLOAD "upload" /* in the sandbox's working directory */
 
+void restic_file_id(const struct buf *content, char ret[RESTIC_ID_SIZE])
+{
+    unsigned char hash[DIGEST_BYTES];
+    digest_of(str_or_empty(content->data), content->len, hash);
+    hex_encode(hash, sizeof(hash), ret);
+}
+
 /* In the functions below, no @content means to delete. */
 
 static int change_directory(const char *repository, const char *name, const struct buf *content,
@@ -79,10 +86,8 @@ static int change_s3(const struct restic *r, const struct offsite_url *url, cons
         str_printf("%s:%s", r->access->access_key_id, r->access->secret_access_key);
     cleanup_buf struct buf config = BUF_INIT;
     cleanup_restic_run struct restic_run run;
-    unsigned char hash[DIGEST_BYTES];
-    char hex[DIGEST_HEX + 1];
-    digest_of(content ? content->data : "", content ? content->len : 0, hash);
-    hex_encode(hash, sizeof(hash), hex);
+    char hex[RESTIC_ID_SIZE];
+    restic_file_id(content ? content : &(struct buf)BUF_INIT, hex);
     restic_run_init(&run, r, RESTIC_WRITES, "--disable", "--silent", "--show-error", "--fail",
                     "--globoff", "--config", "/secrets/curl", "--request",
                     content ? "PUT" : "DELETE", "--aws-sigv4", NULL);

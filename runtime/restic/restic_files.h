@@ -2,15 +2,16 @@
 /*
  * restic_files - write or delete one file of a repository, which restic has no command for.
  *
- * Only for repairs. sftp or curl does it in restic's sandbox. A @name is like "data/ab/ab12...".
+ * sftp or curl does it in restic's sandbox. A @name is like "data/ab/ab12...".
  * Blocking; any thread.
  */
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_FILES_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_FILES_H
 
-struct buf;
-struct err;
-struct restic;
+#include "runtime/restic/restic.h"
+
+/* The ID of a file with @content, which ends its name. Pure. */
+void restic_file_id(const struct buf *content, char ret[RESTIC_ID_SIZE]);
 
 /* Write the file @name. After a failure, a part of it may be there. */
 int restic_file_put(const struct restic *r, const char *name, const struct buf *content,

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "runtime/restic/restic_key_file.h"
 
 #include <jansson.h>
 
@@ -29,7 +30,10 @@ static int create(const struct restic *r, struct err *err)
 {
     cleanup_restic_run struct restic_run run;
     restic_run_init(&run, r, RESTIC_CREATES, "init", "--repository-version=2", NULL);
-    return restic_run(&run, err);
+    int rv = restic_run(&run, err);
+    if (rv == 0)
+        restic_key_file_speed_up(r);
+    return rv;
 }
 
 int restic_open(const struct restic *r, char ret_id[RESTIC_ID_SIZE], bool *ret_created,

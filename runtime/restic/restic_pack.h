@@ -6,20 +6,11 @@
 #ifndef WHERRY_RUNTIME_RESTIC_RESTIC_PACK_H
 #define WHERRY_RUNTIME_RESTIC_RESTIC_PACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct buf;
 struct json_t;
-
-struct restic_key {
-    unsigned char encrypt[32];
-    unsigned char mac_k[16];
-    unsigned char mac_r[16];
-};
-
-/* Read the output of 'restic cat masterkey'. False if it is something else. */
-bool restic_key_parse(const char *text, struct restic_key *ret);
+struct restic_key;
 
 /* Write a pack to the empty @ret with those of @blobs that are authentic in @damaged and are not
  * among the @bad_n IDs in @bad. @blobs is the pack's array from the index. @ret stays empty if

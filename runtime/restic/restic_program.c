@@ -6,7 +6,9 @@
 #include "base/reason.h"
 #include "runtime/restic/restic.h"
 
+#include <errno.h>
 #include <pthread.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 
 #define OLDEST "0.14"
@@ -80,6 +82,8 @@ int restic_check_installed(const char *url, struct err *err)
                               "off-site backups require restic " OLDEST
                               " or newer, but %s is installed",
                               found.version);
+    if (mount_setattr(-1, "", 0, NULL, 0) < 0 && errno == ENOSYS) /* for the sandbox */
+        return err_set(err, ERR_UNSUPPORTED, "off-site backups require Linux 5.12 or newer");
     if (!str_starts(str_or_empty(url), "sftp:"))
         return 0;
     cleanup_free char *ssh = restic_program_find("ssh", err);

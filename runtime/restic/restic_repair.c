@@ -8,8 +8,8 @@
 #include "runtime/restic/restic_check.h"
 
 #include "base/base.h"
-#include "base/digest.h"
 #include "base/reason.h"
+#include "runtime/restic/restic_crypto.h"
 #include "runtime/restic/restic_files.h"
 #include "runtime/restic/restic_pack.h"
 #include "runtime/restic/restic_program.h"
@@ -29,13 +29,6 @@ static int fetch(const struct restic *r, const char *kind, const char *id, struc
         run.out = (struct buf)BUF_INIT;
     }
     return rv;
-}
-
-static void name_of(const struct buf *pack, char ret[RESTIC_ID_SIZE])
-{
-    unsigned char hash[DIGEST_BYTES];
-    digest_of(str_or_empty(pack->data), pack->len, hash);
-    hex_encode(hash, sizeof(hash), ret);
 }
 
 /* Add the index entries of the damaged packs to the object @found, by their IDs. */
@@ -66,12 +59,12 @@ static int upload(const struct restic *r, const struct buf *pack, struct err *er
 {
     cleanup_buf struct buf stored = BUF_INIT;
     char id[RESTIC_ID_SIZE], stored_id[RESTIC_ID_SIZE];
-    name_of(pack, id);
+    restic_file_id(pack, id);
     cleanup_free char *name = str_printf("data/%.2s/%s", id, id);
     int rv = restic_file_put(r, name, pack, err);
     if (rv < 0 || (rv = fetch(r, "pack", id, &stored, err)) < 0)
         return rv;
-    name_of(&stored, stored_id);
+    restic_file_id(&stored, stored_id);
     return str_equal(id, stored_id)
                ? 0
                : err_set(err, ERR_CORRUPT, "the target altered the repaired pack");

@@ -2,6 +2,7 @@
 #include "runtime/restic/restic_run.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "runtime/restic/restic_cache.h"
 #include "runtime/restic/restic_program.h"
 #include "runtime/restic/restic_target.h"
@@ -10,6 +11,12 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
+
+#define SMALL_NODE_BYTES (2LL << 30)
+
+enum {
+    SSH_LOG_MAX = 64 << 10,
+};
 
 void restic_run_add(struct restic_run *run, const char *fmt, ...)
 {
@@ -65,7 +72,9 @@ static void add_common_options(struct restic_run *run)
     restic_run_add(run, "--option=s3.retries=3");
     restic_sandbox_setenv(&run->box, "RESTIC_CACHE_DIR", "/cache");
     restic_sandbox_setenv(&run->box, "RESTIC_PROGRESS_FPS", "1");
-    restic_sandbox_setenv(&run->box, "GOGC", "50");
+    /* Collecting garbage more often saves memory, and costs CPU time. */
+    if (sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) < SMALL_NODE_BYTES)
+        restic_sandbox_setenv(&run->box, "GOGC", "25");
     restic_sandbox_setenv(&run->box, "TZ", "UTC");
 }
 
@@ -120,6 +129,29 @@ static int start_and_watch(struct restic_run *run, char *inside, struct err *err
     return pid < 0 ? pid : restic_run_watch(run, pid, out_fd, error_fd, err);
 }
 
+/* ssh writes to a file: restic often exits without having read the line that says why ssh failed.
+ */
+static int watch_with_ssh_log(struct restic_run *run, char *inside, struct err *err)
+{
+    cleanup_free char *name = str_printf("tmp/ssh-%d.log", (int)gettid());
+    cleanup_free char *path = restic_cache_path(run->r->rt, run->r->access->url, name);
+    cleanup_buf struct buf log = BUF_INIT;
+    struct err ignored;
+    restic_run_add(run, "--option=sftp.command=ssh -E /%s " RESTIC_SSH_HOST " -s sftp", name);
+    int rv = start_and_watch(run, inside, err);
+    file_read(path, SSH_LOG_MAX, &log, &ignored);
+    unlink(path);
+    if (run->status == 0 || log.len == 0)
+        return rv;
+    if (run->errors.fault == RESTIC_FAULT_UNREACHABLE) /* ssh knows more */
+        run->errors.fault = RESTIC_FAULT_NONE;
+    for (char *rest = log.data; rest && *rest;) {
+        cleanup_free char *line = str_printf("subprocess ssh: %s", strsep(&rest, "\n"));
+        restic_errors_add(&run->errors, line);
+    }
+    return rv;
+}
+
 static int judge(const struct restic_run *run, struct err *err)
 {
     if (run->status == 0 && !((run->flags & RESTIC_STRICT) && run->errors.fault))
@@ -144,8 +176,9 @@ int restic_run(struct restic_run *run, struct err *err)
     if (cache_fd < 0)
         return cache_fd;
     rv = furnish(run, inside, err);
+    bool starts_ssh = str_starts(r->access->url, "sftp:") && str_equal(run->program, "restic");
     if (rv == 0)
-        rv = start_and_watch(run, inside, err);
+        rv = (starts_ssh ? watch_with_ssh_log : start_and_watch)(run, inside, err);
     restic_cache_close(r->rt, r->access->url, cache_fd);
     return rv < 0 ? rv : judge(run, err);
 }

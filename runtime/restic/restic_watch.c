@@ -14,6 +14,7 @@
 #include "base/json_path.h"
 #include "base/reason.h"
 
+#include <glob.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -27,10 +28,14 @@ enum {
     BRIEF_STALL_MS = 60000,
     STALL_MS = 120000,
     LONGEST_STALL_MS = 600000,
-    MOVED_BYTES = 32 << 10, /* less than this is timers, locks and retries */
-    PATIENCE_MS = 8000,     /* a retry waits this long after 15 to 30 s of failures */
-    INTERRUPT_MS = 3000,    /* to remove its lock */
+    MOVED_BYTES = 32 << 10,   /* less than this is timers, locks and retries */
+    PATIENCE_MS = 8000,       /* a retry waits this long after 15 to 30 s of failures */
+    SHORT_PATIENCE_MS = 1200, /* … and this long after about three */
+    FAILING_MS = 30000,
+    RECOVERED_MS = 180000, /* without a retry; 0.14 does not report that one succeeded */
+    INTERRUPT_MS = 3000,   /* to remove its lock */
     KILL_MS = 5000,
+    PROC_FILE_MAX = 4096,
     READ_BYTES = 64 << 10,
     LINE_MAX_BYTES = 16 << 20,
     OUTPUT_MAX_BYTES = 256 << 20,
@@ -49,6 +54,8 @@ struct watch {
     int64_t started_ms, sampled_ms, moved_ms;
     int64_t moved_bytes;   /* at @moved_ms */
     int64_t chatter_bytes; /* of errors and status lines, which are no progress */
+    int64_t failing_ms;    /* since when operations are being retried */
+    int64_t retried_ms;
     int64_t files_done;
     bool reports_progress;
 };
@@ -95,6 +102,18 @@ static void on_output_line(struct watch *w, const char *line)
         w->run->on_output(w->run->arg, line);
 }
 
+static void add_error(struct watch *w, const char *line)
+{
+    struct restic_errors *errors = &w->run->errors;
+    int64_t wait_ms = errors->retry_ms, now_ms = clock_boot_ms();
+    restic_errors_add(errors, line);
+    if (errors->retry_ms == wait_ms)
+        return;
+    if (wait_ms == 0 || now_ms - w->retried_ms > RECOVERED_MS)
+        w->failing_ms = now_ms;
+    w->retried_ms = now_ms;
+}
+
 /* With --json, newer versions wrap their errors. */
 static void on_error_line(struct watch *w, const char *line)
 {
@@ -109,7 +128,7 @@ static void on_error_line(struct watch *w, const char *line)
     cleanup_free char *lines = str_copy(text ? text : line);
     json_decref(json);
     for (char *rest = lines; rest;)
-        restic_errors_add(&run->errors, strsep(&rest, "\n"));
+        add_error(w, strsep(&rest, "\n"));
 }
 
 static void split_lines(struct watch *w, struct stream *stream, size_t searched, bool ended)
@@ -155,15 +174,31 @@ static int64_t counter(const struct buf *io, const char *name)
     return at ? strtoll(at + strlen(name), NULL, 10) : 0;
 }
 
+/* What its ssh has written, which takes megabytes from restic at once and sends them slowly. */
+static int64_t written_by_child(pid_t pid)
+{
+    cleanup_free char *pattern = str_printf("/proc/%d/task/*/children", (int)pid);
+    cleanup_buf struct buf children = BUF_INIT;
+    cleanup_buf struct buf io = BUF_INIT;
+    glob_t threads = {0};
+    glob(pattern, GLOB_NOSORT, NULL, &threads);
+    for (size_t i = 0; i < threads.gl_pathc; i++)
+        file_read(threads.gl_pathv[i], PROC_FILE_MAX, &children, NULL);
+    globfree(&threads);
+    cleanup_free char *path = str_printf("/proc/%" PRId64 "/io", counter(&children, ""));
+    file_read(path, PROC_FILE_MAX, &io, NULL);
+    return counter(&io, "wchar: ");
+}
+
 static void sample(struct watch *w, int64_t now_ms)
 {
     const struct restic_run *run = w->run;
     cleanup_free char *path = str_printf("/proc/%d/io", (int)w->pid);
     cleanup_buf struct buf io = BUF_INIT;
     struct pollfd reader = {.fd = run->out_fd, .events = POLLOUT};
-    bool counted = file_read(path, 4096, &io, NULL) == 0;
+    bool counted = file_read(path, PROC_FILE_MAX, &io, NULL) == 0;
     int64_t written = counter(&io, "wchar: ") - w->chatter_bytes;
-    int64_t bytes = counter(&io, "rchar: ") + written;
+    int64_t bytes = counter(&io, "rchar: ") + written + written_by_child(w->pid);
     w->sampled_ms = now_ms;
     if (!counted || bytes - w->moved_bytes >= MOVED_BYTES ||
         (run->out_fd >= 0 && poll(&reader, 1, 0) == 0)) {
@@ -185,6 +220,16 @@ static int64_t allowed_stall_ms(const struct watch *w)
                                           : LONGEST_STALL_MS;
 }
 
+/* The longest wait before a retry that is put up with. Repeated uploads move bytes too, so only the
+ * time before the failures counts as work. */
+static int64_t patience_ms(const struct watch *w)
+{
+    int64_t worked_ms = w->failing_ms - w->started_ms;
+    if (w->retried_ms - w->failing_ms > FAILING_MS + worked_ms)
+        return SHORT_PATIENCE_MS;
+    return w->failing_ms ? PATIENCE_MS + worked_ms / 10 : PATIENCE_MS;
+}
+
 /* 0 while it may go on. */
 static int check_limits(struct watch *w, struct err *err)
 {
@@ -194,7 +239,7 @@ static int check_limits(struct watch *w, struct err *err)
         return err_set(err, ERR_CANCELED, "canceled");
     if (run->out.len > OUTPUT_MAX_BYTES)
         return err_set(err, ERR_TOOBIG, "restic printed more than %d MiB", OUTPUT_MAX_BYTES >> 20);
-    if (restic_errors_are_final(&run->errors, PATIENCE_MS + (w->moved_ms - w->started_ms) / 10))
+    if (restic_errors_are_final(&run->errors, patience_ms(w)))
         return restic_errors_explain(&run->errors, run->r->access->url, err);
     if (now_ms - w->sampled_ms < SAMPLE_MS)
         return 0;

@@ -21,6 +21,11 @@ describe() { (cd "$1" && find . -printf '%p %y %m %U:%G %n %T@ %l\n' | sort && g
 creates() { prints '^created [0-9a-f]{64}$' r create && make_files; }
 test_case "a missing repository is created" creates
 
+key_costs() { jq -se "map(.N) | length == 1 and .[0] $1" "$(offsite_dir "$kind")"/keys/*; }
+test_case "a generated recovery key is quick to derive" key_costs '== 1024'
+is_stretched() { OFFSITE_NAME=weak && KEY=WHRK-password r create && key_costs '>= 16384'; }
+test_case "any other key keeps restic's slow derivation" is_stretched
+
 echo dump >"$work/dump"
 id=$(TZ=Asia/Tokyo save "dump=$work/dump" tag:method=dump at:1700000000123)
 is_listed() {
@@ -49,6 +54,16 @@ test_case "a target that contains the node's data is refused" own_directory
 unmounted() { offsite_stop "$kind" && says 'no_repository.*mounted' save && [ -z "$(ls -A "$LAB_DATA/203/share")" ]; }
 test_case "nothing is written to an unmounted share" unmounted
 offsite_start $kind
+
+mkdir "$LAB_DATA/203/nas"
+python3 "$top/tests/e2e/lib/volumes/empty_fuse.py" "$LAB_DATA/203/nas" &>/dev/null &
+echo $! >"$LAB_RUN/203.pid" && disown
+hung() {
+    wait_for 10 "the share" grep -q " $LAB_DATA/203/nas " /proc/mounts && kill -STOP "$(daemon_pid 203)" &&
+        URL=$LAB_DATA/203/nas/repo says 'target_unreachable.*not responding' save
+}
+test_case "a share that hangs fails the backup" hung
+daemon_kill 203
 
 HOLDER=killed start_slow_backup 1
 is_confined() {

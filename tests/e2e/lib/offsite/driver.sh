@@ -16,7 +16,7 @@ driver_begin() {
     work=$LAB_DATA/work
     mkdir -p "$work/node" "$work/volume"
     offsite_make_keys
-    export KEY=only-a-test-key SSH_KEY KNOWN_HOSTS SHIM_DIR=${WHERRY%/*}
+    export KEY=WHRK-00000000-11111111-22222222-33333333-7e577e57 SSH_KEY KNOWN_HOSTS SHIM_DIR=${WHERRY%/*}
     SSH_KEY=$(<"$LAB_DATA/offsite/ssh_key") KNOWN_HOSTS=$(<"$LAB_DATA/offsite/known_hosts")
     echo "$KEY" >"$work/key"
     echo "     $name: $(restic version)"

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * restic_crypto - data sealed as restic does it: a nonce, AES-256-CTR ciphertext and a Poly1305-AES
+ * tag. See "Design" in restic's manual. Any thread.
+ */
+#ifndef WHERRY_RUNTIME_RESTIC_RESTIC_CRYPTO_H
+#define WHERRY_RUNTIME_RESTIC_RESTIC_CRYPTO_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct buf;
+
+/* In the order in which scrypt derives them. */
+struct restic_key {
+    unsigned char encrypt[32];
+    unsigned char mac_k[16];
+    unsigned char mac_r[16];
+};
+
+/* Read the output of 'restic cat masterkey'. False if it is something else. */
+bool restic_key_parse(const char *text, struct restic_key *ret);
+
+/* Append @plain, sealed with a random nonce, to @out. */
+void restic_seal(const struct restic_key *key, const struct buf *plain, struct buf *out);
+
+/* True when the @len bytes at @sealed were sealed with @key. */
+bool restic_is_authentic(const struct restic_key *key, const void *sealed, size_t len);
+
+#endif
