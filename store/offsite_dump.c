@@ -394,6 +394,7 @@ static void infer(const struct backup_spec *backup, struct dump_loader *ret)
             tools[i].write(&call, &load, &ready)) {
             add_script(&ret->load, &ret->load_n, &call, &load);
             add_script(&ret->ready, &ret->ready_n, &call, &ready);
+            ret->is_partial = tools[i].write == load_pg_dump || call.arguments > 0;
         }
 }
 

@@ -132,13 +132,17 @@ void restore_waits_free(struct restore_waits *waits)
     free(waits);
 }
 
-static bool uses(const struct wait *wait, const char *title, const struct task *task,
-                 const struct spec *spec)
+static bool mounts(const struct wait *wait, const struct task *task, const struct spec *spec)
 {
-    if (wait->node_id != 0 && wait->node_id != task->node_id)
-        return false;
-    return names_have(&wait->services, title) ||
+    return (wait->node_id == 0 || wait->node_id == task->node_id) &&
            offsite_restore_is_mounted(&wait->row, task->stack, task->service, task->slot, spec);
+}
+
+/* Other stacks that use the image of a restored stack have it already. */
+static bool needs_image(const struct wait *wait, const char *title, const struct task *task)
+{
+    return names_have(&wait->services, title) &&
+           (!*str_or_empty(wait->row.stack) || str_equal(wait->row.stack, task->stack));
 }
 
 static bool may_reach_loader(const struct wait *wait, const struct task *task,
@@ -156,10 +160,9 @@ static bool may_reach_loader(const struct wait *wait, const struct task *task,
 
 const struct offsite_restore *restore_waits_find(const struct restore_waits *waits, int64_t id,
                                                  const struct task *task, const struct spec *spec,
-                                                 bool *ret_uses)
+                                                 enum restore_stage stage)
 {
     const struct offsite_restore *found = NULL;
-    *ret_uses = false;
     if (!waits)
         return NULL;
     cleanup_free char *title =
@@ -168,10 +171,12 @@ const struct offsite_restore *restore_waits_find(const struct restore_waits *wai
     for (const struct wait *w = waits->list; w < waits->list + waits->list_n; w++) {
         if ((id != 0 && w->row.id != id) || (is_exempt && w->row.phase == RESTORE_LOADING))
             continue;
-        *ret_uses = uses(w, title, task, spec);
-        if (*ret_uses)
+        if (mounts(w, task, spec) || (stage == RESTORE_BEFORE_FETCH && needs_image(w, title, task)))
             return &w->row;
-        if (!found && !is_exempt && may_reach_loader(w, task, spec))
+        const bool holds_others =
+            stage == RESTORE_BEFORE_START ||
+            (stage == RESTORE_WHILE_RUNNING && w->row.phase > RESTORE_FETCHING);
+        if (!found && holds_others && !is_exempt && may_reach_loader(w, task, spec))
             found = &w->row;
     }
     return found;

@@ -291,6 +291,21 @@ bool offsite_restore_waits_for_user(struct store *store, const struct offsite_re
            (lacks_named_node(store, row) || (is_slot(row) && !slot_gets_task(store, row)));
 }
 
+bool offsite_restore_awaits_backup(struct store *store, const struct offsite_restore *row)
+{
+    struct offsite_target *targets;
+    size_t n;
+    bool runs = false;
+    store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &targets, &n);
+    for (size_t i = 0; i < n && !runs; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        runs = offsite_job_find(store, targets[i].name, row->kind, row->destination, &job) == 0 &&
+               job.running.index != 0 && job.running.node_id == row->node_id;
+    }
+    record_free_list(&offsite_target_type, targets, n);
+    return runs;
+}
+
 char *offsite_restore_status(struct store *store, const struct offsite_restore *row)
 {
     cleanup_of(node) struct node node = {0};
@@ -307,6 +322,9 @@ char *offsite_restore_status(struct store *store, const struct offsite_restore *
         return str_copy("waiting for a node");
     if (node.status != NODE_UP)
         return str_printf("waiting for node %s, which is down", node.name);
+    if ((row->phase == RESTORE_SWAPPING || row->percent == 100) &&
+        offsite_restore_awaits_backup(store, row))
+        return str_copy("waiting for a backup of it to end");
     if (row->undoing)
         return str_copy("putting the old files back");
     if (row->phase == RESTORE_SWAPPING)

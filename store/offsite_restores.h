@@ -32,6 +32,9 @@ bool offsite_restore_is_mounted(const struct offsite_restore *row, const char *s
 /* True when nothing will happen until a user starts a service or adds a node. */
 bool offsite_restore_waits_for_user(struct store *store, const struct offsite_restore *row);
 
+/* True while its node is backing up its destination, which must not change meanwhile. */
+bool offsite_restore_awaits_backup(struct store *store, const struct offsite_restore *row);
+
 /* What it is doing, for people: "downloading, 42%". The caller frees it. */
 char *offsite_restore_status(struct store *store, const struct offsite_restore *row);
 
@@ -75,11 +78,16 @@ struct restore_waits *restore_waits_read(struct store *store);
 /* NULL is fine. */
 void restore_waits_free(struct restore_waits *waits);
 
-/* The restore that @task, which runs @spec, waits for; borrowed. NULL if there is none, or @waits
- * is NULL. With @id, only that restore counts. *@ret_uses is true if the task uses what is being
- * restored, so that even its container must not be prepared. */
+enum restore_stage {
+    RESTORE_BEFORE_FETCH, /* of its image and files */
+    RESTORE_BEFORE_START,
+    RESTORE_WHILE_RUNNING, /* it has to stop */
+};
+
+/* The restore that @task, which runs @spec, waits for at @stage; borrowed. NULL if there is none,
+ * or @waits is NULL. With @id, only that restore counts. */
 const struct offsite_restore *restore_waits_find(const struct restore_waits *waits, int64_t id,
                                                  const struct task *task, const struct spec *spec,
-                                                 bool *ret_uses);
+                                                 enum restore_stage stage);
 
 #endif

@@ -40,7 +40,9 @@ static bool is_settled(const struct restore_info *restore)
 static void update(struct restore_info *restore, const struct restore_list_reply *all)
 {
     for (size_t i = 0; i < all->restores_n; i++)
-        if (all->restores[i].id == restore->id) {
+        if (all->restores[i].id == restore->id ||
+            (str_equal(restore->kind, "image") &&
+             str_equal(all->restores[i].name, restore->name))) {
             record_release(&restore_info_type, restore);
             record_copy(&restore_info_type, &all->restores[i], restore);
             return;
@@ -117,11 +119,9 @@ static int judge(const struct restore_info *r, struct err *err)
     }
     if (!str_equal(r->phase, "failed"))
         cli_warn("it is retried until you restore another backup or run 'wherry backup cancel'");
-    if (str_equal(r->kind, "volume") && *str_or_empty(r->service) &&
-        reason_parse(r->reason) == REASON_DUMP_FAILED)
-        cli_warn("to restore the files without the dump, add --files-only");
+    cli_warn("%s: %s", title, str_or_empty(r->error));
     return err_set_reason(err, ERR_FAILED, REASON_RESTORE_FAILED, r->name,
-                          "%.60s was not restored: %s", title, str_or_empty(r->error));
+                          "%.200s was not restored", title);
 }
 
 static void on_interrupt(int number)

@@ -150,6 +150,11 @@ void restore_run_apply_failure(struct offsite_restore *row, const struct err *er
         !row->fresh &&
         (is_final || row->failures >= (row->phase == RESTORE_LOADING ? LOAD_TRIES : TRIES));
     set_text(&row->error, err->msg);
+    if (row->phase == RESTORE_LOADING) {
+        cleanup_free char *text =
+            str_printf("%s; to get the live files instead, restore with --files-only", err->msg);
+        set_text(&row->error, text);
+    }
     set_text(&row->reason, reason_name(err->reason ? err->reason : REASON_RESTORE_FAILED));
     if (row->phase == RESTORE_FETCHING) {
         row->phase = gives_up ? RESTORE_FAILED : RESTORE_FETCHING;
@@ -191,6 +196,12 @@ static void on_file_recorded(void *arg, const struct change_result *result)
 static void report_result(struct restore_run *run, const struct offsite_restore *row)
 {
     struct change_file_written *file = &run->work->in.file;
+    if (run->err.code == 0 && row->phase == RESTORE_FETCHING &&
+        offsite_restore_awaits_backup(run->daemon->store, row)) {
+        if (row->percent < 100)
+            report_phase(run, row, RESTORE_FETCHING, 100);
+        return;
+    }
     if (run->err.code == 0 && file->digest && !run->work->note) {
         file->node_id = run->daemon->id;
         run->proposing = true;
@@ -293,7 +304,7 @@ static bool may_swap(struct daemon *d, const struct offsite_restore *row)
     if (store_find(d->store, TABLE_VOLUME, str_or_empty(row->storage), &volume) == 0 &&
         !volume_gate_is_open(d, &volume))
         return false;
-    return restore_gate_is_quiet(d, row->id);
+    return !offsite_restore_awaits_backup(d->store, row) && restore_gate_is_quiet(d, row->id);
 }
 
 /* The task on this node that has started on the emptied directory. One that has just begun to

@@ -187,6 +187,9 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     else if (volume_swap_clear(dir, database, err) < 0 ||
              restic_restore(work->restic, snapshot, DUMP, dump, err) < 0)
         return err->code;
+    if (work->loads && work->in.loader.is_partial)
+        work->note = str_copy("the dump has only the databases that its command names; if there "
+                              "were others, restore again with --files-only");
     return mark(work, FETCHED, work->loads ? database : "", err);
 }
 

@@ -36,14 +36,6 @@ static void add_row(struct planning *p, enum offsite_kind kind, const char *sour
 
 /* --- images ----------------------------------------------------------------------------------- */
 
-static bool is_being_restored(struct store *store, const char *image)
-{
-    cleanup_free char *name = offsite_restore_name(OFFSITE_IMAGE, image);
-    cleanup_of(offsite_restore) struct offsite_restore row = {0};
-    return store_find(store, TABLE_OFFSITE_RESTORE, name, &row) == 0 &&
-           row.phase == RESTORE_FETCHING;
-}
-
 static void plan_images(struct planning *p)
 {
     const struct backup_search *search = p->data->search;
@@ -56,8 +48,7 @@ static void plan_images(struct planning *p)
             backup_search_choose(search, path, search->found->time_ms);
         if (!snapshot)
             snapshot = backup_search_choose(search, path, 0);
-        if (snapshot && images[i].services_n > 0 &&
-            !is_being_restored(p->data->now, images[i].item))
+        if (snapshot && images[i].services_n > 0)
             add_row(p, OFFSITE_IMAGE, images[i].item, images[i].item, snapshot);
     }
     record_free_list(&offsite_image_type, images, n);

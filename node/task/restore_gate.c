@@ -31,14 +31,18 @@ bool restore_gate_on_change(struct daemon *d, unsigned tables)
     return true;
 }
 
-static char *find_purpose(const struct agent *a, bool *ret_uses)
+static char *find_purpose(const struct agent *a, enum restore_stage stage)
 {
     const struct offsite_restore *row =
-        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, ret_uses);
+        restore_waits_find(get_waits(a->daemon), 0, &a->task, &a->spec, stage);
     if (!row)
         return NULL;
     cleanup_free char *status = offsite_restore_status(a->daemon->store, row);
-    const char *error = str_or_empty(row->error);
+    /* An error may quote data, which those who see another stack's task must not see. */
+    const bool is_own =
+        row->kind == OFFSITE_IMAGE ||
+        offsite_restore_is_mounted(row, a->task.stack, a->task.service, 0, &a->spec);
+    const char *error = is_own ? str_or_empty(row->error) : "";
     return str_printf("the restore of %s (%s)%s%s",
                       row->kind == OFFSITE_IMAGE ? "its image" : row->destination, status,
                       *error ? "; last error: " : "", error);
@@ -46,15 +50,13 @@ static char *find_purpose(const struct agent *a, bool *ret_uses)
 
 char *restore_gate_purpose(const struct agent *a)
 {
-    bool uses;
-    return find_purpose(a, &uses);
+    return find_purpose(a, a->phase == AGENT_RUN ? RESTORE_WHILE_RUNNING : RESTORE_BEFORE_START);
 }
 
 bool restore_gate_holds_files(struct agent *a)
 {
-    bool uses;
-    cleanup_free char *purpose = find_purpose(a, &uses);
-    if (!uses)
+    cleanup_free char *purpose = find_purpose(a, RESTORE_BEFORE_FETCH);
+    if (!purpose)
         return false;
     cleanup_free char *text = str_printf("waits for %s", purpose);
     agent_say(a, TASK_WAITING, REASON_RESTORING, text);
@@ -65,22 +67,23 @@ static bool runs_elsewhere(struct daemon *d, const struct task *task, int64_t id
 {
     cleanup_of(node) struct node node = {0};
     cleanup_of(spec) struct spec spec = {0};
-    bool uses;
     return (task->state == TASK_STARTING || task->state == TASK_RUNNING) &&
            task->node_id != d->id && store_get(d->store, TABLE_NODE, task->node_id, &node) == 0 &&
            node.status == NODE_UP && store_task_spec(d->store, task, &spec) == 0 &&
-           restore_waits_find(get_waits(d), id, task, &spec, &uses);
+           restore_waits_find(get_waits(d), id, task, &spec, RESTORE_WHILE_RUNNING);
 }
 
 bool restore_gate_is_quiet(struct daemon *d, int64_t id)
 {
     struct task *tasks;
     size_t n;
-    bool quiet = reconcile_has_read(d->task->reconcile), uses;
+    bool quiet = reconcile_has_read(d->task->reconcile);
     /* A fetch that began before the gate closed may be writing the deploy's files. */
     for (const struct agent *a = reconcile_agents(d->task->reconcile); a && quiet; a = a->next)
-        quiet = !restore_waits_find(get_waits(d), id, &a->task, &a->spec, &uses) ||
-                !(agent_may_run(a) || (uses && a->busy));
+        if (agent_may_run(a) || a->busy)
+            quiet = !restore_waits_find(get_waits(d), id, &a->task, &a->spec,
+                                        agent_may_run(a) ? RESTORE_WHILE_RUNNING
+                                                         : RESTORE_BEFORE_FETCH);
     if (!quiet)
         return false;
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &n);

@@ -183,6 +183,15 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
     return 0;
 }
 
+/* Stacks that are restored together may need the same one. */
+static bool is_loading_image(struct apply *apply, const struct offsite_restore *given)
+{
+    cleanup_of(offsite_restore) struct offsite_restore old = {0};
+    return given->kind == OFFSITE_IMAGE &&
+           find_active(apply, OFFSITE_IMAGE, given->destination, &old) &&
+           old.phase == RESTORE_FETCHING && old.failures == 0;
+}
+
 static int create(struct apply *apply, const struct offsite_restore *given, int64_t node_id,
                   struct err *err)
 {
@@ -194,6 +203,8 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     row.node_id = row.percent = row.failures = row.created_index = 0;
     row.undoing = false;
     row.created_ms = apply->now_ms;
+    if (is_loading_image(apply, given))
+        return 0;
     if (check_given(given, err) < 0 || offsite_target_get(apply, given->target, &target, err) < 0 ||
         replace_old(apply, &row, err) < 0)
         return err->code;

@@ -41,7 +41,7 @@ back_up() {
     w 1 deploy -f "$file" &&
         web 'mkdir /data/sub; echo one >/data/a; echo deep >/data/sub/b; chown -R 70:71 /data; chmod 750 /data
             head -c 3000000 /dev/urandom >/data/big; echo slot >/scratch/s' &&
-        set_target directory && w 1 backup now -q
+        use_target directory && w 1 backup now -q
 }
 test_case "a stack is backed up" back_up
 [ "$failed" = 0 ] || finish
@@ -77,15 +77,16 @@ downloads() {
 test_case "files are listed, and a file and a directory are downloaded" downloads
 
 restores_a_copy() {
-    local out
+    local out starts
+    starts=$(web 'cat /tmp/starts') || return 1
     out=$(w 1 backup restore shop --as old 2>&1) || { echo "$out"; return 1; }
     echo "$out"
     grep 'published port 8080' <<<"$out" && grep 'host path /mnt' <<<"$out" && grep 'report: .*scheduled job' <<<"$out" &&
         await_running old.web &&
         prints '^one slot only-a-test a big sub$' inside old.web 'echo $(cat /data/a /scratch/s /run/secrets/token /tmp/starts)' &&
-        prints '^three$' web 'cat /data/a' && not w 1 inspect old.report
+        prints '^three$' web 'cat /data/a' && [ "$(web 'cat /tmp/starts')" = "$starts" ] && not w 1 inspect old.report
 }
-test_case "a stack is restored under another name, and never starts without its data" restores_a_copy
+test_case "a stack is restored under another name, with its data from the start, and the original runs on" restores_a_copy
 
 [ -n "${LONG:-}" ] || finish
 

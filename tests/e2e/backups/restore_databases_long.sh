@@ -45,7 +45,7 @@ web_waits() { tasks 1 shop.web | jq -e '.[0] | .state == "waiting" and .reason =
 back_up() {
     deploy_shop 'dump: pg_dumpall -U "$$POSTGRES_USER"' &&
         sql "CREATE ROLE clerk; INSERT INTO orders VALUES ('book'); GRANT SELECT ON orders TO clerk" &&
-        set_target directory && w 1 backup now -q &&
+        use_target directory && w 1 backup now -q &&
         w 1 backup get shop_db --dump -o - | grep -x book
 }
 test_case "PostgreSQL is backed up with a dump, which can be downloaded" back_up

@@ -19,6 +19,7 @@ services:
     init: true
     volumes: [data:/data]
     deploy: {placement: {constraints: [node.hostname != n1]}}
+    x-wherry: {backup: {dump: 'touch /tmp/dumping; while [ -e /tmp/slow ]; do sleep 0.2; done; echo dump'}}
   tool:
     image: demo/busybox:1
     command: [sleep, 1d]
@@ -40,7 +41,7 @@ has_data() { await_output "^$1\$" web 'cat /data/a'; }
 
 back_up() {
     w 1 deploy -f "$file" && web 'echo one >/data/a' && tool 'echo edited >/work/page; echo one >/bound/a' &&
-        set_target sftp && w 1 backup now -q
+        use_target sftp && w 1 backup now -q
 }
 test_case "a stack is backed up" back_up
 [ "$failed" = 0 ] || finish
@@ -103,6 +104,17 @@ survives_a_power_cut() {
         await_restore shop_data '.phase == "done"' && has_data one && grep -x two "$(kept_dir shop_data)/a"
 }
 test_case "a restore continues after its node has rebooted" survives_a_power_cut
+
+waits_for_a_backup() {
+    local backup
+    web 'rm -f /tmp/dumping; touch /tmp/slow' || return 1
+    w 1 backup now -q shop_data &
+    backup=$!
+    wait_for 30 "the dump" web 'test -e /tmp/dumping' && w 1 volume restore -d shop_data --at latest &&
+        await_restore shop_data '.status == "waiting for a backup of it to end"' && web 'rm /tmp/slow' && wait "$backup" &&
+        await_restore shop_data '.phase == "done"' && has_data one
+}
+test_case "a restore waits for a backup of its volume to end" waits_for_a_backup
 
 restores_on_another_node() {
     local n other

@@ -84,6 +84,18 @@ static void test_the_words_of_a_list_are_quoted(void **state)
     assert_true(str_ends(loader.load[2], "| mysql -p\\$a\\ b"));
 }
 
+static void test_a_dump_of_named_databases_is_partial(void **state)
+{
+    static const char *const commands[] = {"pg_dump", "mysqldump a", "mysqldump -B a b",
+                                           "pg_dumpall", "mysqldump -A"};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+        cleanup_of(dump_loader) struct dump_loader loader = {0};
+        assert_true(infer(commands[i], &loader));
+        assert_int_equal(loader.is_partial, i < 3);
+    }
+}
+
 static void test_a_given_command_wins_but_needs_a_dump(void **state)
 {
     char *dump[] = {"pg_dumpall"}, *restore[] = {"load"};
@@ -103,6 +115,7 @@ int main(void)
         cmocka_unit_test(test_the_loader_logs_in_as_the_dump_command_does),
         cmocka_unit_test(test_nothing_is_inferred_when_unsure),
         cmocka_unit_test(test_the_words_of_a_list_are_quoted),
+        cmocka_unit_test(test_a_dump_of_named_databases_is_partial),
         cmocka_unit_test(test_a_given_command_wins_but_needs_a_dump),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

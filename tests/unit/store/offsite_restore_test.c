@@ -2,6 +2,7 @@
 /* Restores in the state: their phases, their nodes, and the tasks that wait for them. */
 #include "tests/unit/store/offsite_world.h"
 
+#include "base/fileset.h"
 #include "store/offsite_restores.h"
 
 #define DATA "app_data"
@@ -86,23 +87,27 @@ static int64_t home_of(struct world *w)
     return volume.home_node_id;
 }
 
-static void assert_waiting(struct world *w, const char *expected)
+static void assert_held(struct world *w, enum restore_stage stage, const char *expected)
 {
     struct restore_waits *waits = restore_waits_read(w->store);
     cleanup_buf struct buf names = BUF_INIT;
     struct service *services;
     size_t n;
-    bool uses;
     store_list(w->store, TABLE_SERVICE, BY_NONE, 0, &services, &n);
     for (size_t i = 0; i < n; i++) {
         const struct task task = {
             .stack = services[i].stack, .service = services[i].name, .slot = 1};
-        if (restore_waits_find(waits, 0, &task, &services[i].spec, &uses))
+        if (restore_waits_find(waits, 0, &task, &services[i].spec, stage))
             buf_printf(&names, "%s%s", names.len ? " " : "", services[i].name);
     }
     record_free_list(&service_type, services, n);
     restore_waits_free(waits);
     assert_string_equal(str_or_empty(names.data), expected);
+}
+
+static void assert_waiting(struct world *w, const char *expected)
+{
+    assert_held(w, RESTORE_BEFORE_START, expected);
 }
 
 /* The volume is on n2, which has taken on its restore. Returns the task that mounts it. */
@@ -153,6 +158,39 @@ static void test_only_a_database_and_its_dependencies_run_while_it_loads(void **
     assert_waiting(w, "web near");
     must(w, CHANGE_SERVICE_STOP, &(struct change_service_stop){.stack = "app", .service = "db"});
     assert_waiting(w, "");
+}
+
+static void test_running_neighbors_stop_only_once_the_dump_is_downloaded(void **state)
+{
+    struct world *w = *state;
+    struct offsite_restore row = restore_of(DATA);
+    row.service = "app.db";
+    deploy_shop(w);
+    assert_int_equal(create(w, row, 2) | take_on(w, 2), 0);
+    assert_waiting(w, "db web");
+    assert_held(w, RESTORE_WHILE_RUNNING, "db");
+    assert_int_equal(advance(w, 2, RESTORE_SWAPPING), 0);
+    assert_held(w, RESTORE_WHILE_RUNNING, "db web");
+}
+
+static void test_an_image_holds_only_new_tasks_of_the_restored_stack(void **state)
+{
+    struct world *w = *state;
+    char digest[DIGEST_TEXT];
+    struct deploy_service copy = {"copy", {.image = "web"}};
+    fileset_digest("web", strlen("web"), digest);
+    struct offsite_restore row = restore_of(digest);
+    row.kind = OFFSITE_IMAGE;
+    row.stack = "old";
+    row.fresh = true;
+    deploy_shop(w);
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){.name = "old", .services = &copy, .services_n = 1});
+    assert_int_equal(create(w, row, 0), 0);
+    row.stack = "another";
+    assert_int_equal(create(w, row, 0), 0);
+    assert_held(w, RESTORE_BEFORE_FETCH, "copy");
+    assert_held(w, RESTORE_WHILE_RUNNING, "");
 }
 
 static void test_a_volume_without_a_home_is_restored_where_its_task_is_placed(void **state)
@@ -319,6 +357,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         OFFSITE_TEST(test_tasks_wait_only_while_the_files_are_replaced),
         OFFSITE_TEST(test_only_a_database_and_its_dependencies_run_while_it_loads),
+        OFFSITE_TEST(test_running_neighbors_stop_only_once_the_dump_is_downloaded),
+        OFFSITE_TEST(test_an_image_holds_only_new_tasks_of_the_restored_stack),
         OFFSITE_TEST(test_a_volume_without_a_home_is_restored_where_its_task_is_placed),
         OFFSITE_TEST(test_a_volume_that_no_longer_exists_goes_to_the_first_node_that_asks),
         OFFSITE_TEST(test_a_volume_gets_another_node_only_if_its_home_is_lost),

@@ -6,11 +6,11 @@
 # shellcheck source=tests/e2e/lib/offsite/lib.sh
 . "$top/tests/e2e/lib/offsite/lib.sh"
 
-set_target() { # set_target KIND
-    local options
+use_target() { # use_target KIND [NODE]: also again, after the target was removed
+    local options key=--key-file
     mapfile -t options < <(offsite_options "$1")
-    offsite_start "$1" &&
-        w 1 backup target set "${options[@]}" --schedule off --key-out "$LAB_RUN/key" "$(offsite_url "$1")"
+    [ -e "$LAB_RUN/key" ] || { key=--key-out && offsite_start "$1"; } || return 1
+    w "${2:-1}" backup target set "${options[@]}" --schedule off "$key" "$LAB_RUN/key" "$(offsite_url "$1")"
 }
 
 restore_of() { w 1 backup restores --json | jq -ce --arg name "$1" '.[] | select(.name == $name)'; }

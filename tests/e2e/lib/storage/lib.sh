@@ -3,6 +3,8 @@
 # shellcheck disable=SC2154
 # What the tests of storage x operations share, after tests/e2e/lib.sh.
 
+# shellcheck source=tests/e2e/lib/offsite/restore.sh
+. "$top/tests/e2e/lib/offsite/restore.sh"
 # shellcheck source=tests/e2e/lib/storage/nodes.sh
 . "$top/tests/e2e/lib/storage/nodes.sh"
 # shellcheck source=tests/e2e/lib/storage/kinds.sh

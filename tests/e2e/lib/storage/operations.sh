@@ -26,6 +26,7 @@ lost_node       waits       waits       told        check
 move            kept        kept        kept        check
 drain           kept,waits  kept,waits  kept,waits  check
 volume_move     kept        kept        kept        long
+offsite_restore kept        kept        kept        long
 new_disk        waits       waits       waits,told  long
 restore         kept        kept        kept,told   long
 restore_empty   waits       waits       waits,told  long
@@ -94,6 +95,14 @@ docker_rm() {
 }
 
 op_docker_api() { each docker_stop_start && each expect_kept && each docker_rm; }
+
+# What is written after the backup must be gone again. Host paths are not backed up.
+spoil() { [ "${class_of[$1]}" = host ] || w "$(asked)" exec "$1.app.1" sh -c 'echo spoiled >>/data/journal'; }
+restore_stack() { w "$(asked)" backup restore --at latest --timeout 300s "$1"; }
+op_offsite_restore() {
+    use_target sftp "$(asked)" && w "$(asked)" backup now -q && each spoil && each on_stack rm && each restore_stack &&
+        w "$(asked)" backup target rm --yes default
+}
 
 # --- planned moves --------------------------------------------------------------------------------
 
