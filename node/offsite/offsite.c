@@ -18,6 +18,7 @@
 enum {
     GAP_MS = 200,    /* the least time between two searches for due jobs */
     GAP_FACTOR = 20, /* ... and as a multiple of how long the last one took */
+    GAP_MAX_MS = 2000,
     RETRY_MS = 1000,
     SLEEP_MAX_MS = 10 * 60000, /* the clock may be set, or the machine suspended */
     LEADERLESS_MS = 30000,
@@ -130,7 +131,8 @@ static void search(struct offsite *o, struct lane *lane, const struct offsite_ta
     due_jobs_find(&query, &due);
     if (due.items_n > 0)
         lane->claim = claim_begin(o->daemon, target, &due, wake, o);
-    lane->not_before_ms = clock_boot_ms() + MAX(GAP_MS, GAP_FACTOR * (clock_boot_ms() - began_ms));
+    int64_t gap_ms = MIN(GAP_FACTOR * (clock_boot_ms() - began_ms), GAP_MAX_MS);
+    lane->not_before_ms = clock_boot_ms() + MAX(GAP_MS, gap_ms);
     lane->search_ms = clock_boot_ms() + MIN(due.wake_ms - query.now_ms, SLEEP_MAX_MS);
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A backup target is down, hangs, is slow, is full or has a damaged pack.
+# A backup target is down, hangs, is slow, is full, has another key or has a damaged pack.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
@@ -45,6 +45,13 @@ test_case "the newest backup is still the good one" equal "$(saved app_db dump)"
 offsite_unfill $kind
 test_case "the next run with room succeeds by itself" recovers 1 volume/app_db
 
+keys=$(offsite_dir $kind)/keys
+restic -q --no-cache -r "$LAB_RUN/other" --password-file <(echo other) init
+mv "$keys" "$keys.right" && cp -r "$LAB_RUN/other/keys" "$keys" && chmod -R a+rX "$keys"
+test_case "a repository that no longer accepts the key is named" says "recovery key" w 1 backup now app_db
+rm -r "$keys" && mv "$keys.right" "$keys"
+test_case "the next run with the key accepted succeeds by itself" recovers 1 volume/app_db
+
 pack=$(offsite_damage $kind)
 test_case "a drill finds a damaged pack" says "damaged" w 1 backup verify --read-all
 test_case "the repository is repaired and the drill passes, by themselves" wait_for 60 "the repair" job_says 1 drill/ succeeded
@@ -64,6 +71,19 @@ test_case "a slow target does not hold up another" overtakes
 offsite_slow $kind 0
 wait "$slow"
 test_case "the slow backup succeeds in the end" equal $? 0
+
+is_locked() { [ -n "$(ls -A "$(offsite_dir "$kind")/locks")" ]; }
+offsite_slow $kind 100
+head -c 6M /dev/urandom >"$data/noise" && touch "$data/marker"
+w 1 backup now --target main app_db >"$LAB_RUN/replaced.out" 2>&1 &
+wait_for 30 "the upload" is_locked
+mv "$data" "$data.old" && cp -a "$data.old" "$data" && rm "$data/marker"
+offsite_slow $kind 0
+wait
+test_case "a backup fails if its volume is replaced meanwhile" grep "removed or replaced" "$LAB_RUN/replaced.out"
+is_pruned() { w 1 backup prune --target main && plain find marker table >"$LAB_RUN/found" && grep table "$LAB_RUN/found" && not grep marker "$LAB_RUN/found"; }
+test_case "the next prune deletes the snapshot that it left" is_pruned
+recovers 1 volume/app_db && wait_for 10 "the cleanup" has_no_leftovers 1
 
 offsite_freeze $kind
 w 1 backup now --target main app_db >/dev/null 2>&1 &
