@@ -41,7 +41,7 @@ static void the_dump_goes_with_the_database_volume(void **state)
                  .replicas = 1,
                  .mounts = mounts,
                  .mounts_n = 2,
-                 .backup = {.dump = (char *[]){"pg_dumpall"}, .dump_n = 1, .stop = true}}};
+                 .backup = {.dump = (char *[]){"pg_dumpall"}, .dump_n = 1}}};
     struct deploy_volume volumes[] = {{.name = "app_files"}, {.name = "app_db"}};
     deploy_with(*state, &db, 1, volumes, 2);
     start_task(*state, "app.db", 1, 2);
@@ -53,7 +53,6 @@ static void the_dump_goes_with_the_database_volume(void **state)
     assert_int_equal(data.node_id, 2);
     assert_string_equal(str_or_empty(files.dump_service), "");
     assert_string_equal(str_or_empty(files.database), "");
-    assert_true(files.stop);
 }
 
 static void a_volumes_schedule_outweighs_those_of_its_writers(void **state)
@@ -67,7 +66,7 @@ static void a_volumes_schedule_outweighs_those_of_its_writers(void **state)
         {.name = "w", .spec = {.image = "i", .mounts = writes, .mounts_n = 2}}};
     services[0].spec.backup.schedule = "@weekly";
     services[1].spec.backup.schedule = OFFSITE_OFF;
-    services[2].spec.backup.schedule = "@hourly";
+    services[2].spec.backup = (struct backup_spec){.schedule = "@hourly", .stop = true};
     struct deploy_volume volumes[] = {{.name = "app_a", .backup = OFFSITE_OFF}, {.name = "app_b"}};
     deploy_with(*state, services, 3, volumes, 2);
     cleanup_of(offsite_item) struct offsite_item a = get_item(*state, "app_a");
@@ -75,6 +74,7 @@ static void a_volumes_schedule_outweighs_those_of_its_writers(void **state)
     assert_string_equal(a.schedule, OFFSITE_OFF);
     assert_string_equal(b.schedule, "@hourly");
     assert_int_equal(b.writers_n, 2);
+    assert_true(b.stop);
 }
 
 static void a_volume_outlasts_its_service_but_one_in_memory_is_not_listed(void **state)
