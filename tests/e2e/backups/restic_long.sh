@@ -47,6 +47,12 @@ group_access() {
         test_case "sftp: an unknown SSH key is denied" with "SSH_KEY=$(<"$LAB_DATA/offsite/host_key")" says target_denied r create
         test_case "sftp: another host key is refused" with "KNOWN_HOSTS=$PREFIX.202 $(<"$LAB_DATA/offsite/ssh_key.pub")" \
             says 'target_denied.*host key' save
+        by_name() {
+            export URL KNOWN_HOSTS=${KNOWN_HOSTS/#* ssh-/localhost ssh-}
+            URL=sftp:backup@localhost:$(offsite_dir sftp)
+            in_host 202 "$resticdriver" "$work/node" "$URL" open
+        }
+        test_case "sftp: a host name is resolved in the sandbox" by_name
         test_case "sftp: a URL with a port works" with "URL=sftp://backup@$PREFIX.202:22/$(offsite_dir sftp)" r open
         ;;
     esac

@@ -10,8 +10,10 @@
 # shellcheck source=tests/e2e/lib/offsite/lib.sh
 . "$top/tests/e2e/lib/offsite/lib.sh"
 
+resticdriver=${WHERRY%/*}/../tests/e2e/resticdriver
+
 driver_begin() {
-    [ -x "${WHERRY%/*}/../tests/e2e/resticdriver" ] || { echo "FAIL $1: run 'make check-e2e' once, to build its driver"; exit 1; }
+    [ -x "$resticdriver" ] || { echo "FAIL $1: run 'make check-e2e' once, to build its driver"; exit 1; }
     begin "$1" 0
     work=$LAB_DATA/work
     mkdir -p "$work/node" "$work/volume"
@@ -22,7 +24,7 @@ driver_begin() {
     echo "     $name: $(restic version)"
 }
 
-r_exec() { exec "${WHERRY%/*}/../tests/e2e/resticdriver" "$work/node" "${URL:-$(offsite_url "$kind")}" "$@"; }
+r_exec() { exec "$resticdriver" "$work/node" "${URL:-$(offsite_url "$kind")}" "$@"; }
 r() { (r_exec "$@"); }
 
 save() {
