@@ -212,7 +212,8 @@ static void note_old_tools(struct machine *m)
 /* A bundle does not have these packages. */
 static int provide_backups(struct machine *m, const struct enroll_options *o, struct err *err)
 {
-    return o->minimal || is_witness(m) ? 0 : ssh_step(m, LIST("backups"), err);
+    bool restores = o->create != NULL;
+    return (o->minimal && !restores) || is_witness(m) ? 0 : ssh_step(m, LIST("backups"), err);
 }
 
 static int provide_replication(struct machine *m, const struct enroll_options *o, struct err *err)

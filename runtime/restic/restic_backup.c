@@ -5,7 +5,6 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/digest.h"
-#include "base/file.h"
 #include "base/json_path.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/restic/restic_cache.h"
@@ -111,16 +110,18 @@ static char *locate(const struct restic_backup *backup, const char *item)
 static bool has_vanished(const struct saving *s, const char *item, int errnum, const char *text)
 {
     cleanup_free char *path = locate(s->backup, item);
-    struct stat st;
+    struct statx st;
     if (!path)
         return false;
     if (errnum != 0)
         return errnum == ENOENT || errnum == ENOTDIR;
     if (text && str_ends(text, "no such file or directory"))
         return true;
-    if (lstat(path, &st) < 0)
+    if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME | STATX_CTIME, &st) < 0)
         return errno == ENOENT || errno == ENOTDIR;
-    return !text && file_born_ms(AT_FDCWD, path) >= s->started_ms;
+    /* It may have been created again. */
+    struct statx_timestamp born = st.stx_mask & STATX_BTIME ? st.stx_btime : st.stx_ctime;
+    return !text && born.tv_sec * 1000 + born.tv_nsec / 1000000 >= s->started_ms;
 }
 
 static bool on_item_error(void *arg, const char *line)

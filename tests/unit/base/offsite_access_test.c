@@ -56,6 +56,8 @@ static void test_an_invalid_url_gets_advice_without_its_password(void **state)
         {"https://id:hunter2@host/bucket", "s3:https://HOST/BUCKET"},
         {"sftp:me@-oProxyCommand=x:path", "its host"},
         {"sftp:-oProxyCommand=x@host:path", "user name"},
+        {"sftp:me@-v:path", "its host"},
+        {"sftp:-v@host:path", "user name"},
         {"sftp:me x@host:path", "user name"},
         {"sftp:me@%h:path", "its host"},
         {"sftp:me@host\nProxyCommand x:path", "control character"},
