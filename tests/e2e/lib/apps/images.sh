@@ -81,7 +81,8 @@ config_postgres() {
 }
 
 root_mariadb() {
-    add_packages mariadb-server mariadb-client-core
+    add_packages mariadb-server mariadb-client
+    rm -f "$root"/usr/bin/mariadb-{admin,import,show,slap,plugin,waitpid}
     rm -rf "$root"/usr/bin/{aria_*,myisam*,wsrep_*,mariadb-binlog,innochecksum} "$root/etc/mysql"
     add_user mysql 999 /var/lib/mysql
     owned_directories 999 755 /var/lib/mysql /run/mysqld
