@@ -312,9 +312,9 @@ await test("1,000 tasks scroll, with only the visible rows drawn", async () => {
 await test("the overview shows the age of the backups, and each volume its last one", async () => {
   await logIn();
   await lab('w 1 backup target set --name vault --schedule off "$LAB_DATA/vault"');
-  await lab("w 1 exec shop.db touch /data/order && w 1 backup now shop");
+  await lab("w 1 exec shop.db touch /data/order && w 1 backup now shop_data");
   await see("Off-site backups");
-  await page.locator("tr", { hasText: /^vault.*ok.*\d+ s ago.*never/ }).waitFor();
+  await page.locator("tr", { hasText: /^vault.*pending.*\d+ s ago.*never/ }).waitFor();
   await audit("overview-backups");
   await go("volumes");
   await page.locator("tr", { hasText: /^shop_data.*\d+ s ago.*vault, live/ }).waitFor();
