@@ -276,6 +276,13 @@ static size_t read_environment(const struct words *words, struct dump_call *call
     "-e 's/^CREATE ROLE .*;$/DO $role$BEGIN & EXCEPTION WHEN duplicate_object THEN END$role$;/' "  \
     "-e '}'"
 
+/* The first start of MariaDB's image draws a password for its health check, without quotes or
+ * backslashes. The dump has the previous one. */
+#define MARIADB_HEALTHCHECK                                                                        \
+    "p=$(sed -n 's/^password=//p' /var/lib/mysql/.my-healthcheck.cnf 2>/dev/null)\n"               \
+    "for host in ${p:+127.0.0.1 ::1 localhost}; do "                                               \
+    "printf \"ALTER USER IF EXISTS healthcheck@'%s' IDENTIFIED BY '%s';\\n\" $host \"$p\"; done"
+
 static char *client_of(const struct dump_call *call, const char *name)
 {
     return str_printf("%.*s%s%s", (int)(call->program - call->directory), call->directory, name,
@@ -332,7 +339,8 @@ static bool load_mysql(const struct dump_call *call, struct buf *load, struct bu
     buf_printf(ready, "unset MYSQL_HOST\n%s -e 'SELECT 1'", client);
     buf_puts(load, "unset MYSQL_HOST\n");
     if (call->values[CREATES] && call->arguments == 0) /* it has replaced the accounts */
-        buf_printf(load, "{ cat && echo 'FLUSH PRIVILEGES;'; } | %s", client);
+        buf_printf(load, "{ cat && echo 'FLUSH PRIVILEGES;'\n%s; } | %s", MARIADB_HEALTHCHECK,
+                   client);
     else if (call->values[CREATES])
         buf_printf(load, "exec %s", client);
     else

@@ -17,6 +17,8 @@
 #include "node/member/propose.h"
 #include "node/restore/stack_data.h"
 #include "node/trust/contents.h"
+#include "store/offsite_restores.h"
+#include "store/volume_users.h"
 
 enum {
     STATES_MAX = 60, /* that are searched for a stack that was removed */
@@ -157,13 +159,34 @@ static int add_contents(struct restoring *w)
     return 0;
 }
 
+/* The name that a copy's volume gets may be that of another stack's. */
+static int check_volumes_unused(struct restoring *w)
+{
+    const struct deploy_request *deploy = &w->copy.deploy;
+    for (size_t i = 0; i < deploy->own_volumes_n && w->err.code == 0; i++) {
+        const struct offsite_restore row = {.kind = OFFSITE_VOLUME,
+                                            .destination = deploy->own_volumes[i].name};
+        struct service *users;
+        size_t n;
+        volume_users_list(w->call->daemon->store, row.destination, &users, &n);
+        for (const struct service *s = users; n > 0 && s < users + n; s++)
+            if (offsite_restore_is_mounted(&row, s->stack, s->name, 0, &s->spec))
+                err_set_reason(&w->err, ERR_EXISTS, REASON_IN_USE, row.destination,
+                               "volume %.100s is used by %.40s.%.40s: choose another name",
+                               row.destination, s->stack, s->name);
+        record_free_list(&service_type, users, n);
+    }
+    return w->err.code;
+}
+
 static int plan(struct restoring *w)
 {
     const struct stack_data data = {.state = w->state.store,
                                     .now = w->call->daemon->store,
                                     .search = &w->search,
                                     .request = &w->request};
-    if (add_contents(w) < 0)
+    if ((!str_equal(w->request.stack, w->request.as) && check_volumes_unused(w) < 0) ||
+        add_contents(w) < 0)
         return w->err.code;
     stack_data_plan(&data, &w->copy, &w->restores);
     add_change(w, CHANGE_OFFSITE_RESTORE, &w->restores);

@@ -361,14 +361,15 @@ static void start_next(struct restore_run *run, const struct offsite_restore *ro
 void restore_run_step(struct restore_run *run, const struct offsite_restore *row, bool may_fetch)
 {
     const int64_t now = clock_boot_ms();
-    if (run->busy && (!is_current(run->work, row) ||
-                      (row->phase == RESTORE_LOADING && !find_loader(run->daemon, row))))
+    if (run->work && run->busy &&
+        (!is_current(run->work, row) ||
+         (row->phase == RESTORE_LOADING && !find_loader(run->daemon, row))))
         cancel_job(run);
     if (run->proposing || now < run->report_ms)
         return;
     if (run->work && !run->busy && !is_current(run->work, row))
         drop_work(run);
-    if (run->busy && is_current(run->work, row))
+    if (run->work && run->busy && is_current(run->work, row))
         report_progress(run, row);
     else if (run->work && !run->busy)
         report_result(run, row);

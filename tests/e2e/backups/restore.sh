@@ -70,9 +70,10 @@ restores_one_path() {
 test_case "--path restores one file and keeps the old one" restores_one_path
 
 downloads() {
-    cd "$LAB_RUN" && prints '^sub/' w 1 backup files shop_data && w 1 backup get shop_data big &&
+    local remote=(in_host 2 "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q laptop)")
+    cd "$LAB_RUN" && prints '^sub/' "${remote[@]}" backup files shop_data && "${remote[@]}" backup get shop_data big &&
         cmp big "$LAB_DATA/2/volumes/shop_data/big" &&
-        w 1 backup get shop_data sub -o - | tar -xO | grep -x deep
+        "${remote[@]}" backup get shop_data sub -o - | tar -xO | grep -x deep
 }
 test_case "files are listed, and a file and a directory are downloaded" downloads
 
@@ -101,6 +102,28 @@ refuses() {
         prints '^three$' web 'cat /data/a'
 }
 test_case "impossible restores are refused, and change nothing" refuses
+
+goes_back() {
+    local kept
+    w 1 volume restore shop_data --at latest && kept=$(kept_dir shop_data) && w 1 stop shop.web &&
+        w 1 volume backup --node n2 "${kept##*/}" - | w 1 volume restore --force shop_data - &&
+        w 1 start shop.web && prints '^three$' web 'cat /data/a'
+}
+test_case "the kept files can be put back" goes_back
+
+reads_with_restic() {
+    offsite_restic directory "$LAB_RUN/key" restore latest --path /volumes/shop_data --target "$LAB_RUN/plain" &&
+        grep -x one "$LAB_RUN/plain/volumes/shop_data/data/a"
+}
+test_case "plain restic restores a volume's files" reads_with_restic
+
+spares_other_stacks() {
+    local other
+    other=$(compose other <<<'{services: {app: {image: "demo/busybox:1", volumes: ["data:/data"], deploy: {replicas: 0}}},
+        volumes: {data: {name: test_data}}}') && w 1 deploy -f "$other" &&
+        says 'test_data is used by other.app' w 1 backup restore shop --as test
+}
+test_case "a copy does not replace the volume of another stack" spares_other_stacks
 
 restores_an_older_backup() {
     w 1 backup now -q shop_data && w 1 volume restore earlier --from shop_data --at "$(first_backup)" --node n1 &&

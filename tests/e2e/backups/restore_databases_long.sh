@@ -114,14 +114,15 @@ services:
   db:
     image: apps/mariadb:1
     environment: {MARIADB_ROOT_PASSWORD: only-a-test, MARIADB_DATABASE: blog, MARIADB_USER: blog, MARIADB_PASSWORD: test}
-    healthcheck: {test: mariadb -h 127.0.0.1 -ublog -ptest -e 'SELECT 1', interval: 2s, start_period: 5m}
+    healthcheck: {test: healthcheck.sh, interval: 2s, start_period: 5m}
     deploy: {placement: {constraints: [node.hostname == n1]}}
     x-wherry: {backup: {dump: 'mariadb-dump -uroot -p"\$\$MARIADB_ROOT_PASSWORD" --single-transaction $1'}}
 END
     ) && w 1 deploy -f "$file" && maria "CREATE OR REPLACE TABLE posts AS SELECT '$1' AS text" && w 1 backup now -q blog &&
         maria 'DROP TABLE posts' &&
         w 1 volume restore "$(w 1 volume ls --json | jq -er '.[].name | select(test("^_blog.*[0-9a-f]{12}$"))')" --at latest --json |
-        jq -e '.[0].restores[0].service == "blog.db"' && prints "^$1\$" maria 'SELECT text FROM posts'
+        jq -e '.[0].restores[0].service == "blog.db"' && prints "^$1\$" maria 'SELECT text FROM posts' &&
+        w 1 exec blog.db healthcheck.sh
 }
 test_case "MariaDB in its image's volume gets a dump of all databases" restores_mariadb --all-databases
 test_case "MariaDB gets a dump of one database" restores_mariadb blog

@@ -116,6 +116,17 @@ waits_for_a_backup() {
 }
 test_case "a restore waits for a backup of its volume to end" waits_for_a_backup
 
+# Neither an unread download nor one that hangs keeps the daemon from exiting.
+stops_during_downloads() {
+    local n
+    n=$(home) && web 'head -c 9000000 /dev/urandom >/data/noise' && w 1 backup now -q shop_data || return 1
+    w "$n" backup get shop_data noise -o - | head -c 1 >/dev/null
+    offsite_slow sftp 2000 && w 1 volume restore -d shop_data --at latest && await_restore shop_data '.node != ""' &&
+        daemon_stop "$n" && not grep 'still hang' "$LAB_RUN/$n.log" && offsite_slow sftp 0 && daemon_start "$n" &&
+        await_restore shop_data '.phase == "done" and .failures == 0' && has_data one
+}
+test_case "a daemon stops during downloads, and the restore continues afterwards" stops_during_downloads
+
 restores_on_another_node() {
     local n other
     n=$(home) && other=$((5 - n)) && host_kill "$n" &&

@@ -24,10 +24,12 @@ if [ ! -d /var/lib/mysql/mysql ]; then
         kill -0 $!
         sleep 1
     done
+    password="$RANDOM%*\$$RANDOM"
+    printf '%s\n' '[mariadb-client]' user=healthcheck "password=$password" >/var/lib/mysql/.my-healthcheck.cnf
     mariadb -uroot <<SQL
 CREATE DATABASE \`$MARIADB_DATABASE\`;
 GRANT ALL ON \`$MARIADB_DATABASE\`.* TO '$MARIADB_USER'@'%' IDENTIFIED BY '$MARIADB_PASSWORD';
-CREATE USER healthcheck@'127.0.0.1';
+CREATE USER healthcheck@'127.0.0.1' IDENTIFIED BY '$password';
 DROP USER IF EXISTS root@'127.0.0.1', root@'::1';
 ALTER USER root@localhost IDENTIFIED BY '$MARIADB_ROOT_PASSWORD';
 SQL
