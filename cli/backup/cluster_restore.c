@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "cli/common/moment.h"
+#include "cli/common/backup_time.h"
 #include "cli/service/service_state.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"
@@ -58,8 +58,11 @@ int cluster_restore_read(const struct cluster_restore_options *o,
                          const struct access_options *access,
                          struct cluster_restore_request *request, struct err *err)
 {
-    if (o->at && moment_parse("--at", o->at, clock_wall_ms(), &request->at_ms, err) < 0)
+    struct backup_selector selector = {0};
+    if (backup_time_parse(o->at, clock_wall_ms(), &selector, err) < 0)
         return err->code;
+    request->at_ms = selector.at_ms;
+    request->snapshot = str_copy(selector.snapshot);
     request->cluster = str_copy(o->cluster);
     if (access_options_require(access, o->url, &request->access, err) < 0)
         return err->code;

@@ -24,7 +24,7 @@ struct cluster_restore_options {
  * and one "struct access_options access". The command names the option for the URL itself. */
 #define CLUSTER_RESTORE_OPTIONS(s)                                                                 \
     ARG_OPTION(s, ARG_TEXT, restore.at, 0, "at", "TIME",                                           \
-               "restore the last backups before TIME (default: the newest)"),                      \
+               "restore the last backups before TIME, or the state with this ID"),                 \
         ARG_OPTION(s, ARG_TEXT, restore.cluster, 0, "cluster", "ID",                               \
                    "which cluster to restore, if the target has several"),                         \
         ACCESS_OPTIONS(s)

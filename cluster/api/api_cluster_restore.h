@@ -14,9 +14,10 @@
 
 struct cluster_restore_request {
     struct offsite_access access;
-    int64_t at_ms; /* use the newest backups that are not later; 0: the newest */
-    char *cluster; /* the start of a UUID; "": the cluster that was backed up last */
-    char **nodes;  /* the names of all new nodes but witnesses; none: they are not known yet */
+    int64_t at_ms;  /* use the newest backups that are not later; 0: the newest */
+    char *snapshot; /* the start of the ID of the state's backup; "": by time */
+    char *cluster;  /* the start of a UUID; "": the cluster that was backed up last */
+    char **nodes;   /* the names of all new nodes but witnesses; none: they are not known yet */
     size_t nodes_n;
     bool alone; /* no other node will join, whatever @nodes says */
     bool dry_run;

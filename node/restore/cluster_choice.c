@@ -31,7 +31,8 @@ static bool is_in_time(const struct cluster_choice *c, const struct restic_snaps
 
 static bool is_candidate(const struct cluster_choice *c, const struct restic_snapshot *s)
 {
-    return str_equal(s->path, STATE_PATH) && str_starts(s->cluster, str_or_empty(c->cluster));
+    return str_equal(s->path, STATE_PATH) && str_starts(s->cluster, str_or_empty(c->cluster)) &&
+           str_starts(s->id, str_or_empty(c->state));
 }
 
 static struct life life_of(const struct cluster_choice *c, const char *cluster)
@@ -57,7 +58,10 @@ static void explain_none(const struct cluster_choice *c, struct err *err)
                            cluster_choice_time(c->snapshots[i].time_ms, when));
             return;
         }
-    if (*str_or_empty(c->cluster))
+    if (*str_or_empty(c->state))
+        err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, NULL,
+                       "no backup of the cluster's state has the ID %.16s", c->state);
+    else if (*str_or_empty(c->cluster))
         err_set_reason(err, ERR_NOTFOUND, REASON_NO_SUCH_BACKUP, NULL,
                        "the repository has no backup of cluster %.32s; omit --cluster to see which "
                        "it has",
@@ -112,7 +116,7 @@ const struct restic_snapshot *cluster_choice_state_before(const struct cluster_c
     for (size_t i = c->snapshots_n; i-- > 0;) {
         const struct restic_snapshot *s = &c->snapshots[i];
         if (str_equal(s->path, STATE_PATH) && str_equal(s->cluster, state->cluster) &&
-            s->time_ms / 1000 < state->time_ms / 1000)
+            s->time_ms < state->time_ms)
             return s;
     }
     return NULL;

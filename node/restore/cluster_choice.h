@@ -17,6 +17,7 @@ struct cluster_choice {
     const struct restic_snapshot *snapshots; /* all of the repository, oldest first */
     size_t snapshots_n;
     const char *cluster; /* the start of a UUID; NULL or "": none was chosen */
+    const char *state;   /* the start of the ID of the state's snapshot; NULL or "": by time */
     int64_t at_ms;       /* later snapshots do not count; 0: all do */
 };
 

@@ -148,9 +148,9 @@ static void explain_unreadable(const struct cluster_choice *choice,
         err_wrap(err, "read the backup from %s", when);
     else if (before)
         err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
-                       "the backup of the state from %s is damaged; try the one before with --at "
-                       "%s (%.90s)",
-                       when, cluster_choice_time(before->time_ms, earlier), cause.msg);
+                       "the backup of the state from %s is damaged; to restore the one from %s "
+                       "with the newest data, add --at %.8s",
+                       when, cluster_choice_time(before->time_ms, earlier), before->id);
     else
         err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, NULL,
                        "the backup of the state from %s is damaged, and there is no older one "
@@ -163,7 +163,8 @@ static void work_read(void *arg)
     struct cluster_restore *r = arg;
     const struct restic *restic = &r->repository->restic;
     struct restic_snapshot *snapshots;
-    struct cluster_choice choice = {.cluster = r->request.cluster, .at_ms = r->request.at_ms};
+    struct cluster_choice choice = {
+        .cluster = r->request.cluster, .state = r->request.snapshot, .at_ms = r->request.at_ms};
     char id[RESTIC_ID_SIZE];
     if (restic_open(restic, id, NULL, &r->err) < 0 ||
         restic_snapshots(restic, NULL, &snapshots, &choice.snapshots_n, &r->err) < 0)

@@ -63,6 +63,7 @@ static const struct {
     {RESTIC_FAULT_NO_SNAPSHOT, "failed to load snapshot", "does not exist"},
     {RESTIC_FAULT_NO_SNAPSHOT, "failed to load snapshot", "no such file"},
     {RESTIC_FAULT_DAMAGED, "ciphertext verification failed", ""},
+    {RESTIC_FAULT_DAMAGED, "nonce is invalid", ""}, /* zeros */
     {RESTIC_FAULT_DAMAGED, "invalid data returned", ""},
     {RESTIC_FAULT_DAMAGED, "wrong data returned", ""},
     {RESTIC_FAULT_DAMAGED, "pack ID does not match", ""},

@@ -111,6 +111,17 @@ static void set_text(char **field, const char *text)
     *field = str_printf("%.*s", OFFSITE_ERROR_MAX, str_or_empty(text));
 }
 
+static void replicate_again(struct apply *apply, struct offsite_restore *row)
+{
+    struct err why;
+    if (replication_resume(apply, row->destination, &why) == 0)
+        return;
+    cleanup_free char *note = str_printf("%s%s%s", why.msg, *row->note ? "; " : "", row->note);
+    set_text(&row->note, note);
+    apply_put(apply, TABLE_OFFSITE_RESTORE, row);
+    apply_event(apply, "volume", row->destination, "%s", why.msg);
+}
+
 static int report(struct apply *apply, struct offsite_restore *row,
                   const struct offsite_restore *next, int64_t node_id, struct err *err)
 {
@@ -136,7 +147,7 @@ static int report(struct apply *apply, struct offsite_restore *row,
     set_text(&row->error, next->error);
     offsite_restore_save(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->fresh && row->phase == RESTORE_DONE)
-        replication_resume(apply, row->destination);
+        replicate_again(apply, row);
     return 0;
 }
 

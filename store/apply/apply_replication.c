@@ -46,19 +46,18 @@ static void settle(struct apply *apply, struct volume *volume)
         replication_begin(volume, minor, apply->now_ms);
 }
 
-void replication_resume(struct apply *apply, const char *name)
+int replication_resume(struct apply *apply, const char *name, struct err *err)
 {
     cleanup_of(volume) struct volume volume = {0};
-    struct err why;
     if (store_find(apply->store, TABLE_VOLUME, name, &volume) < 0 ||
         volume.copies != REPLICATION_COPIES || volume_is_replicated(&volume))
-        return;
-    if (replication_check_new(apply->store, &volume, &why) < 0) {
+        return 0;
+    int rv = replication_check_new(apply->store, &volume, err);
+    if (rv < 0)
         volume.copies = 0;
-        apply_event(apply, "volume", name, "has one copy since it was restored: %s", why.msg);
-    }
     settle(apply, &volume);
     apply_put(apply, TABLE_VOLUME, &volume);
+    return rv < 0 ? err_wrap(err, "it now has only one copy") : 0;
 }
 
 /* --- deploys ---------------------------------------------------------------------------------- */

@@ -26,8 +26,8 @@ int replication_move(struct apply *apply, struct volume *volume, int64_t node_id
 bool replication_remove(struct apply *apply, struct volume *volume);
 
 /* The volume @name has been restored as an ordinary one. If it had two copies, it gets them again;
- * in a cluster that cannot give it two, it is to have one from now on. */
-void replication_resume(struct apply *apply, const char *name);
+ * in a cluster that cannot give it two, it is to have one from now on, and the error says why. */
+int replication_resume(struct apply *apply, const char *name, struct err *err);
 
 /* replication_distrust() for all volumes. With @forget, they are created again instead. */
 void replication_distrust_all(struct apply *apply, bool forget);

@@ -124,6 +124,10 @@ has_wherry() { on "$1" test -e /usr/local/lib/wherry; }
 echo 'not the recovery key' >"$home/wrong.key"
 KEY=$home/wrong.key long_case "a wrong key is named" says 'recovery key' restore "$remote" "${machines[@]}"
 long_case "a wrong key leaves all machines but the first untouched" not has_wherry 4
+on 5 mount -o remount,noexec /var
+long_case "no service starts while a machine has not joined" says 'no service starts until' restore "$remote" "${machines[@]}"
+long_case "no task has been placed meanwhile" prints '^true$' eval "laptop ps --json | jq 'all(.id == 0)'"
+on 5 mount -o remount,exec /var
 restore "$remote" "${machines[@]}" >"$LAB_RUN/summary" 2>&1
 status=$?
 test_case "one command restores the cluster on three machines with other names" [ $status = 0 ]
@@ -147,6 +151,7 @@ deploy_changes_nothing() {
     before=$(laptop ps --format '{id}') && laptop deploy -f shop/compose.yaml && [ "$(laptop ps --format '{id}')" = "$before" ]
 }
 test_case "deploying the same project replaces no task" deploy_changes_nothing
+OFFSITE_NAME=other test_case "nodes are not restored from another backup" says 'from another backup' restore "$remote" "${machines[@]}"
 test_case "the restored cluster is well" wait_for 30 "a good status" laptop status
 
 # --- a second disaster ----------------------------------------------------------------------------

@@ -79,7 +79,13 @@ damage_newest_state() { # in a copy of the repository
     [ -f "$pack" ] && head -c "$(stat -c %s "$pack")" /dev/zero >"$LAB_RUN/zeros" && cat "$LAB_RUN/zeros" >"$pack"
 }
 test_case "the newest state is damaged in a copy of the repository" damage_newest_state
-URL=$(offsite_url "$remote" damaged) test_case "a damaged state offers the one before" says 'is damaged; .* --at 20' restore 2
+older_state_is_offered() {
+    local said
+    said=$(restore 2 2>&1)
+    echo "$said"
+    [[ $said == *'is damaged; '*' --at '* ]] && restore 2 --dry-run --at "${said##* }"
+}
+URL=$(offsite_url "$remote" damaged) test_case "a damaged state names an older one that works" older_state_is_offered
 test_case "none of that changed the node" has_no_cluster 2
 
 # --- a rehearsal at an earlier time ---------------------------------------------------------------

@@ -85,6 +85,9 @@ static void each_item_comes_from_its_newest_snapshot_also_of_an_ancestor(void **
     struct cluster_choice choice = CHOICE(in_turn);
     (void)state;
     assert_backups(&choice, "/state=30 /volumes/a=31 /volumes/b=12 /images/f=32 ");
+    choice.state = "20";
+    assert_backups(&choice, "/state=20 /volumes/a=31 /volumes/b=12 /images/f=32 ");
+    choice.state = NULL;
     choice.at_ms = 29000;
     assert_backups(&choice, "/state=20 /volumes/a=21 /volumes/b=12 /images/f=32 ");
 }

@@ -38,6 +38,7 @@ static int setup(void **state)
                                                                            .set_self = true};
         assert_int_equal(store_get(w->store, TABLE_NODE, id, &update.node), 0);
         update.node.level = OFFSITE_LEVEL;
+        LIST_ADD(update.node.labels) = (struct pair){str_copy(NODE_LABEL_DRBD), str_copy("8.4")};
         must(w, CHANGE_NODE_UPDATE, &update);
     }
     must(w, CHANGE_LEVEL_RAISE, &(struct change_level_raise){.level = OFFSITE_LEVEL});
@@ -69,9 +70,9 @@ static void refound(struct store *from, const struct refound_offsite *source)
                                               .ca = "NEW PEM",
                                               .vxlan_id = 99,
                                               .level = OFFSITE_LEVEL},
-                                  .founder = {.name = offsite.nodes_n ? offsite.nodes[0] : "a",
-                                              .address = "10.9.9.9:7400",
-                                              .level = OFFSITE_LEVEL,
+                                  .founder = {PAIRS(labels, {NODE_LABEL_DRBD, "8.4"}),
+                                              .name = offsite.nodes_n ? offsite.nodes[0] : "a",
+                                              .address = "10.9.9.9:7400", .level = OFFSITE_LEVEL,
                                               .public_key = BYTES("a new key")},
                                   .now_ms = 1800000000000,
                                   .offsite = source};
@@ -92,12 +93,21 @@ static void refound(struct store *from, const struct refound_offsite *source)
         refound((w)->store, &offsite);                                                             \
     } while (0)
 
-static void change_restored(const struct change_offsite_restore *change)
+/* Go on with the restored cluster as @w. */
+static void move_into_restored(struct world *w)
 {
-    struct world w = {.store = restored, .twin = store_copy(restored), .now_ms = 1800000000000};
-    w.index = store_index(restored);
-    must(&w, CHANGE_OFFSITE_RESTORE, change);
-    store_free(w.twin);
+    cleanup_buf struct buf image = BUF_INIT;
+    struct err err;
+    store_snapshot(restored, &image);
+    assert_int_equal(store_restore(w->store, image.data, image.len, &err), 0);
+    assert_int_equal(store_restore(w->twin, image.data, image.len, &err), 0);
+    w->index = store_index(restored);
+}
+
+static void release(struct world *w)
+{
+    must(w, CHANGE_OFFSITE_RESTORE,
+         &(struct change_offsite_restore){.operation = RESTORE_OP_RELEASE});
 }
 
 static bool is_restored(enum offsite_kind kind, const char *destination)
@@ -229,6 +239,65 @@ static void a_project_directory_becomes_a_volume_that_waits_without_a_backup(voi
     assert_true(is_restored(OFFSITE_VOLUME, "app_data"));
     assert_home("app_data", 0, "");
     assert_note("are now volumes: app_data.");
+}
+
+static void advance(struct world *w, enum offsite_restore_operation operation,
+                    enum offsite_restore_phase phase)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    assert_int_equal(store_find(w->store, TABLE_OFFSITE_RESTORE, "volume/app_data", &row), 0);
+    row.phase = phase;
+    must(w, CHANGE_OFFSITE_RESTORE,
+         &(struct change_offsite_restore){
+             .operation = operation, .node_id = 1, .restores = &row, .restores_n = 1});
+}
+
+/* Restore a volume with two copies in a cluster of @nodes. Returns its row afterwards. */
+static struct volume restore_replicated(struct world *w, int nodes)
+{
+    struct volume volume;
+    run_with_volume(w, (struct deploy_volume){.copies = 2}, NULL);
+    add_backup(OFFSITE_VOLUME, "app_data", 1);
+    RESTORE_ON(w, "a");
+    assert_home("app_data", 0, "");
+    move_into_restored(w);
+    must(w, CHANGE_TOKEN_ADD,
+         &(struct change_token_add){.token = {.kind = TOKEN_JOIN, .hash = HASH_A}});
+    for (int i = 2; i <= nodes; i++) {
+        cleanup_free char *name = str_printf("10.0.1.%d", i);
+        cleanup_free char *address = str_printf("%s:7400", name);
+        must(w, CHANGE_NODE_ADD,
+             &(struct change_node_add){.node = {.name = name,
+                                                .address = address,
+                                                .level = OFFSITE_LEVEL,
+                                                .public_key = {(unsigned char *)name, strlen(name)},
+                                                PAIRS(labels, {NODE_LABEL_DRBD, "8.4"})},
+                                       .token_hash = HASH_A});
+    }
+    release(w);
+    assert_int_equal(place(w, "app.db", 1, 1).err.code, 0);
+    advance(w, RESTORE_OP_CLAIM, RESTORE_FETCHING);
+    advance(w, RESTORE_OP_REPORT, RESTORE_SWAPPING);
+    advance(w, RESTORE_OP_REPORT, RESTORE_DONE);
+    assert_int_equal(store_find(w->store, TABLE_VOLUME, "app_data", &volume), 0);
+    return volume;
+}
+
+static void a_replicated_volume_gets_its_second_copy_once_it_is_restored(void **state)
+{
+    cleanup_of(volume) struct volume volume = restore_replicated(*state, 3);
+    assert_int_equal(volume.replication.phase, REPLICATION_PREPARING);
+}
+
+static void a_replicated_volume_keeps_one_copy_on_a_single_node_and_says_so(void **state)
+{
+    struct world *w = *state;
+    cleanup_of(volume) struct volume volume = restore_replicated(w, 1);
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    assert_false(volume_is_replicated(&volume));
+    assert_int_equal(volume.copies, 0);
+    assert_int_equal(store_find(w->store, TABLE_OFFSITE_RESTORE, "volume/app_data", &row), 0);
+    assert_non_null(strstr(row.note, "only one copy"));
 }
 
 static void only_volumes_that_the_state_has_are_restored(void **state)
@@ -384,12 +453,13 @@ static void tasks_are_held_until_the_release_and_a_missing_image_is_named(void *
     RESTORE_ON(w, "a");
     assert_note("have no backup: app.built.");
     assert_true(restored_cluster_holds_tasks(restored));
-    change_restored(&(struct change_offsite_restore){.operation = RESTORE_OP_RELEASE});
-    assert_false(restored_cluster_holds_tasks(restored));
-    assert_true(restored_cluster_lacks_images(restored));
     add_backup(OFFSITE_IMAGE, DIGEST("b"), 1);
     RESTORE_ON(w, "a");
     assert_true(is_restored(OFFSITE_IMAGE, DIGEST("b")));
+    move_into_restored(w);
+    release(w);
+    assert_false(restored_cluster_holds_tasks(w->store));
+    assert_true(restored_cluster_lacks_images(w->store));
 }
 
 static void a_restore_from_a_file_drops_the_restores_that_were_under_way(void **state)
@@ -414,6 +484,8 @@ int main(void)
         TEST(a_volume_that_never_held_data_starts_empty),
         TEST(an_excluded_volume_starts_empty_and_is_named),
         TEST(a_project_directory_becomes_a_volume_that_waits_without_a_backup),
+        TEST(a_replicated_volume_gets_its_second_copy_once_it_is_restored),
+        TEST(a_replicated_volume_keeps_one_copy_on_a_single_node_and_says_so),
         TEST(only_volumes_that_the_state_has_are_restored),
         TEST(an_anonymous_volume_is_restored_or_its_service_stays_stopped),
         TEST(a_changed_file_is_restored_only_from_a_backup_of_its_version),
