@@ -69,11 +69,12 @@ static void add_image(struct uses *u, const struct spec *spec, const char *stack
                       const char *service)
 {
     const char *name = str_or_empty(spec->image);
+    if (!*name)
+        return;
     const char *pinned = digest_in(spec->image_digest) ? spec->image_digest : name;
     const char *digest = digest_in(pinned);
     if (!digest) {
-        if (*name)
-            add_tagged(u, name, stack, service);
+        add_tagged(u, name, stack, service);
         return;
     }
     const char *pushed = pushed_name(u, digest);
@@ -83,8 +84,9 @@ static void add_image(struct uses *u, const struct spec *spec, const char *stack
                            : pinned == digest ? str_printf("untagged@%s", digest)
                                               : str_copy(pinned);
     use->image.is_unique = built || pushed;
-    /* Only a registry's answer tells the architectures. */
-    use->in_registry = *str_or_empty(spec->image_architectures);
+    /* A deploy gets the architectures only from a registry; `docker run` from the node's copy. */
+    use->in_registry = *str_or_empty(spec->image_architectures) && !spec_is_solo(spec) &&
+                       spec->pull_policy != PULL_NEVER;
     if (service && !use->image.is_unique && !digest_in(name))
         use->image.tag = str_copy(name);
 }

@@ -277,23 +277,24 @@ static void plan_paths(struct plan *p)
 
 /* --- images ----------------------------------------------------------------------------------- */
 
-/* Those that only a rollback needs come last. */
-static void plan_images(struct plan *p)
+static void plan_image(struct plan *p, const struct offsite_image *image)
+{
+    const struct refound_backup *backup = refounding_backup(p->r, OFFSITE_IMAGE, image->item);
+    if (backup)
+        refounding_add_restore(p->r, backup, OFFSITE_IMAGE, image->item, image->item,
+                               image->services_n > 0);
+    for (size_t i = 0; !backup && image->is_unique && i < image->services_n; i++)
+        name_list_add(&p->lost_images, image->services[i]);
+}
+
+static void plan_images(struct plan *p, bool of_revisions)
 {
     struct offsite_image *images;
     size_t n;
     offsite_images_list(p->store, NULL, &images, &n);
-    for (size_t i = 0; i < 2 * n; i++) {
-        const struct offsite_image *image = &images[i % n];
-        const struct refound_backup *backup = refounding_backup(p->r, OFFSITE_IMAGE, image->item);
-        bool needed = image->services_n > 0;
-        if (needed != (i < n))
-            continue;
-        if (backup)
-            refounding_add_restore(p->r, backup, OFFSITE_IMAGE, image->item, image->item, needed);
-        for (size_t k = 0; !backup && image->is_unique && k < image->services_n; k++)
-            name_list_add(&p->lost_images, image->services[k]);
-    }
+    for (size_t i = 0; i < n; i++)
+        if ((images[i].services_n == 0) == of_revisions)
+            plan_image(p, &images[i]);
     record_free_list(&offsite_image_type, images, n);
 }
 
@@ -341,10 +342,11 @@ void refounding_plan_data(struct refounding *r)
                      .state_ms = refounding_backup(r, OFFSITE_STATE, "")->snapshot.snapshot_ms};
     offsite_items_list(p.store, &p.items, &p.items_n);
     store_list(p.store, TABLE_SERVICE, BY_NONE, 0, &p.services, &p.services_n);
-    plan_images(&p);
+    plan_images(&p, false);
     plan_volumes(&p);
     plan_slots(&p);
     plan_paths(&p);
+    plan_images(&p, true); /* last, since no task waits for them */
     write_notes(&p);
     record_free_list(&service_type, p.services, p.services_n);
     record_free_list(&offsite_item_type, p.items, p.items_n);

@@ -38,9 +38,16 @@ push_image() {
             "oci-archive:$images/web.tar" "docker://$PREFIX.1:7480/team/pushed:1"
 }
 
+on_docker() { DOCKER_HOST=unix://$LAB_RUN/$1/docker.sock DOCKER_CONFIG=$LAB_RUN/docker docker "${@:2}"; }
+run_containers() {
+    on_docker 1 run -d --name standalone demo/busybox:1 sleep 100000 &&
+        on_docker 1 run --name once -v once:/data demo/busybox:1 sh -c 'echo ran >>/data/runs'
+}
+
 export WORD=secret
 prepare() {
-    push_image && app && in_app 1 notes 'echo first >/data/note' && in_app 1 agent 'echo own >/data/note' &&
+    push_image && run_containers && app && in_app 1 notes 'echo first >/data/note' &&
+        in_app 1 agent 'echo own >/data/note' &&
         w 1 key rotate && w 1 lock on && w 1 lock key >"$LAB_RUN/unlock" &&
         w 1 backup target set --schedule off "${options[@]}" --key-out "$key" "$url" && w 1 backup now
 }
@@ -96,6 +103,8 @@ test_case "it has the data of that time" prints '^first$' in_app 2 notes 'cat /d
 test_case "the global service has the data of the node that it replaces" prints '^own$' in_app 2 agent 'cat /data/note'
 test_case "the secret opens with the rotated key" prints '^secret' in_app 2 notes 'cat /run/secrets/word'
 test_case "the pushed image is in the cluster's registry again" prints team/pushed w 2 image ls --pushed
+test_case "a standalone container runs again" prints '^standalone$' on_docker 2 ps --format '{{.Names}}'
+test_case "one that had exited does not" cmp "$LAB_DATA/2/volumes/once/runs" <(echo ran)
 test_case "the cluster is locked with the same key" cmp <(w 2 lock key) "$LAB_RUN/unlock"
 test_case "its key is not on the disk" not test -e "$LAB_DATA/2/identity/cluster.key"
 test_case "the rehearsal backs up" w 2 backup now state
