@@ -388,15 +388,15 @@ static void assert_pinned_to(const char *node)
 static void a_constraint_follows_a_node_only_if_its_successor_is_clear(void **state)
 {
     struct world *w = *state;
-    deploy_pinned(w, (struct constraint){.key = "node.hostname", .value = "n2"});
-    RESTORE_ON(w, "n1", "b", "n3");
+    deploy_pinned(w, (struct constraint){.key = "node.hostname", .value = "n3"});
+    RESTORE_ON(w, "n1", "b", "n2");
     assert_pinned_to("b");
     assert_note("changed for the new nodes: app.db (node.hostname == b).");
     RESTORE_ON(w, "alone");
     assert_pinned_to("alone");
     RESTORE_ON(w, "a", "b", "c");
-    assert_pinned_to("n2");
-    assert_note("a certain name: app.db (node.hostname == n2).");
+    assert_pinned_to("n3");
+    assert_note("a certain name: app.db (node.hostname == n3).");
 }
 
 static void a_node_id_does_not_come_to_mean_another_node(void **state)
