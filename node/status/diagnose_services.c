@@ -13,6 +13,7 @@
 #include "runtime/image/format/image_name.h"
 #include "runtime/image/format/image_tag_version.h"
 #include "store/held_task.h"
+#include "store/replication.h"
 
 /* One service, looked at. */
 struct looked {
@@ -153,10 +154,48 @@ static char *advise_on_lost(const struct view *view, const struct volume *volume
                       home, home);
 }
 
+/* Find two volumes of the service that have one copy each, on different nodes. */
+static bool find_separated(const struct looked *l, const struct volume *ret[2])
+{
+    const struct spec *spec = &l->service->spec;
+    ret[0] = NULL;
+    for (size_t i = 0; i < spec->mounts_n && !mode_is_global(spec->mode); i++)
+        for (size_t k = 0; k < l->view->volumes_n; k++) {
+            const struct volume *v = ret[1] = &l->view->volumes[k];
+            if (spec->mounts[i].kind != MOUNT_VOLUME ||
+                !str_equal(spec->mounts[i].source, v->name) || volume_is_anywhere(v) ||
+                volume_is_replicated(v) || !node_of(l->view, v->home_node_id))
+                continue;
+            if (!ret[0])
+                ret[0] = v;
+            if (ret[0]->home_node_id != v->home_node_id)
+                return true;
+        }
+    return false;
+}
+
+static void say_separated(const struct looked *l, const struct volume *pair[2],
+                          struct health_reply *to)
+{
+    cleanup_buf struct buf count = BUF_INIT;
+    put_count(l, &count);
+    diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
+                 "put them on one node with 'wherry volume move VOLUME NODE'",
+                 "%sits volumes are on different nodes: %s on %s, and %s on %s",
+                 str_or_empty(count.data), pair[0]->name,
+                 node_of(l->view, pair[0]->home_node_id)->name, pair[1]->name,
+                 node_of(l->view, pair[1]->home_node_id)->name);
+    set_condition(l, "waiting", to);
+}
+
 static void say_waits(const struct looked *l, struct health_reply *to)
 {
     const char *home = "";
-    const struct volume *lost = find_lost_volume(l, &home);
+    const struct volume *lost = find_lost_volume(l, &home), *pair[2];
+    if (!lost && find_separated(l, pair)) {
+        say_separated(l, pair, to);
+        return;
+    }
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *advice =
         lost ? advise_on_lost(l->view, lost, home)

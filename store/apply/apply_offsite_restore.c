@@ -7,6 +7,7 @@
 #include "store/apply/storage_marks.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
+#include "store/volume_users.h"
 
 enum {
     TEXT_MAX = 1024,
@@ -82,6 +83,66 @@ static int check_given(const struct offsite_restore *given, struct err *err)
     return volume_name_check(volume + slot_volume_is_name(volume), err); /* without its '_' */
 }
 
+/* The tasks that mount the destination of @row and are not on the node @node_id would go on with
+ * the old copy when their node is back, and no backup would have what they write. */
+static void end_tasks_elsewhere(struct apply *apply, const struct offsite_restore *row,
+                                int64_t node_id)
+{
+    struct task *tasks;
+    size_t n;
+    struct err ignored;
+    tasks_mentioning(apply->store, MENTION_VOLUME, row->destination, &tasks, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct task *task = &tasks[i];
+        cleanup_of(spec) struct spec spec = {0};
+        const struct change_task_end end = {.task_id = task->id,
+                                            .reason = "its volume is restored on another node"};
+        if (task->node_id != node_id && !task_is_terminal(task->state) &&
+            store_task_spec(apply->store, task, &spec) == 0 && !mode_is_global(spec.mode) &&
+            offsite_restore_is_mounted(row, task->stack, task->service, task->slot, &spec))
+            apply_task_end(apply, &end, &ignored);
+    }
+    record_free_list(&task_type, tasks, n);
+}
+
+/* No task could start if @spec had another volume on a different node that is up. */
+static int check_siblings(struct apply *apply, const struct spec *spec, int64_t node_id,
+                          struct err *err)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++) {
+        const struct mount_spec *mount = &spec->mounts[i];
+        cleanup_of(volume) struct volume sibling = {0};
+        cleanup_of(node) struct node home = {0};
+        if (mount->kind == MOUNT_VOLUME &&
+            store_find(apply->store, TABLE_VOLUME, str_or_empty(mount->source), &sibling) == 0 &&
+            !volume_is_anywhere(&sibling) && !volume_is_replicated(&sibling) &&
+            store_get(apply->store, TABLE_NODE, sibling.home_node_id, &home) == 0 &&
+            home.status == NODE_UP && home.id != node_id)
+            return err_set(
+                err, ERR_INVALID,
+                "its service also mounts volume %.80s, which is on %.40s: use --node %.40s",
+                sibling.name, home.name, home.name);
+    }
+    return 0;
+}
+
+static int check_new_home(struct apply *apply, const struct offsite_restore *row, int64_t node_id,
+                          struct err *err)
+{
+    struct service *services;
+    size_t n;
+    int rv = 0;
+    volume_users_list(apply->store, row->destination, &services, &n);
+    for (size_t i = 0; i < n && rv == 0; i++) {
+        const struct service *s = &services[i];
+        if (!s->removed && !mode_is_global(s->spec.mode) &&
+            offsite_restore_is_mounted(row, s->stack, s->name, 0, &s->spec))
+            rv = check_siblings(apply, &s->spec, node_id, err);
+    }
+    record_free_list(&service_type, services, n);
+    return rv;
+}
+
 /* Its data is lost with its home, or it never had any. */
 static int move_home(struct apply *apply, struct volume *volume, int64_t node_id, struct err *err)
 {
@@ -140,7 +201,11 @@ static int prepare_volume(struct apply *apply, struct offsite_restore *row, int6
         return err->code;
     if (home.id != 0 && home.status == NODE_UP)
         return 0;
+    if (!moves && node_id != 0 && check_new_home(apply, row, node_id, err) < 0)
+        return err->code;
     row->fresh = true;
+    if (home.id != 0)
+        end_tasks_elsewhere(apply, row, node_id);
     return move_home(apply, &volume, node_id, err);
 }
 

@@ -276,6 +276,34 @@ static struct task task_of(int64_t service_id, int64_t slot, int64_t node_id, en
                          .run = 1};
 }
 
+static void test_volumes_of_one_service_on_different_nodes_are_named(void **state)
+{
+    struct health_reply reply = {0};
+    struct node nodes[] = {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}};
+    struct mount_spec mounts[] = {{.kind = MOUNT_VOLUME, .source = "app_a", .target = "/a"},
+                                  {.kind = MOUNT_VOLUME, .source = "app_b", .target = "/b"}};
+    struct volume volumes[] = {{.id = 40, .name = "app_a", .home_node_id = 1},
+                               {.id = 41, .name = "app_b", .home_node_id = 2}};
+    struct service service = {.id = 3,
+                              .stack = "app",
+                              .name = "web",
+                              .spec = {.replicas = 1, .mounts = mounts, .mounts_n = 2}};
+    struct unplaced unplaced = {.service_id = 3, .slot = 1, .nodes = 2};
+    struct plan plan = {.unplaced = &unplaced, .unplaced_n = 1};
+    struct view view = {.nodes = nodes,
+                        .nodes_n = ARRAY_SIZE(nodes),
+                        .services = &service,
+                        .services_n = 1,
+                        .volumes = volumes,
+                        .volumes_n = ARRAY_SIZE(volumes)};
+    (void)state;
+    diagnose_services(&view, &plan, sees, "app", &reply);
+    assert_found(&reply, "broken",
+                 "broken service app.web: no tasks running: its volumes are on different nodes: "
+                 "app_a on n1, and app_b on n2 -> put them on one node with 'wherry volume move "
+                 "VOLUME NODE'\n");
+}
+
 static void test_services(void **state)
 {
     struct health_reply reply = {0};
@@ -585,6 +613,7 @@ int main(void)
         cmocka_unit_test(test_no_leader),
         cmocka_unit_test(test_credentials),
         cmocka_unit_test(test_services),
+        cmocka_unit_test(test_volumes_of_one_service_on_different_nodes_are_named),
         cmocka_unit_test(a_global_service_expects_no_task_on_a_node_that_is_down),
         cmocka_unit_test(a_crash_loop_is_reported_while_its_task_runs),
         cmocka_unit_test(a_task_whose_only_network_is_disabled_is_failing),

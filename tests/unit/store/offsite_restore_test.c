@@ -235,6 +235,38 @@ static void test_a_volume_gets_another_node_only_if_its_home_is_lost(void **stat
     assert_waiting(w, "db");
 }
 
+/* "web" mounts two volumes on n2, which is down. Returns its task. */
+static int64_t lose_two_volumes(struct world *w)
+{
+    struct mount_spec mounts[] = {data_mount, {.source = "app_more", .target = "/more"}};
+    struct deploy_service web = {
+        "web", {.image = "web", .replicas = 1, .mounts = mounts, .mounts_n = ARRAY_SIZE(mounts)}};
+    struct change_volume_create more = {.volume.name = "app_more"};
+    assert_int_equal(submit(w, CHANGE_VOLUME_CREATE, &more).err.code, 0);
+    deploy_app(w, &web, 1, true);
+    const int64_t task = start_task(w, "app.web", 1, 2);
+    set_status(w, 2, NODE_DOWN);
+    return task;
+}
+
+static void test_a_restore_on_another_node_ends_the_task_that_has_the_old_copy(void **state)
+{
+    struct world *w = *state;
+    const int64_t id = lose_two_volumes(w);
+    assert_int_equal(create(w, restore_of(DATA), 3), 0);
+    cleanup_of(task) struct task task = get_task(w, id);
+    assert_int_equal(task.desired, DESIRED_END);
+}
+
+static void test_the_volumes_of_a_service_are_restored_on_the_same_node(void **state)
+{
+    struct world *w = *state;
+    lose_two_volumes(w);
+    assert_int_equal(create(w, restore_of(DATA), 3), 0);
+    assert_int_equal(create(w, restore_of("app_more"), 1), ERR_INVALID);
+    assert_int_equal(create(w, restore_of("app_more"), 3), 0);
+}
+
 static void test_a_cancel_keeps_tasks_waiting_until_the_old_files_are_back(void **state)
 {
     struct world *w = *state;
@@ -362,6 +394,8 @@ int main(void)
         OFFSITE_TEST(test_a_volume_without_a_home_is_restored_where_its_task_is_placed),
         OFFSITE_TEST(test_a_volume_that_no_longer_exists_goes_to_the_first_node_that_asks),
         OFFSITE_TEST(test_a_volume_gets_another_node_only_if_its_home_is_lost),
+        OFFSITE_TEST(test_a_restore_on_another_node_ends_the_task_that_has_the_old_copy),
+        OFFSITE_TEST(test_the_volumes_of_a_service_are_restored_on_the_same_node),
         OFFSITE_TEST(test_a_cancel_keeps_tasks_waiting_until_the_old_files_are_back),
         OFFSITE_TEST(test_a_stuck_restore_can_be_replaced_without_opening_the_gate),
         OFFSITE_TEST(test_a_download_fails_when_its_node_is_removed),
