@@ -163,6 +163,11 @@ static int run_backup(struct cli *cli, const void *options, int words_n, char **
         printf("%s: cluster %s at index %" PRId64 ", %" PRId64 " service%s, %s.\n", words[0],
                header.cluster, header.index, header.services, plural(header.services),
                units_size(size, text));
+    /* A bare word may have been meant as a subcommand or a stack. */
+    if (!standard && !cli->json && !strpbrk(words[0], "./"))
+        cli_warn("wrote the file ./%s, which has no volume data; for off-site backups, see "
+                 "'wherry backup --help'",
+                 words[0]);
     record_release(&backup_header_type, &header);
     return 0;
 }

@@ -3,6 +3,7 @@
 #include "cli/backup/restore_commands.h"
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/reason.h"
 #include "cli/common/backup_time.h"
 #include "cli/common/restore_follow.h"
 #include "cli/container/container.h"
@@ -30,9 +31,14 @@ static int run_stack(struct cli *cli, const void *options, int words_n, char **w
                        "invalid stack name '%.60s'; to restore a cluster from a file, run 'wherry "
                        "restore FILE'",
                        words[0]);
-    if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0 ||
-        cli_call_within(cli, "offsite.restore_stack", &request, &reply, RESTORE_CALL_MS, err) < 0)
+    if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0)
         return err->code;
+    if (cli_call_within(cli, "offsite.restore_stack", &request, &reply, RESTORE_CALL_MS, err) < 0) {
+        /* Otherwise the message would be replaced by a hint about the stacks that exist now. */
+        if (err->reason == REASON_NO_SUCH_STACK)
+            *err->object = '\0';
+        return err->code;
+    }
     cleanup_free char *what =
         str_printf("stack %s%s%s", words[0], o->as ? " as " : "", str_or_empty(o->as));
     if (restore_follow(cli, o, what, &reply, true, err) < 0)

@@ -58,13 +58,24 @@ static char *day_before(int64_t now_ms)
     return str_copy(text);
 }
 
+/* strptime() accepts February 30, which would become a day in March. */
+static bool is_real_date(struct tm date)
+{
+    const int day = date.tm_mday;
+    timegm(&date);
+    return date.tm_mday == day;
+}
+
 static bool parse_time(const char *text, int64_t now_ms, int64_t *ret_ms)
 {
     const size_t len = strlen(text) - (str_ends(text, " ago") ? strlen(" ago") : 0);
     cleanup_free char *plain =
         str_equal(text, "yesterday") ? day_before(now_ms) : str_printf("%.*s", (int)len, text);
-    const char *after_date = strptime(plain, "%Y-%m-%d", &(struct tm){0});
+    struct tm date = {0};
+    const char *after_date = strptime(plain, "%Y-%m-%d", &date);
     struct err ignored;
+    if (after_date && !is_real_date(date))
+        return false;
     if (parse_span(plain, ret_ms)) {
         *ret_ms = now_ms - *ret_ms;
         return true;

@@ -135,6 +135,13 @@ static void judge_failure(const struct subject *s, const struct offsite_job_info
                      is_drill ? "restore drill" : "prune", good, job->error);
         return;
     }
+    if (reason_parse(job->reason) == REASON_RESTORING) {
+        diagnose_add(s->to, REASON_RESTORING, FINDING_NOTE, "backup", job->name,
+                     "it is retried automatically",
+                     "its backup to %s was put off by a restore (%s)", target, good);
+        set_stack(s, job);
+        return;
+    }
     bool is_dump = reason_parse(job->reason) == REASON_DUMP_FAILED;
     cleanup_free char *advice =
         str_printf("%s, and run 'wherry backup now %s'",

@@ -18,6 +18,7 @@ writes_file() { w 1 backup "${@:2}" && w 1 backup inspect "./$1"; }
 test_case "without a target, 'backup now' says how to set one and how to name a file" says "target set URL.*backup \./now" w 1 backup now
 test_case "a path names a file that is called like a subcommand" writes_file now ./now
 test_case "--force with such a name still writes the file" writes_file target --force target
+test_case "a mistyped subcommand says that it wrote a file" prints "wrote the file ./verfy, which has no volume data" w 1 backup verfy
 
 test_case "a new target requires a URL" says "requires a URL" set_target
 test_case "an unknown kind of URL is refused" says "s3:" set_target ftp://host/backups
@@ -77,6 +78,8 @@ listed() {
         [ "$(w 1 backup ls -q shop)" = "$(w 1 backup ls --filter name=shop_data --format '{snapshot}')" ]
 }
 test_case "'backup ls' shows it, and finds its snapshot in the repository" listed
+w 1 backup now -q state
+test_case "an unknown stack is looked for in the backups" says "backup has no stack shpo" w 1 backup restore shpo
 test_case "status reports the database that was copied live" unwell "postgres database was backed up from live" 1
 metrics() { in_host 1 curl -fsS http://127.0.0.1:7480/metrics; }
 test_case "the metrics have its time" prints '^wherry_offsite_last_success_timestamp_seconds\{.*"shop_data"\} [0-9]{10}$' metrics

@@ -53,7 +53,8 @@ static void test_an_id_may_have_only_digits(void **state)
 
 static void test_other_text_never_means_the_latest_backup(void **state)
 {
-    static const char *const texts[] = {"", " ago", "hours ago", "2 parsecs ago", "99 years ago"};
+    static const char *const texts[] = {
+        "", " ago", "hours ago", "2 parsecs ago", "99 years ago", "2025-02-30"};
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         assert_int_equal(backup_time_parse(texts[i], now_ms, &(struct backup_selector){0}, NULL),

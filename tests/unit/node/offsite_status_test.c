@@ -184,6 +184,14 @@ static void a_failure_stops_counting_once_the_volume_is_left_out(void **state)
     assert_findings(0, "");
 }
 
+static void a_backup_that_a_restore_put_off_is_only_a_note(void **state)
+{
+    (void)state;
+    fail_job(OFFSITE_VOLUME, "app_a", "restoring");
+    assert_findings(0, "restoring app_a");
+    assert_text_has("put off by a restore");
+}
+
 static void a_dead_target_is_one_finding(void **state)
 {
     (void)state;
@@ -458,6 +466,7 @@ int main(void)
         TEST(a_volume_without_a_backup_is_reported_as_soon_as_its_node_is_down),
         TEST(nothing_is_overdue_at_a_target_without_a_schedule),
         TEST(a_failure_stops_counting_once_the_volume_is_left_out),
+        TEST(a_backup_that_a_restore_put_off_is_only_a_note),
         TEST(a_dead_target_is_one_finding),
         TEST(each_failure_of_another_cause_has_its_own_finding),
         TEST(damage_is_reported_once_and_outlasts_the_failed_drill),
