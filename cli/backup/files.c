@@ -38,6 +38,10 @@ static int call(struct cli *cli, const char *method, const struct files_options 
                                            .volume = words[0],
                                            .path = words_n > 1 ? words[1] : NULL,
                                            .dump = o->dump};
+    /* The backup of a project file, STACK:./FILE, is a directory that has only that file. */
+    const char *colon = strchr(words[0], ':');
+    if (!request.path && !o->dump && colon && str_equal(method, "offsite.download"))
+        request.path = basename(colon + 1);
     if (backup_time_parse(o->at, clock_wall_ms(), &request.backup, err) < 0)
         return err->code;
     return cli_call_within(cli, method, &request, ret_reply, RESTORE_CALL_MS, err);
@@ -199,7 +203,8 @@ static int run_get(struct cli *cli, const void *options, int words_n, char **wor
     if (cli->json)
         cli_print_json_one(cli, &backup_download_reply_type, &download);
     else if (!str_equal(path, "-"))
-        printf("Wrote %s (%s) from %s.\n", path, units_size(download.size_bytes, size), backup);
+        printf("Wrote %s (%s%s) from %s.\n", path, download.is_directory ? "a tar archive, " : "",
+               units_size(download.size_bytes, size), backup);
     return 0;
 }
 

@@ -80,6 +80,16 @@ listed() {
 test_case "'backup ls' shows it, and finds its snapshot in the repository" listed
 w 1 backup now -q state
 test_case "an unknown stack is looked for in the backups" says "backup has no stack shpo" w 1 backup restore shpo
+
+gets_project_file() {
+    local project
+    project=$(compose notes <<<'services: {app: {image: "demo/busybox:1", init: true, volumes: [./app.ini:/app.ini], command: [sleep, 1d]}}')
+    echo deployed >"${project%/*}/app.ini"
+    w 1 deploy -d -f "$project" && wait_for 20 "the task" w 1 exec notes.app sh -c 'echo changed >/app.ini' &&
+        wait_for 20 "its backup" w 1 backup now notes:./app.ini &&
+        w 1 backup get notes:./app.ini && diff app.ini - <<<changed && w 1 rm notes
+}
+test_case "a changed project file is downloaded as itself, not as an archive" gets_project_file
 test_case "status reports the database that was copied live" unwell "postgres database was backed up from live" 1
 metrics() { in_host 1 curl -fsS http://127.0.0.1:7480/metrics; }
 test_case "the metrics have its time" prints '^wherry_offsite_last_success_timestamp_seconds\{.*"shop_data"\} [0-9]{10}$' metrics
