@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Off-site backups of a volume with two copies on real DRBD, and a move during one.
+# Off-site backups of a volume with two copies on real DRBD, a move during one, and a restore.
 # shellcheck source=tests/vm/replicas/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
@@ -33,4 +33,12 @@ wait
 test_case "that backup has failed, and says why" grep "canceled because of volume app_db" "$LAB_RUN/backup.out"
 backs_up() { w 3 backup now app_db && equal "$(saved app_db data/note)" one; }
 test_case "its new primary backs it up" backs_up
+note_is() { equal "$(w 3 exec app.box cat /db/note)" "$1"; }
+restores() {
+    w 3 exec app.box sh -c 'echo two >/db/note' && w 3 volume restore --at latest app_db && await 60 "the old note" note_is one &&
+        copies_are current app_db
+}
+test_case "it is restored in place, and keeps both copies" restores
+fails_over() { power_off "$s" && await 120 "the restored note" note_is one && is_primary "$p" app_db; }
+test_case "the second copy has the restored files after a power cut" fails_over
 replicas_finish
