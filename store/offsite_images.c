@@ -10,6 +10,7 @@
 struct use {
     struct offsite_image image;
     bool in_registry;
+    bool is_tag; /* in the cluster's registry, not in a spec */
 };
 
 struct uses {
@@ -127,6 +128,20 @@ static void on_service(void *arg, const void *row)
     record_free_list(&revision_type, revisions, n);
 }
 
+/* The cluster's registry may have the only copy of an image that is not deployed yet. */
+static void add_pushed_tags(struct uses *u)
+{
+    for (const struct pushed *tag = u->pushed; tag < u->pushed + u->pushed_n; tag++) {
+        const char *colon = strrchr(tag->name, ':');
+        if (digest_in(tag->name) || !colon || !fileset_is_digest(tag->digest))
+            continue;
+        struct use *use = add(u, tag->digest, NULL, NULL);
+        use->image.reference =
+            str_printf("%.*s@%s", (int)(colon - tag->name), tag->name, tag->digest);
+        use->image.is_unique = use->is_tag = true;
+    }
+}
+
 /* Uses by current services come first, so that theirs is the reference that is kept. */
 static int compare_uses(const void *a, const void *b)
 {
@@ -148,7 +163,7 @@ static void merge(struct use *into, struct use *from)
     image->is_unique |= from->image.is_unique;
     if (!image->tag)
         image->tag = steal(&from->image.tag);
-    if (!str_equal(image->stack, from->image.stack))
+    if (!from->is_tag && !str_equal(image->stack, from->image.stack))
         *image->stack = '\0';
     if (from->image.services_n > 0 &&
         !str_equal(image->services[image->services_n - 1], from->image.services[0]))
@@ -162,6 +177,8 @@ void offsite_images_list(struct store *store, const char *stack, struct offsite_
     struct uses u = {.store = store, .stack = stack};
     store_pushed(store, "", &u.pushed, &u.pushed_n);
     store_each(store, TABLE_SERVICE, on_service, &u);
+    if (!stack)
+        add_pushed_tags(&u);
     record_free_list(&pushed_type, u.pushed, u.pushed_n);
     if (u.list_n > 0)
         qsort(u.list, u.list_n, sizeof(*u.list), compare_uses);

@@ -5,6 +5,7 @@
  *
  * An image is left out only when a registry resolved its name at a deploy. So the list has what was
  * built, loaded or pushed to the cluster, and also images whose origin the state does not know.
+ * A pushed tag is listed even if no service uses it.
  * Pure functions; the store's thread.
  */
 #ifndef WHERRY_STORE_OFFSITE_IMAGES_H
@@ -18,7 +19,7 @@ struct offsite_image {
     char *item;      /* "sha256:HEX": its digest, or with @by_tag the hash of its name */
     char *reference; /* "NAME@DIGEST", or with @by_tag the name as the service has it */
     char *tag;       /* the name that a current service knows it by; "": none */
-    char **services; /* that need it now, "shop.web"; none: only a kept revision needs it */
+    char **services; /* that need it now, "shop.web"; none: only a revision or a tag has it */
     size_t services_n;
     char *stack; /* "": several stacks need it */
     /* No deploy pinned it to a digest. The name may stand for other content later, so it is saved

@@ -31,11 +31,11 @@ END
     )"
 }
 
-push_image() {
-    mkdir "$LAB_RUN/certs" && cp "$LAB_DATA/1/identity/ca.crt" "$LAB_RUN/certs" &&
+push_image() { # push_image ARCHIVE NAME
+    mkdir -p "$LAB_RUN/certs" && cp "$LAB_DATA/1/identity/ca.crt" "$LAB_RUN/certs" &&
         wait_for 30 "the registry" curl -sk --noproxy '*' "https://$PREFIX.1:7480/v2/" &&
         no_proxy='*' NO_PROXY='*' skopeo copy -q --dest-cert-dir "$LAB_RUN/certs" --dest-creds "any:$(w 1 token create -q)" \
-            "oci-archive:$images/web.tar" "docker://$PREFIX.1:7480/team/pushed:1"
+            "oci-archive:$images/$1.tar" "docker://$PREFIX.1:7480/$2"
 }
 
 on_docker() { DOCKER_HOST=unix://$LAB_RUN/$1/docker.sock DOCKER_CONFIG=$LAB_RUN/docker docker "${@:2}"; }
@@ -46,7 +46,7 @@ run_containers() {
 
 export WORD=secret
 prepare() {
-    push_image && run_containers && app && in_app 1 notes 'echo first >/data/note' &&
+    push_image web team/pushed:1 && push_image redis team/unused:1 && run_containers && app && in_app 1 notes 'echo first >/data/note' &&
         in_app 1 agent 'echo own >/data/note' &&
         w 1 key rotate && w 1 lock on && w 1 lock key >"$LAB_RUN/unlock" &&
         w 1 backup target set --schedule off "${options[@]}" --key-out "$key" "$url" && w 1 backup now
@@ -103,6 +103,7 @@ test_case "it has the data of that time" prints '^first$' in_app 2 notes 'cat /d
 test_case "the global service has the data of the node that it replaces" prints '^own$' in_app 2 agent 'cat /data/note'
 test_case "the secret opens with the rotated key" prints '^secret' in_app 2 notes 'cat /run/secrets/word'
 test_case "the pushed image is in the cluster's registry again" prints team/pushed w 2 image ls --pushed
+test_case "so is one that no service uses" prints "Redis server" w 2 run --entrypoint redis-server team/unused:1 --version
 test_case "a standalone container runs again" prints '^standalone$' on_docker 2 ps --format '{{.Names}}'
 test_case "one that had exited does not" cmp "$LAB_DATA/2/volumes/once/runs" <(echo ran)
 test_case "the cluster is locked with the same key" cmp <(w 2 lock key) "$LAB_RUN/unlock"
