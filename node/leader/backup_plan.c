@@ -128,6 +128,7 @@ static void plan_dump(struct planning *p, const struct deploy_service *service)
 {
     const struct backup_spec *backup = &service->spec.backup;
     cleanup_free char *name = str_printf("%s.%s", p->deploy->name, service->name);
+    cleanup_of(dump_loader) struct dump_loader loader = {0};
     bool is_saved = may_get_slot_volume(p, &service->spec);
     if (backup->dump_n == 0)
         return;
@@ -138,10 +139,15 @@ static void plan_dump(struct planning *p, const struct deploy_service *service)
             "the dump of %s is not saved: it goes with a volume that the service writes "
             "to, so put its data in a volume of its own",
             name);
-    else if (!offsite_dump_loader(backup, NULL))
+    else if (!offsite_dump_loader(backup, &loader))
         add(p, PLAN_BACKUP_RISK, name,
             "a restore cannot load the dump of %s; add 'restore: COMMAND', which reads the dump "
             "from standard input, beside 'dump'",
+            name);
+    else if (loader.is_partial)
+        add(p, PLAN_BACKUP_RISK, name,
+            "the dump of %s does not cover the whole server, and a restore leaves out all other "
+            "databases; to save them all, use pg_dumpall or --all-databases",
             name);
 }
 

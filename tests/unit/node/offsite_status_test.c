@@ -399,6 +399,8 @@ static void a_plan_names_what_is_not_backed_up_or_cannot_be_restored(void **stat
     assert_null(strstr(text.data, "localtime"));
     PLAN(false, POSTGRES(DUMP("my-own-tool")));
     assert_text_has("backup-risk app.db: a restore cannot load the dump of app.db");
+    PLAN(false, POSTGRES(DUMP("pg_dump shop")));
+    assert_text_has("backup-risk app.db: the dump of app.db does not cover the whole server");
     PLAN(false, SERVICE("db", DUMP("pg_dumpall")));
     assert_text_has("backup-risk app.db: the dump of app.db is not saved");
     change(CHANGE_OFFSITE_REMOVE, &(struct change_offsite_remove){"vault"});
