@@ -416,6 +416,7 @@ bool offsite_dump_loader(const struct backup_spec *backup, struct dump_loader *r
     if (backup->restore_n > 0) {
         loader.load = backup->restore;
         loader.load_n = backup->restore_n;
+        loader.is_given = true;
     }
     if (ret && loader.load_n > 0)
         record_copy(&dump_loader_type, &loader, ret);

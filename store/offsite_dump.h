@@ -17,6 +17,7 @@ struct dump_loader {
     size_t load_n;
     char **ready; /* exits with 0 once the server accepts connections; none: not known */
     size_t ready_n;
+    bool is_given;   /* @load is the service's own restore command */
     bool is_partial; /* the dump is known to have only the databases that its command names */
 } RECORD(dump_loader);
 

@@ -110,6 +110,11 @@ static int64_t probe(const struct dump_load *load, struct buf *why)
     struct err err = {0};
     int code = 0;
     buf_reset(why);
+    if (!load->data_dir) {
+        const enum dump_load_task task = atomic_load(load->task);
+        buf_puts(why, "it has not become healthy");
+        return task == LOADER_HEALTHY ? 0 : task == LOADER_RUNNING ? STEADY_MS : -1;
+    }
     if (!is_database(load->data_dir)) {
         buf_puts(why, "it has created no database in this volume");
         return -1;
@@ -140,10 +145,13 @@ static int wait_for_server(const struct dump_load *load, struct err *err)
             return err_set(err, ERR_CANCELED, "canceled");
         if (container_state(load->rt, load->container, &state, err) < 0)
             return err->code;
-        down_ms += state.status == CONTAINER_RUNNING ? 0 : POLL_MS;
+        const bool is_unhealthy = !load->data_dir && atomic_load(load->task) == LOADER_UNHEALTHY;
+        down_ms += state.status == CONTAINER_RUNNING && !is_unhealthy ? 0 : POLL_MS;
         if (down_ms > DOWN_MAX_MS)
-            return err_set(err, ERR_FAILED,
-                           "the database does not start on an empty directory (see its logs)");
+            return err_set(err, ERR_FAILED, "%s (see its logs)",
+                           load->data_dir
+                               ? "the database does not start on an empty directory"
+                               : "the service exits or is unhealthy on the restored files");
         const int64_t steady_ms = state.status == CONTAINER_RUNNING ? probe(load, &why) : -1;
         if (steady_ms < 0)
             since_ms = 0;
@@ -153,8 +161,9 @@ static int wait_for_server(const struct dump_load *load, struct err *err)
             return 0;
     }
     const char *text = str_or_empty(why.data);
-    return err_set(err, ERR_TIMEOUT, "the database is not ready after %d minutes: %.*s",
-                   START_MAX_MS / 60000, (int)strcspn(text, "\n"), text);
+    return err_set(err, ERR_TIMEOUT, "the %s is not ready after %d minutes: %.*s",
+                   load->data_dir ? "database" : "service", START_MAX_MS / 60000,
+                   (int)strcspn(text, "\n"), text);
 }
 
 /* --- the command ------------------------------------------------------------------------------ */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * dump_load - load a dump into a database that has started on an empty data directory.
+ * dump_load - load a dump into a database that has started on an empty data directory, or into any
+ * other service that has started on its restored files.
  *
  * At their first start, database images run a temporary server and then shut it down. It listens
  * only on a Unix socket or on localhost, and must not get the dump. Blocking; any thread.
@@ -14,12 +15,21 @@
 
 struct runtime;
 
+/* What the loop's thread knows of the task. */
+enum dump_load_task {
+    LOADER_STARTING,
+    LOADER_RUNNING, /* it has no health check */
+    LOADER_HEALTHY,
+    LOADER_UNHEALTHY,
+};
+
 /* Everything is borrowed. */
 struct dump_load {
     struct runtime *rt;
     const char *container;
-    const char *netns; /* NULL unless the container has a network namespace to itself */
-    const char *data_dir;
+    const char *netns;    /* NULL unless the container has a network namespace to itself */
+    const char *data_dir; /* NULL: it is no known database, so @task says when it is ready */
+    const _Atomic enum dump_load_task *task;
     const char *dump; /* the file */
     const struct dump_loader *loader;
     const atomic_bool *cancel;

@@ -41,7 +41,8 @@ struct restore_run {
     bool proposes_result;
     /* A report of this process has been accepted, so the state is not an old one. */
     bool confirmed;
-    bool emptied; /* this process has emptied the database, and not yet loaded anything */
+    bool emptied; /* this process has emptied the database or reset the files, and not yet loaded
+                     anything */
     int64_t retry_ms, report_ms; /* boot time */
 };
 
@@ -324,6 +325,15 @@ static const struct agent *find_loader(struct daemon *d, const struct offsite_re
     return NULL;
 }
 
+static enum dump_load_task condition_of(const struct agent *a)
+{
+    if (!a || a->phase != AGENT_RUN || a->state != TASK_RUNNING || a->health == HEALTH_STARTING)
+        return LOADER_STARTING;
+    if (a->health == HEALTH_NONE)
+        return LOADER_RUNNING;
+    return a->health == HEALTH_HEALTHY ? LOADER_HEALTHY : LOADER_UNHEALTHY;
+}
+
 static void start_load(struct restore_run *run, const struct offsite_restore *row)
 {
     const struct agent *a = find_loader(run->daemon, row);
@@ -365,6 +375,8 @@ void restore_run_step(struct restore_run *run, const struct offsite_restore *row
         (!is_current(run->work, row) ||
          (row->phase == RESTORE_LOADING && !find_loader(run->daemon, row))))
         cancel_job(run);
+    if (run->work && run->busy && row->phase == RESTORE_LOADING)
+        atomic_store(&run->work->task, condition_of(find_loader(run->daemon, row)));
     if (run->proposing || now < run->report_ms)
         return;
     if (run->work && !run->busy && !is_current(run->work, row))

@@ -10,6 +10,7 @@
 #include "node/backup/offsite_image.h"
 #include "node/restore/dump_load.h"
 #include "runtime/bundle/container_record.h"
+#include "runtime/common/tree_copy.h"
 #include "runtime/container/container.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/image/image.h"
@@ -23,6 +24,8 @@
 #include "store/storage.h"
 
 #include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
 
@@ -30,6 +33,8 @@
 #define FETCHED   "fetched"
 #define FINISHED  "finished"
 #define DUMP      "dump"
+#define PRISTINE  "pristine"
+#define STARTED   "started"
 
 char *restore_work_name(const struct offsite_restore *row)
 {
@@ -62,6 +67,17 @@ static int mark(const struct restore_work *work, const char *file, const char *t
 {
     cleanup_free char *path = path_of(work, file);
     return file_write(path, text, strlen(text), 0600, err);
+}
+
+static int copy_files(const char *from, const char *to, struct err *err)
+{
+    cleanup_close int in = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int out = in < 0 ? -1 : open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (out < 0)
+        return err_errno(err, errno, "copy the restored files");
+    if (tree_copy(in, out, err) < 0)
+        return err->code;
+    return syncfs(out) < 0 ? err_errno(err, errno, "sync the restored files") : 0;
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */
@@ -170,6 +186,20 @@ static char *explain_files_only(const struct restore_work *work, size_t database
                       why, row->snapshot, row->source);
 }
 
+/* The command runs on top of the restored files, so another try needs a copy of them. */
+static int fetch_for_command(struct restore_work *work, const struct restic_snapshot *snapshot,
+                             struct err *err)
+{
+    cleanup_free char *dir = path_of(work, VOLUME_SWAP_NEW);
+    cleanup_free char *dump = path_of(work, DUMP);
+    cleanup_free char *pristine = path_of(work, PRISTINE);
+    work->loads = true;
+    if (restic_restore(work->restic, snapshot, DUMP, dump, err) < 0 ||
+        file_mkdirs(pristine, 0700, err) < 0 || copy_files(dir, pristine, err) < 0)
+        return err->code;
+    return mark(work, FETCHED, "", err);
+}
+
 static int fetch_volume(struct restore_work *work, const struct restic_snapshot *snapshot,
                         struct err *err)
 {
@@ -181,6 +211,8 @@ static int fetch_volume(struct restore_work *work, const struct restic_snapshot 
     if (!*str_or_empty(work->in.row.service))
         return mark(work, FETCHED, "", err);
     const size_t databases = dump_load_find_databases(dir, &database);
+    if (databases != 1 && work->in.loader.is_given)
+        return fetch_for_command(work, snapshot, err);
     work->loads = databases == 1 && work->in.loader.load_n > 0;
     if (!work->loads)
         work->note = explain_files_only(work, databases);
@@ -326,6 +358,14 @@ static int swap_files(struct restore_work *work, const char *dir, struct err *er
                                        : storage_identity_accept(work->rt, key, err);
 }
 
+static int reset_files(const struct restore_work *work, const char *dir, struct err *err)
+{
+    cleanup_free char *pristine = path_of(work, PRISTINE);
+    if (!has(work, STARTED))
+        return mark(work, STARTED, "", err);
+    return volume_swap_clear(dir, ".", err) < 0 ? err->code : copy_files(pristine, dir, err);
+}
+
 int restore_work_swap(struct restore_work *work, struct err *err)
 {
     const bool undoing = work->in.row.undoing;
@@ -344,10 +384,11 @@ int restore_work_swap(struct restore_work *work, struct err *err)
         return err->code;
     if (undoing)
         return 0;
-    if (database.len == 0)
+    if (database.len == 0 && !has(work, PRISTINE))
         return finish(work, err);
     work->next = RESTORE_LOADING;
-    return volume_swap_clear(dir, database.data, err);
+    return database.len == 0 ? reset_files(work, dir, err)
+                             : volume_swap_clear(dir, database.data, err);
 }
 
 /* --- load ------------------------------------------------------------------------------------- */
@@ -358,7 +399,7 @@ int restore_work_load(struct restore_work *work, struct err *err)
     cleanup_free char *dump = path_of(work, DUMP);
     cleanup_buf struct buf database = BUF_INIT;
     cleanup_free char *dir = NULL;
-    if (work->in.loader.load_n == 0)
+    if (work->in.loader.load_n == 0 || (has(work, PRISTINE) && !work->in.loader.is_given))
         return err_set(err, ERR_FAILED, "%.130s no longer has a command that loads the dump",
                        work->in.row.service);
     if (file_read(fetched, PATH_MAX, &database, err) < 0 || open_volume(work, &dir, err) < 0)
@@ -367,7 +408,8 @@ int restore_work_load(struct restore_work *work, struct err *err)
     const struct dump_load load = {.rt = work->rt,
                                    .container = work->in.container,
                                    .netns = work->in.netns,
-                                   .data_dir = data_dir,
+                                   .data_dir = database.len > 0 ? data_dir : NULL,
+                                   .task = &work->task,
                                    .dump = dump,
                                    .loader = &work->in.loader,
                                    .cancel = work->cancel,

@@ -7,6 +7,8 @@
  *
  *     new/, old/   volume_swap.h
  *     dump
+ *     pristine/    a copy of new/, if the dump is loaded on top of the restored files
+ *     started      a service may have changed those files
  *     fetched      all is downloaded; contains the path of the database that gets the dump, if any
  *     finished     only the report is missing
  *
@@ -15,6 +17,7 @@
 #ifndef WHERRY_NODE_RESTORE_RESTORE_WORK_H
 #define WHERRY_NODE_RESTORE_RESTORE_WORK_H
 
+#include "node/restore/dump_load.h"
 #include "runtime/restic/restic.h"
 #include "store/offsite.h"
 #include "store/offsite_dump.h"
@@ -37,7 +40,8 @@ struct restore_work {
     struct restore_input in;
     const struct restic *restic; /* for restore_work_fetch() */
     atomic_bool *cancel;
-    _Atomic int64_t percent; /* of a load */
+    _Atomic int64_t percent;          /* of a load */
+    _Atomic enum dump_load_task task; /* that loads */
     /* The result of a step that succeeded. */
     enum offsite_restore_phase next;
     bool loads;    /* after a fetch: the dump will be loaded */
@@ -52,7 +56,8 @@ char *restore_work_name(const struct offsite_restore *row);
 int restore_work_fetch(struct restore_work *work, struct err *err);
 
 /* Replace the files, or put the old ones back if the row says so. A database that will get the dump
- * is emptied again each time. ERR_BUSY while a container runs on the volume. */
+ * is emptied again each time, and other files that will get it are reset. ERR_BUSY while a
+ * container runs on the volume. */
 int restore_work_swap(struct restore_work *work, struct err *err);
 
 /* Load the dump. */

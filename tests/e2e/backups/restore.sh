@@ -89,7 +89,47 @@ restores_a_copy() {
 }
 test_case "a stack is restored under another name, with its data from the start, and the original runs on" restores_a_copy
 
+# The command fails before the service is healthy, and after its work while control/refuse exists.
+app() { inside notes.app "$1"; }
+back_up_an_export() {
+    mkdir "$LAB_DATA/control" && w 1 deploy -f "$(compose notes <<END
+services:
+  app:
+    image: demo/busybox:1
+    command: [sh, -c, 'rm -f /tmp/up; sleep 1; touch /tmp/up; exec sleep 1d']
+    stop_grace_period: 0s
+    healthcheck: {test: test -e /tmp/up, interval: 1s, start_period: 1m, start_interval: 200ms}
+    volumes: [data:/data, "$LAB_DATA/control:/control:ro"]
+    deploy: {placement: {constraints: [node.hostname == n2]}}
+    x-wherry:
+      backup:
+        dump: echo export
+        restore: test -e /tmp/up && cat >>/data/rows && test ! -e /control/refuse
+volumes:
+  data:
+END
+    )" && app 'echo file >/data/rows' && w 1 backup now -q notes && app 'echo newer >/data/rows'
+}
+loads_an_export() {
+    back_up_an_export && w 1 volume restore notes_data --at latest && prints '^file export$' app 'echo $(cat /data/rows)'
+}
+test_case "a restore command gets the dump once the service is healthy on the restored files" loads_an_export
+
 [ -n "${LONG:-}" ] || finish
+
+retries_an_export() {
+    touch "$LAB_DATA/control/refuse" && w 1 volume restore -d notes_data --at latest &&
+        await_restore notes_data '.failures == 1' && rm "$LAB_DATA/control/refuse" &&
+        await_restore notes_data '.phase == "done"' && prints '^file export$' app 'echo $(cat /data/rows)'
+}
+test_case "a restore command that failed runs again on the restored files" retries_an_export
+
+undoes_an_export() {
+    app 'echo newer >/data/rows' && touch "$LAB_DATA/control/refuse" &&
+        says 'the restore command exited with code 1' w 1 volume restore notes_data --at latest &&
+        await_running notes.app && prints '^newer$' app 'echo $(cat /data/rows)'
+}
+test_case "a restore command that keeps failing brings the old files back" undoes_an_export
 
 refuses() {
     says 'no backup of shop_data that is old enough' w 1 volume restore shop_data --at '2 hours ago' &&
