@@ -19,6 +19,8 @@
 #include <unistd.h>
 
 enum {
+    BUSY_TRIES = 1000,
+    BUSY_PAUSE_MS = 10,
     LOWEST_NICE = 19,
     IOPRIO_OF_PROCESS = 1,
     LOWEST_IOPRIO = 2 << 13 | 7, /* of the best-effort class; the idle class can starve */
@@ -148,9 +150,19 @@ static void must(long result, const char *what)
     _exit(RESTIC_SANDBOX_FAILED);
 }
 
-static void change_root(const struct restic_sandbox *box)
+/* A child that another thread made while a file was being written has it open until its exec. */
+static int make_read_only(int mount_fd)
 {
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+    for (int tries = BUSY_TRIES;; poll(NULL, 0, BUSY_PAUSE_MS)) {
+        int rv = mount_setattr(mount_fd, "", AT_EMPTY_PATH, &read_only, sizeof(read_only));
+        if (rv == 0 || errno != EBUSY || --tries == 0)
+            return rv;
+    }
+}
+
+static void change_root(const struct restic_sandbox *box)
+{
     must(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), "make mounts private");
     /* Any mount point will do: all sources are open already. */
     must(move_mount(box->root_fd, "", AT_FDCWD, "/proc", MOVE_MOUNT_F_EMPTY_PATH),
@@ -160,8 +172,7 @@ static void change_root(const struct restic_sandbox *box)
         must(move_mount(box->mounts[i].fd, "", AT_FDCWD, box->mounts[i].path,
                         MOVE_MOUNT_F_EMPTY_PATH),
              box->mounts[i].path);
-    must(mount_setattr(box->root_fd, "", AT_EMPTY_PATH, &read_only, sizeof(read_only)),
-         "make the root read-only");
+    must(make_read_only(box->root_fd), "make the root read-only");
     must(syscall(SYS_pivot_root, ".", "."), "pivot_root");
     must(umount2(".", MNT_DETACH), "unmount the old root");
     must(chdir("/tmp"), "/tmp");
