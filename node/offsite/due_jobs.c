@@ -81,7 +81,7 @@ static int64_t retry_ms(const struct survey *s, const struct offsite_job *job)
 
 struct restores {
     const char *target;
-    bool held;
+    bool held; /* or an image is on its way, which a backup of the state would miss */
     bool reading;
 };
 
@@ -89,7 +89,9 @@ static void note_restore(void *arg, const void *row)
 {
     struct restores *r = arg;
     const struct offsite_restore *restore = row;
-    r->held |= restore->phase == RESTORE_HELD;
+    r->held |= restore->phase == RESTORE_HELD ||
+               (restore->kind == OFFSITE_IMAGE && offsite_restore_is_active(restore) &&
+                restore->failures == 0);
     r->reading |= restore->phase <= RESTORE_FETCHING && str_equal(restore->target, r->target);
 }
 

@@ -152,6 +152,21 @@ static void nothing_that_waits_for_its_restore_is_backed_up(void **state)
     assert_string_equal(due(w, 2), "volume/app_c");
 }
 
+static void the_state_is_not_backed_up_while_an_image_is_being_restored(void **state)
+{
+    struct world *w = *state;
+    struct offsite_restore row = {.kind = OFFSITE_IMAGE,
+                                  .destination = "sha256:ab",
+                                  .source = "sha256:ab",
+                                  .target = "main",
+                                  .snapshot = "abcd",
+                                  .phase = RESTORE_FETCHING};
+    assert_string_equal(due(w, 1), "state/");
+    must(w, CHANGE_OFFSITE_RESTORE,
+         &(struct change_offsite_restore){.restores = &row, .restores_n = 1});
+    assert_string_equal(due(w, 1), "never");
+}
+
 static void the_drill_runs_on_another_node_soon_and_then_weekly(void **state)
 {
     struct world *w = *state;
@@ -229,6 +244,7 @@ int main(void)
         TEST(a_backup_from_the_future_does_not_count),
         TEST(the_state_is_saved_soon_after_a_deploy),
         TEST(nothing_that_waits_for_its_restore_is_backed_up),
+        TEST(the_state_is_not_backed_up_while_an_image_is_being_restored),
         TEST(the_drill_runs_on_another_node_soon_and_then_weekly),
         TEST(a_prune_waits_for_running_jobs_and_for_new_backups),
         TEST(damage_is_repaired_then_all_is_saved_again_and_then_pruned),
