@@ -155,7 +155,7 @@ static int restore_target(struct cli *cli, const struct restore_options *o, stru
         record_release(&cluster_restore_info_type, &info);
         rv = cluster_restore_start(cli, o->timeout_ms, &info, err);
     }
-    if (rv == 0 && cli->json) {
+    if (rv == 0 && (cli->json || o->request)) { /* its errors stay plain text */
         cli_print_json_one(cli, &cluster_restore_info_type, &info);
     } else if (rv == 0 && !starts) {
         cluster_restore_print(&info);

@@ -81,8 +81,8 @@ static int check_restored(struct machine *m, void *arg, struct err *err)
     if (rv < 0 && rv != ERR_FAILED)
         return rv;
     if (rv < 0)
-        return err_wrap(err, "it is a node of cluster %.8s, and --restore needs empty machines",
-                        m->facts.cluster);
+        return err_set(err, rv, "it is a node of cluster %.8s, and --restore needs empty machines",
+                       m->facts.cluster);
     if (!str_equal(info.url, request->access.url) ||
         !str_starts(str_or_empty(info.from), str_or_empty(request->cluster)) ||
         (request->at_ms != 0 && info.backup_ms / 1000 > request->at_ms / 1000))

@@ -397,7 +397,7 @@ step_configure() { # SECONDS OPTIONS
 
 step_call() { call "$@"; }
 step_join() { printf '%s\n' "$2" | call join "$1" --token -; } # no list of processes shows the token
-step_restore() { printf '%s\n' "$1" | call restore --request --json; } # nor the keys in this request
+step_restore() { printf '%s\n' "$1" | call restore --request; } # nor the keys in this request
 
 step_unlock_key() { printf key= && call lock key; }
 step_unlock() { printf '%s\n' "$1" | call unlock; }

@@ -122,7 +122,7 @@ machines=("root@$PREFIX".{3,4,5})
 has_wherry() { on "$1" test -e /usr/local/lib/wherry; }
 
 echo 'not the recovery key' >"$home/wrong.key"
-KEY=$home/wrong.key long_case "a wrong key is named" says 'recovery key' restore "$remote" "${machines[@]}"
+KEY=$home/wrong.key long_case "a wrong key is named" says '^wherry: [^{]*recovery key' restore "$remote" "${machines[@]}"
 long_case "a wrong key leaves all machines but the first untouched" not has_wherry 4
 on 5 mount -o remount,noexec /var
 long_case "no service starts while a machine has not joined" says 'no service starts until' restore "$remote" "${machines[@]}"
