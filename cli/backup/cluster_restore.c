@@ -145,7 +145,7 @@ static char *state_of(const struct cluster_restore_item *item)
     if (str_equal(item->phase, "held") || has_ended(item))
         return str_copy(has_ended(item) ? "canceled" : "not started");
     if (item->waits)
-        return str_copy("waiting until its service is started");
+        return str_copy(item->status);
     if (!*node)
         return str_copy("waiting for a node");
     if (str_equal(item->phase, "loading"))

@@ -32,7 +32,8 @@ struct cluster_restore_item {
     char *phase;
     char *node; /* that restores it; "": none yet */
     int64_t percent;
-    bool waits; /* until a user starts a service or adds a node */
+    bool waits;   /* until a user starts a service or adds a node */
+    char *status; /* what it is doing, for people */
     char *note;
     char *error; /* of the last try */
 } RECORD(cluster_restore_item);

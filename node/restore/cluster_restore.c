@@ -60,6 +60,7 @@ static void describe_items(struct store *store, int64_t created_index,
             .node = str_copy(node.name),
             .percent = row->percent,
             .waits = offsite_restore_is_active(row) && offsite_restore_waits_for_user(store, row),
+            .status = offsite_restore_status(store, row),
             .note = str_copy(row->note),
             .error = str_copy(row->error)};
     }

@@ -4,6 +4,7 @@
 
 #include "base/base.h"
 #include "base/reason.h"
+#include "store/apply/restored_globals.h"
 #include "store/apply/storage_marks.h"
 #include "store/offsite_restores.h"
 #include "store/replication.h"
@@ -278,6 +279,7 @@ static int create(struct apply *apply, const struct offsite_restore *given, int6
     if (store_count(apply->store, TABLE_OFFSITE_RESTORE) >= OFFSITE_RESTORES_MAX)
         return err_set(err, ERR_TOOBIG, "too many restores (limit %d)", OFFSITE_RESTORES_MAX);
     row.id = apply->made = apply_next_id(apply);
+    restored_globals_hand_over(apply, &row);
     offsite_restore_save(apply, &row);
     if (row.kind == OFFSITE_VOLUME)
         apply_event(apply, "volume", row.destination, "is being restored from backup %.8s",
@@ -320,6 +322,8 @@ static bool is_named(const struct change_offsite_restore *change, const char *na
 static void release(struct apply *apply, struct offsite_restore *row)
 {
     row->phase = row->kind == OFFSITE_STATE ? RESTORE_DONE : RESTORE_FETCHING;
+    if (row->kind == OFFSITE_STATE)
+        restored_globals_stop(apply, row);
     row->created_ms = apply->now_ms;
     offsite_restore_save(apply, row);
 }

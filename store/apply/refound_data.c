@@ -9,6 +9,7 @@
 #include "store/offsite_items.h"
 #include "store/replication.h"
 #include "store/storage.h"
+#include "store/volume_users.h"
 
 #define VOLUMES "/volumes/" /* offsite_path() */
 
@@ -21,7 +22,7 @@ struct plan {
     struct service *services;
     size_t services_n;
     struct name_list excluded, waiting, waiting_files, stopped, directories, one_copy, per_node,
-        unknown, newer, lost_paths, needed_paths, lost_images;
+        unknown, unowned, newer, lost_paths, needed_paths, lost_images;
 };
 
 static const struct offsite_item *find_item(const struct plan *p, enum offsite_kind kind,
@@ -85,6 +86,18 @@ static void unsettle(struct plan *p, struct volume *volume)
     volume->files_ms = 0;
 }
 
+/* No task chooses a node for it. All such volumes go to one, since a service that is deployed
+ * later may need several of them. */
+static void settle_if_unused(const struct plan *p, struct volume *volume)
+{
+    struct service *users;
+    size_t n;
+    volume_users_list(p->store, volume->name, &users, &n);
+    record_free_list(&service_type, users, n);
+    if (n == 0)
+        volume->home_name = str_copy(p->r->refound->founder.name);
+}
+
 static void plan_volume(struct plan *p, struct volume *volume)
 {
     const struct refound_backup *backup = refounding_backup(p->r, OFFSITE_VOLUME, volume->name);
@@ -100,6 +113,7 @@ static void plan_volume(struct plan *p, struct volume *volume)
         delete_marks(p, key);
     }
     if (backup && !excluded) {
+        settle_if_unused(p, volume);
         restore(p, backup, OFFSITE_VOLUME, volume->name, volume->name);
         return;
     }
@@ -169,6 +183,18 @@ static bool volume_exists(const struct plan *p, const char *name)
     return store_find(p->store, TABLE_VOLUME, name, &volume) == 0;
 }
 
+/* It is newer than the state, so its stack is missing. A deploy takes the volume over, as it does
+ * one of a removed stack. */
+static void plan_unowned(struct plan *p, const struct refound_backup *backup, const char *name)
+{
+    cleanup_of(volume) struct volume volume = {.name = str_copy(name)};
+    settle_if_unused(p, &volume);
+    volume.id = volume.stack_id = apply_next_id(p->r->apply);
+    apply_put(p->r->apply, TABLE_VOLUME, &volume);
+    restore(p, backup, OFFSITE_VOLUME, name, name);
+    name_list_add(&p->unowned, name);
+}
+
 static void plan_backup(struct plan *p, const struct refound_backup *backup, const char *source)
 {
     const struct offsite_item *item = find_item(p, OFFSITE_VOLUME, source);
@@ -178,6 +204,10 @@ static void plan_backup(struct plan *p, const struct refound_backup *backup, con
     if (is_excluded(item) || !is_current(p, item, backup) ||
         (!is_slot && !at && volume_exists(p, name)))
         return;
+    if (!is_slot && !at) {
+        plan_unowned(p, backup, name);
+        return;
+    }
     if (is_slot ? !slot_owner(p, name) || (item && item->writers_n == 0)
                 : !volume_exists(p, name)) {
         name_list_add(&p->unknown, source);
@@ -186,7 +216,7 @@ static void plan_backup(struct plan *p, const struct refound_backup *backup, con
     const char *node = at ? refounding_successor(p->r, at + 1) : "";
     if (!node) {
         name_list_add(&p->per_node, source);
-        return;
+        node = at + 1;
     }
     cleanup_free char *destination = at ? str_printf("%s@%s", name, node) : str_copy(name);
     if (at)
@@ -327,8 +357,10 @@ static void write_notes(struct plan *p)
     refounding_note_names(r, &p->directories,
                           "Project directories on the old nodes are now volumes", "");
     refounding_note_names(r, &p->per_node,
-                          "Not restored, since they belong to nodes that have no successor",
-                          "'wherry backup get' downloads their files.");
+                          "These are restored once a node has their old node's name",
+                          "'wherry machine add NAME=HOST' gives a machine that name.");
+    refounding_note_names(r, &p->unowned, "These volumes are newer than the backup of the state",
+                          "Deploy their stacks again, which then get this data.");
     refounding_note_names(r, &p->unknown, "Not restored, since no service in this state uses them",
                           "'wherry backup get' downloads their files.");
     refounding_note_names(r, &p->newer, "These also have backups from after the chosen time",

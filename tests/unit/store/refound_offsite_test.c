@@ -300,18 +300,98 @@ static void a_replicated_volume_keeps_one_copy_on_a_single_node_and_says_so(void
     assert_non_null(strstr(row.note, "only one copy"));
 }
 
-static void only_volumes_that_the_state_has_are_restored(void **state)
+static void volumes_that_were_removed_before_the_state_was_saved_are_not_restored(void **state)
 {
     struct world *w = *state;
     must(w, CHANGE_VOLUME_CREATE,
          &(struct change_volume_create){.volume = {.name = "kept", .home_node_id = 3}});
     add_backup(OFFSITE_VOLUME, "kept", 1);
     add_backup(OFFSITE_VOLUME, "removed", 1);
-    add_backup(OFFSITE_VOLUME, "newer", STATE_MS + 1);
     RESTORE_ON(w, "a", "b");
     assert_true(is_restored(OFFSITE_VOLUME, "kept"));
+    assert_home("kept", 1, ""); /* with all others that no service uses */
     assert_false(is_restored(OFFSITE_VOLUME, "removed"));
-    assert_note("no service in this state uses them: newer.");
+}
+
+static void
+a_stack_that_is_newer_than_the_state_gets_its_data_when_it_is_deployed_again(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.source = "app_data", .target = "/data"};
+    struct deploy_service db = {
+        .name = "db", .spec = {.image = "db", .replicas = 1, .mounts = &mount, .mounts_n = 1}};
+    add_backup(OFFSITE_VOLUME, "app_data", STATE_MS + 1);
+    RESTORE_ON(w, "a", "b");
+    assert_note("newer than the backup of the state: app_data.");
+    move_into_restored(w);
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){.name = "app",
+                                       .services = &db,
+                                       .services_n = 1,
+                                       .own_volumes = &(struct deploy_volume){.name = "app_data"},
+                                       .own_volumes_n = 1});
+    store_free(restored);
+    restored = store_copy(w->store);
+    assert_true(is_restored(OFFSITE_VOLUME, "app_data"));
+    assert_home("app_data", 1, "");
+}
+
+/* Release the restored cluster, which has only its first node. */
+static bool is_stopped_at_release(struct world *w)
+{
+    cleanup_of(service) struct service service = {0};
+    move_into_restored(w);
+    release(w);
+    store_free(restored);
+    restored = store_copy(w->store);
+    assert_int_equal(store_find(w->store, TABLE_SERVICE, "app.db", &service), 0);
+    return service.stopped;
+}
+
+static void
+a_global_service_is_stopped_if_new_node_names_would_leave_it_without_its_data(void **state)
+{
+    struct world *w = *state;
+    struct mount_spec mount = {.source = "app_data", .target = "/data"};
+    struct deploy_service db = {
+        .name = "db",
+        .spec = {.image = "db", .mode = MODE_GLOBAL, .mounts = &mount, .mounts_n = 1}};
+    must(w, CHANGE_STACK_DEPLOY,
+         &(struct change_stack_deploy){.name = "app",
+                                       .services = &db,
+                                       .services_n = 1,
+                                       .own_volumes = &(struct deploy_volume){.name = "app_data"},
+                                       .own_volumes_n = 1});
+    struct store *old = store_copy(w->store);
+    add_backup(OFFSITE_VOLUME, "app_data@n1", STATE_MS);
+    add_backup(OFFSITE_VOLUME, "app_data@n2", STATE_MS);
+    RESTORE_ON(w, "n1");
+    assert_true(is_restored(OFFSITE_VOLUME, "app_data@n2")); /* for when n2 is added */
+    assert_false(is_stopped_at_release(w));
+    offsite.nodes_n = 0; /* by hand, on a node called "a" */
+    refound(old, &offsite);
+    store_free(old);
+    assert_true(is_stopped_at_release(w));
+    assert_note("'wherry volume restore app_data@a --from app_data@n1 --at latest'");
+    int64_t rows = store_count(w->store, TABLE_OFFSITE_RESTORE);
+    must(w, CHANGE_OFFSITE_RESTORE,
+         &(struct change_offsite_restore){.restores =
+                                              &(struct offsite_restore){.kind = OFFSITE_VOLUME,
+                                                                        .source = "app_data@n1",
+                                                                        .destination = "app_data@a",
+                                                                        .target = "vault",
+                                                                        .snapshot = "abcd",
+                                                                        .phase = RESTORE_FETCHING},
+                                          .restores_n = 1});
+    assert_int_equal(store_count(w->store, TABLE_OFFSITE_RESTORE), rows); /* none waits for n1 */
+}
+
+static void a_cluster_that_may_have_been_a_rehearsal_is_pointed_out(void **state)
+{
+    offsite.target.ancestors = &(struct offsite_ancestor){"fedcba9876", STATE_MS - 1000};
+    offsite.target.ancestors_n = 1;
+    RESTORE_ON((struct world *)*state, "a");
+    assert_note("the rehearsal's data: restore with --cluster fedcba98 ");
 }
 
 static void an_anonymous_volume_is_restored_or_its_service_stays_stopped(void **state)
@@ -486,7 +566,10 @@ int main(void)
         TEST(a_project_directory_becomes_a_volume_that_waits_without_a_backup),
         TEST(a_replicated_volume_gets_its_second_copy_once_it_is_restored),
         TEST(a_replicated_volume_keeps_one_copy_on_a_single_node_and_says_so),
-        TEST(only_volumes_that_the_state_has_are_restored),
+        TEST(volumes_that_were_removed_before_the_state_was_saved_are_not_restored),
+        TEST(a_stack_that_is_newer_than_the_state_gets_its_data_when_it_is_deployed_again),
+        TEST(a_global_service_is_stopped_if_new_node_names_would_leave_it_without_its_data),
+        TEST(a_cluster_that_may_have_been_a_rehearsal_is_pointed_out),
         TEST(an_anonymous_volume_is_restored_or_its_service_stays_stopped),
         TEST(a_changed_file_is_restored_only_from_a_backup_of_its_version),
         TEST(a_host_path_that_held_data_keeps_its_tasks_waiting),
