@@ -103,7 +103,7 @@ test_case "it has the data of that time" prints '^first$' in_app 2 notes 'cat /d
 test_case "the global service has the data of the node that it replaces" prints '^own$' in_app 2 agent 'cat /data/note'
 test_case "the secret opens with the rotated key" prints '^secret' in_app 2 notes 'cat /run/secrets/word'
 test_case "the pushed image is in the cluster's registry again" prints team/pushed w 2 image ls --pushed
-test_case "so is one that no service uses" prints "Redis server" w 2 run --entrypoint redis-server team/unused:1 --version
+test_case "so is one that no service uses" prints "Redis server" w 2 run --entrypoint redis-server team/unused:1 -- --version
 test_case "a standalone container runs again" prints '^standalone$' on_docker 2 ps --format '{{.Names}}'
 test_case "one that had exited does not" cmp "$LAB_DATA/2/volumes/once/runs" <(echo ran)
 test_case "the cluster is locked with the same key" cmp <(w 2 lock key) "$LAB_RUN/unlock"
