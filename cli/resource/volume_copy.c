@@ -342,6 +342,27 @@ static int stop_services(struct cli *cli, const struct copy_options *o,
                       : 0;
 }
 
+/* A service runs only where all its volumes are. */
+static void warn_of_siblings(struct cli *cli, char *name, const char *moved, const char *to)
+{
+    cleanup_of(service_info) struct service_info service = {0};
+    struct err ignored;
+    if (cli_call(cli, "service.inspect", &(struct name_request){.name = name}, &service, &ignored) <
+            0 ||
+        mode_is_global(service.spec.mode))
+        return;
+    for (size_t i = 0; i < service.spec.mounts_n; i++) {
+        const struct mount_spec *mount = &service.spec.mounts[i];
+        cleanup_of(volume_info) struct volume_info other = {0};
+        if (mount->kind == MOUNT_VOLUME && !str_equal(mount->source, moved) &&
+            volume_locate(cli, str_or_empty(mount->source), &other) && other.home &&
+            !str_equal(other.node, to))
+            cli_warn("%s also mounts volume %s, which is on %s, and cannot start until you run "
+                     "'wherry volume move %s %s'",
+                     name, other.name, other.node, other.name, to);
+    }
+}
+
 static int carry(struct cli *cli, const struct copy_options *o, const struct volume_info *volume,
                  char *to, struct err *err)
 {
@@ -376,6 +397,8 @@ static int run_move(struct cli *cli, const void *options, int words_n, char **wo
                      volume.slot, words[1]);
     else if (str_equal(volume.node, words[1]))
         rv = err_set(err, ERR_INVALID, "volume %s is already on %s", words[0], words[1]);
+    for (size_t i = 0; rv == 0 && i < volume.services_n; i++)
+        warn_of_siblings(cli, volume.services[i], volume.name, words[1]);
     if (rv == 0)
         rv = stop_services(cli, o, &volume, &stopped, err);
     if (rv == 0)

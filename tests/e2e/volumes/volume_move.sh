@@ -90,6 +90,18 @@ test_case "to a member that is none" not w 1 volume move app_data n9
 test_case "after which its services run as before" wait_for 60 "the service" eval '[ "$(home)" = "$to" ]'
 test_case "with their content" same
 
+pair=$(compose pair <<<'{services: {db: {image: "demo/busybox:1", command: [sleep, 1d], stop_grace_period: 0s,
+    volumes: ["a:/a", "b:/b"]}}, volumes: {a: {}, b: {}}}')
+warns_of_the_other_volume() {
+    local away=n1
+    w 1 deploy -f "$pair" && w 1 stop pair || return 1
+    [ -d "$LAB_DATA/1/volumes/pair_a" ] && away=n2
+    w 1 volume move pair_a $away 2>"$dir/warning" &&
+        grep "pair.db also mounts volume pair_b.*'wherry volume move pair_b $away'" "$dir/warning" &&
+        w 1 volume move pair_b $away 2>"$dir/warning" && not grep 'also mounts' "$dir/warning" && w 1 rm pair
+}
+test_case "moving one of a service's two volumes warns and names the other" warns_of_the_other_volume
+
 # --- its home is lost ---
 host_kill "${to#n}"
 waits() { w 1 why app.keeper 2>&1 | grep -q "$to"; }
