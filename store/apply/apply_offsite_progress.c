@@ -105,6 +105,31 @@ static void keep_restored_files(struct apply *apply, const struct offsite_restor
     apply_put(apply, TABLE_VOLUME, &volume);
 }
 
+static bool was_restored(struct store *store, const char *item, int64_t since_ms)
+{
+    cleanup_of(offsite_restore) struct offsite_restore row = {0};
+    cleanup_free char *name = offsite_restore_name(OFFSITE_VOLUME, item);
+    return store_find(store, TABLE_OFFSITE_RESTORE, name, &row) == 0 && row.phase == RESTORE_DONE &&
+           !*str_or_empty(row.entry) && row.updated_ms >= since_ms;
+}
+
+/* A slot that started without its data is not backed up, until all its volumes are restored. */
+static void end_slot_loss(struct apply *apply, const char *item)
+{
+    cleanup_of(slot_data) struct slot_data data = {0};
+    if (offsite_restore_find_slot(apply->store, item, &data) < 0 || data.lost_ms == 0)
+        return;
+    for (size_t i = 0; i < data.previous.targets_n; i++) {
+        cleanup_free char *volume =
+            slot_volume_name(data.stack, data.service, data.slot, 0, data.previous.targets[i]);
+        cleanup_free char *lost = str_printf("%s%s", volume, str_or_empty(strchr(item, '@')));
+        if (!was_restored(apply->store, lost, data.lost_ms))
+            return;
+    }
+    data.lost_ms = 0;
+    apply_put(apply, TABLE_SLOT_DATA, &data);
+}
+
 static void set_text(char **field, const char *text)
 {
     free(*field);
@@ -148,6 +173,9 @@ static int report(struct apply *apply, struct offsite_restore *row,
     offsite_restore_save(apply, row);
     if (row->kind == OFFSITE_VOLUME && row->fresh && row->phase == RESTORE_DONE)
         replicate_again(apply, row);
+    if (row->kind == OFFSITE_VOLUME && row->phase == RESTORE_DONE && !*str_or_empty(row->entry) &&
+        offsite_item_is_slot(row->destination))
+        end_slot_loss(apply, row->destination);
     return 0;
 }
 
