@@ -34,6 +34,7 @@
 #include "node/peers/portcheck.h"
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_copies.h"
+#include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
@@ -387,6 +388,7 @@ static void conclude(struct asking *a)
     judge_cluster(a, &view, &reply);
     sites_diagnose(d, &a->call->caller, &reply);
     diagnose_services(&view, &plan, sees, &a->call->caller, &reply);
+    diagnose_lost(d->store, view.now_ms, &reply);
     for (size_t i = 0; i < a->n; i++)
         take_findings(&a->answers[i].reply, &reply);
     diagnose_ports(&reply);

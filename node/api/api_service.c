@@ -7,6 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/status/diagnose.h"
+#include "node/status/diagnose_lost.h"
 #include "node/status/task_condition.h"
 #include "scheduler/filter.h"
 
@@ -14,6 +15,7 @@
  * can ask it: it is a pure function of the state. */
 struct picture {
     const struct caller *caller; /* who looks: it sees its stacks only */
+    struct store *store;
     struct view view;
     struct plan plan;
 };
@@ -21,6 +23,7 @@ struct picture {
 static void picture_read(const struct api_call *c, struct picture *p)
 {
     memset(p, 0, sizeof(*p));
+    p->store = c->daemon->store;
     p->caller = &c->caller;
     view_read(c->daemon->store, daemon_now_ms(c->daemon), &p->view);
     scheduler_plan(&p->view, &p->plan);
@@ -197,6 +200,7 @@ static void describe_condition(const struct picture *p, const struct service *s,
 {
     cleanup_of(health_reply) struct health_reply findings = {0};
     diagnose_service(&p->view, &p->plan, s, &findings);
+    diagnose_lost(p->store, p->view.now_ms, &findings);
     const struct health_finding *f = diagnose_worst(&findings);
     info->condition = str_copy(f && f->condition ? f->condition : info->state);
     if (!f)

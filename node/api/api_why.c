@@ -14,6 +14,7 @@
 #include "node/leader/leader.h"
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_copies.h"
+#include "node/status/diagnose_lost.h"
 #include "node/status/task_condition.h"
 #include "scheduler/why.h"
 
@@ -23,6 +24,7 @@ enum {
 };
 
 struct asking {
+    struct store *store;
     struct view view;
     struct plan plan;
     const struct caller *caller;
@@ -72,13 +74,11 @@ static void add_findings(struct asking *a, const struct service *s,
     for (size_t i = 0; i < findings->findings_n; i++) {
         const struct health_finding *f = &findings->findings[i];
         int reason = reason_parse(f->reason);
-        /* The advice for that is to run `wherry why`. */
-        const char *advice = reason == REASON_UNSCHEDULABLE ? "" : f->advice;
         bool tasks_stopped = reason == REASON_STOPPED && !s->stopped;
         if (str_equal(f->kind, "service") && str_equal(f->about, title) &&
             (f->condition || tasks_stopped || !str_equal(f->level, FINDING_NOTE)))
             add(a, str_copy(title), "", f->condition ? f->condition : f->level, reason,
-                str_copy(f->text), advice);
+                str_copy(f->text), f->advice);
     }
 }
 
@@ -92,6 +92,11 @@ static void look_at_service(struct asking *a, const struct service *s)
     else if (s->stopped)
         add(a, title_of(s, 0), "", "stopped", REASON_STOPPED, str_copy("by hand"), start);
     diagnose_service(&a->view, &a->plan, s, &findings);
+    /* The advice for that is to run `wherry why`. */
+    for (size_t i = 0; i < findings.findings_n; i++)
+        if (reason_parse(findings.findings[i].reason) == REASON_UNSCHEDULABLE)
+            findings.findings[i].advice[0] = '\0';
+    diagnose_lost(a->store, a->view.now_ms, &findings);
     add_findings(a, s, &findings);
     add_findings(a, s, &a->sites);
 }
@@ -240,7 +245,7 @@ static bool has_slot(const struct asking *a, const struct service *s, int64_t sl
 void api_service_why(struct api_call *c, const void *request)
 {
     const struct filter_request *r = request;
-    struct asking a = {.caller = &c->caller};
+    struct asking a = {.store = c->daemon->store, .caller = &c->caller};
     struct err err = {0};
     bool found = false, slot_missing = false;
     if (*str_or_empty(r->name) && object_name_parse(r->name, &a.name, &err) < 0) {

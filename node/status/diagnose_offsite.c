@@ -52,18 +52,21 @@ static const char *group_names(struct group *g)
     return g->names.data;
 }
 
+char *diagnose_offsite_age(int64_t age_ms)
+{
+    if (age_ms >= 2 * (int64_t)DAY_MS)
+        return str_printf("%" PRId64 "d", age_ms / DAY_MS);
+    if (age_ms >= HOUR_MS)
+        return str_printf("%" PRId64 "h", age_ms / HOUR_MS);
+    if (age_ms >= MINUTE_MS)
+        return str_printf("%" PRId64 "m", age_ms / MINUTE_MS);
+    return str_printf("%" PRId64 "s", age_ms > 0 ? age_ms / 1000 : 0);
+}
+
 static char *last_good(const struct subject *s, int64_t at_ms)
 {
-    int64_t age_ms = s->now_ms > at_ms ? s->now_ms - at_ms : 0;
-    if (at_ms == 0)
-        return str_copy("last good run: never");
-    if (age_ms >= 2 * (int64_t)DAY_MS)
-        return str_printf("last good run: %" PRId64 "d ago", age_ms / DAY_MS);
-    if (age_ms >= HOUR_MS)
-        return str_printf("last good run: %" PRId64 "h ago", age_ms / HOUR_MS);
-    if (age_ms >= MINUTE_MS)
-        return str_printf("last good run: %" PRId64 "m ago", age_ms / MINUTE_MS);
-    return str_printf("last good run: %" PRId64 "s ago", age_ms / 1000);
+    cleanup_free char *age = diagnose_offsite_age(s->now_ms - at_ms);
+    return at_ms == 0 ? str_copy("last good run: never") : str_printf("last good run: %s ago", age);
 }
 
 /* Notifiers that are limited to stacks go by this. */

@@ -17,4 +17,7 @@ struct store;
 void diagnose_offsite(struct store *store, const struct caller *caller, int64_t now_ms,
                       struct health_reply *to);
 
+/* "5m", "28h" or "3d", as a new string. Pure. */
+char *diagnose_offsite_age(int64_t age_ms);
+
 #endif

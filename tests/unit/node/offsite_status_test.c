@@ -5,6 +5,7 @@
 #include "node/auth/rights.h"
 #include "node/leader/backup_plan.h"
 #include "node/status/diagnose.h"
+#include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
 #include "node/status/offsite_report.h"
 #include "node/web/metrics_offsite.h"
@@ -167,6 +168,37 @@ static void a_volume_without_a_backup_is_reported_as_soon_as_its_node_is_down(vo
     set_status(3, NODE_DOWN);
     assert_findings(0, "offsite_backup_overdue n3");
     assert_text_has("(last good run: never): its node n3 is down");
+}
+
+/* The advice about all services an hour from now goes to @text. */
+static void read_advice(void)
+{
+    cleanup_of(health_reply) struct health_reply health = {0};
+    struct view view;
+    struct plan plan = {0};
+    view_read(lab.store, store_time_ms(lab.store), &view);
+    scheduler_plan(&view, &plan);
+    for (size_t i = 0; i < view.services_n; i++)
+        diagnose_service(&view, &plan, &view.services[i], &health);
+    diagnose_lost(lab.store, view.now_ms + HOUR_MS, &health);
+    buf_reset(&text);
+    for (size_t i = 0; i < health.findings_n; i++)
+        buf_printf(&text, "%s: %s\n", health.findings[i].about, health.findings[i].advice);
+    plan_release(&plan);
+    view_release(&view);
+}
+
+static void a_lost_volume_with_a_backup_gets_its_restore_command(void **state)
+{
+    (void)state;
+    save("app_a", OFFSITE_LIVE);
+    set_status(2, NODE_DOWN);
+    set_status(3, NODE_DOWN);
+    read_advice();
+    assert_text_has("app_a was backed up 1h ago: restore it with 'wherry volume restore app_a --at "
+                    "latest --node NODE'\n");
+    assert_text_has("app.b: it resumes when n3 is back");
+    assert_null(strstr(text.data, "app_b was"));
 }
 
 static void nothing_is_overdue_at_a_target_without_a_schedule(void **state)
@@ -466,6 +498,7 @@ int main(void)
         TEST(a_first_backup_that_does_not_start_becomes_overdue),
         TEST(a_first_backup_that_is_at_work_may_take_two_days),
         TEST(a_volume_without_a_backup_is_reported_as_soon_as_its_node_is_down),
+        TEST(a_lost_volume_with_a_backup_gets_its_restore_command),
         TEST(nothing_is_overdue_at_a_target_without_a_schedule),
         TEST(a_failure_stops_counting_once_the_volume_is_left_out),
         TEST(a_backup_that_a_restore_put_off_is_only_a_note),

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/diagnose_lost.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "node/status/diagnose_offsite.h"
+#include "store/offsite_items.h"
+#include "store/offsite_restores.h"
+#include "store/replication.h"
+#include "store/store.h"
+
+enum {
+    NAMED_MAX = 3, /* commands in one finding */
+};
+
+struct backups {
+    struct store *store;
+    int64_t now_ms;
+    struct offsite_target *targets;
+    size_t targets_n;
+    struct offsite_item *items;
+    size_t items_n;
+};
+
+static bool may_lack_data(const struct health_finding *f)
+{
+    const int reason = reason_parse(f->reason);
+    return str_equal(f->kind, "service") &&
+           (reason == REASON_VOLUME_UNAVAILABLE || reason == REASON_UNSCHEDULABLE ||
+            reason == REASON_STARTED_WITHOUT_DATA || reason == REASON_STORAGE_MISSING);
+}
+
+static bool is_lost(struct store *store, const struct offsite_item *item)
+{
+    cleanup_of(node) struct node node = {0};
+    if (item->node_id == 0)
+        return *item->lost_node;
+    return store_get(store, TABLE_NODE, item->node_id, &node) < 0 || node.status != NODE_UP;
+}
+
+/* A slot volume is restored where its task has started again. A volume with two copies, or one of
+ * a global service, cannot be restored onto another node. */
+static bool can_restore(struct store *store, const struct offsite_item *item,
+                        const struct health_finding *f)
+{
+    cleanup_of(volume) struct volume volume = {0};
+    const bool has_started = reason_parse(f->reason) == REASON_STARTED_WITHOUT_DATA;
+    if (item->kind == OFFSITE_FILE)
+        return !has_started && is_lost(store, item);
+    if (item->kind != OFFSITE_VOLUME || strchr(item->item, '@'))
+        return false;
+    if (offsite_item_is_slot(item->item))
+        return has_started && *item->lost_node;
+    return !has_started && is_lost(store, item) &&
+           store_find(store, TABLE_VOLUME, item->item, &volume) == 0 &&
+           !volume_is_replicated(&volume);
+}
+
+/* 0: there is none. */
+static int64_t last_backup_ms(const struct backups *b, const struct offsite_item *item)
+{
+    int64_t last_ms = 0;
+    for (size_t i = 0; i < b->targets_n; i++) {
+        cleanup_of(offsite_job) struct offsite_job job = {0};
+        offsite_job_find(b->store, b->targets[i].name, item->kind, item->item, &job);
+        if (*str_or_empty(job.good.snapshot) && job.good.started_ms > last_ms)
+            last_ms = job.good.started_ms;
+    }
+    return last_ms;
+}
+
+static void put_command(const struct offsite_item *item, int64_t age_ms, struct buf *out)
+{
+    cleanup_free char *age = diagnose_offsite_age(age_ms);
+    buf_printf(out, "%s%s was backed up %s ago: ", out->len > 0 ? "; " : "", item->item, age);
+    if (item->kind == OFFSITE_FILE)
+        buf_printf(out, "download it with 'wherry backup get %s', and deploy it", item->item);
+    else
+        buf_printf(out, "restore it with 'wherry volume restore %s --at latest%s'", item->item,
+                   offsite_item_is_slot(item->item) ? "" : " --node NODE");
+}
+
+static void advise(const struct backups *b, struct health_finding *f)
+{
+    cleanup_of(service) struct service s = {0};
+    cleanup_buf struct buf advice = BUF_INIT;
+    size_t n = 0;
+    if (store_find(b->store, TABLE_SERVICE, f->about, &s) < 0)
+        return;
+    buf_puts(&advice, str_or_empty(f->advice));
+    for (const struct offsite_item *item = b->items; item < b->items + b->items_n; item++) {
+        const struct offsite_restore row = {.kind = item->kind, .destination = item->item};
+        if (!offsite_restore_is_mounted(&row, s.stack, s.name, 0, &s.spec) ||
+            !can_restore(b->store, item, f))
+            continue;
+        const int64_t at_ms = last_backup_ms(b, item);
+        if (at_ms != 0 && n++ < NAMED_MAX)
+            put_command(item, b->now_ms - at_ms, &advice);
+    }
+    if (n > NAMED_MAX)
+        buf_printf(&advice, "; 'wherry backup ls' shows %zu more", n - NAMED_MAX);
+    if (n == 0)
+        return;
+    free(f->advice);
+    f->advice = buf_take(&advice);
+}
+
+void diagnose_lost(struct store *store, int64_t now_ms, struct health_reply *findings)
+{
+    struct backups b = {.store = store, .now_ms = now_ms};
+    for (size_t i = 0; i < findings->findings_n; i++) {
+        if (!may_lack_data(&findings->findings[i]) || store_count(store, TABLE_OFFSITE_TARGET) == 0)
+            continue;
+        if (b.targets_n == 0) {
+            store_list(store, TABLE_OFFSITE_TARGET, BY_NONE, 0, &b.targets, &b.targets_n);
+            offsite_items_list(store, &b.items, &b.items_n);
+        }
+        advise(&b, &findings->findings[i]);
+    }
+    record_free_list(&offsite_item_type, b.items, b.items_n);
+    record_free_list(&offsite_target_type, b.targets, b.targets_n);
+}
