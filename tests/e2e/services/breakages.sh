@@ -8,6 +8,8 @@
 # shellcheck disable=SC2016 # jq programs and containers' scripts
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/offsite/restore.sh
+. "$top/tests/e2e/lib/offsite/restore.sh"
 
 begin breakages 3
 load busybox 1 2 3
@@ -103,6 +105,8 @@ became lost-volume waiting 'its volume app_data is on n3, which is down' "volume
 became no-failover waiting 'n3.* -> bring its node back' "x-wherry: {failover: never}, $(on n3)"
 other n1 'container crasher is failing: exited with code 7.* -> .*wherry container logs'
 step 'w 1 container run -d --name crasher --restart always demo/busybox:1 sh -c "sleep 12; exit 7"'
+other app_gone 'its backup to .* failed .last good run: never.* -> .*wherry backup now app_gone'
+other n3 'the backup of app_data to .* is overdue.*n3 is down -> bring that node back'
 other n3 'down for.* -> start its daemon'
 other '' 'one more failure would block all changes'
 step 'host_kill 3'
@@ -129,7 +133,7 @@ deploy() { # deploy SERVICES [OPTION...]
     w 1 deploy "${@:2}" -f "$(compose app <<YAML
 name: app
 x-base: &base {image: "demo/busybox:1", pull_policy: never, command: [sleep, "100000"], stop_grace_period: 0s}
-volumes: {data: {}, flag: {}, gone: {}, once: {}}
+volumes: {data: &saved {x-wherry: {backup: "@daily"}}, flag: {}, gone: *saved, once: {}}
 services:
 $1
 YAML
@@ -147,6 +151,8 @@ test_case "all is well before anything breaks" wait_for 20 "it" w 1 status
 for command in "${steps[@]}"; do eval "$command" >/dev/null; done
 # The lost node's tasks move first, so that the update does not race with that.
 wait_for 60 "the loss of n3" unwell 'down for' 1
+test_case "a backup target is set" use_target directory
+test_case "the backup of a volume whose data is gone fails" not w 1 backup now app_gone
 w 1 notify add --after 9s "http://$PREFIX.254:8025/" >/dev/null
 test_case "the whole table is deployed" deploy "$second" --detach
 [ "$failed" = 0 ] || finish
