@@ -22,13 +22,16 @@ static const char *status_of(const struct offsite_target_info *t)
         return "failing";
     if (t->summary.overdue > 0)
         return "overdue";
+    if (t->summary.items == 0)
+        return "nothing to back up";
     return t->summary.missing > 0 ? "incomplete" : "ok";
 }
 
-static void add_age(struct table *table, int64_t then_ms)
+static void add_age(struct table *table, const struct offsite_target_info *t, int64_t then_ms)
 {
     char text[UNITS_TEXT];
-    table_add(table, then_ms ? units_ago(then_ms, clock_wall_ms(), text) : "never");
+    const char *none = t->summary.items > 0 ? "never" : "-";
+    table_add(table, then_ms ? units_ago(then_ms, clock_wall_ms(), text) : none);
 }
 
 static void print_targets(const struct offsite_list_reply *list)
@@ -42,8 +45,8 @@ static void print_targets(const struct offsite_list_reply *list)
         cleanup_free char *keep = target_list_retention(&t->settings.keep);
         table_add(&table, t->name);
         table_add(&table, status_of(t));
-        add_age(&table, t->summary.oldest_ms);
-        add_age(&table, t->summary.drill_ms);
+        add_age(&table, t, t->summary.oldest_ms);
+        add_age(&table, t, t->summary.drill_ms);
         table_add(&table, t->settings.schedule);
         table_add(&table, keep);
         table_add(&table, t->url);

@@ -49,12 +49,26 @@ static bool parse_span(const char *text, int64_t *ret_ms)
     return false;
 }
 
-static char *day_before(int64_t now_ms)
+static char *date_of(int64_t at_ms)
 {
     struct tm tm;
     char text[UNITS_TEXT];
-    localtime_r(&(time_t){now_ms / 1000 - DAY_S}, &tm);
+    localtime_r(&(time_t){at_ms / 1000}, &tm);
     strftime(text, sizeof(text), "%F", &tm);
+    return str_copy(text);
+}
+
+/* Turn what is relative to today into a date. */
+static char *with_date(const char *text, int64_t now_ms)
+{
+    const size_t word = strcspn(text, " ");
+    const bool is_yesterday = word == strlen("yesterday") && str_starts(text, "yesterday");
+    cleanup_free char *date = date_of(is_yesterday ? now_ms - DAY_S * 1000L : now_ms);
+    const size_t hour = strspn(text, DIGITS);
+    if (is_yesterday || (word == strlen("today") && str_starts(text, "today")))
+        return str_printf("%s%s", date, text + word);
+    if ((hour == 1 || hour == 2) && text[hour] == ':')
+        return str_printf("%s %s%s", date, hour == 1 ? "0" : "", text);
     return str_copy(text);
 }
 
@@ -70,7 +84,7 @@ static bool parse_time(const char *text, int64_t now_ms, int64_t *ret_ms)
 {
     const size_t len = strlen(text) - (str_ends(text, " ago") ? strlen(" ago") : 0);
     cleanup_free char *plain =
-        str_equal(text, "yesterday") ? day_before(now_ms) : str_printf("%.*s", (int)len, text);
+        len < strlen(text) ? str_printf("%.*s", (int)len, text) : with_date(text, now_ms);
     struct tm date = {0};
     const char *after_date = strptime(plain, "%Y-%m-%d", &date);
     struct err ignored;

@@ -228,6 +228,20 @@ static char *item_of(const char *path)
     return buf_take(&item);
 }
 
+/* A restic before 0.17 records no size, but the job knows that of its last backup. */
+static int64_t size_of(struct store *store, const char *target, const struct restic_snapshot *s,
+                       const char *item)
+{
+    cleanup_of(offsite_job) struct offsite_job job = {0};
+    const enum offsite_kind kind = str_starts(s->path, "/files/") ? OFFSITE_FILE : OFFSITE_VOLUME;
+    if (s->bytes > 0)
+        return s->bytes;
+    if (offsite_job_find(store, target, kind, item, &job) == 0 &&
+        str_equal(job.good.snapshot, s->id))
+        return job.good.bytes;
+    return strtoll(restic_snapshot_tag(s, "bytes"), NULL, 10);
+}
+
 static void add_snapshot(const struct listing *l, const struct offsite_target *target,
                          const struct restic_snapshot *s, struct offsite_snapshots_reply *reply)
 {
@@ -236,6 +250,7 @@ static void add_snapshot(const struct listing *l, const struct offsite_target *t
     if (!item || !is_named(l->name, item, stack) || !caller_sees(&l->call->caller, stack) ||
         !offsite_snapshot_counts(target, l->repository->cluster, s->id, s->cluster, s->time_ms))
         return;
+    const int64_t bytes = size_of(l->call->daemon->store, target->name, s, item);
     LIST_ADD(reply->snapshots) =
         (struct offsite_snapshot_info){.target = str_copy(target->name),
                                        .id = str_copy(s->id),
@@ -244,7 +259,7 @@ static void add_snapshot(const struct listing *l, const struct offsite_target *t
                                        .node = str_copy(restic_snapshot_tag(s, "node")),
                                        .at_ms = s->time_ms,
                                        .method = str_copy(restic_snapshot_tag(s, "method")),
-                                       .bytes = strtoll(restic_snapshot_tag(s, "bytes"), NULL, 10)};
+                                       .bytes = bytes};
 }
 
 static void done_list(void *arg)

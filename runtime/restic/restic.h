@@ -102,6 +102,7 @@ struct restic_snapshot {
     char *path;
     char *cluster;
     int64_t time_ms;
+    int64_t bytes; /* of its files; 0 if a restic before 0.17 made it */
     char **tags;
     size_t tags_n;
 } RECORD(restic_snapshot);

@@ -36,5 +36,8 @@ char *restic_layout_path(const struct restic_snapshot *snapshot, const char *ent
 
 int restic_layout_no_entry(const char *entry, struct err *err)
 {
-    return err_set(err, ERR_NOTFOUND, "no such file in the backup: %.180s", str_or_empty(entry));
+    /* Users name a file by its path in the volume. */
+    entry = str_or_empty(entry);
+    entry += str_starts(entry, "data/") ? strlen("data/") : 0;
+    return err_set(err, ERR_NOTFOUND, "no such file in the backup: %.180s", entry);
 }

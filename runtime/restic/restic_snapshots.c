@@ -44,6 +44,8 @@ static bool read_snapshot(const json_t *json, const char *wanted, struct restic_
                                     .path = str_copy(path),
                                     .cluster = str_copy(text_of(json, "hostname")),
                                     .time_ms = parse_time_ms(text_of(json, "time"))};
+    ret->bytes = json_integer_value(
+        json_object_get(json_object_get(json, "summary"), "total_bytes_processed"));
     for (size_t i = 0; i < json_array_size(tags); i++)
         LIST_ADD(ret->tags) = str_copy(str_or_empty(json_string_value(json_array_get(tags, i))));
     return true;

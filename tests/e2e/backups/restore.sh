@@ -46,6 +46,8 @@ back_up() {
 test_case "a stack is backed up" back_up
 [ "$failed" = 0 ] || finish
 
+test_case "the list of a volume's backups has the size" prints ' 3(\.0)? ?MB ' w 1 backup ls shop_data
+
 restores_in_place() {
     web 'echo two >/data/a; echo new >/data/c; chown 0:0 /data' &&
         prints '^Restoring shop_data from backup [0-9a-f]{8} of .*\((now|.* ago)\)' w 1 volume restore shop_data --at latest &&
@@ -136,12 +138,18 @@ refuses() {
         says 'no backup of typo' w 1 volume restore typo --at latest &&
         says 'invalid path' w 1 volume restore shop_data --at latest --path ../x &&
         says 'was not restored' w 1 volume restore shop_data --at latest --path missing &&
+        says 'in the backup: sub/none' w 1 backup files shop_data sub/none &&
         says 'is on n2' w 1 volume restore shop_data --at latest --node n1 &&
         says 'has no dump' w 1 backup get shop_data --dump &&
         says 'already exists' w 1 backup restore shop &&
         prints '^three$' web 'cat /data/a'
 }
 test_case "impossible restores are refused, and change nothing" refuses
+
+sees_no_backups() {
+    prints 'nothing to back up +- +- ' "$WHERRY" -H "$PREFIX.1" --token "$(w 1 token create -q --role deployer --stack none)" backup target ls
+}
+test_case "a token whose stacks have no volumes is told that there is nothing to back up" sees_no_backups
 
 goes_back() {
     local kept
@@ -186,5 +194,38 @@ brings_back_a_stack() {
         w 1 plan --exit-code -f "$file"
 }
 test_case "a removed stack comes back as it was deployed" brings_back_a_stack
+
+loses_a_node() {
+    local lost
+    lost=$(compose lost <<'END'
+x-base: &base {image: "demo/busybox:1", command: [sleep, 1d], stop_grace_period: 0s}
+services:
+  named: {<<: *base, volumes: ["data:/data"]}
+  slot: {<<: *base, volumes: [/data]}
+  file: {<<: *base, volumes: ["./conf:/conf"]}
+volumes: {data: {}}
+END
+    ) && echo deployed >"${lost%/*}/conf" && w 1 node pause n1 && w 1 deploy -f "$lost" && w 1 node activate n1 &&
+        inside lost.named 'echo kept >/data/a' && inside lost.slot 'echo kept >/data/a' && inside lost.file 'echo kept >/conf' &&
+        await_output 'lost:./conf' w 1 backup ls && w 1 backup now -q lost && host_kill 2
+}
+test_case "a node with backed-up data is lost" loses_a_node
+
+advises() { # advises SERVICE PATTERN
+    wait_for 90 "the advice" unwell "was backed up [0-9]+[sm] ago: $2" 1 && { w 1 why "$1" || true; } | grep -E "$2"
+}
+test_case "status and why name the command for a lost volume" advises lost.named '.*volume restore lost_data --at latest --node NODE'
+test_case "status and why name the command for a lost project file" advises lost.file '.*backup get lost:./conf'
+test_case "status and why name the command for a lost anonymous volume" advises lost.slot '.*volume restore _lost.slot[^ ]* --at latest'
+
+follows_the_advice() {
+    local volume
+    volume=$({ w 1 why lost.slot || true; } | grep -o 'restore _lost[^ ]*') &&
+        w 1 volume restore "${volume#* }" --at latest && await_output '^kept$' inside lost.slot 'cat /data/a' &&
+        w 1 volume restore lost_data --at latest --node n1 && await_output '^kept$' inside lost.named 'cat /data/a' &&
+        prints '^kept$' w 1 backup get lost:./conf -o - && not unwell 'started without its data' 1 &&
+        w 1 backup now -q "${volume#* }"
+}
+test_case "the advised commands bring the data back" follows_the_advice
 
 finish

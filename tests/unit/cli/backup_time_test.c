@@ -25,6 +25,10 @@ static void test_times_are_read_as_people_write_them(void **state)
         {"2h ago", 10 * 3600},
         {"1 day", -12 * 3600},
         {"yesterday", -1},
+        {"yesterday 23:00", -3600 + 59},
+        {"today", 24 * 3600 - 1},
+        {"11:03", 11 * 3600 + 3 * 60 + 59},
+        {"9:00:05", 9 * 3600 + 5},
         {"2025-11-27", 24 * 3600 - 1},
         {"2025-11-27 10:00", 10 * 3600 + 59},
         {"2025-11-27 10:00:05", 10 * 3600 + 5},
@@ -54,7 +58,8 @@ static void test_an_id_may_have_only_digits(void **state)
 static void test_other_text_never_means_the_latest_backup(void **state)
 {
     static const char *const texts[] = {
-        "", " ago", "hours ago", "2 parsecs ago", "99 years ago", "2025-02-30"};
+        "",           " ago",  "hours ago", "2 parsecs ago", "99 years ago",
+        "2025-02-30", "25:00", "1:30 ago",  "today noon"};
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         assert_int_equal(backup_time_parse(texts[i], now_ms, &(struct backup_selector){0}, NULL),
