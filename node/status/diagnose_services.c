@@ -178,13 +178,14 @@ static void say_separated(const struct looked *l, const struct volume *pair[2],
                           struct health_reply *to)
 {
     cleanup_buf struct buf count = BUF_INIT;
+    const struct node *first = node_of(l->view, pair[0]->home_node_id);
+    const struct node *second = node_of(l->view, pair[1]->home_node_id);
+    check(first && second);
     put_count(l, &count);
     diagnose_add(to, REASON_UNSCHEDULABLE, level_of_outage(l), "service", l->name,
                  "put them on one node with 'wherry volume move VOLUME NODE'",
                  "%sits volumes are on different nodes: %s on %s, and %s on %s",
-                 str_or_empty(count.data), pair[0]->name,
-                 node_of(l->view, pair[0]->home_node_id)->name, pair[1]->name,
-                 node_of(l->view, pair[1]->home_node_id)->name);
+                 str_or_empty(count.data), pair[0]->name, first->name, pair[1]->name, second->name);
     set_condition(l, "waiting", to);
 }
 
