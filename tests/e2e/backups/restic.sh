@@ -29,9 +29,13 @@ test_case "any other key keeps restic's slow derivation" is_stretched
 echo dump >"$work/dump"
 id=$(TZ=Asia/Tokyo save "dump=$work/dump" tag:method=dump at:1700000000123)
 is_listed() {
-    r snapshots | jq -e --arg id "$id" '. == [{id: $id, path: "/volumes/v", cluster: "test-cluster", time_ms: 1700000000123, tags: ["method=dump"]}]'
+    r snapshots | jq -e --arg id "$id" 'map(del(.bytes)) ==
+        [{id: $id, path: "/volumes/v", cluster: "test-cluster", time_ms: 1700000000123, tags: ["method=dump"]}]'
 }
 test_case "a snapshot has its full ID, its tags and its time in any time zone" is_listed
+size_is_known() { r snapshots | jq '.[0].bytes > 0'; }
+knows_sizes() { restic version | grep -qE '^restic 0\.1[4-6]\.' && echo false || echo true; }
+test_case "it has a size from restic 0.17 on" [ "$(size_is_known)" = "$(knows_sizes)" ]
 
 keeps_all() { r restore "$id" /volumes/v data "$work/back" && diff <(describe "$work/volume") <(describe "$work/back") && [ ! -e "$work/back.part" ]; }
 test_case "a restore keeps owners, modes, times, links and extended attributes" keeps_all

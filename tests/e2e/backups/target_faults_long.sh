@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/offsite/jobs.sh
 . "$top/tests/e2e/lib/offsite/jobs.sh"
-begin backup-targets 0
+begin backup-faults 0
 mkdir -p "$LAB_DATA/1/volumes" && mount -t tmpfs volumes "$LAB_DATA/1/volumes"
 kind=sftp
 host_up 1 && cluster_form 1 && load busybox 1 && offsite_start $kind || exit 1
