@@ -42,7 +42,9 @@ static int lock_segments(struct dl_phdr_info *object, size_t size, void *arg)
     (void)size, (void)arg;
     for (int i = 0; i < object->dlpi_phnum; i++) {
         const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
-        if (segment->p_type == PT_LOAD && !(segment->p_flags & PF_W))
+        /* Only the dynamic linker reads the symbol tables at the start of a file. */
+        bool is_symbols = segment->p_offset == 0 && !(segment->p_flags & PF_X);
+        if (segment->p_type == PT_LOAD && !(segment->p_flags & PF_W) && !is_symbols)
             mlock2((void *)(object->dlpi_addr + segment->p_vaddr), segment->p_memsz, MLOCK_ONFAULT);
     }
     return 0;
