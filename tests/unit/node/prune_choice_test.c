@@ -28,9 +28,9 @@ static struct prune_view view_of(const struct restic_snapshot *snapshots, size_t
 static void an_image_stays_while_a_service_or_a_state_of_any_cluster_needs_it(void **state)
 {
     const struct restic_snapshot all[] = {
-        {"1", "/images/aa", "own", 1, NULL, 0},    {"2", "/images/bb", "own", 1, NULL, 0},
-        {"3", "/images/cc", "own", 1, NULL, 0},    {"4", "/images/dd", "other", 1, NULL, 0},
-        {"5", "/volumes/gone", "own", 1, NULL, 0}, {"6", "/state", "other", 2, needs_aa, 1}};
+        {"1", "/images/aa", "own", 1, 0, NULL, 0},    {"2", "/images/bb", "own", 1, 0, NULL, 0},
+        {"3", "/images/cc", "own", 1, 0, NULL, 0},    {"4", "/images/dd", "other", 1, 0, NULL, 0},
+        {"5", "/volumes/gone", "own", 1, 0, NULL, 0}, {"6", "/state", "other", 2, 0, needs_aa, 1}};
     const struct prune_view view = view_of(all, ARRAY_SIZE(all));
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(all); i++)
@@ -39,10 +39,10 @@ static void an_image_stays_while_a_service_or_a_state_of_any_cluster_needs_it(vo
 
 static void a_state_keeps_the_version_of_an_image_from_its_own_time(void **state)
 {
-    const struct restic_snapshot all[] = {{"1", "/images/aa", "own", 1, NULL, 0},
-                                          {"2", "/images/aa", "own", 2, NULL, 0},
-                                          {"3", "/state", "own", 2, needs_aa, 1},
-                                          {"4", "/images/aa", "own", 3, NULL, 0}};
+    const struct restic_snapshot all[] = {{"1", "/images/aa", "own", 1, 0, NULL, 0},
+                                          {"2", "/images/aa", "own", 2, 0, NULL, 0},
+                                          {"3", "/state", "own", 2, 0, needs_aa, 1},
+                                          {"4", "/images/aa", "own", 3, 0, NULL, 0}};
     const struct prune_view view = view_of(all, ARRAY_SIZE(all));
     (void)state;
     assert_true(prune_is_unused_image(&view, &all[0]));
@@ -51,10 +51,10 @@ static void a_state_keeps_the_version_of_an_image_from_its_own_time(void **state
 
 static void a_damaged_backup_stays_until_it_has_an_intact_successor(void **state)
 {
-    const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, NULL, 0},
-                                          {"2", "/volumes/gone", "other", 1, NULL, 0},
-                                          {"3", "/volumes/db", "own", 2, NULL, 0},
-                                          {"4", "/volumes/db", "own", 3, NULL, 0}};
+    const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, 0, NULL, 0},
+                                          {"2", "/volumes/gone", "other", 1, 0, NULL, 0},
+                                          {"3", "/volumes/db", "own", 2, 0, NULL, 0},
+                                          {"4", "/volumes/db", "own", 3, 0, NULL, 0}};
     struct prune_view view = view_of(all, 3);
     (void)state;
     view.lost = (char *[]){"1", "2", "3"};
@@ -67,7 +67,7 @@ static void a_damaged_backup_stays_until_it_has_an_intact_successor(void **state
 
 static void a_row_goes_with_its_item_or_its_snapshot(void **state)
 {
-    const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, NULL, 0}};
+    const struct restic_snapshot all[] = {{"1", "/volumes/db", "own", 1, 0, NULL, 0}};
     struct prune_view view = view_of(all, 1);
     struct offsite_job job = {.kind = OFFSITE_VOLUME, .item = "db", .good.snapshot = "1"};
     (void)state;
