@@ -109,7 +109,7 @@ static void judge_target_failure(struct subject *s)
     const struct offsite_job_info *latest = NULL;
     for (size_t i = 0; i < s->jobs_n; i++) {
         const struct offsite_job_info *job = s->jobs[i];
-        if (!advice_for_target(job))
+        if (!job || !advice_for_target(job))
             continue;
         if (!latest || job->run_index > latest->run_index)
             latest = job;

@@ -12,6 +12,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 TABLES = {
     "compose.c root_keys": "",
     "compose_auto_update.c keys": "services.x-wherry.update",
+    "compose_backup.c service_keys": "services.x-wherry.backup",
+    "compose_backup.c volume_keys": "volumes.x-wherry.backup",
     "compose_blkio.c blkio_keys": "services.blkio_config",
     "compose_blkio.c bytes_keys": "services.blkio_config.device_read_bps services.blkio_config.device_write_bps",
     "compose_blkio.c operations_keys": "services.blkio_config.device_read_iops services.blkio_config.device_write_iops",

@@ -135,7 +135,7 @@ test_case "diff leaves out the mount points that every container has" is '["/dat
 test_case "ps -s shows the size of the writable layer" is "5000 true" get '/containers/json?size=1' '.[] | select(.Names[0] == "/web") | "\(.SizeRw) \(.SizeRootFs > .SizeRw)"'
 test_case "statistics have cache, anonymous memory and network errors" is '[true,true,"number",0,0]' get '/containers/web/stats?stream=0&one-shot=1' \
     '[(.memory_stats.stats | .rss > 0, .anon > 0, (.cache | type)), (.networks.eth0 | .rx_errors, .tx_errors)]'
-test_case "top shows the columns that -o names" is '["UID","COMMAND"] ["65534","sh"]' get '/containers/web/top?ps_args=-eo+uid,comm' '"\(.Titles) \(.Processes[0])"'
+test_case "top shows the columns that -o names" is '["UID","COMMAND"] ["65534","sh"]' get '/containers/web/top?ps_args=-eo+uid,comm' '"\(.Titles) \(first(.Processes[] | select(.[1] == "sh")))"'
 test_case "system df shows the size of the writable layer" is 5000 get /system/df '.Containers[] | select(.Names[0] == "/web").SizeRw'
 test_case "LogPath is the file with the output of the last run" soon up cut -d' ' -f4- "$(inspect web .LogPath)"
 : >"$(inspect web .LogPath)"
