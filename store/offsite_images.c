@@ -131,7 +131,7 @@ static void on_service(void *arg, const void *row)
 /* The cluster's registry may have the only copy of an image that is not deployed yet. */
 static void add_pushed_tags(struct uses *u)
 {
-    for (const struct pushed *tag = u->pushed; tag < u->pushed + u->pushed_n; tag++) {
+    for (const struct pushed *tag = u->pushed; tag && tag < u->pushed + u->pushed_n; tag++) {
         const char *colon = strrchr(tag->name, ':');
         if (digest_in(tag->name) || !colon || !fileset_is_digest(tag->digest))
             continue;

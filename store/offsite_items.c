@@ -61,7 +61,7 @@ static const char *main_target(const struct listing *l, const struct service *se
             storage_of_volume(&volume) == STORAGE_VOLUME)
             consider(spec, spec->mounts[i].target, &best);
     }
-    for (const struct slot_data *slot = l->slots; slot < l->slots + l->slots_n; slot++)
+    for (const struct slot_data *slot = l->slots; slot && slot < l->slots + l->slots_n; slot++)
         if (is_service(service, slot->stack, slot->service) && slot_data_is_used(slot))
             for (size_t i = 0; i < slot->current.targets_n; i++)
                 consider(spec, slot->current.targets[i], &best);
@@ -115,7 +115,7 @@ static bool has_task_on(const struct listing *l, const struct service *service, 
 static void find_writers(const struct listing *l, const struct volume *volume,
                          struct offsite_item *item, bool *on_node)
 {
-    for (const struct service *s = l->services; s < l->services + l->services_n; s++)
+    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++)
         for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++) {
             const struct mount_spec *mount = &s->spec.mounts[i];
             if (!is_writable_volume(mount) || !str_equal(mount->source, volume->name))
@@ -188,7 +188,7 @@ static void add_slot_volume(struct listing *l, const struct slot_data *slot, con
         item.lost_node = str_copy(copy->node);
     else if (slot->lost_ms != 0 && slot_copy_has(&slot->previous, target))
         item.lost_node = str_copy(slot->previous.node);
-    for (const struct service *s = l->services; s < l->services + l->services_n; s++)
+    for (const struct service *s = l->services; s && s < l->services + l->services_n; s++)
         if (!s->removed && !slot->unused && is_service(s, slot->stack, slot->service))
             add_volume_writer(l, &item, s, target, false);
     LIST_ADD(l->items) = item;
@@ -269,12 +269,12 @@ void offsite_items_list(struct store *store, struct offsite_item **ret, size_t *
     int64_t coordinator = offsite_coordinator(store);
     LIST_ADD(l.items) = (struct offsite_item){.kind = OFFSITE_STATE, .node_id = coordinator};
     add_volumes(&l);
-    for (const struct service *s = l.services; s < l.services + l.services_n; s++)
+    for (const struct service *s = l.services; s && s < l.services + l.services_n; s++)
         for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
             if (written_file_may_have_home(&s->spec, &s->spec.mounts[i]))
                 add_file(&l, s, &s->spec.mounts[i]);
     add_images(&l);
-    for (struct offsite_item *item = l.items; item < l.items + l.items_n; item++) {
+    for (struct offsite_item *item = l.items; item && item < l.items + l.items_n; item++) {
         char **texts[] = {&item->item,      &item->storage,      &item->stack,   &item->schedule,
                           &item->lost_node, &item->dump_service, &item->database};
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)

@@ -72,7 +72,7 @@ static void read_images(struct store *store, struct restore_waits *waits)
     struct offsite_image *images;
     size_t n;
     offsite_images_list(store, NULL, &images, &n);
-    for (struct wait *w = waits->list; w < waits->list + waits->list_n; w++)
+    for (struct wait *w = waits->list; w && w < waits->list + waits->list_n; w++)
         for (size_t i = 0; i < n && w->row.kind == OFFSITE_IMAGE; i++)
             if (str_equal(images[i].item, w->row.destination)) {
                 w->services = (struct names){steal(&images[i].services), images[i].services_n};
@@ -168,7 +168,7 @@ const struct offsite_restore *restore_waits_find(const struct restore_waits *wai
     cleanup_free char *title =
         str_printf("%s.%s", str_or_empty(task->stack), str_or_empty(task->service));
     const bool is_exempt = names_have(&waits->exempt, title);
-    for (const struct wait *w = waits->list; w < waits->list + waits->list_n; w++) {
+    for (const struct wait *w = waits->list; w && w < waits->list + waits->list_n; w++) {
         if ((id != 0 && w->row.id != id) || (is_exempt && w->row.phase == RESTORE_LOADING))
             continue;
         if (mounts(w, task, spec) || (stage == RESTORE_BEFORE_FETCH && needs_image(w, title, task)))

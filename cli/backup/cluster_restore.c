@@ -240,8 +240,8 @@ static bool is_up(const struct service_info *s)
 static int64_t count_down(const struct watch *w, bool only_starting)
 {
     int64_t n = 0;
-    for (const struct service_info *s = w->list.services; s < w->list.services + w->list.services_n;
-         s++)
+    for (const struct service_info *s = w->list.services;
+         s && s < w->list.services + w->list.services_n; s++)
         n += !is_up(s) &&
              (!only_starting || (!str_equal(s->state, "waiting") && !str_starts(s->state, "fail")));
     return n;

@@ -90,7 +90,8 @@ static int check_all(struct claim *claim, const struct restic_snapshot *snapshot
     const struct offsite_job *row = &claim->jobs->row;
     int64_t parts = row->read_all ? 1 : PARTS, part = row->successes % parts + 1;
     cleanup_buf struct buf note = BUF_INIT;
-    for (const struct offsite_job *job = drill->jobs; job < drill->jobs + drill->jobs_n; job++)
+    for (const struct offsite_job *job = drill->jobs; job && job < drill->jobs + drill->jobs_n;
+         job++)
         if (!find(snapshots, n, job->good.snapshot))
             return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, job->item,
                                   "the last backup of %.100s is no longer in the repository",

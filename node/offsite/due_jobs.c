@@ -140,7 +140,7 @@ static bool has_new_writer(const struct survey *s, const struct offsite_item *it
     size_t n;
     bool found = false;
     store_list(s->q->store, TABLE_TASK, BY_NODE_ID, s->q->node_id, &tasks, &n);
-    for (const struct task *t = tasks; t < tasks + n && !found; t++) {
+    for (const struct task *t = tasks; t && t < tasks + n && !found; t++) {
         cleanup_free char *service = str_printf("%s.%s", t->stack, t->service);
         found = t->desired == DESIRED_RUN && !task_is_healthy(t) && !task_is_terminal(t->state) &&
                 t->attempts == 0 && !t->ready && is_writer(item, service) &&
@@ -218,7 +218,7 @@ static bool is_saved_since(const struct survey *s, int64_t index)
 
 static bool is_all_saved_since(const struct survey *s, int64_t index)
 {
-    for (const struct offsite_item *item = s->items; item < s->items + s->items_n; item++)
+    for (const struct offsite_item *item = s->items; item && item < s->items + s->items_n; item++)
         if (item->kind != OFFSITE_IMAGE && item->node_id != 0 &&
             !str_equal(item->schedule, OFFSITE_OFF) && job_of(s, item)->good.index <= index)
             return false;
@@ -259,9 +259,10 @@ static int64_t drill_node(const struct survey *s, const struct offsite_job *job)
     cleanup_free int64_t *ids = NULL;
     size_t ids_n = 0;
     store_list(s->q->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    for (const struct node *node = nodes; node < nodes + n; node++) {
+    for (const struct node *node = nodes; node && node < nodes + n; node++) {
         bool is_away = false;
-        for (const struct offsite_item *item = s->items; item < s->items + s->items_n; item++)
+        for (const struct offsite_item *item = s->items; item && item < s->items + s->items_n;
+             item++)
             is_away = is_away || (item->kind == OFFSITE_VOLUME && item->node_id != node->id &&
                                   *str_or_empty(job_of(s, item)->good.snapshot));
         if (is_away && node->status == NODE_UP && !node->witness)
@@ -300,7 +301,7 @@ static void add_job(void *arg, const void *row)
 /* Something that was removed after the request still needs an answer. */
 static void add_requested_items(struct survey *s)
 {
-    for (const struct offsite_job *job = s->jobs; job < s->jobs + s->jobs_n; job++) {
+    for (const struct offsite_job *job = s->jobs; job && job < s->jobs + s->jobs_n; job++) {
         bool known = !offsite_job_is_requested(job) || job->kind >= OFFSITE_IMAGE;
         for (size_t i = 0; i < s->items_n && !known; i++)
             known = job_of(s, &s->items[i]) == job;

@@ -59,7 +59,7 @@ static int list_snapshots(struct claim *claim, struct err *err)
     const struct prune_view view = view_of(claim);
     record_free_list(&offsite_job_key_type, steal(&end->obsolete), end->obsolete_n);
     end->obsolete_n = 0;
-    for (const struct offsite_job *job = p->jobs; job < p->jobs + p->jobs_n; job++)
+    for (const struct offsite_job *job = p->jobs; job && job < p->jobs + p->jobs_n; job++)
         if (str_equal(job->target, claim->target.name) && prune_is_obsolete(&view, job))
             LIST_ADD(end->obsolete) =
                 (struct offsite_job_key){.kind = job->kind, .item = str_copy(job->item)};
@@ -95,7 +95,8 @@ static int repair(struct claim *claim, bool may_forget, struct err *err)
     if (list_snapshots(claim, err) < 0)
         return err->code;
     const struct prune_view view = view_of(claim);
-    for (const struct restic_snapshot *s = p->snapshots; s < p->snapshots + p->snapshots_n; s++)
+    for (const struct restic_snapshot *s = p->snapshots; s && s < p->snapshots + p->snapshots_n;
+         s++)
         if (may_forget && prune_is_lost(&view, s->id) && prune_is_replaced(&view, s))
             ARRAY_ADD(replaced, n) = s->id;
     if (n > 0 && restic_forget(&claim->repository->restic, replaced, n, err) < 0)

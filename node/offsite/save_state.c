@@ -31,7 +31,7 @@ static bool is_saved(const struct claim *claim, const char *path,
                      const struct restic_snapshot *snapshots, size_t n)
 {
     const char *own = claim->repository->cluster;
-    for (const struct restic_snapshot *s = snapshots; s < snapshots + n; s++)
+    for (const struct restic_snapshot *s = snapshots; s && s < snapshots + n; s++)
         if (str_equal(s->path, path) && str_equal(s->cluster, own) &&
             offsite_snapshot_counts(&claim->target, own, s->id, s->cluster, s->time_ms))
             return true;

@@ -88,7 +88,7 @@ static void advise(const struct backups *b, struct health_finding *f)
     if (store_find(b->store, TABLE_SERVICE, f->about, &s) < 0)
         return;
     buf_puts(&advice, str_or_empty(f->advice));
-    for (const struct offsite_item *item = b->items; item < b->items + b->items_n; item++) {
+    for (const struct offsite_item *item = b->items; item && item < b->items + b->items_n; item++) {
         const struct offsite_restore row = {.kind = item->kind, .destination = item->item};
         if (!offsite_restore_is_mounted(&row, s.stack, s.name, 0, &s.spec) ||
             !can_restore(b->store, item, f))

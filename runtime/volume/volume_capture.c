@@ -142,7 +142,7 @@ static bool can_write(const struct runtime *rt, const struct container_spec *spe
 static int copy_rest(void *arg, struct err *err)
 {
     const struct copies *copies = arg;
-    for (const struct copy *c = copies->list; c < copies->list + copies->n; c++)
+    for (const struct copy *c = copies->list; c && c < copies->list + copies->n; c++)
         if (tree_copy_rest(c->from, c->to, &c->ahead, &c->guard, err) < 0)
             return err_wrap(err, "snapshot of volume %.100s", c->capture->volume);
     return 0;

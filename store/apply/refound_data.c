@@ -153,7 +153,7 @@ static void plan_volumes(struct plan *p)
 /* The service that still has the slot of volume @name, or NULL. */
 static struct service *slot_owner(const struct plan *p, const char *name)
 {
-    for (struct service *s = p->services; s < p->services + p->services_n; s++) {
+    for (struct service *s = p->services; s && s < p->services + p->services_n; s++) {
         int64_t slot = s->removed ? -1 : slot_volume_slot(name, s->stack, s->name);
         if (mode_is_global(s->spec.mode) ? slot == 0 : slot > 0 && slot <= s->spec.replicas)
             return s;
@@ -232,7 +232,7 @@ static void plan_slots(struct plan *p)
     for (size_t i = 0; i < offsite->backups_n; i++)
         if (str_starts(offsite->backups[i].path, VOLUMES))
             plan_backup(p, &offsite->backups[i], offsite->backups[i].path + strlen(VOLUMES));
-    for (const struct offsite_item *item = p->items; item < p->items + p->items_n; item++)
+    for (const struct offsite_item *item = p->items; item && item < p->items + p->items_n; item++)
         if (item->kind == OFFSITE_VOLUME && !strchr(item->item, '@') &&
             slot_volume_is_name(item->item) &&
             (is_excluded(item) || !refounding_backup(p->r, OFFSITE_VOLUME, item->item)))
@@ -291,7 +291,7 @@ static void plan_paths(struct plan *p)
 {
     struct host_path *rows;
     size_t n;
-    for (const struct service *s = p->services; s < p->services + p->services_n; s++)
+    for (const struct service *s = p->services; s && s < p->services + p->services_n; s++)
         for (size_t i = 0; i < s->spec.mounts_n && !s->removed; i++)
             if (written_file_may_have_home(&s->spec, &s->spec.mounts[i]))
                 plan_file(p, s->stack, &s->spec.mounts[i]);
@@ -300,7 +300,7 @@ static void plan_paths(struct plan *p)
     for (size_t i = 0; i < n; i++)
         plan_homes(p, &rows[i]);
     record_free_list(&host_path_type, rows, n);
-    for (const struct service *s = p->services; s < p->services + p->services_n; s++)
+    for (const struct service *s = p->services; s && s < p->services + p->services_n; s++)
         if (!s->removed)
             note_paths(p, &s->spec);
 }
