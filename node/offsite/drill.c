@@ -90,12 +90,13 @@ static int check_all(struct claim *claim, const struct restic_snapshot *snapshot
     const struct offsite_job *row = &claim->jobs->row;
     int64_t parts = row->read_all ? 1 : PARTS, part = row->successes % parts + 1;
     cleanup_buf struct buf note = BUF_INIT;
-    for (const struct offsite_job *job = drill->jobs; job && job < drill->jobs + drill->jobs_n;
-         job++)
+    for (size_t i = 0; i < drill->jobs_n; i++) {
+        const struct offsite_job *job = &drill->jobs[i];
         if (!find(snapshots, n, job->good.snapshot))
             return err_set_reason(err, ERR_CORRUPT, REASON_BACKUP_DAMAGED, job->item,
                                   "the last backup of %.100s is no longer in the repository",
                                   job->kind == OFFSITE_STATE ? "the state" : job->item);
+    }
     claim->jobs->step = "reading data";
     if (restic_check(&claim->repository->restic, part, parts, err) < 0)
         return err->code;
