@@ -93,7 +93,7 @@ static int64_t node_of(struct store *store, const struct offsite_restore *row)
 static void add_row(void *arg, const void *row)
 {
     struct restore_waits *waits = arg;
-    if (!offsite_restore_closes(row))
+    if (!offsite_restore_data_is_incomplete(row))
         return;
     struct wait *wait = &LIST_ADD(waits->list);
     *wait = (struct wait){0};

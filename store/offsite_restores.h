@@ -20,7 +20,7 @@ static inline bool offsite_restore_is_active(const struct offsite_restore *row)
 }
 
 /* True while its destination may be empty or half restored, so that it must not be backed up. */
-static inline bool offsite_restore_closes(const struct offsite_restore *row)
+static inline bool offsite_restore_data_is_incomplete(const struct offsite_restore *row)
 {
     return offsite_restore_is_active(row) && (row->fresh || row->phase > RESTORE_FETCHING);
 }
@@ -54,9 +54,11 @@ void offsite_restore_place(struct store *store, const struct offsite_restore *ro
 /* Get the row of the slot that has the volume @item (offsite_items.h). ERR_NOTFOUND. */
 int offsite_restore_find_slot(struct store *store, const char *item, struct slot_data *ret);
 
-/* Each node has its own volumes of a global service, whose items are "VOLUME@NODE". These return
- * the volume's name as a new string, and the node's name or NULL. */
+/* Each node has its own volumes of a global service, whose items are "VOLUME@NODE". This returns
+ * the volume's name, as a new string. */
 char *offsite_item_volume(const char *item);
+
+/* The node in such a destination of @row; borrowed. NULL for any other destination. */
 const char *offsite_restore_node_name(const struct offsite_restore *row);
 
 /* True when @item is a slot volume. */

@@ -112,7 +112,7 @@ int due_jobs_check(const struct due_query *q, const struct offsite_item *item, s
         return err_set_reason(err, ERR_BUSY, REASON_RESTORING, NULL,
                               "the cluster is still being restored");
     if (store_find(q->store, TABLE_OFFSITE_RESTORE, name, &restore) == 0 &&
-        offsite_restore_closes(&restore))
+        offsite_restore_data_is_incomplete(&restore))
         return err_set_reason(err, ERR_BUSY, REASON_RESTORING, item->item, "it is being restored");
     if (item->kind != OFFSITE_VOLUME || item->node_id == 0 ||
         store_find(q->store, TABLE_VOLUME, str_or_empty(item->storage), &volume) < 0 ||

@@ -46,6 +46,7 @@ const struct restic_snapshot *backup_search_choose(const struct backup_search *s
 /* Describe the snapshot that was found. */
 void backup_search_describe(const struct backup_search *search, struct chosen_backup *ret);
 
+/* Free what @search owns, including its result. */
 void backup_search_release(struct backup_search *search);
 
 #endif

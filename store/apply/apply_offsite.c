@@ -85,7 +85,7 @@ static int delete_jobs(struct apply *apply, const char *target, struct err *err)
 {
     struct offsite_job *rows;
     size_t n;
-    if (offsite_restore_reads(apply, target, false))
+    if (offsite_restore_reads(apply, target))
         return err_set(err, ERR_BUSY, "a restore is reading from target %s: wait, or cancel it",
                        target);
     store_list(apply->store, TABLE_OFFSITE_JOB, BY_NONE, 0, &rows, &n);

@@ -21,8 +21,8 @@ int backup_spec_validate(const struct spec *spec, const char *object, struct err
 int offsite_targets_reseal(struct apply *apply, const struct change_key_set *change,
                            struct err *err);
 
-/* True while a restore needs @target. With @now, only if a node has begun to read from it. */
-bool offsite_restore_reads(struct apply *apply, const char *target, bool now);
+/* True while a restore needs @target. */
+bool offsite_restore_reads(struct apply *apply, const char *target);
 
 /* Write @row, with an event if it has ended. */
 void offsite_restore_save(struct apply *apply, struct offsite_restore *row);

@@ -181,7 +181,7 @@ static int check_exclusion(struct apply *apply, const char *target, bool is_prun
             rv = err_set(err, ERR_BUSY, "job %s is running", jobs[i].name);
     }
     record_free_list(&offsite_job_type, jobs, n);
-    if (rv == 0 && is_prune && offsite_restore_reads(apply, target, false))
+    if (rv == 0 && is_prune && offsite_restore_reads(apply, target))
         return err_set(err, ERR_BUSY, "a restore needs target %s", target);
     return rv;
 }

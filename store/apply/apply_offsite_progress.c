@@ -63,7 +63,7 @@ static int claim(struct apply *apply, struct offsite_restore *row, const struct 
         settle_slot(apply, row->destination, node, place.generation);
     else if (row->kind == OFFSITE_VOLUME)
         settle_volume(apply, row->destination, node);
-    row->fresh = offsite_restore_closes(row);
+    row->fresh = offsite_restore_data_is_incomplete(row);
     row->phase = RESTORE_FETCHING;
     row->node_id = node->id;
     row->percent = 0;
@@ -86,7 +86,7 @@ static bool may_follow(const struct offsite_restore *row, const struct offsite_r
     case RESTORE_DONE:
         return row->phase > RESTORE_FETCHING || row->kind != OFFSITE_VOLUME;
     case RESTORE_FAILED:
-        return row->undoing || !offsite_restore_closes(row);
+        return row->undoing || !offsite_restore_data_is_incomplete(row);
     case RESTORE_HELD:
         break;
     }

@@ -15,15 +15,14 @@ enum {
     KEEP_ENDED_MS = 7 * 24 * 3600 * 1000,
 };
 
-bool offsite_restore_reads(struct apply *apply, const char *target, bool now)
+bool offsite_restore_reads(struct apply *apply, const char *target)
 {
     struct offsite_restore *rows;
     size_t n;
     bool reads = false;
     store_list(apply->store, TABLE_OFFSITE_RESTORE, BY_NONE, 0, &rows, &n);
     for (size_t i = 0; i < n; i++)
-        reads |= str_equal(rows[i].target, target) && rows[i].phase <= RESTORE_FETCHING &&
-                 (!now || rows[i].node_id != 0);
+        reads |= str_equal(rows[i].target, target) && rows[i].phase <= RESTORE_FETCHING;
     record_free_list(&offsite_restore_type, rows, n);
     return reads;
 }
@@ -244,7 +243,7 @@ static int replace_old(struct apply *apply, struct offsite_restore *row, struct 
         return err_set_reason(err, ERR_EXISTS, REASON_RESTORING, old.destination,
                               "%.130s is already being restored (see 'wherry backup restores')",
                               old.destination);
-    row->fresh |= offsite_restore_closes(&old);
+    row->fresh |= offsite_restore_data_is_incomplete(&old);
     apply_delete(apply, TABLE_OFFSITE_RESTORE, old.id);
     return 0;
 }
@@ -433,7 +432,7 @@ void offsite_restores_on_node_removed(struct apply *apply, const struct node *no
         struct offsite_restore *row = &rows[i];
         if (row->node_id != node->id || !offsite_restore_is_active(row))
             continue;
-        if (offsite_restore_closes(row) && !row->undoing && !*str_or_empty(row->entry))
+        if (offsite_restore_data_is_incomplete(row) && !row->undoing && !*str_or_empty(row->entry))
             start_elsewhere(apply, row);
         else
             fail(apply, row, "its node was removed");
