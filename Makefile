@@ -25,6 +25,8 @@ TEST_PACKAGES += $(if $(wildcard /usr/bin/dockerd),,docker.io docker-compose $$(
 TEST_PACKAGES += $$(apt-cache pkgnames virtiofsd | grep -x virtiofsd)
 # Tests build releases 0.8.0 and 0.9.0.
 TEST_PACKAGES += libmicrohttpd-dev libhttp-parser-dev
+# The encrypted network, and links with delay and loss.
+TEST_PACKAGES += wireguard-go wireguard-tools vde-wirefilter tcpdump iperf3
 
 SAN ?=
 comma := ,

@@ -226,6 +226,9 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
     case BUS_DRAIN:
         task_drain_on_message(d, from, data, len);
         break;
+    case BUS_MESH:
+    case BUS_ENDPOINTS:
+        break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);
         break;

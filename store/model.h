@@ -49,6 +49,15 @@ enum {
     BACKUP_KEEP_MAX = 1000,
 };
 
+/* Which pairs of nodes encrypt their traffic. A pair that has no direct IPv4 path always does. */
+enum encryption {
+    ENCRYPTION_UNSET, /* the cluster is older than the setting: as off, with a note in status */
+    ENCRYPTION_AUTO,  /* those whose kernels have WireGuard, from their first handshake on */
+    ENCRYPTION_ON,    /* all */
+    ENCRYPTION_WAN,   /* all that do not share a link */
+    ENCRYPTION_OFF,
+} WORDS(encryption);
+
 /* The cluster itself: one row, id 1. */
 struct cluster {
     int64_t id;
@@ -68,6 +77,7 @@ struct cluster {
     size_t isolate_n;
     bool docker_viewer FIELD(.since = 10); /* a mounted docker.sock is read-only by default */
     int64_t copies FIELD(.since = 10);     /* of new volumes; 0: one */
+    enum encryption encryption FIELD(.since = 10);
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

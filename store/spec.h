@@ -384,6 +384,7 @@ struct spec {
     char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
     size_t exposed_n;
     struct backup_spec backup FIELD(.since = 10);
+    bool prefer_site FIELD(.since = 10); /* connections go to tasks at the client's site if any */
 } RECORD(spec);
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */

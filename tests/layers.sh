@@ -51,8 +51,9 @@ node/leader          | what only the leader does                                
 node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
 node/volume          | this node's copies of replicated volumes                  | node/task node/member node/common
 node/dns             | the name server for services                              | node/task node/common
-node/task            | this node's tasks, their containers and their network     | node/images node/trust node/member node/call node/peers node/common
+node/task            | this node's tasks, their containers and their network     | node/mesh node/images node/trust node/member node/call node/peers node/common
 node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common
+node/mesh            | the WireGuard tunnels to other nodes, direct or relayed   | node/member node/call node/peers node/common
 node/images          | images: garbage collection, and transfers between nodes   | node/call node/peers node/common
 node/trust           | certificates, keys, registry passwords and secret contents | node/member node/peers node/common
 node/member          | membership, liveness, voters, and proposing changes       | node/disk node/peers node/auth node/common

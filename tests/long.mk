@@ -16,6 +16,7 @@ LONG_images = $(call scripts,fault/image_power fault/registry e2e/builds/build_l
 LONG_ingress = $(call scripts,fault/certificates fault/sites e2e/ingress/ingress_load \
   e2e/ingress/requests)
 LONG_backups = $(wildcard tests/e2e/backups/*.sh)
+LONG_network = $(wildcard tests/e2e/mesh/*.sh tests/vm/wireguard*.sh)
 LONG_docker = $(call scripts,e2e/docker/differential_commands e2e/docker/differential_compose)
 LONG_ui = $(call scripts,e2e/web/ui)
 LONG_vm = $(wildcard tests/e2e/vm/vm_*.sh)
@@ -28,7 +29,7 @@ LONG_release = $(call scripts,e2e/machines/download)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster storage backups apps churn services runtime docker images ingress ui vm replicas power-cuts boot machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress ui vm replicas power-cuts boot machines release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.

@@ -50,9 +50,11 @@ enum bus_kind {
     BUS_REPLY = 4,
     BUS_BOOK = 5,
     BUS_CLOCK = 6,
-    BUS_FLOATING = 7, /* since level 9 */
-    BUS_DRAIN = 8,    /* since level 10 */
-    BUS_KIND_LAST = BUS_DRAIN,
+    BUS_FLOATING = 7,   /* since level 9 */
+    BUS_DRAIN = 8,      /* since level 10 */
+    BUS_MESH = 9,       /* since level 10 */
+    BUS_ENDPOINTS = 10, /* since level 10 */
+    BUS_KIND_LAST = BUS_ENDPOINTS,
 };
 
 struct bus_peer {

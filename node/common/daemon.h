@@ -96,7 +96,9 @@ struct daemon {
     struct verbs_parts *verbs;
     struct ingress *ingress; /* NULL of a witness */
     struct floating_ip *floating;
-    struct dns *dns; /* NULL of a witness */
+    struct mesh *mesh;           /* the WireGuard tunnels to other nodes */
+    struct discovery *discovery; /* multicast DNS; NULL while it is not in use */
+    struct dns *dns;             /* NULL of a witness */
     struct leader *leader;
     struct notify *notify;     /* NULL of a witness */
     struct updater *updater;   /* NULL of a witness */

@@ -76,6 +76,16 @@ struct in_addr netname_peer_hop(uint32_t id)
     return (struct in_addr){htonl(hop == GATEWAY ? HOP_BASE : hop)};
 }
 
+struct in_addr netname_mesh_address(uint32_t id)
+{
+    return (struct in_addr){htonl(0xf0570000 | (id & 0xffff))};
+}
+
+struct in_addr netname_relay_address(uint32_t id)
+{
+    return (struct in_addr){htonl(0xf0580000 | (id & 0xffff))};
+}
+
 struct in6_addr netname_peer_hop6(uint32_t id)
 {
     check(id <= NODE_ID_MAX);

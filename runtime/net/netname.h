@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #define NETNAME_TUNNEL      "wherry0" /* the VXLAN device */
+#define NETNAME_MESH        "wherry1" /* the WireGuard device */
 #define NETNAME_PORT_PREFIX "wv"      /* host ends of veths: this and 8 hexadecimal digits */
 #define NETNAME_INNER       "eth0"    /* the container's end */
 
@@ -46,6 +47,13 @@ struct in_addr netname_peer_hop(uint32_t id);
 /* The same for IPv6, "fd57:6865:7272:7900::ID": its loopback device has this address, which is what
  * containers see of the machine. */
 struct in6_addr netname_peer_hop6(uint32_t id);
+
+/* A node's address on the WireGuard device, 240.87.0.0 + @id. VXLAN packets of an encrypted pair go
+ * there. The range is reserved, so no LAN, VPN or proxy uses it, and it never leaves a tunnel. */
+struct in_addr netname_mesh_address(uint32_t id);
+
+/* Its second one, 240.88.0.0 + @id: where WireGuard packets go that another node relays. */
+struct in_addr netname_relay_address(uint32_t id);
 
 /* The MAC of every host end. */
 extern const uint8_t netname_gateway_mac[NETNAME_MAC];

@@ -263,6 +263,8 @@ static void open_parcel(struct member *m, const struct parcel *p)
         break;
     case BUS_FLOATING: /* these need a machine */
     case BUS_DRAIN:
+    case BUS_MESH:
+    case BUS_ENDPOINTS:
         break;
     case BUS_CLOCK:
         clocks_on_message(m->d->member->clocks, p->from, p->data, p->len);
