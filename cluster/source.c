@@ -1,33 +1,56 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/source.h"
 
-#include "base/mem.h"
-
-#include <netinet/in.h>
-#include <string.h>
+#include "base/base.h"
+#include "base/hostport.h"
+#include "cluster/address.h"
 
 enum {
     MILLI = 1000,
+    IPV6_SUBNET_BITS = 64,
 };
 
-unsigned sources_name(const uv_tcp_t *tcp, char *out)
+typedef int (*get_name_cb)(const uv_tcp_t *tcp, struct sockaddr *name, int *len);
+
+static bool get_end(const uv_tcp_t *tcp, get_name_cb get, struct in6_addr *ret_ip, int *ret_port)
 {
-    struct sockaddr_storage sa;
-    int len = sizeof(sa);
-    str_fill(out, SOURCE_TEXT, "?");
-    if (uv_tcp_getpeername(tcp, (struct sockaddr *)&sa, &len) != 0)
-        return 0;
-    if (sa.ss_family == AF_INET) {
-        const struct sockaddr_in *v4 = (const struct sockaddr_in *)&sa;
-        uv_ip4_name(v4, out, SOURCE_TEXT);
-        return ntohs(v4->sin_port);
-    }
-    if (sa.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)&sa;
-        uv_ip6_name(v6, out, SOURCE_TEXT);
-        return ntohs(v6->sin6_port);
-    }
-    return 0;
+    union socket_address at;
+    int len = sizeof(at);
+    if (get(tcp, &at.any, &len) != 0)
+        return false;
+    *ret_ip = at.any.sa_family == AF_INET ? netip_from4(at.v4.sin_addr) : at.v6.sin6_addr;
+    *ret_port = ntohs(at.v4.sin_port); /* at the same place in both families */
+    return true;
+}
+
+void sources_name_of(const struct in6_addr *from, const struct in6_addr *local, char *out)
+{
+    char text[INET6_ADDRSTRLEN];
+    const struct network_prefix subnet = netprefix_around(from, IPV6_SUBNET_BITS);
+    if (netip_is4(from) || netprefix_contains(&subnet, local))
+        netip_text(from, out);
+    else
+        snprintf(out, SOURCE_TEXT, "%.40s/%d", netip_text(&subnet.address, text), IPV6_SUBNET_BITS);
+}
+
+void sources_name(const uv_tcp_t *tcp, char *out)
+{
+    struct in6_addr from, local;
+    int port;
+    if (get_end(tcp, uv_tcp_getpeername, &from, &port) &&
+        get_end(tcp, uv_tcp_getsockname, &local, &port))
+        sources_name_of(&from, &local, out);
+    else
+        str_fill(out, SOURCE_TEXT, "?");
+}
+
+void sources_remote(const uv_tcp_t *tcp, char *out, size_t size)
+{
+    struct in6_addr from;
+    int port;
+    cleanup_free char *text =
+        get_end(tcp, uv_tcp_getpeername, &from, &port) ? hostport_format(&from, port) : NULL;
+    str_fill(out, size, text ? text : "?:0");
 }
 
 /* The entry of @name: the one there is, a free one, or that of the source unheard of for longest.

@@ -4,7 +4,7 @@
  *
  * Handshakes cost us time, so each source has a bucket of them: SOURCE_BURST at once,
  * SOURCE_PER_SECOND in the long run. Those that were used last are remembered, SOURCES_MAX of them:
- * the memory is fixed whatever comes in. Pure but for sources_name(); one thread.
+ * the memory is fixed whatever comes in. One thread.
  */
 #ifndef WHERRY_CLUSTER_SOURCE_H
 #define WHERRY_CLUSTER_SOURCE_H
@@ -33,9 +33,16 @@ struct sources {
     size_t n;
 };
 
-/* Where @tcp comes from: its address without the port, "?" when that is not known. Written to @out
- * of SOURCE_TEXT bytes. Returns the port, or 0. */
-unsigned sources_name(const uv_tcp_t *tcp, char *out);
+/* The source that a connection from @from to @local counts for, written to @out of SOURCE_TEXT
+ * bytes. That is the address, but for IPv6 its /64, because one machine can use all addresses of
+ * that. In our own /64, where the other nodes of a LAN are, each address is a source. */
+void sources_name_of(const struct in6_addr *from, const struct in6_addr *local, char *out);
+
+/* The same for @tcp; "?" when it is not known. */
+void sources_name(const uv_tcp_t *tcp, char *out);
+
+/* The address and port that @tcp comes from, for the log. */
+void sources_remote(const uv_tcp_t *tcp, char *out, size_t size);
 
 /* Take a handshake out of the bucket of @name. False: it is empty. */
 bool sources_admit(struct sources *sources, const char *name, int64_t now_ms);

@@ -22,8 +22,8 @@ struct node_options {
     const char *name;          /* NULL: the host name */
     const char *data_dir;      /* NULL: /var/lib/wherry */
     const char *run_dir;       /* NULL: /run/wherry */
-    const char *address;       /* "IP" or "IP:PORT" of the bus; NULL: the default route's, 7400 */
-    const char *advertise;     /* "IP" or "IP:PORT" that others reach it by; NULL: that address */
+    const char *address;       /* of the bus (hostport_parse_choices); NULL: found, port 7400 */
+    const char *advertise;     /* that others reach it by, in the same form; NULL: that address */
     const char *const *labels; /* "K=V" */
     size_t labels_n;
     const char *const *resources; /* "NAME=COUNT" */
@@ -36,6 +36,7 @@ struct node_options {
                                       below it; NULL: "/wherry" */
     const char *http;              /* "ADDRESS:PORT", "unix:PATH" or "off"; NULL: 127.0.0.1:7480 */
     bool log_json;                 /* the log has a JSON object a line */
+    bool no_discovery;             /* neither ask nor answer by multicast DNS */
     bool witness;                  /* vote, and do nothing else */
     const char *const *plain_http; /* registries to speak plain HTTP with, "host:port" */
     size_t plain_http_n;

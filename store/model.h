@@ -353,6 +353,7 @@ struct node {
     char *lan FIELD(.since = 10); /* the subnet of its address, "10.0.0.0/24"; "": unknown */
     bool planned_stop FIELD(.since = 10); /* it is down, and its daemon said that it would stop */
     struct device_inventory inventory FIELD(.since = 10);
+    char *address6 FIELD(.since = 10); /* "[fd00::1]:7400", if @address is IPv4 and it has both */
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */

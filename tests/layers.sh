@@ -66,8 +66,8 @@ scheduler            | what should run next, and where                          
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |
-cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/source
-cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/source
+cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/listener cluster/source
+cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/listener cluster/source
 cluster/pki          | certificates, tokens and keys                             |
 cluster              | backup files and node addresses                           | cluster store base
 runtime              | containers, images, volumes and networks of one node      | runtime base

@@ -62,10 +62,11 @@ struct init_reply {
     char *cluster;    /* its uuid */
     char *address;    /* where others join */
     char *join_token; /* good for a day */
+    char *address6;   /* the same for IPv6, if the node has both families */
 } RECORD(init_reply);
 
 struct join_request {
-    char *address;
+    char *address; /* of any node; "": find one on the link */
     char *token;
     bool replace; /* in the place of a member of this machine's name that is down */
 } RECORD(join_request);
@@ -190,6 +191,7 @@ struct token_reply {
     enum token_role role;
     char **stacks;
     size_t stacks_n;
+    char *address6; /* the same for IPv6, if the node has both families */
 } RECORD(token_reply);
 
 /* All of a token but its secret, which only its holder knows. */
@@ -247,6 +249,7 @@ struct node_info {
     size_t devices_n;
     char **cdi_errors;
     size_t cdi_errors_n;
+    char *address6; /* its IPv6 address, if it has both families */
 } RECORD(node_info);
 
 struct node_list_reply {

@@ -145,34 +145,22 @@ static void on_own_closed(uv_handle_t *handle)
 static void open_handles(struct bus *bus)
 {
     uv_loop_t *loop = bus->config.loop;
-    check(uv_tcp_init(loop, &bus->listener) == 0);
+    bus->listeners = (struct listeners){
+        .loop = loop, .on_connection = bus_on_accept, .owner = bus, .backlog = BACKLOG};
     check(uv_timer_init(loop, &bus->timer) == 0);
     check(uv_idle_init(loop, &bus->idle) == 0);
-    bus->listener.data = bus;
     bus->timer.data = bus;
     bus->idle.data = bus;
-    bus->handles = 3;
+    bus->handles = 2;
 }
 
 static int listen_on(struct bus *bus, struct err *err)
 {
-    const char *text = bus->config.listen;
-    struct address address;
-    union socket_address sa;
-    int rv = address_split(text, NULL, &address, err);
-    if (rv == 0)
-        rv = address_numeric(&address, &sa, err);
-    if (rv < 0)
-        return rv;
-    rv = uv_tcp_bind(&bus->listener, &sa.any, 0);
-    if (rv == 0)
-        rv = uv_listen((uv_stream_t *)&bus->listener, BACKLOG, bus_on_accept);
-    if (rv == UV_EADDRINUSE)
+    int rv = listeners_add(&bus->listeners, bus->config.listen, false, err);
+    if (rv == ERR_BUSY)
         return err_set(err, ERR_BUSY, "address %s is already in use; choose another with --address",
-                       text);
-    if (rv < 0)
-        return err_set(err, ERR_UNAVAILABLE, "cannot listen on %s: %s", text, uv_strerror(rv));
-    return 0;
+                       bus->config.listen);
+    return rv;
 }
 
 int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err *err)
@@ -199,11 +187,18 @@ int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err 
 
 int bus_port(const struct bus *bus)
 {
-    union socket_address sa;
-    int len = sizeof(sa);
-    check(uv_tcp_getsockname(&bus->listener, &sa.any, &len) == 0);
-    /* The port is at the same place in both families. */
-    return ntohs(sa.v4.sin_port);
+    return listeners_port(&bus->listeners);
+}
+
+int bus_listen(struct bus *bus, const char *address, struct err *err)
+{
+    return listeners_add(&bus->listeners, address, true, err);
+}
+
+void bus_unlisten(struct bus *bus, const char *address)
+{
+    check(address);
+    listeners_remove(&bus->listeners, address);
 }
 
 void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
@@ -225,7 +220,7 @@ void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
         bus->removed = p;
     }
     peer_free_removed(bus, false);
-    uv_close((uv_handle_t *)&bus->listener, on_own_closed);
+    listeners_remove(&bus->listeners, NULL);
     uv_close((uv_handle_t *)&bus->timer, on_own_closed);
     uv_close((uv_handle_t *)&bus->idle, on_own_closed);
 }

@@ -93,6 +93,13 @@ int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err 
 /* The port it listens on; of use when port 0 was asked for. */
 int bus_port(const struct bus *bus);
 
+/* Listen on @address ("IP:PORT") too, unless that is done already. No interface need have the
+ * address yet. ERR_BUSY: something else listens there. */
+int bus_listen(struct bus *bus, const char *address, struct err *err);
+
+/* Stop listening on @address. Connections stay open. */
+void bus_unlisten(struct bus *bus, const char *address);
+
 /* Close everything; @on_stopped comes when nothing is left on the loop, then @bus is freed. */
 void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg);
 

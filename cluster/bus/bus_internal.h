@@ -32,6 +32,7 @@
 #include "cluster/bus/incarnation.h"
 
 #include "base/buf.h"
+#include "cluster/listener.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"
 
@@ -205,7 +206,7 @@ struct bus {
     struct bus_config config;
     int64_t self_id;
     uint64_t incarnation;
-    uv_tcp_t listener;
+    struct listeners listeners;
     uv_timer_t timer;
     uv_idle_t idle; /* runs once when something is dirty */
     int handles;    /* not closed yet */

@@ -149,8 +149,8 @@ static void limit_pending(struct bus *bus, const struct conn *newest)
 
 static void name_remote(struct conn *c)
 {
-    unsigned port = sources_name(&c->tcp, c->source);
-    snprintf(c->remote, sizeof(c->remote), "%s:%u", c->source, port);
+    sources_name(&c->tcp, c->source);
+    sources_remote(&c->tcp, c->remote, sizeof(c->remote));
 }
 
 void bus_on_accept(uv_stream_t *listener, int status)

@@ -33,9 +33,13 @@ struct server_config {
 int server_start(const struct server_config *config, struct server **ret_server, struct err *err);
 
 /* Listen on tls+tcp://@listen ("10.0.0.1:7401") with the identity's certificate, whichever it has
- * at the time of a connection. Once a member. @identity must outlive the server. */
+ * at the time of a connection. Once a member. @identity must outlive the server. Each further call
+ * adds an address. */
 int server_listen_remote(struct server *server, const char *listen, const struct identity *identity,
                          struct err *err);
+
+/* Stop listening on @listen. Connections stay open. */
+void server_unlisten_remote(struct server *server, const char *listen);
 
 /* Send the reply (copied) and free @handle. Fine when the caller is gone. */
 void server_reply(struct server_call *handle, const struct reply *reply);

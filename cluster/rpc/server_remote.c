@@ -18,7 +18,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/address.h"
+#include "cluster/listener.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"
@@ -78,7 +78,7 @@ struct remote_slot {
 
 struct remote {
     struct server *server;
-    uv_tcp_t listener;
+    struct listeners listeners;
     uv_timer_t timer;
     const struct identity *identity;
     struct tls_context *tls;
@@ -584,33 +584,22 @@ void remote_stop(struct remote *remote)
 {
     while (remote->callers)
         caller_close(remote->callers);
-    uv_close((uv_handle_t *)&remote->listener, on_own_closed);
+    listeners_remove(&remote->listeners, NULL);
     uv_close((uv_handle_t *)&remote->timer, on_own_closed);
 }
 
-static int start_listener(struct remote *remote, const char *listen, struct err *err)
+void server_unlisten_remote(struct server *server, const char *listen)
 {
-    struct address address;
-    union socket_address sa;
-    int rv = address_split(listen, NULL, &address, err);
-    if (rv == 0)
-        rv = address_numeric(&address, &sa, err);
-    if (rv < 0)
-        return rv;
-    rv = uv_tcp_bind(&remote->listener, &sa.any, 0);
-    if (rv == 0)
-        rv = uv_listen((uv_stream_t *)&remote->listener, BACKLOG, on_connection);
-    if (rv == UV_EADDRINUSE)
-        return err_set(err, ERR_BUSY, "address %s is already in use", listen);
-    if (rv < 0)
-        return err_set(err, ERR_UNAVAILABLE, "cannot listen on %s: %s", listen, uv_strerror(rv));
-    return 0;
+    check(listen);
+    if (server->remote)
+        listeners_remove(&server->remote->listeners, listen);
 }
 
 int server_listen_remote(struct server *server, const char *listen, const struct identity *identity,
                          struct err *err)
 {
-    check(!server->remote);
+    if (server->remote)
+        return listeners_add(&server->remote->listeners, listen, true, err);
     struct tls_context *tls;
     int rv = tls_context_new_calls(identity, &tls, err);
     if (rv < 0)
@@ -620,14 +609,16 @@ int server_listen_remote(struct server *server, const char *listen, const struct
     remote->tls = tls;
     remote->identity = identity;
     remote->tls_version = identity_version(identity);
-    check(uv_tcp_init(server->config.loop, &remote->listener) == 0);
+    remote->listeners = (struct listeners){.loop = server->config.loop,
+                                           .on_connection = on_connection,
+                                           .owner = remote,
+                                           .backlog = BACKLOG};
     check(uv_timer_init(server->config.loop, &remote->timer) == 0);
     uv_timer_start(&remote->timer, on_timer, TICK_MS, TICK_MS);
-    remote->listener.data = remote;
     remote->timer.data = remote;
-    remote->handles = 2;
+    remote->handles = 1;
     server->handles++;
-    rv = start_listener(remote, listen, err);
+    rv = listeners_add(&remote->listeners, listen, false, err);
     if (rv < 0) {
         remote_stop(remote);
         return rv;

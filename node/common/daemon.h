@@ -51,9 +51,12 @@ struct daemon {
     char *name;
     char *data_dir;
     char *run_dir;
-    char *address; /* "10.0.0.1:7400": where other members reach this one; NULL: not known yet */
-    char *listen;  /* … and where it listens: another one behind a NAT */
-    struct in_addr ip;
+    char *address;  /* "10.0.0.1:7400": where other members reach this one; NULL: not known yet */
+    char *listen;   /* … and where it listens: another one behind a NAT */
+    char *address6; /* "[fd00::1]:7400" of a node with both families; else NULL */
+    char *listen6;  /* … and where it listens */
+    struct in_addr ip;   /* that it listens on; 0.0.0.0: it has only IPv6 */
+    struct in6_addr ip6; /* "::": it has only IPv4. May change while the daemon runs */
     int port;            /* of the bus, here; calls are on the next one */
     int advertised_port; /* … and for others */
     struct pair *labels;
@@ -96,6 +99,7 @@ struct daemon {
     struct verbs_parts *verbs;
     struct ingress *ingress; /* NULL of a witness */
     struct floating_ip *floating;
+    struct address_watch *address_watch;
     struct mesh *mesh;           /* the WireGuard tunnels to other nodes */
     struct discovery *discovery; /* multicast DNS; NULL while it is not in use */
     struct dns *dns;             /* NULL of a witness */
@@ -131,8 +135,9 @@ int daemon_start_member(struct daemon *d, bool bootstrap, struct err *err);
 /* Start the bus alone, to join a cluster with. */
 int daemon_start_bus(struct daemon *d, struct err *err);
 
-/* Where this machine listens, and where others reach it: d->ip, listen, address. Asked of the
- * machine until the bus has started; before, it may have none (ERR_NOTFOUND, ERR_UNAVAILABLE). */
+/* Where this machine listens, and where others reach it: d->ip, ip6, listen, address. Asked of
+ * the machine until the bus has started; before, it may have none (ERR_NOTFOUND, ERR_UNAVAILABLE).
+ */
 int daemon_find_address(struct daemon *d, struct err *err);
 
 /* What the node says of itself: name, address, key, labels, capacity. Release with record_release.
