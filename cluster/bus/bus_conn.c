@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 
-#include <netinet/tcp.h>
 #include <stdarg.h>
 
 enum {
@@ -224,10 +223,7 @@ void conn_start(struct conn *c)
     }
     uv_tcp_nodelay(&c->tcp, 1);
     uv_tcp_keepalive(&c->tcp, 1, KEEPALIVE_S);
-    uv_os_fd_t fd;
-    int timeout = USER_TIMEOUT_MS;
-    if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0)
-        setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof(timeout));
+    link_on_start(c);
     c->tls = tls_new(tls, c->accepted);
     if (c->ca_hash)
         tls_expect_ca(c->tls, c->ca_hash);

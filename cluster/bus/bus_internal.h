@@ -8,6 +8,7 @@
  *     bus_vouch.c    which process speaks for a member, when there may be two
  *     bus_stranger.c the listener's side of a join, and what else comes in
  *     bus_join.c     the joiner's side
+ *     bus_link.c     round trips, and the timeouts that follow them
  *     bus_connect.c  dialling an address that an operator gave
  *
  * A connection's life, with the function of each edge:
@@ -30,6 +31,7 @@
 #include "cluster/address.h"
 #include "cluster/bus/bus.h"
 #include "cluster/bus/incarnation.h"
+#include "cluster/bus/link_meter.h"
 
 #include "base/buf.h"
 #include "cluster/listener.h"
@@ -146,6 +148,12 @@ struct conn {
     struct join *join;
     struct connecting *connecting; /* bus_connect() waits for it */
 
+    /* bus_link.c */
+    int64_t sampled_ms;
+    int64_t pinged_ms;
+    bool awaits_pong;
+    int user_timeout_ms;
+
     /* In. */
     size_t message_max; /* longest message acceptable now */
     unsigned char header[FRAME_HEADER];
@@ -185,6 +193,7 @@ struct peer {
     char *given; /* by bus_connect(): the last of targets; NULL: none */
     struct bytes public_key;
     struct channel channels[CHANNEL_MAX];
+    struct link_meter meter;
     struct incarnations who; /* which processes speak for it */
     bool pinged;             /* the current one, until @ping_until_ms */
     int64_t ping_until_ms;
@@ -304,6 +313,13 @@ void vouch_on_up(struct peer *p, struct bus *bus);
 void vouch_on_down(struct peer *p, struct bus *bus);
 /* Judge what is due; the earliest of the others lowers *@next_ms. */
 void vouch_check_due(struct bus *bus, int64_t *next_ms);
+
+/* --- bus_link.c --- */
+
+/* TCP has connected: set its timeout, and give the handshake more time if the link is slow. */
+void link_on_start(struct conn *conn);
+/* A frame of @kind came on a connection of conn->peer. */
+void link_on_frame(struct conn *conn, unsigned kind);
 
 /* --- bus_stranger.c --- */
 

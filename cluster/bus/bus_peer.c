@@ -148,7 +148,7 @@ static void on_dial_secure(struct conn *c)
 static void make_lame(struct conn *c)
 {
     c->state = CONN_LAME;
-    c->deadline_ms = bus_now(c->bus) + LAME_MS;
+    c->deadline_ms = bus_now(c->bus) + LAME_MS + c->peer->meter.link.slack_ms;
     bus_schedule(c->bus);
 }
 
@@ -189,6 +189,7 @@ static void peer_up(struct conn *c)
     c->state = CONN_UP;
     c->deadline_ms = 0;
     c->up_at_ms = bus_now(bus);
+    link_on_frame(c, FRAME_HELLO);
     c->message_max = c->channel == CHANNEL_BULK ? BUS_MESSAGE_MAX : BUS_CONTROL_QUEUE_MAX;
     log_debug("bus", "n%" PRId64 " (%s) is connected, %s %s", p->id, channel_name(c->channel),
               c->accepted ? "from" : "at", c->remote);
@@ -292,6 +293,7 @@ void peer_ask_about(struct conn *c, const void *data, size_t len)
 void peer_on_frame(struct conn *c, unsigned kind, const void *data, size_t len)
 {
     struct bus *bus = c->bus;
+    link_on_frame(c, kind);
     if (vouch_frame(c, kind, data, len))
         return;
     if (c->state == CONN_HELLO) {
