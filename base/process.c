@@ -108,7 +108,8 @@ _Noreturn static void child(const struct process *p, const sigset_t *mask, int r
     if (rv == 0)
         rv = report < 0 ? -errno : place_fds(p, report);
     if (rv == 0) {
-        execv(p->program, (char *const *)(uintptr_t)p->argv);
+        execve(p->program, (char *const *)(uintptr_t)p->argv,
+               p->environment ? (char *const *)(uintptr_t)p->environment : environ);
         rv = -errno;
     }
     ssize_t n = write(report < 0 ? report_fd : report, &rv, sizeof(rv));

@@ -27,8 +27,9 @@ enum {
 
 struct process {
     const char *const *argv;
-    const char *program; /* NULL: argv[0]. A name without a slash is looked up in PATH */
-    const int *stdio;    /* stdin, stdout and stderr; NULL: all are /dev/null */
+    const char *program;            /* NULL: argv[0]. A name without a slash is looked up in PATH */
+    const char *const *environment; /* NULL: the caller's */
+    const int *stdio;               /* stdin, stdout and stderr; NULL: all are /dev/null */
     bool foreground;
     bool normal_priority; /* do not pass on a raised priority of the calling thread */
     const char *hide;     /* mount point it must not see, NULL: none */

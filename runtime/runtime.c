@@ -178,7 +178,7 @@ int runtime_open(const struct runtime_config *config, struct runtime **ret_rt, s
 /* Take away the control groups that nothing lives in. */
 static void drop_groups(struct runtime *rt)
 {
-    static const char *const groups[] = {"/shim", "/container", "/restic", ""};
+    static const char *const groups[] = {"/shim", "/container", "/restic", "/wireguard", ""};
     for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
         cleanup_free char *group = str_printf("%s%s", rt->cgroup_parent, groups[i]);
         cgroup_drop(rt, group);

@@ -52,7 +52,8 @@ static void on_route(const struct nlmsghdr *msg, void *arg)
     const struct rtmsg *info = mnl_nlmsg_get_payload(msg);
     if ((info->rtm_family != AF_INET && info->rtm_family != AF_INET6) ||
         (info->rtm_type != RTN_UNICAST && info->rtm_type != RTN_LOCAL) ||
-        info->rtm_protocol == NETNAME_PROTOCOL || info->rtm_dst_len < ROUTE_BITS_MIN)
+        info->rtm_protocol == NETNAME_PROTOCOL || info->rtm_protocol == NETNAME_MESH_PROTOCOL ||
+        info->rtm_dst_len < ROUTE_BITS_MIN)
         return;
     const struct nlattr *attrs[RTA_DST + 1];
     struct network_prefix route = netprefix_all(info->rtm_family == AF_INET6);

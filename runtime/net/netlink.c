@@ -102,6 +102,15 @@ void netlink_close(struct netlink *nl)
     free(nl);
 }
 
+void netlink_close_secret(struct netlink *nl)
+{
+    if (nl) {
+        explicit_bzero(nl->send, sizeof(nl->send));
+        explicit_bzero(nl->receive, sizeof(nl->receive));
+    }
+    netlink_close(nl);
+}
+
 void netlink_close_fn(struct netlink **nl)
 {
     netlink_close(*nl);

@@ -40,6 +40,8 @@ bool netlink_is_own(const struct nlmsghdr *msg);
 
 /* Close and free. Requests that were not flushed are dropped. NULL is fine. */
 void netlink_close(struct netlink *nl);
+/* The same for a socket that carried a key: its buffers are wiped. */
+void netlink_close_secret(struct netlink *nl);
 /* For the cleanup attribute. */
 void netlink_close_fn(struct netlink **nl);
 #define cleanup_netlink __attribute__((cleanup(netlink_close_fn)))

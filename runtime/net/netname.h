@@ -23,6 +23,8 @@ enum {
     NETNAME_NAME = 16,            /* IFNAMSIZ */
     NETNAME_MAC = 6,              /* ETH_ALEN */
     NETNAME_PROTOCOL = 87,        /* of our routes and rules */
+    NETNAME_MESH_PROTOCOL = 88,   /* of the routes to mesh and relay addresses */
+    NETNAME_MESH_BITS = 16,       /* prefix length of both ranges */
     NETNAME_RULE_PRIORITY = 8700, /* of our rules */
     NETNAME_MARK = 0x57480000,    /* + node id: reply through this peer; also the table's number */
     NETNAME_MARK_PLAIN = NETNAME_MARK,  /* no node has id 0: by plain routes where there are some */

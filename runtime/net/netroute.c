@@ -16,9 +16,10 @@
 struct sync {
     struct netlink *nl;
     const struct netdevs *devs;
-    const char *dev; /* the one whose neighbours are read */
-    uint8_t family;  /* that is being read … */
-    size_t before;   /* … and what there was before */
+    const char *dev;  /* the one whose neighbours are read */
+    uint8_t protocol; /* of the routes */
+    uint8_t family;   /* that is being read … */
+    size_t before;    /* … and what there was before */
     char *list;
     size_t n, size;
     bool lost; /* a route was dropped, or leads nowhere now */
@@ -87,7 +88,7 @@ static void on_route(const struct nlmsghdr *msg, void *arg)
     }
     const struct rtmsg *info = mnl_nlmsg_get_payload(msg);
     if (msg->nlmsg_type != RTM_NEWROUTE || mnl_nlmsg_get_payload_len(msg) < sizeof(*info) ||
-        info->rtm_family != sync->family || info->rtm_protocol != NETNAME_PROTOCOL)
+        info->rtm_family != sync->family || info->rtm_protocol != sync->protocol)
         return;
     const struct nlattr *attrs[RTA_TABLE + 1];
     netlink_attributes(msg, sizeof(*info), attrs, RTA_TABLE);
@@ -123,7 +124,7 @@ static struct nlmsghdr *route_request(struct sync *sync, uint16_t type, uint16_t
         .rtm_family = netprefix_is4(&route->prefix) ? AF_INET : AF_INET6,
         .rtm_dst_len = (uint8_t)netprefix_bits(&route->prefix),
         .rtm_table = RT_TABLE_UNSPEC,
-        .rtm_protocol = NETNAME_PROTOCOL,
+        .rtm_protocol = sync->protocol,
         .rtm_scope = RT_SCOPE_UNIVERSE,
         .rtm_type = route->type,
     };
@@ -175,21 +176,34 @@ static void drop_route(void *ctx, const void *present)
     route_request(ctx, RTM_DELROUTE, 0, present);
 }
 
-int netroute_sync(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
-                  size_t wanted_n, bool *ret_lost, struct err *err)
+static int sync_routes(struct netlink *nl, const struct netdevs *devs, uint8_t protocol,
+                       struct net_route *wanted, size_t wanted_n, bool *ret_lost, struct err *err)
 {
     static const struct netdiff diff = {.size = sizeof(struct net_route),
                                         .compare = netplan_compare_routes,
                                         .same = same_route,
                                         .put = put_route,
                                         .drop = drop_route};
-    struct sync sync = {.nl = nl, .devs = devs, .size = sizeof(struct net_route)};
-    struct rtmsg info = {.rtm_protocol = NETNAME_PROTOCOL};
+    struct sync sync = {
+        .nl = nl, .devs = devs, .protocol = protocol, .size = sizeof(struct net_route)};
+    struct rtmsg info = {.rtm_protocol = protocol};
     int rc = sync_read_both(&sync, on_route, RTM_GETROUTE, &info, sizeof(info), err);
     rc = sync_end(&sync, rc, &diff, wanted, wanted_n, err);
     if (ret_lost)
         *ret_lost = sync.lost;
     return rc;
+}
+
+int netroute_sync(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
+                  size_t wanted_n, bool *ret_lost, struct err *err)
+{
+    return sync_routes(nl, devs, NETNAME_PROTOCOL, wanted, wanted_n, ret_lost, err);
+}
+
+int netroute_sync_mesh(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
+                       size_t wanted_n, struct err *err)
+{
+    return sync_routes(nl, devs, NETNAME_MESH_PROTOCOL, wanted, wanted_n, NULL, err);
 }
 
 /* True for devices whose fixed neighbours are ours. */

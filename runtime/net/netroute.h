@@ -23,6 +23,10 @@ struct netlink;
 int netroute_sync(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
                   size_t wanted_n, bool *ret_lost, struct err *err);
 
+/* The same for the routes to mesh addresses, which are kept apart by their protocol. */
+int netroute_sync_mesh(struct netlink *nl, const struct netdevs *devs, struct net_route *wanted,
+                       size_t wanted_n, struct err *err);
+
 /* Fixed neighbours on our devices. */
 int netroute_sync_neighbors(struct netlink *nl, const struct netdevs *devs,
                             struct net_neighbor *wanted, size_t wanted_n, struct err *err);

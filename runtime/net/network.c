@@ -14,6 +14,7 @@
 #include "runtime/net/netplan.h"
 #include "runtime/net/netport.h"
 #include "runtime/net/netroute.h"
+#include "runtime/net/wireguard/wireguard.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -566,7 +567,7 @@ int network_clear(struct err *err)
     if (rc < 0)
         return rc;
     struct foreign foreign;
-    struct err problems[7] = {0};
+    struct err problems[8] = {0};
     netroute_sync_rules(route, NULL, 0, &problems[0]);
     netroute_sync(route, &devs, NULL, 0, NULL, &problems[1]);
     delete_ports(route, &devs, NULL, &problems[2]);
@@ -575,6 +576,7 @@ int network_clear(struct err *err)
     if (other_firewalls_scan(filter, true, &foreign, &problems[5]) == 0)
         other_firewalls_close(&foreign, &problems[5]);
     iptables_legacy_close(&problems[6]);
+    wireguard_remove(NULL, &problems[7]);
     for (size_t i = 0; i < ARRAY_SIZE(problems); i++)
         if (problems[i].code)
             return err_set(err, problems[i].code, "%s", problems[i].msg);

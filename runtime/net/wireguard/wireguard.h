@@ -81,19 +81,22 @@ struct wireguard_status {
     size_t peers_n;
 };
 
-/* The best that this machine offers. May load the kernel's module. */
+/* The best that this machine offers. May load the kernel's module. The environment variable
+ * WHERRY_WIREGUARD, "userspace" or "none", limits the result. */
 enum wireguard_kind wireguard_support(void);
 
 /* Make the device, its addresses, peers and routes agree with @config, creating it if needed.
  * ERR_UNSUPPORTED: neither the kernel nor an allowed wireguard-go can. ERR_BUSY: the port is in
- * use. */
+ * use. Even then the mesh's address ranges are made unreachable, so that packets for them never
+ * follow the default route. */
 int wireguard_apply(const struct wireguard_config *config, struct err *err);
 
 /* Read the device. No device is not an error. Release @ret with wireguard_status_release(). */
 int wireguard_read(const char *run_dir, struct wireguard_status *ret, struct err *err);
 void wireguard_status_release(struct wireguard_status *status);
 
-/* Delete the device, and stop wireguard-go. No device is not an error. */
+/* Delete the device and its routes, and stop wireguard-go. No device is not an error. Without
+ * @run_dir, wireguard-go is not waited for: it ends when it loses its device. */
 int wireguard_remove(const char *run_dir, struct err *err);
 
 /* A new private key, and the public key of one. Any thread. */

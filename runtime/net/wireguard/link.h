@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * link - the WireGuard device as a network link: its addresses and routes, whoever implements it.
+ *
+ * The routes have a protocol number of their own, so netroute_sync() leaves them alone. Blocking.
+ */
+#ifndef WHERRY_RUNTIME_NET_WIREGUARD_LINK_H
+#define WHERRY_RUNTIME_NET_WIREGUARD_LINK_H
+
+#include "runtime/net/wireguard/wireguard.h"
+
+struct netdevs;
+struct netlink;
+
+/* Create a device of the kernel's WireGuard. */
+int wg_link_create(struct netlink *nl, struct err *err);
+
+/* Bring the device in @devs up with the MTU, addresses and routes of @config. Without a device,
+ * only make the mesh's ranges unreachable. */
+int wg_link_sync(struct netlink *nl, const struct netdevs *devs,
+                 const struct wireguard_config *config, struct err *err);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * uapi - wireguard-go's configuration protocol: lines of key=value on a Unix socket, as
+ * https://www.wireguard.com/xplatform/ describes it.
+ *
+ * Blocking, with a timeout. The text holds the private key, so every buffer is wiped.
+ */
+#ifndef WHERRY_RUNTIME_NET_WIREGUARD_UAPI_H
+#define WHERRY_RUNTIME_NET_WIREGUARD_UAPI_H
+
+#include "runtime/net/wireguard/device.h"
+
+/* Connect to the socket at @path. Returns the descriptor, or ERR_NOTFOUND if nobody listens. */
+int wg_uapi_connect(const char *path, struct err *err);
+
+/* Read the device behind @fd into @device, which the caller releases whatever the result. */
+int wg_uapi_read(int fd, struct wg_device *device, struct err *err);
+
+/* Send @changes to the device behind @fd. */
+int wg_uapi_write(int fd, const struct wg_changes *changes, struct err *err);
+
+#endif

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/net/wireguard/userspace.h"
+
+#include "base/base.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "runtime/common/internal.h"
+#include "runtime/net/netname.h"
+#include "runtime/net/wireguard/uapi.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#define TUN_DEVICE "/dev/net/tun"
+
+enum {
+    START_MS = 30000,
+    STOP_MS = 10000,
+    POLL_MS = 10,
+    OUTPUT_BYTES = 4096,
+};
+
+/* What the thread that starts it needs. */
+struct launch {
+    const char *program;
+    const char *socket_dir;
+    struct process process;
+    struct err err;
+};
+
+static const char *find_program(void)
+{
+    static const char *const places[] = {"/usr/local/bin/wireguard-go", "/usr/bin/wireguard-go"};
+    for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+        if (access(places[i], X_OK) == 0)
+            return places[i];
+    return NULL;
+}
+
+bool wg_userspace_available(void)
+{
+    return find_program() && file_exists(TUN_DEVICE);
+}
+
+static char *socket_dir(const char *run_dir)
+{
+    return str_printf("%s/wireguard", run_dir);
+}
+
+int wg_userspace_connect(const char *run_dir, struct err *err)
+{
+    cleanup_free char *dir = socket_dir(run_dir);
+    cleanup_free char *path = str_printf("%s/" NETNAME_MESH ".sock", dir);
+    return wg_uapi_connect(path, err);
+}
+
+/* Mount @source at @target below the current directory, without the mounts below it. */
+static bool share(const char *source, const char *target, bool read_only)
+{
+    struct stat st;
+    if (stat(source, &st) < 0)
+        return errno == ENOENT; /* not every system has /lib64 */
+    if (S_ISDIR(st.st_mode) ? mkdir(target, 0755) < 0 : mknod(target, S_IFREG | 0644, 0) < 0)
+        return false;
+    return mount(source, target, NULL, MS_BIND, NULL) == 0 &&
+           (!read_only ||
+            mount(NULL, target, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID, NULL) == 0);
+}
+
+/* Any mount point will do for the new root; nothing that it needs is below /proc. */
+static bool change_root(const struct launch *launch)
+{
+    static const char *const parents[] = {"dev", "dev/net", "var", "var/run"};
+    static const char *const libraries[] = {"/usr", "/lib", "/lib64"};
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+        mount("tmpfs", "/proc", "tmpfs", MS_NOSUID, "mode=755,size=64k") < 0 || chdir("/proc") < 0)
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(parents); i++)
+        if (mkdir(parents[i], 0755) < 0)
+            return false;
+    for (size_t i = 0; i < ARRAY_SIZE(libraries); i++)
+        if (!share(libraries[i], libraries[i] + 1, true))
+            return false;
+    return share(launch->program, "wireguard-go", true) &&
+           share(TUN_DEVICE, &TUN_DEVICE[1], false) &&
+           share(launch->socket_dir, "var/run/wireguard", false) &&
+           syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 &&
+           chdir("/") == 0;
+}
+
+/* Root's capabilities after exec are those of the bounding set. */
+static bool drop_capabilities(void)
+{
+    for (unsigned long cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++)
+        if (cap != CAP_NET_ADMIN && cap != CAP_NET_BIND_SERVICE &&
+            prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
+            return false;
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+}
+
+/* Mount namespace and capabilities belong to a thread. This one confines itself, passes that on to
+ * the child and ends. */
+static void *launch_thread(void *arg)
+{
+    struct launch *launch = arg;
+    if (change_root(launch) && drop_capabilities())
+        process_start(&launch->process, 1, &launch->err);
+    else
+        err_errno(&launch->err, errno, "set up the sandbox of wireguard-go");
+    return NULL;
+}
+
+static int run_launch(struct launch *launch, struct err *err)
+{
+    pthread_t thread;
+    sigset_t all, old;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old);
+    const int error = pthread_create(&thread, NULL, launch_thread, launch);
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (error)
+        return err_errno(err, error, "start wireguard-go");
+    pthread_join(thread, NULL);
+    return launch->err.code ? err_set(err, launch->err.code, "%s", launch->err.msg) : 0;
+}
+
+/* Create its cgroup. Returns how many of @join_fds were opened, or an error. */
+static int open_cgroup(const char *parent, int join_fds[CGROUP_MOUNTS_MAX], struct err *err)
+{
+    cleanup_free char *parent_copy = str_copy(parent);
+    cleanup_free char *group = str_printf("%s/wireguard", parent);
+    struct runtime hierarchies = {.cgroup_parent = parent_copy};
+    int rc = cgroup_probe(&hierarchies, err);
+    if (rc == 0)
+        rc = cgroup_make(&hierarchies, group, err);
+    if (rc == 0)
+        rc = (int)cgroup_open_procs(&hierarchies, group, join_fds);
+    cgroup_release(&hierarchies);
+    return rc;
+}
+
+/* It writes to @output, and holds @alive open for as long as it runs. */
+static int spawn(const char *dir, const char *cgroup_parent, int output, int alive, struct err *err)
+{
+    static const char *const argv[] = {"/wireguard-go", NETNAME_MESH, NULL};
+    static const char *const environment[] = {"WG_PROCESS_FOREGROUND=1", NULL};
+    int join_fds[CGROUP_MOUNTS_MAX];
+    cleanup_close int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    if (null < 0)
+        return err_errno(err, errno, "open /dev/null");
+    const int join_n = open_cgroup(cgroup_parent, join_fds, err);
+    if (join_n < 0)
+        return join_n;
+    struct launch launch = {.program = find_program(),
+                            .socket_dir = dir,
+                            .process = {.argv = argv,
+                                        .environment = environment,
+                                        .stdio = (int[]){null, output, output},
+                                        .normal_priority = true,
+                                        .keep_fds = &alive,
+                                        .keep_n = 1,
+                                        .join_fds = join_fds,
+                                        .join_n = (size_t)join_n}};
+    const int rc = launch.program ? run_launch(&launch, err)
+                                  : err_set(err, ERR_UNSUPPORTED, "wireguard-go is not installed");
+    for (int i = 0; i < join_n; i++)
+        close(join_fds[i]);
+    return rc;
+}
+
+static int await_socket(const char *run_dir, int output, int alive, struct err *err)
+{
+    for (const int64_t end = clock_boot_ms() + START_MS; clock_boot_ms() < end;) {
+        cleanup_close int fd = wg_userspace_connect(run_dir, NULL);
+        if (fd >= 0)
+            return 0;
+        if (poll(&(struct pollfd){.fd = alive, .events = POLLIN}, 1, POLL_MS) <= 0)
+            continue;
+        char text[200] = "";
+        if (pread(output, text, sizeof(text) - 1, 0) > 0)
+            text[strcspn(text, "\n")] = '\0';
+        return err_set(err, ERR_FAILED, "wireguard-go exited at once%s%s", *text ? ": " : "", text);
+    }
+    return err_set(err, ERR_TIMEOUT, "wireguard-go did not start in time");
+}
+
+int wg_userspace_start(const char *run_dir, const char *cgroup_parent, struct err *err)
+{
+    cleanup_free char *dir = socket_dir(run_dir);
+    int pipes[2];
+    /* It logs every packet that it cannot send, so its output is a file that cannot grow. */
+    cleanup_close int output = memfd_create("wireguard-go", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (output < 0 || ftruncate(output, OUTPUT_BYTES) < 0 ||
+        fcntl(output, F_ADD_SEALS, F_SEAL_GROW) < 0 || pipe2(pipes, O_CLOEXEC) < 0)
+        return err_errno(err, errno, "start wireguard-go");
+    cleanup_close int alive = pipes[0];
+    int rc = file_mkdirs(dir, 0700, err);
+    if (rc == 0)
+        rc = spawn(dir, cgroup_parent, output, pipes[1], err);
+    close(pipes[1]);
+    return rc < 0 ? rc : await_socket(run_dir, output, alive, err);
+}
+
+int wg_userspace_stop(const char *run_dir, struct err *err)
+{
+    cleanup_free char *dir = socket_dir(run_dir);
+    cleanup_close int fd = wg_userspace_connect(run_dir, NULL);
+    cleanup_close int pid_fd = -1;
+    struct ucred owner;
+    socklen_t len = sizeof(owner);
+    if (fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &owner, &len) == 0)
+        pid_fd = (int)syscall(SYS_pidfd_open, owner.pid, 0);
+    struct pollfd end = {.fd = pid_fd, .events = POLLIN};
+    if (pid_fd >= 0 && syscall(SYS_pidfd_send_signal, pid_fd, SIGKILL, NULL, 0) == 0 &&
+        TEMP_FAILURE_RETRY(poll(&end, 1, STOP_MS)) <= 0)
+        return err_set(err, ERR_TIMEOUT, "wireguard-go did not stop in time");
+    return file_remove_tree(dir, err);
+}

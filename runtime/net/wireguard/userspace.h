@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * userspace - the wireguard-go process of a node.
+ *
+ * It runs detached in the cgroup PARENT/wireguard, so it outlives the daemon as shims do. Its root
+ * directory holds only the system's libraries, the TUN device and RUN/wireguard, where its socket
+ * is. So several nodes on one machine do not share a socket, and it keeps no volume mounted. It
+ * gets none of the daemon's environment and only the network capabilities.
+ *
+ * Blocking; in the calling thread's network namespace.
+ */
+#ifndef WHERRY_RUNTIME_NET_WIREGUARD_USERSPACE_H
+#define WHERRY_RUNTIME_NET_WIREGUARD_USERSPACE_H
+
+#include <stdbool.h>
+
+struct err;
+
+/* True when wireguard-go is installed and the kernel offers TUN devices. */
+bool wg_userspace_available(void);
+
+/* Connect to its socket. Returns the descriptor, or ERR_NOTFOUND if it does not run. */
+int wg_userspace_connect(const char *run_dir, struct err *err);
+
+/* Start it, and wait until its device and socket exist. */
+int wg_userspace_start(const char *run_dir, const char *cgroup_parent, struct err *err);
+
+/* Kill it if it runs, wait until it is gone, and remove its directory. */
+int wg_userspace_stop(const char *run_dir, struct err *err);
+
+#endif
