@@ -5,6 +5,7 @@
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
 #include "scheduler/slot_home.h"
+#include "scheduler/spread.h"
 #include "scheduler/supervise.h"
 
 #include "base/mem.h"
@@ -55,14 +56,12 @@ static bool is_quiet(struct planner *planner)
     return view->now_ms >= at_ms;
 }
 
-/* Services whose tasks are where they are for a reason stay; so do those with a paused rollout, of
- * which a slot may have two tasks. */
-static bool may_move(const struct service *service)
+bool service_is_movable(const struct service *service)
 {
     const struct spec *spec = &service->spec;
-    if (spec->mode != MODE_REPLICATED || spec->single || spec->no_rebalance || spec->spread_n > 0 ||
-        service->stopped || rollout_is_paused(service) || spec->options.network_host ||
-        service_is_companion(service))
+    /* In a paused rollout, a slot may have two tasks. */
+    if (spec->mode != MODE_REPLICATED || spec_is_solo(spec) || service->stopped ||
+        is_rolling(service) || rollout_is_paused(service) || service_is_companion(service))
         return false;
     for (size_t i = 0; i < spec->mounts_n; i++) {
         enum storage_class class = storage_of_mount(&spec->mounts[i], NULL);
@@ -71,6 +70,14 @@ static bool may_move(const struct service *service)
             return false;
     }
     return true;
+}
+
+/* Services whose tasks are where they are for a reason stay. */
+static bool may_move(const struct service *service)
+{
+    const struct spec *spec = &service->spec;
+    return !spec->single && !spec->no_rebalance && !spec->options.network_host &&
+           service_is_movable(service);
 }
 
 /* True when a task of the service in focus is better off on @to than on @from. */
@@ -120,6 +127,46 @@ static bool has_fled(const struct service_tasks *service)
     return false;
 }
 
+static size_t place_of(const struct planner *planner, const struct node_ledger *page)
+{
+    return (size_t)(page - planner->ledger.nodes);
+}
+
+/* Move one task of @service, which is in focus, if that spreads it better over its labels. */
+static bool spread_one(struct planner *planner, const struct service_tasks *service,
+                       const struct demand *demand)
+{
+    const struct node_ledger *to = NULL, *from = NULL;
+    struct spread spread;
+    spread_init(&spread, &planner->ledger, &service->service->spec);
+    for (size_t i = 0; i < planner->ledger.n; i++) {
+        const struct node_ledger *page = &planner->ledger.nodes[i];
+        int order = to ? spread_compare(&spread, i, place_of(planner, to)) : -1;
+        if ((order < 0 || (order == 0 && page->own < to->own)) &&
+            filter_node(demand, page) == REFUSED_MAX)
+            to = page;
+    }
+    const struct task *task = NULL;
+    for (size_t i = 0; to && i < planner->ledger.n; i++) {
+        const struct node_ledger *page = &planner->ledger.nodes[i];
+        if (page->node->status != NODE_UP || spread_skew(&spread, i, place_of(planner, to)) < 2)
+            continue;
+        int order = from ? spread_compare(&spread, i, place_of(planner, from)) : 1;
+        const struct task *here = order > 0 || (order == 0 && page->own > from->own)
+                                      ? pick(planner->view, service, page->node->id)
+                                      : NULL;
+        if (here) {
+            from = page;
+            task = here;
+        }
+    }
+    spread_release(&spread);
+    if (task)
+        planner_move(planner, service->service, task, to->node->id,
+                     "%s spreads the service more evenly", str_or_empty(to->node->name));
+    return task != NULL;
+}
+
 /* Move one task of @service, if that is better. */
 static bool move_one(struct planner *planner, const struct service_tasks *service)
 {
@@ -128,6 +175,8 @@ static bool move_one(struct planner *planner, const struct service_tasks *servic
         return false;
     ledger_focus(&planner->ledger, &planner->lookup, service);
     demand_init(&demand, &planner->lookup, service->service);
+    if (service->service->spec.spread_n > 0)
+        return spread_one(planner, service, &demand);
     const struct node_ledger *to = best_target(planner, &demand);
     const struct node_ledger *from = NULL;
     for (size_t i = 0; to && i < planner->ledger.n; i++) {

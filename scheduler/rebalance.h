@@ -14,6 +14,9 @@
  *
  * Each of both makes the sum over all nodes of the squares of the service's tasks, or at the same
  * sum that of all tasks, smaller, so it comes to an end and never goes back.
+ *
+ * A service that is spread over labels has one rule instead: at the first label in which A and B
+ * differ, A's value has at least two tasks more than B's.
  */
 #ifndef WHERRY_SCHEDULER_REBALANCE_H
 #define WHERRY_SCHEDULER_REBALANCE_H
@@ -28,5 +31,9 @@ enum {
 /* Write the step of the next task to move, if there is one, and when to look again. To be called
  * when the plan is complete; does nothing when it has steps. */
 void rebalance(struct planner *planner);
+
+/* True when the scheduler may move tasks of @service of its own accord: they have no volume or
+ * written file, and no rollout is under way. Host paths and slot volumes are not considered. */
+bool service_is_movable(const struct service *service);
 
 #endif

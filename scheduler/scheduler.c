@@ -10,6 +10,7 @@
 #include "scheduler/elsewhere.h"
 #include "scheduler/fill.h"
 #include "scheduler/jobs.h"
+#include "scheduler/misplaced.h"
 #include "scheduler/planner.h"
 #include "scheduler/rebalance.h"
 #include "scheduler/replication.h"
@@ -82,6 +83,7 @@ void scheduler_plan(const struct view *view, struct plan *plan)
     }
     wind_up(&planner, &planner.lookup.orphans);
     elsewhere(&planner);
+    misplaced_plan(&planner);
     rebalance(&planner);
     affinity_explain_unplaced(&planner);
     ledger_release(&planner.ledger);

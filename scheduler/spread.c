@@ -72,6 +72,16 @@ int spread_compare(const struct spread *spread, size_t a, size_t b)
     return 0;
 }
 
+int64_t spread_skew(const struct spread *spread, size_t a, size_t b)
+{
+    for (size_t level = 0; level < spread->levels; level++) {
+        const size_t *groups = spread->groups + level * spread->nodes_n;
+        if (groups[a] != groups[b])
+            return spread->counts[groups[a]] - spread->counts[groups[b]];
+    }
+    return 0;
+}
+
 void spread_add(struct spread *spread, size_t place, int64_t n)
 {
     for (size_t level = 0; level < spread->levels; level++)

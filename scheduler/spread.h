@@ -27,6 +27,10 @@ void spread_release(struct spread *spread);
 /* Below 0 when the node at place @a has fewer tasks around it than the one at @b, 0: as many. */
 int spread_compare(const struct spread *spread, size_t a, size_t b);
 
+/* How many more tasks the group of the node at place @a has than that of @b, at the first level
+ * where they are in different groups; 0 if they never are. */
+int64_t spread_skew(const struct spread *spread, size_t a, size_t b);
+
 /* The node at @place has @n tasks more. */
 void spread_add(struct spread *spread, size_t place, int64_t n);
 

@@ -149,6 +149,11 @@ struct change_node_update {
     bool set_availability;
     bool set_assigned FIELD(.since = 9);
     struct node node;
+    /* Unlike @set_assigned, these leave the other assigned labels as they are. */
+    struct pair *add_labels FIELD(.since = 10);
+    size_t add_labels_n;
+    char **remove_labels FIELD(.since = 10);
+    size_t remove_labels_n;
 } RECORD(change_node_update);
 
 /* The leader says up or down. */

@@ -58,6 +58,13 @@ enum encryption {
     ENCRYPTION_OFF,
 } WORDS(encryption);
 
+/* The assigned labels of a node that was in the backup that the cluster was restored from. */
+struct saved_labels {
+    char *node;
+    struct pair *labels;
+    size_t labels_n;
+} RECORD(saved_labels);
+
 /* The cluster itself: one row, id 1. */
 struct cluster {
     int64_t id;
@@ -78,6 +85,8 @@ struct cluster {
     bool docker_viewer FIELD(.since = 10); /* a mounted docker.sock is read-only by default */
     int64_t copies FIELD(.since = 10);     /* of new volumes; 0: one */
     enum encryption encryption FIELD(.since = 10);
+    struct saved_labels *saved_labels FIELD(.since = 10); /* until a node of that name joins */
+    size_t saved_labels_n;
     /* How often it was recovered from a lost quorum. */
     int64_t epoch;
     int64_t created_ms;

@@ -7,11 +7,17 @@
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
+#include "store/node_labels.h"
 
 /* --- ls ----------------------------------------------------------------------------------------
  */
 
-static void add_node(struct table *table, const struct node_info *n)
+static const char *site_of(const struct node_info *n)
+{
+    return str_or_empty(pair_get(n->labels, n->labels_n, NODE_LABEL_SITE));
+}
+
+static void add_node(struct table *table, const struct node_info *n, bool with_site)
 {
     char reserved[UNITS_TEXT];
     char capacity[UNITS_TEXT];
@@ -33,6 +39,8 @@ static void add_node(struct table *table, const struct node_info *n)
                units_memory(n->memory_bytes, capacity));
     table_add(table, n->version);
     table_add(table, units_ago(n->status_ms ? n->status_ms : n->joined_ms, clock_wall_ms(), since));
+    if (with_site)
+        table_add(table, *site_of(n) ? site_of(n) : "-");
 }
 
 static void print_nodes(struct cli *cli, const struct node_list_reply *reply)
@@ -47,10 +55,14 @@ static void print_nodes(struct cli *cli, const struct node_list_reply *reply)
         puts(reply->nodes[i].name);
     if (cli->quiet)
         return;
-    table_init(&table, (const char *[]){"ID", "NAME", "STATUS", "ROLE", "ADDRESS", "TASKS", "CPU",
-                                        "MEMORY", "VERSION", "SINCE", NULL});
+    bool with_site = false;
     for (size_t i = 0; i < reply->nodes_n; i++)
-        add_node(&table, &reply->nodes[i]);
+        with_site |= *site_of(&reply->nodes[i]) != '\0';
+    table_init(&table,
+               (const char *[]){"ID", "NAME", "STATUS", "ROLE", "ADDRESS", "TASKS", "CPU", "MEMORY",
+                                "VERSION", "SINCE", with_site ? "SITE" : NULL, NULL});
+    for (size_t i = 0; i < reply->nodes_n; i++)
+        add_node(&table, &reply->nodes[i], with_site);
     table_print(&table, &out);
     table_release(&table);
     fputs(out.data, stdout);
@@ -75,7 +87,7 @@ static const struct command node_ls = {
     .usage = "[--filter KEY=VALUE] [--json] [-q] [--stale]",
     .summary = "list nodes",
     .details = "List nodes. CPU and MEMORY show the amount reserved by services and the total\n"
-               "capacity.",
+               "capacity. SITE is shown if any node has the label 'site'.",
     .examples = "  wherry node ls\n",
     .json = true,
     .stale = true,
@@ -206,6 +218,6 @@ const struct command command_node = {
     .local = true,
     .run = run_node,
     .subcommands =
-        (const struct command *const[]){&node_ls, &node_inspect, &node_drain, &node_pause,
-                                        &node_activate, &node_rm, &node_repair, NULL},
+        (const struct command *const[]){&node_ls, &node_inspect, &node_label_command, &node_drain,
+                                        &node_pause, &node_activate, &node_rm, &node_repair, NULL},
 };

@@ -8,5 +8,6 @@
 struct command;
 
 extern const struct command node_drain, node_pause, node_activate, node_rm, node_repair;
+extern const struct command node_label_command;
 
 #endif

@@ -46,6 +46,7 @@ static const struct {
     {"cluster.set", RETRY_CHANGE},
     {"cluster.inspect", RETRY_READ},
     {"node.set", RETRY_CHANGE},
+    {"node.label", RETRY_CHANGE},
     {"ca.inspect", RETRY_READ},
     {"container.list", RETRY_READ},
     {"container.inspect", RETRY_READ},

@@ -250,6 +250,8 @@ struct node_info {
     char **cdi_errors;
     size_t cdi_errors_n;
     char *address6; /* its IPv6 address, if it has both families */
+    struct pair *assigned_labels; /* those of @labels that were set with node.label */
+    size_t assigned_labels_n;
 } RECORD(node_info);
 
 struct node_list_reply {
@@ -271,6 +273,19 @@ struct node_set_request {
     struct pair *labels; /* besides those of its daemon's options */
     size_t labels_n;
 } RECORD(node_set_request);
+
+struct node_label_request {
+    char *name;
+    struct pair *add; /* or replace */
+    size_t add_n;
+    char **remove; /* keys */
+    size_t remove_n;
+} RECORD(node_label_request);
+
+struct node_label_reply {
+    char **warnings; /* about tasks whose constraints the node no longer meets */
+    size_t warnings_n;
+} RECORD(node_label_reply);
 
 /* A change that would cost more than the member it is about is made only with `yes`; else the
  * answer says what it would cost, one thing a line, and nothing is done. */

@@ -54,6 +54,9 @@ bool api_token_make(struct api_call *c, const struct token_request *request, tok
 /* False after @c failed: what is mounted at volume @name by its options is not in its folder. */
 bool api_volume_is_folder(struct api_call *c, const char *name);
 
+/* Read the node whose name or ID is @name. If there is none, fail @c and return false. */
+bool api_get_node(struct api_call *c, const char *name, struct node *ret);
+
 /* Fill @info with what is known of @node, whose labels become its own. */
 void api_node_describe(struct daemon *d, struct node *node, struct node_info *info);
 

@@ -89,6 +89,9 @@ void api_node_describe(struct daemon *d, struct node *node, struct node_info *in
     };
     node->labels = NULL;
     node->labels_n = 0;
+    info->assigned_labels = steal(&node->assigned);
+    info->assigned_labels_n = node->assigned_n;
+    node->assigned_n = 0;
     info->devices = node->inventory.devices;
     info->devices_n = node->inventory.devices_n;
     info->cdi_errors = node->inventory.cdi_errors;
@@ -129,8 +132,7 @@ static int find_node(struct daemon *d, const char *name, struct node *ret)
     return ERR_NOTFOUND;
 }
 
-/* The node called @name; answers @c when there is none. */
-static bool get_node(struct api_call *c, const char *name, struct node *ret)
+bool api_get_node(struct api_call *c, const char *name, struct node *ret)
 {
     if (find_node(c->daemon, str_or_empty(name), ret) == 0)
         return true;
@@ -144,7 +146,7 @@ void api_node_inspect(struct api_call *c, const void *request)
     const struct name_request *r = request;
     struct node node;
     struct node_info info;
-    if (!get_node(c, r->name, &node))
+    if (!api_get_node(c, r->name, &node))
         return;
     api_node_describe(c->daemon, &node, &info);
     api_reply(c, &info);
@@ -223,7 +225,7 @@ void api_node_set(struct api_call *c, const void *request)
                       str_or_empty(r->availability));
         return;
     }
-    if (!get_node(c, r->name, &node))
+    if (!api_get_node(c, r->name, &node))
         return;
     change.node_id = node.id;
     change.node.availability = (enum availability)value;
@@ -238,7 +240,7 @@ void api_node_remove(struct api_call *c, const void *request)
     const struct node_remove_request *r = request;
     struct node node;
     cleanup_buf struct buf warning = BUF_INIT;
-    if (!get_node(c, r->name, &node))
+    if (!api_get_node(c, r->name, &node))
         return;
     struct change_node_remove change = {.node_id = node.id, .force = r->force};
     if (!r->yes && (r->force || node.status == NODE_DOWN))

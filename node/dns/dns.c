@@ -322,6 +322,7 @@ struct dns *dns_new(struct daemon *d)
     struct dns *dns = mem_alloc(1, sizeof(*dns));
     dns->daemon = d;
     dns->names = names_new(d->store, reaches, d);
+    names_set_self(dns->names, d->id);
     dns->forwards = dns_forwards_new(dns);
     return dns;
 }

@@ -246,6 +246,19 @@ static bool is_silent(const struct names *names, const struct named_task *t)
     return names_node(names, t->node_id)->reachability == PEER_SILENT;
 }
 
+/* Add the healthy tasks at our own site. */
+static void add_near_tasks(const struct names *names, const struct named_task *asker,
+                           const struct named_service *s, struct name_answer *ret)
+{
+    for (size_t i = 0; i < s->tasks_n; i++) {
+        const struct named_task *t = &names->tasks[s->first_task + i];
+        const struct named_address *a = shared(asker, t->addresses, t->addresses_n);
+        if (t->runs && t->healthy && a && !is_silent(names, t) &&
+            own_site_has(&names->site, t->node_id))
+            add_task(names, t, a, 0, ret);
+    }
+}
+
 /* Tasks of silent nodes are an answer only if there is no other. */
 static void add_tasks(const struct names *names, const struct named_task *asker,
                       const struct named_service *s, const struct question *q, bool ports,
@@ -322,7 +335,11 @@ static void add_service(const struct names *names, const struct named_task *aske
         add_task(names, asker, own, 0, ret);
     } else if (q->slot || q->tasks || !a) {
         const size_t before = ret->n;
-        add_tasks(names, asker, s, q, false, ret);
+        /* Not for tasks.NAME, by which the replicas of a service find each other. */
+        if (s->prefer_site && !q->slot && !q->tasks)
+            add_near_tasks(names, asker, s, ret);
+        if (ret->n == before)
+            add_tasks(names, asker, s, q, false, ret);
         if (ret->n == before && (!q->tasks || s->image_check))
             add_unhealthy(names, asker, s, q->slot, ret);
         if (ret->n == before && own) /* it runs before the state says so */

@@ -52,6 +52,10 @@ typedef enum reachability (*names_reaches_cb)(void *arg, const struct node *node
 
 /* An index of @store, which must outlive it. */
 struct names *names_new(struct store *store, names_reaches_cb reaches, void *arg);
+
+/* Answer as node @id, whose site some services prefer. Without this, no site is preferred. */
+void names_set_self(struct names *names, int64_t id);
+
 void names_free(struct names *names);
 
 /* These tables changed (mask of 1 << enum table); that of nodes also when others are reached. */

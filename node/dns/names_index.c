@@ -82,7 +82,9 @@ static void forget(struct names *names)
     free(names->owners);
     free(names->nodes);
     free(names->networks);
-    *names = (struct names){.store = names->store, .reaches = names->reaches, .arg = names->arg};
+    own_site_release(&names->site);
+    *names = (struct names){
+        .store = names->store, .reaches = names->reaches, .arg = names->arg, .self = names->self};
 }
 
 struct names *names_new(struct store *store, names_reaches_cb reaches, void *arg)
@@ -90,6 +92,12 @@ struct names *names_new(struct store *store, names_reaches_cb reaches, void *arg
     struct names *names = mem_alloc(1, sizeof(*names));
     *names = (struct names){.store = store, .reaches = reaches, .arg = arg};
     return names;
+}
+
+void names_set_self(struct names *names, int64_t id)
+{
+    names->fresh &= names->self == id;
+    names->self = id;
 }
 
 void names_free(struct names *names)
@@ -240,6 +248,7 @@ static void read_services(struct names *names)
         s->links_n = rows[i].spec.links_n;
         rows[i].spec.links_n = 0;
         s->image_check = rows[i].spec.health.image_check == IMAGE_CHECK_ON;
+        s->prefer_site = rows[i].spec.prefer_site;
         s->hostname = steal(&rows[i].spec.hostname);
         s->container = spec_is_solo(&rows[i].spec) ? lower(rows[i].spec.solo.name) : NULL;
         s->one_replica = rows[i].spec.replicas <= 1 && rows[i].spec.mode != MODE_GLOBAL &&
@@ -377,6 +386,7 @@ void names_refresh(struct names *names)
     read_networks(names);
     read_services(names);
     read_nodes(names);
+    own_site_init(&names->site, names->store, names->self);
     read_tasks(names);
     join_tasks(names);
     read_owners(names);

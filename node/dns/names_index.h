@@ -6,6 +6,7 @@
 #define WHERRY_NODE_DNS_NAMES_INDEX_H
 
 #include "node/dns/names.h"
+#include "node/task/own_site.h"
 
 struct named_address {
     int64_t network_id;
@@ -19,6 +20,7 @@ struct named_service {
     char *hostname;  /* of its spec; may be NULL */
     char *container; /* the name of a standalone container; else NULL */
     bool one_replica;
+    bool prefer_site;
     struct named_address *addresses; /* that stand for its tasks */
     size_t addresses_n;
     struct port_spec *ports;
@@ -71,7 +73,9 @@ struct names {
     struct store *store;
     names_reaches_cb reaches;
     void *arg; /* of reaches */
+    int64_t self;
     bool fresh;
+    struct own_site site;
     struct named_service *services; /* by name, then stack */
     size_t services_n;
     struct named_task *tasks; /* by service, then id */

@@ -195,6 +195,7 @@ static void put_tasks_backend(const struct route *route, size_t number,
         buf_puts(out, "    http-request return status 503 content-type text/plain hdr Retry-After 5"
                       " string \"This site has no running task right now.\\n\""
                       " if { nbsrv eq 0 } !{ stopping }\n");
+    haproxy_relay_put_first_attempt(number, out);
     if (route) {
         put_common(route, number, out);
         put_cookie(route->spec, out);
@@ -259,7 +260,9 @@ static void describe_server(const struct route_share *share, const struct route_
     snprintf(server->name, sizeof(server->name),
              "%.63s.%.63s.%" PRId64 ":%" PRId64 ":%.8s:%" PRId64, share->service->stack,
              share->service->name, task->slot, task->node_id, mark, task->id);
-    server->weight = task->weight;
+    server->backup = task->backup;
+    /* HAProxy's own backup servers need health checks, which are the daemon's job here. */
+    server->weight = task->backup ? haproxy_relay_backup_weight(share->spec) : task->weight;
 }
 
 struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n)
@@ -270,7 +273,7 @@ struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n)
     struct haproxy_server *servers = mem_alloc(most, sizeof(*servers));
     for (size_t i = 0; i < route->shares_n; i++)
         for (size_t k = 0; k < route->shares[i].tasks_n; k++)
-            if (route->shares[i].tasks[k].weight > 0)
+            if (route->shares[i].tasks[k].weight > 0 || route->shares[i].tasks[k].backup)
                 describe_server(&route->shares[i], &route->shares[i].tasks[k], &servers[n++]);
     *ret_n = n;
     return servers;

@@ -32,6 +32,7 @@ struct haproxy_server {
     char name[200]; /* "shop.web.2:NODE:MARK:TASK"; other options give another name */
     char line[200]; /* address and options, without the weight */
     int weight;
+    bool backup; /* at another site: only for retries, and for sessions that stick to it */
 };
 
 /* The script "apr1.lua", for the password hashes that htpasswd makes by default. */
@@ -53,7 +54,7 @@ void haproxy_put_backend(const struct route *route, size_t number, bool jailed,
 /* Whether tasks of @route may speak HTTP/2. False for NULL. */
 bool haproxy_speaks_http2(const struct route *route);
 
-/* The tasks of @route that get requests. Free the array. */
+/* The tasks of @route that get requests, or are backups. Free the array. */
 struct haproxy_server *haproxy_servers(const struct route *route, size_t *ret_n);
 
 /* Append the lines of routes.map that lead to @route in backend @number. */

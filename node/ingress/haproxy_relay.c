@@ -44,14 +44,25 @@ void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct bu
                machine->uid, track_streams, grpc_error_ends);
 }
 
-/* Send the request to the task whose turn it is, if @condition holds. */
-static void put_turn(size_t number, const char *condition, struct buf *out)
+/* Send the request to the task whose turn it is, if @condition holds. @kind is the first letter of
+ * the backend's name. */
+static void put_turn(char kind, size_t number, const char *condition, struct buf *out)
 {
     buf_printf(out,
-               "    use-server %%[var(proc.r%zu,0),add(1),set-var(proc.r%zu),mod(txn.turns),"
+               "    use-server %%[var(proc.%c%zu,0),add(1),set-var(proc.%c%zu),mod(txn.turns),"
                "concat(:r%zu),map(turns.map)]"
                " if %s { be_name,map(turns.map),set-var(txn.turns) -m found }\n",
-               number, number, number, condition);
+               kind, number, kind, number, number, condition);
+}
+
+void haproxy_relay_put_first_attempt(size_t number, struct buf *out)
+{
+    put_turn('t', number, "TRUE", out);
+}
+
+int haproxy_relay_backup_weight(const struct route_spec *spec)
+{
+    return *str_or_empty(spec->rules.sticky) ? 0 : 1;
 }
 
 void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condition,
@@ -85,11 +96,11 @@ void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool
                    "    dynamic-cookie-key '%s'\n"
                    "    use-server " HAPROXY_RELAY " if !safe !grpc || safe body\n",
                    spec->rules.sticky, spec->host);
-        put_turn(number, first_call, out);
+        put_turn('r', number, first_call, out);
     } else {
         buf_puts(out, "    retry-on conn-failure empty-response\n");
-        put_turn(number, "safe !body", out);
-        put_turn(number, "grpc", out);
+        put_turn('r', number, "safe !body", out);
+        put_turn('r', number, "grpc", out);
     }
 }
 
@@ -118,13 +129,20 @@ static size_t gcd(size_t a, size_t b)
     return a;
 }
 
+static size_t turn_weight(const struct haproxy_server *server)
+{
+    return server->backup ? 0 : (size_t)server->weight;
+}
+
 void haproxy_relay_put_turns(const struct haproxy_server *servers, size_t n, size_t number,
                              struct buf *out)
 {
     size_t total = 0, unit = 0;
+    bool has_backups = false;
     for (size_t i = 0; i < n; i++) {
-        total += (size_t)servers[i].weight;
-        unit = gcd(unit, (size_t)servers[i].weight);
+        total += turn_weight(&servers[i]);
+        unit = gcd(unit, turn_weight(&servers[i]));
+        has_backups |= servers[i].backup && servers[i].weight > 0;
     }
     if (unit == 0)
         return;
@@ -139,8 +157,10 @@ void haproxy_relay_put_turns(const struct haproxy_server *servers, size_t n, siz
     size_t server = 0, before = 0;
     for (size_t i = 0; i < turns; i++) {
         const size_t at = (2 * i + 1) * total / (2 * turns);
-        while (before + (size_t)servers[server].weight <= at)
-            before += (size_t)servers[server++].weight;
+        while (before + turn_weight(&servers[server]) <= at)
+            before += turn_weight(&servers[server++]);
         buf_printf(out, "%zu:r%zu %s\n", i * step % turns, number, servers[server].name);
     }
+    if (has_backups)
+        buf_printf(out, "t%zu %zu\n", number, turns);
 }

@@ -15,6 +15,10 @@
  * to the relay; turns.map picks the task for the first attempt. tN balances by weight, and tries
  * another task only if it cannot connect.
  *
+ * With "prefer: site", tasks at other sites are backups. They have no turns, and weight 1 in tN,
+ * whose first attempt then goes by turns too. So only a failed connection leads to them. A sticky
+ * route's backups have weight 0 instead, because HAProxy sets no cookie after use-server.
+ *
  * gRPC takes the relay only when it cannot connect: HTTP/1.1 loses the status of a call that fails
  * before its first message. haproxy_answer.h covers it, and failures in the middle of an upload.
  *
@@ -44,6 +48,12 @@ void haproxy_relay_put_frontend(const struct haproxy_machine *machine, struct bu
 void haproxy_relay_put_choice(const struct route_spec *spec, size_t number, bool http2,
                               struct buf *out);
 
+/* Append the line of backend t@number that picks the first task, if turns.map has turns for it. */
+void haproxy_relay_put_first_attempt(size_t number, struct buf *out);
+
+/* The weight of a backup in the backend tN of a route with @spec. */
+int haproxy_relay_backup_weight(const struct route_spec *spec);
+
 /* Append the rule that gives relayed requests their timeout, if @spec has one. @condition is empty,
  * or begins with " if". */
 void haproxy_relay_put_timeout(const struct route_spec *spec, const char *condition,
@@ -56,7 +66,8 @@ void haproxy_relay_put_server(bool jailed, struct buf *out);
 void haproxy_relay_put_address(const char *address, size_t number, struct buf *out);
 
 /* Append the lines of turns.map for backend @number: "rN COUNT", then "TURN:rN SERVER". Each of
- * the @n servers has turns in proportion to its weight, spread evenly. */
+ * the @n servers has turns in proportion to its weight, spread evenly, except for backups. If one
+ * of those has a weight, "tN COUNT" follows. */
 void haproxy_relay_put_turns(const struct haproxy_server *servers, size_t n, size_t number,
                              struct buf *out);
 

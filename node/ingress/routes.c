@@ -6,6 +6,7 @@
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
+#include "node/task/own_site.h"
 #include "node/trust/contents.h"
 #include "store/route.h"
 
@@ -48,23 +49,37 @@ static void leave_out_silent(struct route *route)
     }
 }
 
+/* Mark the backups of @share. Returns how many other tasks it has. */
+static size_t choose_backups(struct route_share *share)
+{
+    size_t near = 0;
+    for (size_t k = 0; k < share->tasks_n; k++)
+        near += share->tasks[k].near;
+    for (size_t k = 0; k < share->tasks_n; k++)
+        share->tasks[k].backup = near > 0 && share->percent > 0 && !share->tasks[k].near;
+    return near > 0 && share->percent > 0 ? near : share->tasks_n;
+}
+
 void route_weigh(struct route *route)
 {
     double scale = 0; /* weight for each percent, as much as the busiest task allows */
     set_percents(route);
     leave_out_silent(route);
     for (size_t i = 0; i < route->shares_n; i++) {
-        const struct route_share *share = &route->shares[i];
-        if (share->percent == 0 || share->tasks_n == 0)
+        struct route_share *share = &route->shares[i];
+        const size_t active = choose_backups(share);
+        if (share->percent == 0 || active == 0)
             continue;
-        double most = ROUTES_WEIGHT_MAX * (double)share->tasks_n / (double)share->percent;
+        double most = ROUTES_WEIGHT_MAX * (double)active / (double)share->percent;
         scale = scale == 0 || most < scale ? most : scale;
     }
     for (size_t i = 0; i < route->shares_n; i++) {
-        const struct route_share *share = &route->shares[i];
-        size_t total = ((size_t)(2 * scale * (double)share->percent) + 1) / 2;
-        for (size_t k = 0; k < share->tasks_n; k++)
-            share->tasks[k].weight = (int)(total / share->tasks_n + (k < total % share->tasks_n));
+        struct route_share *share = &route->shares[i];
+        const size_t active = choose_backups(share);
+        size_t total = ((size_t)(2 * scale * (double)share->percent) + 1) / 2, seen = 0;
+        for (size_t k = 0; k < share->tasks_n && active > 0; k++)
+            share->tasks[k].weight =
+                share->tasks[k].backup ? 0 : (int)(total / active + (seen++ < total % active));
     }
 }
 
@@ -170,7 +185,8 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
     share->tasks_n += inet_pton(AF_INET, to->address, &parsed) == 1;
 }
 
-static void add_shares(struct routes *routes, struct daemon *d, const struct service *service)
+static void add_shares(struct routes *routes, struct daemon *d, const struct own_site *site,
+                       const struct service *service)
 {
     struct task *tasks;
     size_t n;
@@ -183,6 +199,8 @@ static void add_shares(struct routes *routes, struct daemon *d, const struct ser
     if (all.tasks_n == 0 && service->spec.health.image_check == IMAGE_CHECK_ON)
         for (size_t i = 0; i < n; i++)
             add_task(d, &tasks[i], &all);
+    for (size_t i = 0; i < all.tasks_n && service->spec.prefer_site; i++)
+        all.tasks[i].near = own_site_has(site, all.tasks[i].node_id);
     routes->shares =
         mem_resize(routes->shares, routes->shares_n + service->spec.routes_n, sizeof(all));
     for (size_t i = 0; i < service->spec.routes_n; i++) {
@@ -270,8 +288,11 @@ void routes_init(struct routes *routes, struct daemon *d)
     if (routes->services_n == 0 || store_get(d->store, TABLE_CLUSTER, 1, &routes->cluster) < 0)
         return;
     find_lost(routes, d);
+    struct own_site site;
+    own_site_init(&site, d->store, d->id);
     for (size_t i = 0; i < routes->services_n; i++)
-        add_shares(routes, d, &routes->services[i]);
+        add_shares(routes, d, &site, &routes->services[i]);
+    own_site_release(&site);
     qsort(routes->shares, routes->shares_n, sizeof(*routes->shares), by_address);
     routes->items = mem_alloc(routes->shares_n, sizeof(*routes->items));
     for (size_t i = 0; i < routes->shares_n; i++) {

@@ -25,7 +25,9 @@ struct route_task {
     int64_t id, slot, node_id;
     char address[INET_ADDRSTRLEN];
     bool silent; /* its node does not answer pings */
-    int weight;  /* among all tasks of the route; 0: it gets no requests */
+    bool near;   /* its service prefers our site, and it is there */
+    int weight;  /* among all tasks of the route; 0: it gets no new requests */
+    bool backup; /* it has weight 0 only because other tasks of its service are near */
 };
 
 /* One service's part in a route. */
@@ -73,7 +75,8 @@ void routes_release(struct routes *routes);
 
 /* Set the percent of each share and the weight of each task. A service's percentage holds however
  * many tasks it has; that of a service without any goes to the others. Tasks of silent
- * nodes are taken out of the shares, unless no other task would get requests. Pure. */
+ * nodes are taken out of the shares, unless no other task would get requests. If a share has near
+ * tasks, they take all of its percentage. Pure. */
 void route_weigh(struct route *route);
 
 /* Append the users in @len bytes of an htpasswd file to @out, one a line. ERR_INVALID names the

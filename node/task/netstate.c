@@ -7,6 +7,7 @@
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
+#include "node/task/own_site.h"
 #include "node/task/reconcile.h"
 #include "runtime/net/listeners.h"
 #include "store/network_gateway.h"
@@ -362,6 +363,7 @@ struct serving {
     const struct task **tasks;
     size_t n;
     const struct netpaths *paths;
+    struct own_site site;
 };
 
 enum rank {
@@ -434,7 +436,10 @@ static const struct task **serving_of(const struct serving *serving, const struc
                      rank_of(serving->tasks[high]) <= worst;
          high++)
         worst = rank_of(serving->tasks[high]);
-    return without_silent(serving, serving->tasks + low, high - low, ret_n);
+    const struct task **tasks = without_silent(serving, serving->tasks + low, high - low, ret_n);
+    if (service->spec.prefer_site)
+        *ret_n = own_site_prefer(&serving->site, tasks, *ret_n);
+    return tasks;
 }
 
 /* What a published port leads to: its first address of a family that is ours. */
@@ -567,7 +572,9 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     add_peers(net, d->store, paths);
     add_remotes(net, tasks, tasks_n);
     struct serving serving = find_serving(net, paths, tasks, tasks_n);
+    own_site_init(&serving.site, d->store, d->id);
     add_services(net, d->store, &serving);
+    own_site_release(&serving.site);
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);
     return true;

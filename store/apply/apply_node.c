@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/reason.h"
 #include "store/apply/apply_offsite.h"
+#include "store/apply/saved_labels.h"
 #include "store/apply/storage_marks.h"
 #include "store/node_labels.h"
 #include "store/replication.h"
@@ -215,6 +216,7 @@ int node_join(struct apply *apply, const struct node *given, struct err *err)
     node.status = NODE_UP;
     node.status_ms = node.joined_ms = apply->now_ms;
     node.created_index = 0;
+    saved_labels_return(apply, &node);
     apply_put(apply, TABLE_NODE, &node);
     apply->made = node.id;
     apply_event(apply, "node", node.name, "joined at %s%s", node.address,
@@ -282,8 +284,10 @@ static void take_place(struct apply *apply, const struct change_node_add *change
     if (!change->replace ||
         store_find(apply->store, TABLE_NODE, str_or_empty(change->node.name), &node) < 0)
         return;
-    if (node.status == NODE_DOWN && !same_key(&node, &change->node))
-        take_out(apply, &node, apply->store->meta.last_node_id + 1);
+    if (node.status != NODE_DOWN || same_key(&node, &change->node))
+        return;
+    saved_labels_keep(apply, &node);
+    take_out(apply, &node, apply->store->meta.last_node_id + 1);
 }
 
 int apply_node_add(struct apply *apply, const struct change_node_add *change, struct err *err)
@@ -358,7 +362,14 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
         node_keep_assigned(node, &before);
     if (change->set_availability)
         node->availability = change->node.availability;
-    int rv = node_validate(node, err);
+    const struct label_edit edit = {.add = change->add_labels,
+                                    .add_n = change->add_labels_n,
+                                    .remove = change->remove_labels,
+                                    .remove_n = change->remove_labels_n};
+    const bool edits = edit.add_n + edit.remove_n > 0;
+    int rv = edits ? node_edit_labels(node, &edit, err) : 0;
+    if (rv == 0)
+        rv = node_validate(node, err);
     if (rv == 0 && !record_equal(&node_type, node, &before)) {
         apply_put(apply, TABLE_NODE, node);
         if (node->availability != before.availability)
@@ -367,6 +378,11 @@ static int update_node(struct apply *apply, const struct change_node_update *cha
         if (!str_equal(node->address, before.address))
             apply_event(apply, "node", node->name, "address changed to %s", node->address);
         note_backup(apply, node, &before);
+        for (size_t i = 0; i < edit.add_n; i++)
+            apply_event(apply, "node", node->name, "label %s=%.120s set", edit.add[i].key,
+                        str_or_empty(edit.add[i].value));
+        for (size_t i = 0; i < edit.remove_n; i++)
+            apply_event(apply, "node", node->name, "label %s removed", edit.remove[i]);
     }
     return rv;
 }

@@ -6,6 +6,7 @@
 #include "store/apply/apply_host_path.h"
 #include "store/apply/apply_offsite.h"
 #include "store/apply/refound_offsite.h"
+#include "store/apply/saved_labels.h"
 #include "store/apply/storage_marks.h"
 #include "store/level.h"
 #include "store/offsite_restores.h"
@@ -194,6 +195,9 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.no_rebalance = old->no_rebalance;
     cluster.docker_viewer = old->docker_viewer;
     cluster.copies = old->copies;
+    cluster.saved_labels = steal(&old->saved_labels);
+    cluster.saved_labels_n = old->saved_labels_n;
+    old->saved_labels_n = 0;
     for (size_t i = 0; i < old->isolate_n; i++)
         LIST_ADD(cluster.isolate) = str_copy(old->isolate[i]);
     record_release(&backup_policy_type, &cluster.backup);
@@ -230,6 +234,19 @@ static void refound_from_file(struct apply *apply, const struct refound *refound
     host_paths_on_restore(apply, refound->forget_homes);
 }
 
+/* A node that is replaced by one of another name passes its labels on, as it does its tasks. */
+static void save_labels(struct cluster *old, const struct refound *refound,
+                        const struct node *nodes, size_t n)
+{
+    struct refounding r = {.offsite = refound->offsite, .nodes = nodes, .nodes_n = n};
+    if (r.offsite)
+        refounding_match_nodes(&r);
+    for (size_t i = 0; i < n; i++) {
+        const bool renamed = r.renamed_from && str_equal(nodes[i].name, r.renamed_from);
+        saved_labels_add(old, renamed ? r.renamed_to : nodes[i].name, &nodes[i]);
+    }
+}
+
 static int refound_all(struct apply *apply, const struct refound *refound,
                        struct refound_result *result, struct err *err)
 {
@@ -251,6 +268,7 @@ static int refound_all(struct apply *apply, const struct refound *refound,
     result->certificates = store_count(apply->store, TABLE_CERTIFICATE);
     if (!refound->offsite)
         refound_from_file(apply, refound, nodes, n, result, err);
+    save_labels(&old, refound, nodes, n);
     drop_nodes(apply, nodes, n);
     if (rv == 0)
         rv = put_cluster(apply, &old, refound, err);

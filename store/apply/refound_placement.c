@@ -4,7 +4,8 @@
 
 #include "base/base.h"
 
-#define BY_NAME "node.hostname"
+#define BY_NAME  "node.hostname"
+#define BY_LABEL "node.labels."
 
 struct moves {
     struct name_list moved;
@@ -53,6 +54,18 @@ const char *refounding_successor(const struct refounding *r, const char *old)
     if (r->offsite->nodes_n == 0 || is_new_name(r, old))
         return old;
     return str_equal(old, r->renamed_from) ? r->renamed_to : NULL;
+}
+
+/* True when the label that @c asks for comes back with a node (saved_labels.h). */
+static bool label_returns(const struct refounding *r, const struct constraint *c)
+{
+    for (size_t i = 0; i < r->nodes_n; i++) {
+        const struct node *node = &r->nodes[i];
+        const char *value = pair_get(node->assigned, node->assigned_n, c->key + strlen(BY_LABEL));
+        if (value && str_equal(value, c->value) && refounding_successor(r, node->name))
+            return true;
+    }
+    return false;
 }
 
 static void set_text(char **text, const char *value)
@@ -108,7 +121,7 @@ static bool move_spec(const struct refounding *r, struct spec *spec, const char 
             name_list_add(&moves->moved, text);
         if (!c->negated && str_equal(c->key, BY_NAME) && !is_sure)
             name_list_add(&moves->stranded, text);
-        if (!c->negated && str_starts(c->key, "node.labels."))
+        if (!c->negated && str_starts(c->key, BY_LABEL) && !label_returns(r, c))
             name_list_add(&moves->labeled, text);
     }
     return changed;
@@ -142,6 +155,6 @@ void refounding_move_constraints(struct refounding *r)
                           "Change them in your Compose files too.");
     refounding_note_names(r, &moves.stranded, "Services wait for a node of a certain name",
                           "Add a node with that name, or change the constraint and deploy again.");
-    refounding_note_names(r, &moves.labeled, "Services need node labels, which are not restored",
-                          "Set them with 'wherry machine apply', or with the daemon's --label.");
+    refounding_note_names(r, &moves.labeled, "Services need node labels that are not restored",
+                          "Set them with 'wherry node label' or 'wherry machine apply'.");
 }

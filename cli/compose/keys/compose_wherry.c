@@ -43,6 +43,15 @@ static void read_affinity(struct reader *r, const struct yaml *value, void *obje
         spec_of(object)->no_affinity = !affinity;
 }
 
+static void read_prefer(struct reader *r, const struct yaml *value, void *object)
+{
+    cleanup_free char *text = compose_text(r, value);
+    if (text && strcmp(text, "site") != 0 && strcmp(text, "none") != 0)
+        compose_error(r, value, "'%.64s' must be site or none", text);
+    else if (text)
+        spec_of(object)->prefer_site = strcmp(text, "site") == 0;
+}
+
 static void read_lease(struct reader *r, const struct yaml *value, void *object)
 {
     int64_t *lease_ms = &((struct spec *)object)->lease_ms;
@@ -119,6 +128,7 @@ static const struct compose_key keys[] = {
     {"rollout-deadline", .read = read_deadline},
     {"update", .read = compose_read_auto_update},
     {"affinity", .read = read_affinity},
+    {"prefer", .read = read_prefer},
     {"rebalance", .read = read_rebalance},
     {"single", .read = read_single},
     {"on-change", .read = read_on_change},

@@ -80,6 +80,7 @@ static const struct {
     {"node.list", "yyyy"},
     {"node.inspect", "yyyy"},
     {"node.remove", "nnnn"},
+    {"node.label", "nnnn"},
     {"stack.deploy", "yynn"},
     {"stack.plan", "yyyy"},
     {"stack.remove", "yynn"},
