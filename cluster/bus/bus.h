@@ -116,6 +116,13 @@ int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const v
 /* True when the control connection to @id stands. */
 bool bus_is_connected(const struct bus *bus, int64_t id);
 
+/* The other end of the control connection to @id, as "IP:PORT"; NULL if there is none. Borrowed. */
+const char *bus_remote(const struct bus *bus, int64_t id);
+
+/* Dial @id at @address, which is inside a tunnel: every other time, or with @only instead of its
+ * own addresses. NULL: no longer. A connection that stands is kept. */
+void bus_set_detour(struct bus *bus, int64_t id, const char *address, bool only);
+
 /* The end of bus_connect(): code 0 and the id of the member that answered, or an error. */
 typedef void (*bus_connect_cb)(void *arg, const struct err *err, int64_t id);
 

@@ -9,6 +9,7 @@
  *     bus_stranger.c the listener's side of a join, and what else comes in
  *     bus_join.c     the joiner's side
  *     bus_link.c     round trips, and the timeouts that follow them
+ *     bus_detour.c   dialling through a tunnel
  *     bus_connect.c  dialling an address that an operator gave
  *
  * A connection's life, with the function of each edge:
@@ -175,6 +176,7 @@ struct channel {
     struct conn *conn;     /* UP */
     struct conn *dialling; /* ours, on its way */
     size_t target;         /* of the peer's, to dial next */
+    bool took_detour;      /* the last time */
     int64_t retry_at_ms;
     int backoff_ms;
 };
@@ -190,6 +192,8 @@ struct peer {
     int64_t id;
     struct target targets[BUS_ADDRESSES_MAX];
     size_t targets_n;
+    struct target detour; /* bus_set_detour(); no address: none */
+    bool detour_only;
     char *given; /* by bus_connect(): the last of targets; NULL: none */
     struct bytes public_key;
     struct channel channels[CHANNEL_MAX];
@@ -300,6 +304,11 @@ void peer_say_hello(struct conn *conn);
 void peer_dial_due(struct bus *bus, int64_t *next_ms);
 /* Say what was put off about removed ones and free them. */
 void peer_free_removed(struct bus *bus, bool tell);
+
+/* --- bus_detour.c --- */
+
+/* Where to dial @p now. It must have a target or a detour. */
+const struct target *detour_next_target(struct peer *p, struct channel *ch);
 
 /* --- bus_vouch.c --- */
 

@@ -89,7 +89,7 @@ static void dial(struct bus *bus, struct peer *p, enum channel_kind channel)
     c->channel = channel;
     c->deadline_ms = bus_now(bus) + HANDSHAKE_MS;
     struct channel *ch = &p->channels[channel];
-    const struct target *to = &p->targets[ch->target++ % p->targets_n];
+    const struct target *to = detour_next_target(p, ch);
     str_fill(c->remote, sizeof(c->remote), to->address);
     ch->dialling = c;
     conn_dial(c, &to->numeric);
@@ -98,7 +98,8 @@ static void dial(struct bus *bus, struct peer *p, enum channel_kind channel)
 void peer_dial_due(struct bus *bus, int64_t *next_ms)
 {
     for (struct peer *p = bus->peers; p; p = p->next) {
-        for (enum channel_kind i = 0; p->targets_n > 0 && i < CHANNEL_MAX; i++) {
+        const bool has_target = p->targets_n > 0 || p->detour.address;
+        for (enum channel_kind i = 0; has_target && i < CHANNEL_MAX; i++) {
             struct channel *ch = &p->channels[i];
             if (!ch->conn && !ch->dialling && ch->retry_at_ms <= bus_now(bus))
                 dial(bus, p, i);
@@ -136,7 +137,8 @@ static void on_dial_secure(struct conn *c)
         send_hello(c);
         return;
     }
-    if (peer_may_warn(c->peer, c->bus))
+    /* Two nodes behind different routers may have the same address. */
+    if (!peer_find_key(c->bus, c) && peer_may_warn(c->peer, c->bus))
         log_warn("bus", "peer at %s does not have the key of n%" PRId64 "; not trusting it",
                  c->remote, c->peer->id);
     conn_close(c, "key mismatch");
@@ -355,6 +357,7 @@ static void drop_targets(struct peer *p)
 static void peer_free(struct peer *p)
 {
     drop_targets(p);
+    free(p->detour.address);
     free(p->given);
     bytes_set(&p->public_key, NULL, 0);
     free(p);
@@ -392,6 +395,8 @@ static size_t add_target(const struct bus *bus, struct peer *p, struct target *t
     struct address split;
     struct err err;
     union socket_address numeric;
+    if (str_equal(address, bus->config.listen)) /* it has our address, behind another router */
+        return n;
     for (size_t i = 0; i < n; i++)
         if (strcmp(targets[i].address, address) == 0)
             return n;
