@@ -20,19 +20,19 @@
  *
  * A relay forwards the pair's WireGuard packets between their relay addresses, inside its own
  * tunnels to both. Each end accepts them from one relay only, and the two may have no way to talk.
- * They agree because both apply the same rule to the same sightings.
+ * They agree because both apply the same rule to the same hints.
  *
  * Pure functions on plain data. Times are of one clock.
  */
 #ifndef WHERRY_NODE_MESH_PATH_H
 #define WHERRY_NODE_MESH_PATH_H
 
-#include "node/mesh/sightings.h"
+#include "node/mesh/hints.h"
 
 enum {
     PATH_ANNOUNCED_MAX = 4,
     PATH_CANDIDATES_MAX = 10,
-    PATH_KEEPALIVE_S = 25,     /* many routers forget a mapping after 30 s */
+    PATH_KEEPALIVE_S = 25, /* many routers forget a mapping after 30 s */
     PATH_ROUND_MS = 1000,
     PATH_QUIET_MS = 1500,      /* without a packet: the peer is pinged */
     PATH_SILENCE_MS = 3500,    /* of pings without an answer: the tunnel is down */
@@ -79,37 +79,37 @@ struct path {
     enum path_bus bus;
     struct in6_addr bus_source;
     enum path_check check;
-    struct sightings sightings; /* the last that it sent */
-    bool has_sightings;
-    bool told; /* it has this node's latest */
-    bool sightings_current; /* they came on the present connection */
+    struct hints hints; /* the last that it sent */
+    bool has_hints;
+    bool told;          /* it has this node's latest */
+    bool hints_current; /* they came on the present connection */
 
-    bool indirect;       /* NAT keeps at least one of the pair from being dialed */
-    bool apart;          /* neither can dial the other */
-    bool translates;     /* it sees this node at a translated address */
-    bool behind_nat;     /* it is */
-    bool asked;          /* this node wants it as a relay */
-    bool asks;           /* it wants this node as one */
-    int64_t apart_ms;    /* since when others have had a connection to it, and this node none */
-    int64_t unused_ms;   /* since when the tunnel has worked without a bus connection */
+    bool indirect;     /* NAT keeps at least one of the pair from being dialed */
+    bool apart;        /* neither can dial the other */
+    bool translates;   /* it sees this node at a translated address */
+    bool behind_nat;   /* it is */
+    bool asked;        /* this node wants it as a relay */
+    bool asks;         /* it wants this node as one */
+    int64_t apart_ms;  /* since when others have had a connection to it, and this node none */
+    int64_t unused_ms; /* since when the tunnel has worked without a bus connection */
 
     bool on_device;
     bool alive; /* packets arrive */
     uint64_t received_bytes;
-    int64_t heard_ms;  /* 0: not since the daemon started */
-    int64_t pinged_ms; /* since when pings have had no answer; 0: none is open */
-    bool refreshed;    /* the endpoint was set again during this silence */
-    struct wireguard_endpoint current;     /* the device's */
+    int64_t heard_ms;                  /* 0: not since the daemon started */
+    int64_t pinged_ms;                 /* since when pings have had no answer; 0: none is open */
+    bool refreshed;                    /* the endpoint was set again during this silence */
+    struct wireguard_endpoint current; /* the device's */
     struct wireguard_endpoint last_direct; /* the last that worked */
     struct wireguard_endpoint prober;      /* where its last probe came from */
     struct wireguard_endpoint next;        /* to be set; port 0: none */
     size_t tries;
-    int64_t try_ms;    /* when the next candidate is due */
-    int64_t search_ms; /* since when there has been no direct path; 0: there is one */
-    int64_t relay;     /* a node's ID, or 0 */
-    int64_t relay_ms;  /* when a relay may be used; 0: none was on offer */
-    int64_t probe_ms;  /* when probes are due */
-    int64_t probed_ms; /* when an answered probe chose the endpoint; 0: that has proved good */
+    int64_t try_ms;      /* when the next candidate is due */
+    int64_t search_ms;   /* since when there has been no direct path; 0: there is one */
+    int64_t relay;       /* a node's ID, or 0 */
+    int64_t relay_ms;    /* when a relay may be used; 0: none was on offer */
+    int64_t probe_ms;    /* when probes are due */
+    int64_t probed_ms;   /* when an answered probe chose the endpoint; 0: that has proved good */
     int64_t distrust_ms; /* until when answers are ignored */
 };
 
@@ -134,12 +134,12 @@ void path_set_bus(const struct paths *paths, struct path *path, enum path_bus bu
 /* The IPv4 endpoint that the node announced, or NULL. */
 const struct wireguard_endpoint *path_ipv4(const struct path *path);
 
-/* Take over @sightings, which the node has sent. @source_is_own: the address at which it sees this
+/* Take over @hints, which the node has sent. @source_is_own: the address at which it sees this
  * node, if it names one, is an IPv4 address of this machine. */
-void path_take_sightings(const struct paths *paths, struct path *path, struct sightings *sightings,
-                         bool source_is_own);
+void path_take_hints(const struct paths *paths, struct path *path, struct hints *hints,
+                     bool source_is_own);
 
-/* Draw conclusions from the bus and the sightings. */
+/* Draw conclusions from the bus and the hints. */
 void paths_judge(struct paths *paths, int64_t now_ms);
 
 /* True if the pair's containers need WireGuard whatever the cluster's setting is. */
@@ -156,7 +156,7 @@ bool path_may_detour(const struct paths *paths, const struct path *path);
 enum path_detour path_detour(const struct paths *paths, const struct path *path, int64_t now_ms);
 
 /* What to tell the other nodes. False, and @ret is untouched, if there is nothing to tell. */
-bool paths_describe(const struct paths *paths, struct sightings *ret);
+bool paths_describe(const struct paths *paths, struct hints *ret);
 
 /* --- path_endpoint.c --- */
 
@@ -193,8 +193,8 @@ bool path_probes_due(const struct paths *paths, struct path *path, int64_t now_m
 
 /* A valid probe of the peer came from @from; or its answer to ours did. */
 void path_on_probe(struct path *path, const struct wireguard_endpoint *from);
-void path_on_answer(const struct paths *paths, struct path *path, const struct wireguard_endpoint *from,
-                    int64_t now_ms);
+void path_on_answer(const struct paths *paths, struct path *path,
+                    const struct wireguard_endpoint *from, int64_t now_ms);
 
 /* True if packets arrive without a relay. */
 bool path_is_direct(const struct path *path);

@@ -62,7 +62,7 @@ size_t path_candidates(const struct paths *paths, const struct path *path,
     add_announced(paths, path, false, ret, &n);
     add(paths, path->prober, ret, &n);
     for (size_t i = 0; i < paths->n && n < PATH_CANDIDATES_MAX - 2; i++)
-        add(paths, sighting_endpoint(sightings_find(&paths->all[i].sightings, path->id)), ret, &n);
+        add(paths, hint_endpoint(hints_find(&paths->all[i].hints, path->id)), ret, &n);
     if (path->check == PATH_CHECK_CLOSED)
         add(paths, (struct wireguard_endpoint){path->bus_source, path->announced[0].port}, ret, &n);
     add_announced(paths, path, true, ret, &n);
@@ -80,7 +80,7 @@ struct wireguard_endpoint path_last_seen(const struct paths *paths, const struct
 {
     struct wireguard_endpoint seen = path->last_direct;
     for (size_t i = 0; i < paths->n && !seen.port; i++)
-        seen = sighting_endpoint(sightings_find(&paths->all[i].sightings, path->id));
+        seen = hint_endpoint(hints_find(&paths->all[i].hints, path->id));
     if (!seen.port && path->check == PATH_CHECK_CLOSED)
         seen = (struct wireguard_endpoint){path->bus_source, path->announced[0].port};
     return seen;
@@ -162,7 +162,7 @@ void path_observe(struct path *path, const struct wireguard_peer_status *status,
 
 static bool reaches(const struct path *relay, int64_t id)
 {
-    return sighting_endpoint(sightings_find(&relay->sightings, id)).port != 0;
+    return hint_endpoint(hints_find(&relay->hints, id)).port != 0;
 }
 
 /* The rule that both ends apply: a public node before one behind NAT, then the lowest ID. */
@@ -173,9 +173,8 @@ static int64_t best_relay(const struct paths *paths, const struct path *path)
         const struct path *p = &paths->all[i];
         if (!path_is_direct(p) || !reaches(p, path->id) || !reaches(p, paths->self_id))
             continue;
-        if (!best || (p->sightings.behind_nat == best->sightings.behind_nat
-                          ? p->id < best->id
-                          : best->sightings.behind_nat))
+        if (!best || (p->hints.behind_nat == best->hints.behind_nat ? p->id < best->id
+                                                                    : best->hints.behind_nat))
             best = p;
     }
     return best ? best->id : 0;
@@ -185,8 +184,8 @@ static void step_relayed(const struct paths *paths, struct path *path, int64_t n
 {
     const struct path *relay = paths_find(paths, path->relay);
     int64_t best = best_relay(paths, path);
-    /* After a restart the relay's sightings are still to come, and the peer has not moved. */
-    bool waits = relay && !relay->has_sightings &&
+    /* After a restart the relay's hints are still to come, and the peer has not moved. */
+    bool waits = relay && !relay->has_hints &&
                  (path->alive || (!best && now_ms - path->search_ms < PATH_EAGER_MS));
     if (best && !waits) {
         path->relay = best;
@@ -314,8 +313,8 @@ void path_on_probe(struct path *path, const struct wireguard_endpoint *from)
     path->probe_ms = 0;
 }
 
-void path_on_answer(const struct paths *paths, struct path *path, const struct wireguard_endpoint *from,
-                    int64_t now_ms)
+void path_on_answer(const struct paths *paths, struct path *path,
+                    const struct wireguard_endpoint *from, int64_t now_ms)
 {
     /* The first answer wins, and gets time for a handshake. */
     if (!path_is_probing(paths, path) || now_ms < path->distrust_ms ||

@@ -68,7 +68,7 @@ void path_set_bus(const struct paths *paths, struct path *path, enum path_bus bu
                   const struct in6_addr *source)
 {
     if (bus == PATH_BUS_NONE)
-        path->sightings_current = false;
+        path->hints_current = false;
     path->bus = bus;
     if (bus != PATH_BUS_OUTSIDE || !shares_ipv4(paths, path) ||
         (netip_is4(source) && announces(path, source))) {
@@ -80,14 +80,14 @@ void path_set_bus(const struct paths *paths, struct path *path, enum path_bus bu
     path->bus_source = *source;
 }
 
-void path_take_sightings(const struct paths *paths, struct path *path, struct sightings *sightings,
-                         bool source_is_own)
+void path_take_hints(const struct paths *paths, struct path *path, struct hints *hints,
+                     bool source_is_own)
 {
-    record_release(&sightings_type, &path->sightings);
-    path->sightings = *sightings;
-    *sightings = (struct sightings){0};
-    path->has_sightings = path->sightings_current = true;
-    const struct sighting *self = sightings_find(&path->sightings, paths->self_id);
+    record_release(&hints_type, &path->hints);
+    path->hints = *hints;
+    *hints = (struct hints){0};
+    path->has_hints = path->hints_current = true;
+    const struct hint *self = hints_find(&path->hints, paths->self_id);
     if (!self)
         return;
     if (path->bus == PATH_BUS_OUTSIDE && !self->checking)
@@ -101,11 +101,11 @@ static bool is_checking(const struct path *path)
 }
 
 /* What a node that is connected to both says about @path, or NULL. */
-static const struct sighting *seen_by_another(const struct paths *paths, const struct path *path)
+static const struct hint *seen_by_another(const struct paths *paths, const struct path *path)
 {
     for (size_t i = 0; i < paths->n; i++) {
-        const struct sighting *seen = sightings_find(&paths->all[i].sightings, path->id);
-        if (paths->all[i].sightings_current && seen && seen->connected)
+        const struct hint *seen = hints_find(&paths->all[i].hints, path->id);
+        if (paths->all[i].hints_current && seen && seen->connected)
             return seen;
     }
     return NULL;
@@ -114,8 +114,8 @@ static const struct sighting *seen_by_another(const struct paths *paths, const s
 /* The pair has a connection outside the mesh, so both ends can tell. */
 static void judge_connected(const struct paths *paths, struct path *path)
 {
-    const struct sighting *self = sightings_find(&path->sightings, paths->self_id);
-    if (!path->sightings_current || !self)
+    const struct hint *self = hints_find(&path->hints, paths->self_id);
+    if (!path->hints_current || !self)
         return;
     if (path->translates || (path->check == PATH_CHECK_CLOSED && self->translates))
         path->indirect = true;
@@ -125,9 +125,9 @@ static void judge_connected(const struct paths *paths, struct path *path)
 
 static void judge(const struct paths *paths, struct path *path, int64_t now_ms)
 {
-    const struct sighting *seen = seen_by_another(paths, path);
-    if (path->sightings_current)
-        path->behind_nat = path->sightings.behind_nat;
+    const struct hint *seen = seen_by_another(paths, path);
+    if (path->hints_current)
+        path->behind_nat = path->hints.behind_nat;
     else if (seen)
         path->behind_nat = seen->behind_nat;
 
@@ -185,21 +185,22 @@ enum path_detour path_detour(const struct paths *paths, const struct path *path,
     /* If only the peer is behind NAT, it dials: its connection shows its public address. */
     if (!path_may_detour(paths, path) || !path->alive || (path->behind_nat && !hidden))
         return PATH_DETOUR_NONE;
-    if (!shares_family(paths, path) || path->relay || (path->behind_nat && !announces(path, &path->current.address)))
+    if (!shares_family(paths, path) || path->relay ||
+        (path->behind_nat && !announces(path, &path->current.address)))
         return PATH_DETOUR_ONLY;
     return path->unused_ms && now_ms - path->unused_ms >= PATH_NO_BUS_MS ? PATH_DETOUR_ALSO
                                                                          : PATH_DETOUR_NONE;
 }
 
-static void describe(const struct path *path, struct sighting *ret)
+static void describe(const struct path *path, struct hint *ret)
 {
     char text[INET6_ADDRSTRLEN];
-    *ret = (struct sighting){.node_id = path->id,
-                             .connected = path->bus != PATH_BUS_NONE,
-                             .checking = is_checking(path),
-                             .translates = path->translates,
-                             .behind_nat = path->behind_nat,
-                             .asked = path->asked};
+    *ret = (struct hint){.node_id = path->id,
+                         .connected = path->bus != PATH_BUS_NONE,
+                         .checking = is_checking(path),
+                         .translates = path->translates,
+                         .behind_nat = path->behind_nat,
+                         .asked = path->asked};
     if (path->check == PATH_CHECK_CLOSED)
         ret->bus_source = str_copy(netip_text(&path->bus_source, text));
     if (path_is_direct(path)) {
@@ -210,8 +211,8 @@ static void describe(const struct path *path, struct sighting *ret)
 
 static bool lacks_keys(const struct paths *paths, const struct path *sender)
 {
-    for (size_t i = 0; sender->sightings_current && i < sender->sightings.nodes_n; i++) {
-        const struct sighting *seen = &sender->sightings.nodes[i];
+    for (size_t i = 0; sender->hints_current && i < sender->hints.nodes_n; i++) {
+        const struct hint *seen = &sender->hints.nodes[i];
         const struct path *path = paths_find(paths, seen->node_id);
         if (seen->connected && seen->node_id != paths->self_id && !(path && path->known))
             return true;
@@ -219,18 +220,18 @@ static bool lacks_keys(const struct paths *paths, const struct path *sender)
     return false;
 }
 
-bool paths_describe(const struct paths *paths, struct sightings *ret)
+bool paths_describe(const struct paths *paths, struct hints *ret)
 {
     bool matters = false;
     for (size_t i = 0; i < paths->n; i++) {
         const struct path *path = &paths->all[i];
-        matters |= path->check == PATH_CHECK_CLOSED || path->indirect || path->has_sightings ||
+        matters |= path->check == PATH_CHECK_CLOSED || path->indirect || path->has_hints ||
                    path_needs_tunnel(paths, path);
     }
     if (!matters)
         return false;
-    *ret = (struct sightings){.behind_nat = paths_behind_nat(paths),
-                              .nodes = mem_alloc(paths->n, sizeof(*ret->nodes))};
+    *ret = (struct hints){.behind_nat = paths_behind_nat(paths),
+                          .nodes = mem_alloc(paths->n, sizeof(*ret->nodes))};
     for (size_t i = 0; i < paths->n; i++) {
         ret->lacks_keys |= lacks_keys(paths, &paths->all[i]);
         if (paths->all[i].known)

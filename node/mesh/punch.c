@@ -123,9 +123,9 @@ bool punch_receive(int fd, struct wireguard_endpoint *ret_from, uint8_t ret_pack
             continue;
         memcpy(&header, bytes + at, sizeof(header));
         memcpy(ret_packet, bytes + at + sizeof(header), PUNCH_BYTES);
-        *ret_from = (struct wireguard_endpoint){
-            .address = ipv4 ? netip_from4(from.v4.sin_addr) : from.v6.sin6_addr,
-            .port = ntohs(header.source)};
+        *ret_from = (struct wireguard_endpoint){.address = ipv4 ? netip_from4(from.v4.sin_addr)
+                                                                : from.v6.sin6_addr,
+                                                .port = ntohs(header.source)};
         return true;
     }
 }

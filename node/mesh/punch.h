@@ -18,7 +18,9 @@
 
 #include "runtime/net/wireguard/wireguard.h"
 
-enum { PUNCH_BYTES = 32 };
+enum {
+    PUNCH_BYTES = 32
+};
 
 struct punch_probe {
     bool answer;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/mesh/sightings.h"
+#include "node/mesh/hints.h"
 
 #include "base/base.h"
 #include "base/netip.h"
@@ -21,51 +21,51 @@ bool endpoint_equal(const struct wireguard_endpoint *a, const struct wireguard_e
     return a->port == b->port && netip_equal(&a->address, &b->address);
 }
 
-struct wireguard_endpoint sighting_endpoint(const struct sighting *sighting)
+struct wireguard_endpoint hint_endpoint(const struct hint *hint)
 {
     struct wireguard_endpoint endpoint = {0};
-    if (!sighting || sighting->port < 1 || sighting->port > UINT16_MAX ||
-        !netip_parse(str_or_empty(sighting->address), &endpoint.address))
+    if (!hint || hint->port < 1 || hint->port > UINT16_MAX ||
+        !netip_parse(str_or_empty(hint->address), &endpoint.address))
         return (struct wireguard_endpoint){0};
-    endpoint.port = (uint16_t)sighting->port;
+    endpoint.port = (uint16_t)hint->port;
     return endpoint_is_outside(&endpoint) ? endpoint : (struct wireguard_endpoint){0};
 }
 
-const struct sighting *sightings_find(const struct sightings *sightings, int64_t id)
+const struct hint *hints_find(const struct hints *hints, int64_t id)
 {
-    for (size_t i = 0; i < sightings->nodes_n; i++)
-        if (sightings->nodes[i].node_id == id)
-            return &sightings->nodes[i];
+    for (size_t i = 0; i < hints->nodes_n; i++)
+        if (hints->nodes[i].node_id == id)
+            return &hints->nodes[i];
     return NULL;
 }
 
-static bool is_valid(const struct sighting *sighting)
+static bool is_valid(const struct hint *hint)
 {
     struct in6_addr source;
-    if (sighting->node_id < 1 || sighting->node_id > UINT16_MAX)
+    if (hint->node_id < 1 || hint->node_id > UINT16_MAX)
         return false;
-    if (*str_or_empty(sighting->bus_source) && !netip_parse(sighting->bus_source, &source))
+    if (*str_or_empty(hint->bus_source) && !netip_parse(hint->bus_source, &source))
         return false;
-    return !*str_or_empty(sighting->address) || sighting_endpoint(sighting).port != 0;
+    return !*str_or_empty(hint->address) || hint_endpoint(hint).port != 0;
 }
 
-int sightings_decode(const void *data, size_t len, struct sightings *ret, struct err *err)
+int hints_decode(const void *data, size_t len, struct hints *ret, struct err *err)
 {
-    struct sightings all;
-    if (len > SIGHTINGS_BYTES_MAX)
+    struct hints all;
+    if (len > HINTS_BYTES_MAX)
         return err_set(err, ERR_TOOBIG, "the endpoint list is too large (limit %d bytes)",
-                       SIGHTINGS_BYTES_MAX);
-    int rv = record_decode(&sightings_type, data, len, false, &all, err);
+                       HINTS_BYTES_MAX);
+    int rv = record_decode(&hints_type, data, len, false, &all, err);
     if (rv < 0)
         return rv;
-    if (all.nodes_n > SIGHTINGS_MAX)
+    if (all.nodes_n > HINTS_MAX)
         rv = err_set(err, ERR_TOOBIG, "the endpoint list names too many nodes (limit %d)",
-                     SIGHTINGS_MAX);
+                     HINTS_MAX);
     for (size_t i = 0; i < all.nodes_n && rv == 0; i++)
         if (!is_valid(&all.nodes[i]))
             rv = err_set(err, ERR_CORRUPT, "the endpoint list has an invalid entry");
     if (rv < 0)
-        record_release(&sightings_type, &all);
+        record_release(&hints_type, &all);
     else
         *ret = all;
     return rv;

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sightings - where one node sees the others: the message BUS_ENDPOINTS.
+ * hints - where one node sees the others: the message BUS_ENDPOINTS.
  *
  * A node behind NAT does not know its public address, but the nodes that it dials do. They tell
- * everybody, which is what hole punching and the choice of a relay start from. A sighting is only a
- * hint: a path counts once packets from the peer have come through it.
+ * everybody, which is what hole punching and the choice of a relay start from. A hint proves
+ * nothing: a path counts once packets from the peer have come through it.
  *
  * Pure functions; any thread.
  */
-#ifndef WHERRY_NODE_MESH_SIGHTINGS_H
-#define WHERRY_NODE_MESH_SIGHTINGS_H
+#ifndef WHERRY_NODE_MESH_HINTS_H
+#define WHERRY_NODE_MESH_HINTS_H
 
 #include "base/record/record.h"
 #include "runtime/net/wireguard/wireguard.h"
 
 enum {
-    SIGHTINGS_BYTES_MAX = 256 << 10,
-    SIGHTINGS_MAX = 1024,
+    HINTS_BYTES_MAX = 256 << 10,
+    HINTS_MAX = 1024,
 };
 
 /* What the sender knows about another node. */
-struct sighting {
+struct hint {
     int64_t node_id;
     bool connected;   /* on the bus */
     bool checking;    /* bus_source is not known yet */
@@ -30,23 +30,23 @@ struct sighting {
     bool asked;    /* the sender wants a tunnel to it, to use it as a relay */
     char *address; /* with port: the endpoint of a direct tunnel that works */
     int64_t port;
-} RECORD(sighting);
+} RECORD(hint);
 
-struct sightings {
+struct hints {
     bool behind_nat; /* the sender is */
     bool lacks_keys; /* it wants the address book again */
-    struct sighting *nodes;
+    struct hint *nodes;
     size_t nodes_n;
-} RECORD(sightings);
+} RECORD(hints);
 
 /* Decode and check a message: ERR_CORRUPT, ERR_TOOBIG. */
-int sightings_decode(const void *data, size_t len, struct sightings *ret, struct err *err);
+int hints_decode(const void *data, size_t len, struct hints *ret, struct err *err);
 
 /* The entry about node @id, or NULL. */
-const struct sighting *sightings_find(const struct sightings *sightings, int64_t id);
+const struct hint *hints_find(const struct hints *hints, int64_t id);
 
-/* The endpoint that @sighting names. Its port is 0 if there is none, or if @sighting is NULL. */
-struct wireguard_endpoint sighting_endpoint(const struct sighting *sighting);
+/* The endpoint that @hint names. Its port is 0 if there is none, or if @hint is NULL. */
+struct wireguard_endpoint hint_endpoint(const struct hint *hint);
 
 /* True if @endpoint can be another machine's: it has a port, and its address is not loopback,
  * link-local, multicast or reserved. That excludes the addresses inside the mesh. */
