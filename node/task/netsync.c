@@ -10,7 +10,9 @@
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
 #include "node/task/netstate.h"
+#include "node/task/offload.h"
 #include "node/task/reconcile.h"
+#include "runtime/net/fastpath/fastpath.h"
 #include "runtime/net/netwatch.h"
 #include "runtime/net/network.h"
 
@@ -52,6 +54,8 @@ struct netsync {
     struct network_memory *memory; /* of the job that runs */
     struct netpaths *paths;        /* NULL before the first time that all was in place */
     struct net_job *kept;          /* the last one, if the next may do the same again */
+    struct offload *offload;       /* NULL while there is no fast path */
+    char slow[240];                /* as fastpath_problem */
     char error[240];
     char held[600]; /* as in the last job, or what rules of others do */
     char port[600]; /* as network_port_advice */
@@ -136,6 +140,16 @@ static void note_held(struct netsync *n, const char *held)
     str_fill(n->held, sizeof(n->held), held);
 }
 
+static void watch_fast_path(struct netsync *n)
+{
+    struct fastpath *fast = network_fastpath(n->memory);
+    if (!n->offload)
+        n->offload = offload_new(n->daemon, fast);
+    if (fastpath_problem(fast)[0] && !str_equal(n->slow, fastpath_problem(fast)))
+        log_info("network", "the fast path is off: %s", fastpath_problem(fast));
+    str_fill(n->slow, sizeof(n->slow), fastpath_problem(fast));
+}
+
 static void done(void *arg)
 {
     struct net_job *job = arg;
@@ -150,6 +164,7 @@ static void done(void *arg)
         str_fill(n->port, sizeof(n->port), network_port_advice(n->memory));
         n->on_applied(n->daemon);
         watch_paths(n, &job->err);
+        watch_fast_path(n);
         for (size_t i = 0; i < job->net.state.endpoints_n; i++)
             reconcile_on_network(n->daemon->task->reconcile, job->net.endpoints[i].id,
                                  job->generation, job->net.connected[i]);
@@ -240,6 +255,7 @@ void netsync_stop(struct netsync *n)
 {
     n->stopping = true;
     netpaths_free(steal(&n->paths));
+    offload_stop(n->offload);
     uv_close((uv_handle_t *)&n->timer, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(n->ears); i++) {
         if (n->ears[i].fd < 0)
@@ -253,6 +269,7 @@ void netsync_free(struct netsync *n)
 {
     check(n->stopping && !n->running);
     free_job(n->kept);
+    offload_free(n->offload);
     network_memory_free(n->memory);
     free(n);
 }

@@ -3,6 +3,8 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "runtime/net/fastpath/fastpath.h"
+#include "runtime/net/fastpath/tc_hooks.h"
 #include "runtime/net/firewall/conntrack.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/nft_table.h"
@@ -35,6 +37,7 @@ struct network_memory {
     struct ruleset_memory rules;
     struct ruleset_result last;
     struct conntrack_ways ways;
+    struct fastpath *fast;
     /* Kept open: closing it waits some 10 ms for the kernel to free old rules. */
     struct netlink *filter;
     uint32_t mtu;
@@ -451,6 +454,7 @@ static int begin(struct apply *apply, const struct network_state *state,
 static void run(struct apply *apply, const struct netdev *link)
 {
     struct err err;
+    fastpath_suspend(apply->memory->fast, apply->route);
     bool guarded = sync_rules(apply, &err) == 0;
     if (!guarded)
         note(apply, &err);
@@ -473,22 +477,32 @@ static void run(struct apply *apply, const struct netdev *link)
         note(apply, &err);
     if (prune_connections(apply, &err) < 0)
         note(apply, &err);
+    if (guarded)
+        fastpath_resume(apply->memory->fast, apply->route, &apply->plan, &apply->devs);
 }
 
 struct network_memory *network_memory_new(void)
 {
-    return mem_alloc(1, sizeof(struct network_memory));
+    struct network_memory *memory = mem_alloc(1, sizeof(*memory));
+    memory->fast = fastpath_new();
+    return memory;
 }
 
 void network_memory_free(struct network_memory *memory)
 {
     if (!memory)
         return;
+    fastpath_free(memory->fast);
     ruleset_forget(&memory->rules);
     netlink_close(memory->filter);
     free(memory->ways.list);
     free(memory->machines);
     free(memory);
+}
+
+struct fastpath *network_fastpath(struct network_memory *memory)
+{
+    return memory->fast;
 }
 
 const char *network_warning(const struct network_memory *memory)
@@ -567,7 +581,8 @@ int network_clear(struct err *err)
     if (rc < 0)
         return rc;
     struct foreign foreign;
-    struct err problems[8] = {0};
+    struct err problems[9] = {0};
+    tc_hooks_clear(route, &problems[8]);
     netroute_sync_rules(route, NULL, 0, &problems[0]);
     netroute_sync(route, &devs, NULL, 0, NULL, &problems[1]);
     delete_ports(route, &devs, NULL, &problems[2]);

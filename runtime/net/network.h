@@ -18,7 +18,8 @@
  * rule priority 8700, marks and tables 0x5748nnnn) and nothing else is touched but ip_forward,
  * which is turned on (where a network has IPv6 also forwarding of that; accept_ra of 1 becomes 2,
  * so that routers' advertisements count as before), how long the kernel remembers half-closed
- * connections, and firewalls that would drop what is ours (other_firewalls.h).
+ * connections, firewalls that would drop what is ours (other_firewalls.h), and a tc filter on the
+ * node's link (tc_hooks.h).
  *
  * A server at the gateway address (DNS) must bind to it: what answers from 0.0.0.0 would answer
  * with another source.
@@ -37,6 +38,7 @@
 #include <stdint.h>
 
 struct err;
+struct fastpath;
 
 enum {
     NETWORK_ENDPOINT_ADDRESSES = 32,
@@ -169,6 +171,9 @@ int network_apply_each(struct network_memory *memory, const struct network_state
 
 /* The largest packet of a container, by the link that the last application found. */
 uint32_t network_mtu(const struct network_memory *memory);
+
+/* The fast path for busy connections (fastpath.h), which each application renews. Borrowed. */
+struct fastpath *network_fastpath(struct network_memory *memory);
 
 /* What rules of others, which the last application found, do to containers, and what to do about
  * it; "": nothing. Borrowed. */

@@ -5,13 +5,18 @@
 # two, by plain routes, by the tunnel, by a service's address and by a published port, beside the bare
 # link and a bare VXLAN device in the same run, and where dockerd is installed beside an overlay
 # network of Docker Swarm on two more hosts; and how soon members know that a task is gone.
-# Prints a table; nothing is judged.
+# Prints a table of rates, and one of ratios between measurements that ran back to back. Nothing is
+# judged. All clients run on the first CPU, and all servers on the last.
 #
-#   BENCH_ROUNDS=5 NETWORK_SECONDS=3 tests/bench/network.sh
+#   BENCH_ROUNDS=5 NETWORK_PAIRS=3 NETWORK_SECONDS=1 tests/bench/network.sh
+#
+# Each round measures each ratio NETWORK_PAIRS times. On a busy machine, start the script in a cgroup
+# with a high CPU weight, and name its directory in NETWORK_CGROUP, so that the servers join it.
 . "$(dirname "$0")/lib.sh"
 . "$top/tests/e2e/lib.sh"
 . "$(dirname "$0")/swarm_lib.sh"
-length=${NETWORK_SECONDS:-3}
+. "$(dirname "$0")/network_lib.sh"
+length=${NETWORK_SECONDS:-1}
 begin bench-network 2
 pids=()
 swarm=
@@ -41,32 +46,16 @@ address_of() { w 1 network inspect app_default | jq -r --arg n "app.$1" '.[0].me
 netns_of() { readlink -f "$(ls -d "$LAB_RUN/$2/netns/"* | grep -w "t$(id_of "$1" | tr -d t)[-0-9]*" | head -1)"; }
 client=$(netns_of client 1) near=$(netns_of near 1) far=$(netns_of far 2)
 near_ip=$(address_of near.1) far_ip=$(address_of far.1) service_ip=$(address_of far)
-in_ns() { nsenter --net="$1" "${@:2}"; }
-for ns in "$near" "$far" "/run/netns/$LAB-2"; do
-    nsenter --net="$ns" iperf3 -s -p 5201 >/dev/null 2>&1 & pids+=($!)
-done
 # The baselines: nginx of the host's own beside the container's, and a VXLAN device of nobody.
 for n in 1 2; do
     ip -n "$LAB-$n" link add bare0 type vxlan id 99 dstport 4790 local "$PREFIX.$n" remote "$PREFIX.$((3 - n))" dev eth0
     ip -n "$LAB-$n" addr add "172.30.99.$n/24" dev bare0
     ip -n "$LAB-$n" link set bare0 up
 done
-nginx=$(pgrep -f 'nginx: master' | head -1)
-nsenter --net="/run/netns/$LAB-2" nsenter --mount="/proc/$nginx/ns/mnt" /bin/sh -c \
-    'sed -e s,/run/nginx.pid,/tmp/bare.pid, -e s,/dev/stderr,/dev/null, /etc/nginx/nginx.conf >/etc/nginx/bare.conf; exec /usr/sbin/nginx -c /etc/nginx/bare.conf' \
-    >/dev/null 2>&1 & pids+=($!)
-sleep 2
+nginx=$(pids_of "$far" nginx | head -1)
+routes_up
+for ns in "$near" "$far" "/run/netns/$LAB-2" "$routes_far"; do serve "$ns"; done
 
-mbits() { # mbits KEY NETNS ADDRESS
-    local out
-    out=$(in_ns "$2" iperf3 -c "$3" -p 5201 -t "$length" -J 2>/dev/null | jq '.end.sum_received.bits_per_second / 1e6 | floor')
-    [ -z "$out" ] || sample "$1" "$out"
-}
-requests() { # requests KEY NETNS URL
-    local out
-    out=$(in_ns "$2" wrk -t1 -c16 -d"${length}s" "$3" 2>/dev/null | awk '/^Requests\/sec/ {print int($2)}')
-    [ -z "$out" ] || sample "$1" "$out"
-}
 # Swarm's overlay, whose services' addresses take ip_vs, which not every kernel has: its containers'
 # own addresses are asked.
 swarm_up() {
@@ -98,10 +87,8 @@ if [ -x /usr/sbin/dockerd ]; then
     swarm=yes
     say "two dockerd"
     if swarm_up >"$LAB_RUN/swarm.log" 2>&1; then
-        for ns in "$(swarm_ns 3 near)" "$(swarm_ns 4 far)"; do
-            nsenter --net="$ns" iperf3 -s -p 5201 >/dev/null 2>&1 & pids+=($!)
-        done
-        sleep 1
+        swarm_client=$(swarm_ns 3 client) swarm_near_ip=$(swarm_ip 3 near) swarm_far_ip=$(swarm_ip 4 far)
+        for ns in "$(swarm_ns 3 near)" "$(swarm_ns 4 far)"; do serve "$ns"; done
     else
         tail -5 "$LAB_RUN/swarm.log"
         swarm_down
@@ -130,56 +117,38 @@ convergence() {
     sleep 4
 }
 
-# What routes alone make of the link: for a moment there are no rules, and nothing follows connections.
-# The plain routes are then in nobody's way but that of a routing rule, which stands in for their mark.
-routes_alone() {
-    local n table=$((0x57480000))
-    for n in 1 2; do
-        kill -STOP "$(cat "$LAB_RUN/$n.pid")"
-        in_host $n nft flush ruleset
-        in_host $n ip rule add pref 8600 from 10.192.0.0/10 lookup $table
-    done
-    mbits routes_tcp "$client" "$far_ip"
-    for n in 1 2; do
-        in_host $n ip rule del pref 8600
-        kill -CONT "$(cat "$LAB_RUN/$n.pid")"
-    done
+# against_swarm KEY SWARM-KEY ADDRESS SWARM-ADDRESS: bytes and requests, ours and Swarm's in turn
+against_swarm() {
+    compare mbits "$1_tcp" "$client" "$3" "$2_tcp" "${swarm_client:-}" "$4"
+    compare requests "$1_http" "$client" "http://$3/" "$2_http" "${swarm_client:-}" "http://$4/"
 }
 
 for round in $(seq "$rounds"); do
     say "round $round of $rounds"
     wait_for 30 "plain routes" plain_is true || exit 1
     mbits link_tcp "/run/netns/$LAB-1" "$host2"
-    mbits plain_tcp "$client" "$far_ip"
+    requests link_http "/run/netns/$LAB-1" "http://$host2:81/"
+    compare mbits plain_tcp "$client" "$far_ip" routes_tcp "$routes_client" "$routes_far_ip"
+    compare requests plain_http "$client" "http://$far_ip:81/" routes_http "$routes_client" "http://$routes_far_ip:81/"
     mbits service_tcp "$client" "$service_ip"
-    mbits near_tcp "$client" "$near_ip"
-    requests link_http "/run/netns/$LAB-1" "http://$host2:80/"
-    requests plain_http "$client" "http://$far_ip/"
-    requests service_http "$client" "http://$service_ip/"
-    requests near_http "$client" "http://$near_ip/"
+    requests service_http "$client" "http://$service_ip:81/"
     requests port_http /proc/self/ns/net "http://$host1:8080/"
+    against_swarm near swarm_near "$near_ip" "${swarm_near_ip:-}"
     filter
     wait_for 30 "the tunnel" plain_is false || exit 1
     mbits vxlan_tcp "/run/netns/$LAB-1" 172.30.99.2
-    mbits tunnel_tcp "$client" "$far_ip"
-    requests vxlan_http "/run/netns/$LAB-1" "http://172.30.99.2:80/"
-    requests tunnel_http "$client" "http://$far_ip/"
+    requests vxlan_http "/run/netns/$LAB-1" "http://172.30.99.2:81/"
+    against_swarm tunnel swarm "$far_ip" "${swarm_far_ip:-}"
+    pairs=1 compare connections tunnel_new "$client" "http://$far_ip/" swarm_new "${swarm_client:-}" "http://${swarm_far_ip:-}/"
     unfilter
-    wait_for 30 "plain routes" plain_is true || exit 1
     convergence
-    routes_alone
-    [ -n "$swarm" ] || continue
-    mbits swarm_tcp "$(swarm_ns 3 client)" "$(swarm_ip 4 far)"
-    mbits swarm_near_tcp "$(swarm_ns 3 client)" "$(swarm_ip 3 near)"
-    requests swarm_http "$(swarm_ns 3 client)" "http://$(swarm_ip 4 far)/"
-    requests swarm_near_http "$(swarm_ns 3 client)" "http://$(swarm_ip 3 near)/"
 done
 
 rows() {
     cat <<'ROWS'
 link_tcp|bare link between two hosts|Mbit/s|||
-plain_tcp|containers across hosts, plain routes|Mbit/s|> 0.95|link_tcp|the bare link
-routes_tcp|the same without any rules|Mbit/s||link_tcp|the bare link
+plain_tcp|containers across hosts, plain routes|Mbit/s||link_tcp|the bare link
+routes_tcp|the same routes without any rule|Mbit/s||link_tcp|the bare link
 service_tcp|the same by the service's address|Mbit/s||plain_tcp|without
 vxlan_tcp|bare VXLAN device between two hosts|Mbit/s|||
 tunnel_tcp|containers across hosts, tunnel|Mbit/s|> 0.9|vxlan_tcp|the bare device
@@ -188,10 +157,13 @@ near_tcp|containers on one host|Mbit/s|||
 swarm_near_tcp|Swarm: containers on one host|Mbit/s||near_tcp|ours
 link_http|requests over the bare link|1/s|||
 plain_http|requests across hosts, plain routes|1/s||link_http|the bare link
+routes_http|the same routes without any rule|1/s||link_http|the bare link
 service_http|the same by the service's address|1/s|> 0.95|plain_http|without
 vxlan_http|requests over a bare VXLAN device|1/s|||
 tunnel_http|requests across hosts, tunnel|1/s||vxlan_http|the bare device
 swarm_http|Swarm: requests across hosts|1/s||tunnel_http|our tunnel
+tunnel_new|a connection for each request, tunnel|1/s|||
+swarm_new|Swarm: a connection for each request|1/s||tunnel_new|our tunnel
 port_http|requests from a third machine by the port|1/s|||
 near_http|requests on one host|1/s|||
 swarm_near_http|Swarm: requests on one host|1/s||near_http|ours
@@ -200,3 +172,13 @@ gone_2|the same, the last of both|ms|< 200||
 ROWS
 }
 table
+echo
+ratios <<'ROWS'
+near_tcp|one host, bytes: Wherry / Swarm|1
+near_http|one host, requests: Wherry / Swarm|1
+tunnel_tcp|tunnel, bytes: Wherry / Swarm|1
+tunnel_http|tunnel, requests: Wherry / Swarm|1
+tunnel_new|tunnel, a connection for each request: Wherry / Swarm|
+plain_tcp|plain routes, bytes: Wherry / no rules|0.97
+plain_http|plain routes, requests: Wherry / no rules|0.97
+ROWS

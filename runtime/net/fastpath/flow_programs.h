@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * flow_programs - the two BPF programs of the fast path, and their maps.
+ *
+ * "forward" runs where packets enter the node. It sends a packet that has a flow straight to the
+ * flow's device, translated and with its TTL lowered. A packet that it cannot handle ends both
+ * flows of the connection and takes the normal path: SYN, FIN or RST, too large, TTL used up, flow
+ * expired, or arrived from another device or MAC. The program drops no packet by policy.
+ *
+ * "watch" runs where packets leave for a container, behind all firewalls. It reports connections
+ * that are busy on the normal path.
+ *
+ * One thread at a time.
+ */
+#ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_PROGRAMS_H
+#define WHERRY_RUNTIME_NET_FASTPATH_FLOW_PROGRAMS_H
+
+#include "runtime/net/fastpath/ebpf.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct err;
+struct flow_report;
+
+enum {
+    FLOW_PROGRAMS_FLOWS = 8192, /* two for each connection */
+    FLOW_PROGRAMS_BUSY = 32,    /* packets in a second, after as many before, that make a report */
+};
+
+struct flow_programs {
+    struct ebpf_program forward, watch;
+    int flows;    /* struct flow by struct flow_key */
+    int counters; /* of "watch" */
+    int reports;  /* a ring buffer; readable while it is not empty */
+    size_t page_bytes;
+    void *consumer, *producer; /* its two mappings */
+};
+
+/* Create the maps and load the programs. They stay in the kernel while they are attached. */
+int flow_programs_new(struct flow_programs **ret, struct err *err);
+void flow_programs_free(struct flow_programs *programs);
+
+/* Take the oldest report. False if there is none. */
+bool flow_programs_take_report(struct flow_programs *programs, struct flow_report *ret);
+
+/* Delete all flows. */
+void flow_programs_flush(struct flow_programs *programs);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * tc_hooks - attach the programs of the fast path to devices, as tc filters of priority 8700.
+ *
+ * The veths and the tunnel have a clsact qdisc with shared filter blocks, so a new container takes
+ * one request. The node's link has a filter of its own, and only if nobody else filters what
+ * arrives there. A device that has somebody else's ingress qdisc is left alone. @nl is a route
+ * socket.
+ */
+#ifndef WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
+#define WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
+
+struct err;
+struct flow_programs;
+struct netdevs;
+struct netlink;
+
+/* Attach @programs where they are missing: to our devices among @devs, and to the device @link,
+ * which may be "". Other devices lose them. @ret_hooked is empty at first and gets the devices that
+ * have them; release it, also after an error. */
+int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *link,
+                  const struct flow_programs *programs, struct netdevs *ret_hooked,
+                  struct err *err);
+
+/* Detach the programs everywhere, also those of another process. */
+int tc_hooks_clear(struct netlink *nl, struct err *err);
+
+#endif
