@@ -181,6 +181,11 @@ struct err;
     X(CONTAINERS_UNREACHABLE, "containers_unreachable")                                            \
     X(PUBLISHED_PORTS_UNREACHABLE, "published_ports_unreachable")                                  \
     X(PACKET_LOSS, "packet_loss")                                                                  \
+    X(TRAFFIC_NOT_ENCRYPTED, "traffic_not_encrypted")                                              \
+    X(ENCRYPTION_PENDING, "encryption_pending")                                                    \
+    X(WIREGUARD_MISSING, "wireguard_missing")                                                      \
+    X(WIREGUARD_FAILED, "wireguard_failed")                                                        \
+    X(WIREGUARD_USERSPACE, "wireguard_userspace")                                                  \
     X(INGRESS_OUTDATED, "ingress_outdated")                                                        \
     X(INGRESS_DOWN, "ingress_down")                                                                \
     X(FLOATING_IP_FAILED, "floating_ip_failed")                                                    \

@@ -55,6 +55,7 @@
 #include "node/member/members.h"
 #include "node/member/space.h"
 #include "node/member/witness.h"
+#include "node/mesh/mesh.h"
 #include "node/notify/notify.h"
 #include "node/offsite/offsite.h"
 #include "node/peers/addresses.h"
@@ -117,6 +118,7 @@ static bool jobs_abandoned;
 
 static void on_removed(struct daemon *d)
 {
+    mesh_check(d->mesh);
     if (!d->witness)
         reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
     ingress_on_change(d->ingress, 0);
@@ -133,6 +135,7 @@ static void on_watch(void *arg, unsigned tables)
     uv_update_time(&d->loop);
     replication_on_change(d, tables); /* first: proposals that end below read the catalog */
     core_on_watch(d, tables);
+    mesh_on_change(d->mesh, tables);
     if (tables & 1U << TABLE_CLUSTER) {
         keys_on_change(d->trust->keys);
         certs_on_change(d->trust->certs);
@@ -227,6 +230,8 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
         task_drain_on_message(d, from, data, len);
         break;
     case BUS_MESH:
+        mesh_on_message(d->mesh, from, data, len);
+        break;
     case BUS_ENDPOINTS:
         break;
     case BUS_CLOCK:
@@ -241,6 +246,7 @@ static void on_bus_peer(void *arg, int64_t id, bool up)
     if (!d->waiters)
         return;
     core_on_peer(d, id, up);
+    mesh_on_peer(d->mesh, id, up);
 }
 
 static void on_bus_stranger(void *arg, struct bus_stranger *stranger,
@@ -256,7 +262,9 @@ static void on_bus_unknown(void *arg, int64_t id, const struct bytes *public_key
 
 static void on_bus_refused(void *arg, int64_t by, const char *host)
 {
-    copy_on_refused(arg, by, host);
+    struct daemon *d = arg;
+    copy_on_refused(d, by, host);
+    mesh_check(d->mesh);
 }
 
 static int start_bus(struct daemon *d, struct err *err)
@@ -285,6 +293,11 @@ static void on_networks(struct daemon *d)
     dns_listen(d->dns);
     dns_on_change(d->dns, 1U << TABLE_NODE);
     ingress_on_change(d->ingress, 0);
+}
+
+static void on_mesh(struct daemon *d)
+{
+    netsync_request(d->task->netsync);
 }
 
 /* What runs services. */
@@ -358,6 +371,7 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     d->trust->certs = certs_new(d);
     if (!d->witness)
         start_machine(d);
+    d->mesh = mesh_new(d, d->witness ? NULL : on_mesh);
     d->verbs->callers = callers_new(d);
     d->backup->backups = backups_new(d);
     if (!d->witness)
@@ -415,6 +429,7 @@ static void on_consensus_stopped(void *arg)
         stop_carriers(d);
         return;
     }
+    mesh_free(steal(&d->mesh));
     core_close(d);
     keys_free(d->trust->keys);
     certs_free(d->trust->certs);
@@ -488,6 +503,7 @@ static void stop_parts(struct daemon *d)
     notify_stop(d->notify);
     updater_stop(d->updater);
     portcheck_stop(d);
+    mesh_stop(d->mesh);
     sites_free(steal(&d->trust->sites));
     space_free(steal(&d->member->space));
     if (d->task->reconcile) {

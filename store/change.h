@@ -128,8 +128,9 @@ struct change_cluster_set {
     bool set_isolate FIELD(.since = 9);
     char **isolate FIELD(.since = 9);
     size_t isolate_n;
-    enum docker_role docker FIELD(.since = 10); /* the new default; 0: unchanged */
-    int64_t copies FIELD(.since = 10);          /* likewise */
+    enum docker_role docker FIELD(.since = 10);    /* the new default; 0: unchanged */
+    int64_t copies FIELD(.since = 10);             /* likewise */
+    enum encryption encryption FIELD(.since = 10); /* likewise */
 } RECORD(change_cluster_set);
 
 /* A machine joins. Refused (ERR_EXISTS) when a member has its name or key, (ERR_DENIED) when no

@@ -85,6 +85,7 @@ struct cluster {
     bool docker_viewer FIELD(.since = 10); /* a mounted docker.sock is read-only by default */
     int64_t copies FIELD(.since = 10);     /* of new volumes; 0: one */
     enum encryption encryption FIELD(.since = 10);
+    int64_t encryption_ms FIELD(.since = 10); /* when it was set, always rising; 0: at creation */
     struct saved_labels *saved_labels FIELD(.since = 10); /* until a node of that name joins */
     size_t saved_labels_n;
     /* How often it was recovered from a lost quorum. */

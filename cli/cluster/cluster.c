@@ -5,6 +5,7 @@
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"
+#include "store/encryption.h"
 
 #include <time.h>
 
@@ -20,6 +21,7 @@ enum {
 
 struct init_options {
     const char *pool;
+    const char *encrypt;
 };
 
 static int run_init(struct cli *cli, const void *options, int words_n, char **words,
@@ -30,7 +32,8 @@ static int run_init(struct cli *cli, const void *options, int words_n, char **wo
     struct init_reply reply;
     (void)words_n;
     (void)words;
-    if (cli_call_within(cli, "cluster.init", &request, &reply, FOUND_MS, err) < 0)
+    if ((o->encrypt && encryption_parse(o->encrypt, &request.encryption, err) < 0) ||
+        cli_call_within(cli, "cluster.init", &request, &reply, FOUND_MS, err) < 0)
         return err->code;
     printf("Created cluster %s with its first node at %s.\n\n", reply.cluster, reply.address);
     printf("To add a node, install Wherry on it and run this there within 24 hours:\n\n");
@@ -42,7 +45,7 @@ static int run_init(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_init = {
     .name = "init",
-    .usage = "[--pool PREFIX]",
+    .usage = "[--pool PREFIX] [--encrypt MODE]",
     .summary = "create a new cluster with this machine as its first node",
     .details = "Create a new cluster with the daemon's machine as its first node, and print the\n"
                "command that joins other nodes to it.",
@@ -52,6 +55,8 @@ const struct command command_init = {
         (const struct arg_option[]){
             ARG_OPTION(struct init_options, ARG_TEXT, pool, 0, "pool", "PREFIX",
                        "address range for all containers (default 10.192.0.0/10)"),
+            ARG_OPTION(struct init_options, ARG_TEXT, encrypt, 0, "encrypt", "MODE",
+                       "auto (default), on, wan or off; see 'wherry network encrypt'"),
             ARG_END,
         },
     .options_size = sizeof(struct init_options),

@@ -105,6 +105,8 @@ static int read_text(const char *key, const struct yaml *node, char **ret, struc
         return read_choice(key, node, LIST("admin", "viewer"), ret, err);
     if (str_equal(key, "copies"))
         return read_choice(key, node, LIST("1", "2"), ret, err);
+    if (str_equal(key, "encryption"))
+        return read_choice(key, node, LIST("auto", "on", "wan", "off"), ret, err);
     if (str_equal(key, "kind"))
         return read_choice(key, node, notifier_kind_names, ret, err);
     if (str_equal(key, "rebalance")) {

@@ -58,9 +58,10 @@ struct notifier_spec {
 struct settings_spec {
     char *address_pool;
     char *spread;
-    char *rebalance; /* "on", "off" */
-    char *docker;    /* "admin", "viewer" */
-    char *copies;    /* "1", "2" */
+    char *rebalance;  /* "on", "off" */
+    char *docker;     /* "admin", "viewer" */
+    char *copies;     /* "1", "2" */
+    char *encryption; /* "auto", "on", "wan", "off" */
     struct backup_policy backup;
 } RECORD(settings_spec);
 

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "cli/cluster/notify.h"
 #include "cli/compose/compose_reader.h"
+#include "store/encryption.h"
 
 #include <openssl/evp.h>
 
@@ -79,7 +80,12 @@ static int set_cluster(struct applying *p, struct err *err)
         r.docker = str_equal(s->docker, "viewer") ? DOCKER_ROLE_VIEWER : DOCKER_ROLE_ADMIN;
     if (setting(p, "copies", now.copies == 2 ? "2" : "1", s->copies))
         r.copies = str_equal(s->copies, "2") ? 2 : 1;
-    bool due = r.copies != 0 || r.set_spread || r.set_rebalance || r.docker != DOCKER_ROLE_DEFAULT;
+    if (setting(p, "encryption", encryption_names[now.cluster ? now.encryption : ENCRYPTION_AUTO],
+                s->encryption) &&
+        encryption_parse(s->encryption, &r.encryption, err) < 0)
+        return err->code;
+    bool due = r.encryption != ENCRYPTION_UNSET || r.copies != 0 || r.set_spread ||
+               r.set_rebalance || r.docker != DOCKER_ROLE_DEFAULT;
     due |= setting(p, "backup.schedule", now.backup.schedule, s->backup.schedule);
     due |= setting(p, "backup.zone", now.backup.zone, s->backup.zone);
     due |= setting(p, "backup.keep", kept, keep);

@@ -7,6 +7,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"
 #include "cli/container/container.h"
+#include "cli/resource/network_encrypt.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -258,6 +259,12 @@ static void add_way(struct table *table, const struct network_way *way)
     add_answers(table, way->plain, way->plain_lost_percent, way->plain_rtt_us);
     table_addf(table, "%" PRId64, way->mtu);
     table_add(table, way->since_ms ? units_ago(way->since_ms, clock_wall_ms(), since) : "-");
+    if (!way->encrypted)
+        table_add(table, "none");
+    else
+        table_addf(table, "%s, %s%s",
+                   str_equal(way->wireguard, "userspace") ? "wireguard-go" : "kernel",
+                   *str_or_empty(way->relay) ? "via " : "direct", str_or_empty(way->relay));
 }
 
 /* The answer of one member is added to that of all. */
@@ -307,8 +314,8 @@ static void print_status(const struct network_status_reply *all)
 {
     cleanup_buf struct buf out = BUF_INIT;
     struct table table;
-    table_init(&table,
-               (const char *[]){"FROM", "TO", "WAY", "TUNNEL", "PLAIN", "MTU", "SINCE", NULL});
+    table_init(&table, (const char *[]){"FROM", "TO", "WAY", "TUNNEL", "PLAIN", "MTU", "SINCE",
+                                        "ENCRYPTION", NULL});
     for (size_t i = 0; i < all->ways_n; i++)
         add_way(&table, &all->ways[i]);
     table_print(&table, &out);
@@ -344,7 +351,8 @@ static const struct command network_status = {
                "second. A row shows whether container traffic uses direct routes or the tunnel;\n"
                "for both, the last reply and the loss over the last 32 pings; and the largest\n"
                "packet that passes through the tunnel. Client traffic to published ports always\n"
-               "uses the tunnel.",
+               "uses the tunnel. The last column shows which WireGuard encrypts the path, and\n"
+               "whether another node relays it.",
     .examples = "  wherry network status\n"
                 "  wherry network status --json | jq '.[] | select(.up | not)'\n",
     .options =
@@ -368,6 +376,7 @@ const struct command command_network = {
     .examples = "  wherry network ls\n"
                 "  wherry network create proxy\n"
                 "  wherry network status\n",
-    .subcommands = (const struct command *const[]){&network_ls, &network_inspect, &network_create,
-                                                   &network_rm, &network_status, NULL},
+    .subcommands =
+        (const struct command *const[]){&network_ls, &network_inspect, &network_create, &network_rm,
+                                        &network_status, &command_network_encrypt, NULL},
 };

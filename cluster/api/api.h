@@ -55,7 +55,8 @@ struct filter_request {
 /* --- cluster ------------------------------------------------------------------------------ */
 
 struct init_request {
-    char *pool; /* range for all networks; "" for 10.192.0.0/10 */
+    char *pool;                 /* range for all networks; "" for 10.192.0.0/10 */
+    enum encryption encryption; /* unset: auto */
 } RECORD(init_request);
 
 struct init_reply {
@@ -118,6 +119,7 @@ struct cluster_info {
     size_t isolate_n;
     char *docker;   /* what a mounted docker.sock allows by default: "admin" or "viewer" */
     int64_t copies; /* of new volumes */
+    enum encryption encryption;
 } RECORD(cluster_info);
 
 struct leave_request {
@@ -133,8 +135,9 @@ struct cluster_set_request {
     bool set_isolate;
     char **isolate;
     size_t isolate_n;
-    enum docker_role docker; /* as in struct change_cluster_set */
-    int64_t copies;          /* likewise */
+    enum docker_role docker;    /* as in struct change_cluster_set */
+    int64_t copies;             /* likewise */
+    enum encryption encryption; /* likewise */
 } RECORD(cluster_set_request);
 
 struct wait_request {
@@ -249,7 +252,7 @@ struct node_info {
     size_t devices_n;
     char **cdi_errors;
     size_t cdi_errors_n;
-    char *address6; /* its IPv6 address, if it has both families */
+    char *address6;               /* its IPv6 address, if it has both families */
     struct pair *assigned_labels; /* those of @labels that were set with node.label */
     size_t assigned_labels_n;
 } RECORD(node_info);

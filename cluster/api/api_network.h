@@ -62,15 +62,41 @@ struct network_way {
     bool plain;     /* plain routes are taken */
     int64_t plain_lost_percent;
     int64_t plain_rtt_us;
-    int64_t mtu;      /* the largest packet of a container that gets there by the tunnel */
-    int64_t since_ms; /* that up and plain are so */
+    int64_t mtu;          /* the largest packet of a container that gets there by the tunnel */
+    int64_t since_ms;     /* that up and plain are so */
+    bool encrypted;       /* @from sends container traffic to @to through WireGuard */
+    bool required;        /* the cluster's setting says that it must */
+    bool switching;       /* the pair is changing between plain and encrypted, or waits to */
+    char *wireguard;      /* if encrypted, what @from runs: "kernel" or "userspace" */
+    char *relay;          /* the node that relays the tunnel; "": it is direct */
+    char *endpoint;       /* where WireGuard packets go; "": there is no tunnel */
+    int64_t handshake_ms; /* time of the last one; 0: none */
 } RECORD(network_way);
 
 struct network_status_reply {
     char *problem; /* why its network is not as it should be; "": it is */
     struct network_way *ways;
     size_t ways_n;
+    enum encryption encryption; /* the setting that the node follows */
+    char *wireguard;            /* what it runs or would: "kernel", "userspace"; "": it has none */
+    char *wireguard_error;      /* why its device does not work; "": it does, or is not needed */
 } RECORD(network_status_reply);
+
+/* What `wherry network encrypt` shows. */
+struct encryption_pair {
+    char *from;
+    char *to;
+    bool encrypted; /* in both directions */
+    bool switching; /* as in struct network_way */
+} RECORD(encryption_pair);
+
+struct encryption_info {
+    enum encryption mode;
+    struct encryption_pair *pairs; /* of nodes that are up, each once */
+    size_t pairs_n;
+    char **down; /* the other nodes */
+    size_t down_n;
+} RECORD(encryption_info);
 
 /* Which of these ports do processes of the member hold? */
 struct network_ports_request {

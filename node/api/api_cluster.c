@@ -52,7 +52,7 @@ static void on_founded(void *arg, const struct err *failed)
 void api_init(struct api_call *c, const void *request)
 {
     const struct init_request *r = request;
-    join_found(c->daemon, str_or_empty(r->pool), on_founded, c);
+    join_found(c->daemon, str_or_empty(r->pool), r->encryption, on_founded, c);
 }
 
 static void on_joined(void *arg, const struct err *err)

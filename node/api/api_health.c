@@ -34,6 +34,7 @@
 #include "node/peers/portcheck.h"
 #include "node/status/diagnose.h"
 #include "node/status/diagnose_copies.h"
+#include "node/status/diagnose_encryption.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
 #include "node/task/daemon_parts.h"
@@ -74,12 +75,14 @@ static bool is_settled(struct daemon *d, const char *name)
 }
 
 /* Leaves out the ways to members that are down, or came a moment ago. */
-static void describe_network(struct daemon *d, struct network_status_reply *net)
+static void describe_network(struct daemon *d, struct network_status_reply *net,
+                             struct health_reply *reply)
 {
     size_t n = 0;
     if (!d->task->netsync)
         return;
     netsync_describe(d->task->netsync, net);
+    diagnose_encryption_node(d->name, net, reply);
     bool settled = is_settled(d, d->name);
     for (size_t i = 0; i < net->ways_n; i++)
         if (settled && is_settled(d, net->ways[i].to))
@@ -169,7 +172,7 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
     }
     if (d->waiters) {
         if (!is_scoped(caller))
-            describe_network(d, &net);
+            describe_network(d, &net, reply);
         self.key = keys_state(d->trust->keys);
         self.disk_full = space_is_short(d);
         self.images_short = imagecare_is_short(d->images->imagecare);
@@ -392,6 +395,7 @@ static void conclude(struct asking *a)
     for (size_t i = 0; i < a->n; i++)
         take_findings(&a->answers[i].reply, &reply);
     diagnose_ports(&reply);
+    diagnose_encryption_merge(&reply);
     diagnose_end(&reply);
     plan_release(&plan);
     view_release(&view);

@@ -2,6 +2,7 @@
 /* Verbs about what holds for the cluster as a whole, and that this machine leaves it. */
 #include "base/buf.h"
 #include "node/api/api.h"
+#include "node/api/encryption_check.h"
 #include "node/backup/backup_schedule.h"
 #include "node/common/daemon.h"
 #include "node/join/leave.h"
@@ -26,6 +27,7 @@ void api_cluster_inspect(struct api_call *c, const void *request)
                                 .docker =
                                     (char *)(uintptr_t)(cluster.docker_viewer ? "viewer" : "admin"),
                                 .copies = cluster.copies > 0 ? cluster.copies : 1,
+                                .encryption = cluster.encryption,
                                 .vxlan_id = cluster.vxlan_id,
                                 .created_ms = cluster.created_ms};
     api_reply(c, &info);
@@ -44,12 +46,13 @@ void api_cluster_set(struct api_call *c, const void *request)
                                         .isolate_n = r->isolate_n,
                                         .docker = r->docker,
                                         .copies = r->copies,
+                                        .encryption = r->encryption,
                                         .backup = r->backup};
     struct err err;
     if (r->docker != DOCKER_ROLE_DEFAULT && docker_access_check_level(c->daemon->store, &err) < 0)
         api_fail(c, &err);
     else
-        api_propose(c, CHANGE_CLUSTER_SET, &change);
+        encryption_check_and_propose(c, &change);
 }
 
 /* --- leave -------------------------------------------------------------------------------------

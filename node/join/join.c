@@ -26,6 +26,8 @@
 #include "node/trust/certs.h"
 #include "node/trust/daemon_parts.h"
 #include "node/trust/keys.h"
+#include "runtime/net/wireguard/wireguard.h"
+#include "store/encryption.h"
 #include "store/level.h"
 
 #include <arpa/inet.h>
@@ -77,7 +79,7 @@ static void on_founded(void *arg, const struct change_result *result)
 
 #define POOL_DEFAULT "10.192.0.0/10"
 
-static void propose_cluster(struct founding *f, const char *pool)
+static void propose_cluster(struct founding *f, const char *pool, enum encryption encryption)
 {
     struct daemon *d = f->daemon;
     uint32_t random;
@@ -88,6 +90,7 @@ static void propose_cluster(struct founding *f, const char *pool)
                     .pool = (char *)(uintptr_t)(*pool ? pool : POOL_DEFAULT),
                     .vxlan_id = 1 + random % 0xfffffe,
                     .level = LEVEL_KNOWN,
+                    .encryption = encryption,
                     .created_ms = clock_wall_ms()}};
     struct err err;
     if (keys_found(d, &change.cluster.keys, &err) < 0) {
@@ -113,7 +116,16 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     return rv;
 }
 
-static int prepare_founding(struct daemon *d, const char *pool, struct err *err)
+static int refuse_without_wireguard(enum encryption encryption, struct err *err)
+{
+    return err_set_reason(err, ERR_UNSUPPORTED, REASON_WIREGUARD_MISSING, NULL,
+                          "encryption is %s, but this machine has no WireGuard: install "
+                          "wireguard-go, or a kernel with the wireguard module",
+                          encryption_names[encryption]);
+}
+
+static int prepare_founding(struct daemon *d, const char *pool, enum encryption encryption,
+                            struct err *err)
 {
     if (identity_is_member(d->identity))
         return err_set(err, ERR_EXISTS,
@@ -131,12 +143,15 @@ static int prepare_founding(struct daemon *d, const char *pool, struct err *err)
     /* What apply would refuse later must not begin: nothing could be undone then. */
     if (clocks_check(NULL, err) < 0 || pool_check(*pool ? pool : POOL_DEFAULT, err) < 0)
         return err->code;
+    if (encryption_is_strict(encryption) && wireguard_support() == WIREGUARD_NONE)
+        return refuse_without_wireguard(encryption, err);
     cleanup_free char *path = founding_path(d);
+    cleanup_free char *choices = str_printf("%s %s", pool, encryption_names[encryption]);
     unsigned char raw[16];
     char uuid[2 * sizeof(raw) + 1];
     random_bytes(raw, sizeof(raw));
     hex_encode(raw, sizeof(raw), uuid);
-    int rv = file_write(path, pool, strlen(pool), 0600, err);
+    int rv = file_write(path, choices, strlen(choices), 0600, err);
     if (rv == 0 && !*identity_ca_cert(d->identity))
         rv = identity_make_ca(d->identity, err);
     /* Before this machine is a member: after a crash the CA's key is there, sealed. */
@@ -149,17 +164,20 @@ static int prepare_founding(struct daemon *d, const char *pool, struct err *err)
     return rv < 0 ? rv : start_member(d, true, err);
 }
 
-void join_found(struct daemon *d, const char *pool, join_cb cb, void *arg)
+void join_found(struct daemon *d, const char *pool, enum encryption encryption, join_cb cb,
+                void *arg)
 {
+    if (encryption == ENCRYPTION_UNSET)
+        encryption = ENCRYPTION_AUTO;
     struct err err = {0};
     struct founding *f = mem_alloc(1, sizeof(*f));
     *f = (struct founding){.daemon = d, .cb = cb, .arg = arg};
-    if (prepare_founding(d, pool, &err) < 0) {
+    if (prepare_founding(d, pool, encryption, &err) < 0) {
         cb(arg, &err);
         free(f);
         return;
     }
-    propose_cluster(f, pool);
+    propose_cluster(f, pool, encryption);
 }
 
 void join_resume_founding(struct daemon *d)
@@ -176,7 +194,13 @@ void join_resume_founding(struct daemon *d)
     log_info("cluster", "resuming cluster creation");
     struct founding *f = mem_alloc(1, sizeof(*f));
     f->daemon = d;
-    propose_cluster(f, str_or_empty(pool.data));
+    enum encryption encryption = ENCRYPTION_AUTO;
+    char *space = pool.data ? strchr(pool.data, ' ') : NULL; /* release 0.9.0 wrote only the pool */
+    if (space) {
+        *space = '\0';
+        encryption_parse(space + 1, &encryption, &err);
+    }
+    propose_cluster(f, str_or_empty(pool.data), encryption);
 }
 
 /* --- joining: the machine that wants in ------------------------------------------------------ */
@@ -273,7 +297,9 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
         cb(arg, &err);
         return;
     }
-    struct admission a = {.token = (char *)(uintptr_t)token, .replace = replace};
+    struct admission a = {.token = (char *)(uintptr_t)token,
+                          .replace = replace,
+                          .can_encrypt = wireguard_support() != WIREGUARD_NONE};
     daemon_describe(d, &a.node);
     cleanup_buf struct buf message = BUF_INIT;
     record_encode(&admission_type, &a, &message);
@@ -440,6 +466,15 @@ static int check_address(struct daemon *d, const struct node *node, struct err *
     return rv;
 }
 
+static int check_encryption(struct daemon *d, const struct admission *a, struct err *err)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    if (a->can_encrypt || a->node.witness || store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0 ||
+        !encryption_is_strict(cluster.encryption))
+        return 0;
+    return refuse_without_wireguard(cluster.encryption, err);
+}
+
 /* It is or was a member. False when it asks to become one. */
 static bool answer_member(struct daemon *d, struct bus_stranger *stranger,
                           const struct admission *a, const struct bytes *public_key)
@@ -466,7 +501,8 @@ void join_on_stranger(struct daemon *d, struct bus_stranger *stranger,
     else if (record_decode(&admission_type, data, len, false, &a, &err) == 0 &&
              !answer_member(d, stranger, &a, public_key) &&
              token_parse(str_or_empty(a.token), &kind, ca_hash, secret_hash, &err) == 0 &&
-             check_address(d, &a.node, &err) == 0 && certs_check(d, &err) == 0) {
+             check_address(d, &a.node, &err) == 0 && check_encryption(d, &a, &err) == 0 &&
+             certs_check(d, &err) == 0) {
         struct admitting *admitting = mem_alloc(1, sizeof(*admitting));
         *admitting = (struct admitting){.daemon = d, .stranger = stranger};
         memcpy(admitting->secret_hash, secret_hash, sizeof(secret_hash));

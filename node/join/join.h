@@ -8,6 +8,8 @@
 #ifndef WHERRY_NODE_JOIN_JOIN_H
 #define WHERRY_NODE_JOIN_JOIN_H
 
+#include "store/model.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -19,8 +21,9 @@ struct err;
 /* The end of founding or joining. err->code 0: done. Borrowed. */
 typedef void (*join_cb)(void *arg, const struct err *err);
 
-/* Found a cluster with this machine as node 1. @pool as in struct init_request. */
-void join_found(struct daemon *d, const char *pool, join_cb cb, void *arg);
+/* Found a cluster with this machine as node 1. @pool and @encryption as in struct init_request. */
+void join_found(struct daemon *d, const char *pool, enum encryption encryption, join_cb cb,
+                void *arg);
 
 /* Join the cluster of the member at @address; @replace: in the place of a member of our name that
  * is down. */

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
@@ -19,6 +20,10 @@ struct addresses {
     struct peers stored;     /* as it has them */
     struct peers dialled;    /* those the bus knows: also some that leave */
     struct peers introduced; /* and some that our table does not have yet (introduce.h) */
+    struct book_page early;  /* unchecked records of nodes that our table does not have yet */
+    struct tunnel_card card; /* ours */
+    void (*on_change)(void *arg);
+    void *arg;
     bool writing;
     int64_t warn_ms; /* boot time of the next complaint at the earliest */
 };
@@ -72,11 +77,30 @@ static void write_if_changed(struct addresses *a)
     jobs_run(d->jobs, write_work, write_done, job);
 }
 
+static void changed(struct addresses *a)
+{
+    write_if_changed(a);
+    if (a->on_change)
+        a->on_change(a->arg);
+}
+
+const struct peers *addresses_peers(const struct addresses *a)
+{
+    return &a->peers;
+}
+
+void addresses_watch(struct addresses *a, void (*on_change)(void *arg), void *arg)
+{
+    a->on_change = on_change;
+    a->arg = arg;
+}
+
 /* --- the bus ---------------------------------------------------------------------------------- */
 
 enum {
     PAGE_MAX = 1 << 20, /* bytes of a BUS_BOOK */
     WARN_EVERY_MS = 10000,
+    EARLY_MAX = 64,
 };
 
 /* What the bus is told of one member. */
@@ -147,15 +171,23 @@ void addresses_set_members(struct addresses *a, const struct node *nodes, size_t
     a->dialled = peers;
 }
 
+static void offer_early(struct addresses *a);
+
 void addresses_keep(struct addresses *a, const struct node *nodes, size_t n)
 {
     struct peers peers;
     peers_from_nodes(nodes, n, a->daemon->id, &peers);
     keep_records(&a->peers, &peers);
     record_copy(&known_peer_type, &a->peers.self, &peers.self);
+    const bool same = record_equal(&peers_type, &a->peers, &peers);
     record_release(&peers_type, &a->peers);
     a->peers = peers;
-    write_if_changed(a);
+    if (same) {
+        write_if_changed(a);
+        return;
+    }
+    offer_early(a);
+    changed(a);
 }
 
 size_t addresses_introduce(struct addresses *a, const struct peers *members)
@@ -236,17 +268,30 @@ static void pass_on(struct addresses *a, int64_t but, const struct book_page *pa
             send_page(a, a->peers.members[i].id, page);
 }
 
+/* Our record as it should be. It borrows from @a and from @addresses. */
+static struct whereabouts own_record(const struct addresses *a, int64_t sequence,
+                                     char *addresses[BOOK_ADDRESSES_MAX])
+{
+    const struct daemon *d = a->daemon;
+    addresses[0] = d->address;
+    addresses[1] = d->address6;
+    return (struct whereabouts){.cluster = (char *)(uintptr_t)identity_cluster(d->identity),
+                                .node_id = d->id,
+                                .sequence = sequence,
+                                .addresses = addresses,
+                                .addresses_n = d->address6 ? 2 : 1,
+                                .tunnel = a->card};
+}
+
 static bool is_own(const struct addresses *a)
 {
-    struct whereabouts w;
+    cleanup_of(whereabouts) struct whereabouts held = {0};
+    char *addresses[BOOK_ADDRESSES_MAX];
     struct err err;
-    if (a->peers.self.record.len == 0 || book_read(&a->peers.self.record, &w, &err) < 0)
+    if (a->peers.self.record.len == 0 || book_read(&a->peers.self.record, &held, &err) < 0)
         return false;
-    bool own = w.addresses_n == 1 && str_equal(w.addresses[0], a->daemon->address) &&
-               w.node_id == a->daemon->id &&
-               str_equal(w.cluster, identity_cluster(a->daemon->identity));
-    record_release(&whereabouts_type, &w);
-    return own;
+    const struct whereabouts own = own_record(a, held.sequence, addresses);
+    return record_equal(&whereabouts_type, &held, &own);
 }
 
 static int64_t own_sequence(const struct addresses *a)
@@ -265,12 +310,29 @@ static void sign_own(struct addresses *a, int64_t sequence)
 {
     struct daemon *d = a->daemon;
     struct signed_record own;
+    char *addresses[BOOK_ADDRESSES_MAX];
+    const struct whereabouts w = own_record(a, sequence + 1, addresses);
     a->peers.self.id = d->id;
-    book_write(d->identity, sequence + 1, d->address, &a->peers.self);
+    book_write(d->identity, &w, &a->peers.self);
     own.record = a->peers.self.record;
     own.signature = a->peers.self.signature;
     pass_on(a, 0, &(struct book_page){.records = &own, .records_n = 1});
-    write_if_changed(a);
+    changed(a);
+}
+
+void addresses_refresh(struct addresses *a)
+{
+    if (!is_own(a))
+        sign_own(a, own_sequence(a));
+}
+
+void addresses_set_card(struct addresses *a, const struct tunnel_card *card)
+{
+    if (record_equal(&tunnel_card_type, &a->card, card))
+        return;
+    record_release(&tunnel_card_type, &a->card);
+    record_copy(&tunnel_card_type, card, &a->card);
+    addresses_refresh(a);
 }
 
 /* A record of ours came back. We have none, or an older one, when our list was lost: the next we
@@ -298,8 +360,27 @@ static int offer(struct addresses *a, const struct signed_record *offered, struc
     if (id == a->daemon->id)
         return offer_own(a, offered, err);
     struct known_peer *p = peers_find(&a->peers, id);
-    /* One that joined a moment ago is not in our table yet: it will send it again. */
-    return p ? book_offer(p, identity_cluster(a->daemon->identity), offered, err) : 0;
+    if (p)
+        return book_offer(p, identity_cluster(a->daemon->identity), offered, err);
+    /* One that joined a moment ago is not in our table yet. Behind NAT it cannot tell us again. */
+    if (id > highest_id(&a->peers, 0) && a->early.records_n < EARLY_MAX &&
+        offered->signature.len <= BOOK_RECORD_MAX)
+        record_copy(&signed_record_type, offered, &LIST_ADD(a->early.records));
+    return 0;
+}
+
+static void offer_early(struct addresses *a)
+{
+    cleanup_of(book_page) struct book_page early = a->early;
+    bool taken = false;
+    struct err err;
+    a->early = (struct book_page){0};
+    for (size_t i = 0; i < early.records_n; i++)
+        taken |= offer(a, &early.records[i], &err) == 1;
+    if (taken) {
+        keep_records(&a->peers, &a->dialled);
+        give_to_bus(a, &a->dialled);
+    }
 }
 
 void addresses_on_message(struct addresses *a, int64_t from, const void *data, size_t len)
@@ -331,7 +412,7 @@ void addresses_on_message(struct addresses *a, int64_t from, const void *data, s
         keep_records(&a->peers, &a->dialled);
         give_to_bus(a, &a->dialled);
         pass_on(a, from, &news);
-        write_if_changed(a);
+        changed(a);
     }
     record_release(&book_page_type, &page);
 }
@@ -352,11 +433,13 @@ struct addresses *addresses_new(struct daemon *d)
     } else if (rv != ERR_NOTFOUND) {
         log_warn("cluster", "cannot load the node list: %s", err.msg);
     }
-    if (!is_own(a)) {
-        if (a->peers.self.record.len > 0)
+    cleanup_of(whereabouts) struct whereabouts last = {0};
+    if (a->peers.self.record.len > 0 && book_read(&a->peers.self.record, &last, &err) == 0) {
+        record_copy(&tunnel_card_type, &last.tunnel, &a->card);
+        if (!str_equal(last.addresses[0], d->address))
             log_info("cluster", "this node has a new address: %s", d->address);
-        sign_own(a, own_sequence(a));
     }
+    addresses_refresh(a);
     return a;
 }
 
@@ -368,6 +451,8 @@ void addresses_free(struct addresses *a)
     record_release(&peers_type, &a->stored);
     record_release(&peers_type, &a->dialled);
     record_release(&peers_type, &a->introduced);
+    record_release(&book_page_type, &a->early);
+    record_release(&tunnel_card_type, &a->card);
     free(a->dir);
     free(a);
 }

@@ -20,6 +20,7 @@ struct addresses;
 struct daemon;
 struct node;
 struct peers;
+struct tunnel_card;
 
 /* Begin: read the file, give the bus what it says, and sign a record of our own if our address is
  * another than in the last one. */
@@ -27,6 +28,18 @@ struct addresses *addresses_new(struct daemon *d);
 
 /* End; jobs are over by now. */
 void addresses_free(struct addresses *a);
+
+/* Sign a new record if our addresses have changed. */
+void addresses_refresh(struct addresses *a);
+
+/* Put @card into our record from now on. Copies. */
+void addresses_set_card(struct addresses *a, const struct tunnel_card *card);
+
+/* The other nodes and their records. Borrowed until the loop runs again. */
+const struct peers *addresses_peers(const struct addresses *a);
+
+/* Call @on_change whenever addresses_peers() or our own record changes. NULL: no longer. */
+void addresses_watch(struct addresses *a, void (*on_change)(void *arg), void *arg);
 
 /* The members the bus is to know, ourselves or not. */
 void addresses_set_members(struct addresses *a, const struct node *nodes, size_t n);

@@ -18,6 +18,7 @@ struct admission {
     bool replace;       /* in the place of a member of its name that is down */
     bool ask;           /* it does not want in: is node.id a member still? No token is needed */
     struct bytes renew; /* node.id lost its log and asks for a raft id; of 16 bytes, a request id */
+    bool can_encrypt;   /* it has the kernel's WireGuard or wireguard-go */
 } RECORD(admission);
 
 /* What it gets. */

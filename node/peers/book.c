@@ -8,19 +8,31 @@
 
 static const char word[] = "wherry address 1";
 
+static bool are_addresses(char *const *list, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct address split;
+        union socket_address sa;
+        struct err err;
+        if (address_split(str_or_empty(list[i]), NULL, &split, &err) < 0 ||
+            address_numeric(&split, &sa, &err) < 0)
+            return false;
+    }
+    return true;
+}
+
 static int check_addresses(const struct whereabouts *w, struct err *err)
 {
+    const struct tunnel_card *card = &w->tunnel;
     if (w->addresses_n == 0 || w->addresses_n > BOOK_ADDRESSES_MAX)
         return err_set(err, ERR_CORRUPT,
                        "an address record has an invalid number of addresses (%zu)",
                        w->addresses_n);
-    for (size_t i = 0; i < w->addresses_n; i++) {
-        struct address split;
-        union socket_address sa;
-        if (address_split(str_or_empty(w->addresses[i]), NULL, &split, err) < 0 ||
-            address_numeric(&split, &sa, err) < 0)
-            return err_set(err, ERR_CORRUPT, "an address record contains an invalid address");
-    }
+    if (card->endpoints_n > BOOK_ENDPOINTS_MAX || !are_addresses(w->addresses, w->addresses_n) ||
+        !are_addresses(card->endpoints, card->endpoints_n))
+        return err_set(err, ERR_CORRUPT, "an address record contains an invalid address");
+    if (card->public_key.len != 0 && card->public_key.len != BOOK_KEY_BYTES)
+        return err_set(err, ERR_CORRUPT, "an address record contains an invalid WireGuard key");
     return 0;
 }
 
@@ -45,16 +57,11 @@ int book_read(const struct bytes *record, struct whereabouts *ret, struct err *e
     return rv;
 }
 
-void book_write(const struct identity *identity, int64_t sequence, const char *address,
+void book_write(const struct identity *identity, const struct whereabouts *w,
                 struct known_peer *self)
 {
     cleanup_buf struct buf out = BUF_INIT;
-    struct whereabouts w = {.cluster = (char *)(uintptr_t)identity_cluster(identity),
-                            .node_id = identity_node_id(identity),
-                            .sequence = sequence,
-                            .addresses = (char *[]){(char *)(uintptr_t)address},
-                            .addresses_n = 1};
-    record_encode(&whereabouts_type, &w, &out);
+    record_encode(&whereabouts_type, w, &out);
     bytes_set(&self->record, out.data, out.len);
     signature_make(identity, word, out.data, out.len, &self->signature);
 }

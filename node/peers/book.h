@@ -24,7 +24,26 @@ struct identity;
 enum {
     BOOK_RECORD_MAX = 1024, /* bytes of one record */
     BOOK_ADDRESSES_MAX = 4, /* in one record */
+    BOOK_ENDPOINTS_MAX = 8, /* in one card */
+    BOOK_KEY_BYTES = 32,
 };
+
+/* Which WireGuard a node can run. */
+enum tunnel_support {
+    TUNNEL_NONE,
+    TUNNEL_USERSPACE, /* wireguard-go */
+    TUNNEL_KERNEL,
+} WORDS(tunnel_support);
+
+/* What others need for a WireGuard tunnel to a node. Release 0.9.0 has none, and passes on those of
+ * others unread. */
+struct tunnel_card {
+    struct bytes public_key; /* BOOK_KEY_BYTES, or empty */
+    int64_t key_generation;  /* of the cluster key when this one was made */
+    enum tunnel_support support;
+    char **endpoints; /* "203.0.113.7:7400", "[2001:db8::7]:7400"; the advertised one first */
+    size_t endpoints_n;
+} RECORD(tunnel_card);
 
 struct whereabouts {
     char *cluster; /* its uuid */
@@ -32,6 +51,7 @@ struct whereabouts {
     int64_t sequence; /* counts the changes, from 1 */
     char **addresses; /* "10.0.0.2:7400", the best one first */
     size_t addresses_n;
+    struct tunnel_card tunnel;
 } RECORD(whereabouts);
 
 /* A record as it travels. */
@@ -49,8 +69,8 @@ struct book_page {
 /* Decode and check all that can be checked without a key: ERR_CORRUPT, ERR_TOOBIG. */
 int book_read(const struct bytes *record, struct whereabouts *ret, struct err *err);
 
-/* Put into @self our record with the sequence @sequence. */
-void book_write(const struct identity *identity, int64_t sequence, const char *address,
+/* Sign @w, and put it into @self. */
+void book_write(const struct identity *identity, const struct whereabouts *w,
                 struct known_peer *self);
 
 /* A record that claims to be of @peer arrived: take it when it is newer than the one there. 1:

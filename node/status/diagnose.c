@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/member/clocks.h"
+#include "node/status/diagnose_encryption.h"
 #include "store/replication.h"
 
 #include <stdarg.h>
@@ -100,7 +101,10 @@ static void judge_way(const struct network_way *way, int64_t now_ms, struct heal
     bool first = strcmp(str_or_empty(way->from), str_or_empty(way->to)) < 0;
     cleanup_free char *pair = str_printf("%s, %s", first ? way->from : way->to,
                                          first ? way->to : way->from); /* as the other says it */
-    const char *how = "make sure 4789/udp is open; see 'wherry network status' for all paths";
+    cleanup_free char *how =
+        str_printf("make sure %s/udp is open; see 'wherry network status' for all paths",
+                   way->encrypted ? "7400" : "4789");
+    diagnose_encryption_way(way, pair, to);
     bool tried = way->since_ms > 0 || way->lost_percent == 100;
     int64_t lost = way->plain ? way->plain_lost_percent : way->lost_percent;
     if (!way->up && !way->plain && tried)

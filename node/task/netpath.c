@@ -23,6 +23,12 @@ void netpath_set_full(struct netpath *path, uint16_t mtu)
     path->ways[NETPROBE_SIZE] = (struct netpath_way){0};
 }
 
+void netpath_forget_plain(struct netpath *path)
+{
+    path->plain = false;
+    path->ways[NETPROBE_PLAIN] = (struct netpath_way){.number = path->ways[NETPROBE_PLAIN].number};
+}
+
 static void note(struct netpath_way *way, bool lost)
 {
     /* A peer that has not answered yet was not ready: that says nothing about the network. */

@@ -72,6 +72,9 @@ void netpath_init(struct netpath *path, uint32_t peer);
 /* Our own link lets packets of @mtu into the tunnel. */
 void netpath_set_full(struct netpath *path, uint16_t mtu);
 
+/* Plain routes are not to be used any more. */
+void netpath_forget_plain(struct netpath *path);
+
 /* A round begins: pings that were not answered are lost. True when something changed that routes
  * depend on. */
 bool netpath_round(struct netpath *path, int64_t now_ms);

@@ -8,7 +8,9 @@
 #include "cluster/bus/bus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
+#include "node/mesh/mesh.h"
 #include "node/task/netpath.h"
+#include "runtime/net/network.h"
 
 enum {
     ROUND_MS = 1000,
@@ -106,6 +108,8 @@ static void on_round(uv_timer_t *timer)
         const struct netpath before = paths->list[i];
         changed |= netpath_round(&paths->list[i], clock_wall_ms());
         changed |= before.up != paths->list[i].up;
+        if (before.ways[NETPROBE_TUNNEL].lost == 0 && paths->list[i].ways[NETPROBE_TUNNEL].lost > 0)
+            mesh_check(paths->daemon->mesh);
         changed |= netpath_judge_silence(&paths->list[i],
                                          bus_is_connected(paths->daemon->bus, before.peer));
         tell(paths, &before, &paths->list[i]);
@@ -113,10 +117,15 @@ static void on_round(uv_timer_t *timer)
     read_members(paths);
     for (size_t i = 0; i < paths->n; i++) {
         struct netpath *path = &paths->list[i];
-        netpath_set_full(path, (uint16_t)paths->mtu);
+        const struct mesh_view view = mesh_view(paths->daemon->mesh, path->peer);
+        netpath_set_full(path, view.encrypted ? (uint16_t)(view.mtu - NETWORK_VXLAN_OVERHEAD)
+                                              : (uint16_t)paths->mtu);
+        if (view.encrypted)
+            netpath_forget_plain(path);
         if (netpath_tunnel_due(path))
             ask(paths, path, NETPROBE_TUNNEL, 0);
-        ask(paths, path, NETPROBE_PLAIN, netpath_plain_size(path));
+        if (!view.encrypted)
+            ask(paths, path, NETPROBE_PLAIN, netpath_plain_size(path));
         uint16_t size = netpath_size_due(path);
         if (size)
             ask(paths, path, NETPROBE_SIZE, size);

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
+#include "node/mesh/mesh.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
@@ -290,8 +291,9 @@ static bool has_left(const struct netstate *net, const struct node *rows, size_t
     return false;
 }
 
-static void add_peers(struct netstate *net, struct store *store, const struct netpaths *paths)
+static void add_peers(struct netstate *net, const struct daemon *d, const struct netpaths *paths)
 {
+    struct store *store = d->store;
     struct node *rows;
     size_t n;
     store_list(store, TABLE_NODE, BY_NONE, 0, &rows, &n);
@@ -299,13 +301,23 @@ static void add_peers(struct netstate *net, struct store *store, const struct ne
     net->reached = mem_alloc(n, sizeof(*net->reached));
     for (size_t i = 0; i < n; i++) {
         struct network_peer *p = &net->peers[net->state.peers_n];
-        if (rows[i].id == net->state.node_id || !read_underlay(&rows[i], &p->underlay) ||
-            has_left(net, rows, n, &rows[i], p->underlay))
+        const struct mesh_view view = mesh_view(d->mesh, rows[i].id);
+        const bool direct = net->state.underlay.s_addr != 0 &&
+                            read_underlay(&rows[i], &p->underlay) &&
+                            !has_left(net, rows, n, &rows[i], p->underlay);
+        if (rows[i].id == net->state.node_id || (!direct && !view.encrypted))
             continue;
+        if (!direct)
+            p->underlay = (struct in_addr){0};
+        p->encrypted = view.encrypted;
+        p->sealed = view.sealed || rows[i].witness;
+        p->twin = view.twin;
         p->id = (uint32_t)rows[i].id;
         const struct netpath *path = netpaths_find(paths, p->id);
         p->plain = path && path->plain;
         p->mtu = path ? path->mtu : 0;
+        if (view.encrypted && (p->mtu == 0 || p->mtu > view.mtu - NETWORK_VXLAN_OVERHEAD))
+            p->mtu = (uint16_t)(view.mtu - NETWORK_VXLAN_OVERHEAD);
         net->reached[net->state.peers_n++] = netpath_reaches(path, &rows[i]);
     }
     net->state.peers = net->peers;
@@ -563,13 +575,14 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
                              .state = {.node_id = (uint32_t)d->id,
                                        .underlay = d->ip,
                                        .vxlan_port = VXLAN_PORT,
+                                       .mesh_port = mesh_is_active(d->mesh) ? (uint16_t)d->port : 0,
                                        .vxlan_id = (uint32_t)cluster.vxlan_id}};
     check(netprefix_parse(cluster.pool, &net->state.pool)); /* checked when it was applied */
     record_release(&cluster_type, &cluster);
     store_list(d->store, TABLE_TASK, BY_NONE, 0, &tasks, &tasks_n);
     add_networks(net, d->store);
     add_endpoints(net, reconcile_agents(d->task->reconcile));
-    add_peers(net, d->store, paths);
+    add_peers(net, d, paths);
     add_remotes(net, tasks, tasks_n);
     struct serving serving = find_serving(net, paths, tasks, tasks_n);
     own_site_init(&serving.site, d->store, d->id);

@@ -6,6 +6,7 @@
 #include "cluster/api/api.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
+#include "node/mesh/mesh.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
@@ -66,7 +67,8 @@ struct net_job {
     struct netsync *netsync;
     int64_t generation;
     int64_t index; /* of the state that it was made from */
-    bool routine;  /* nobody asked for it */
+    int64_t mesh_generation;
+    bool routine; /* nobody asked for it */
     struct netstate net;
     struct err err;
 };
@@ -101,6 +103,7 @@ static struct net_job *next_job(struct netsync *n)
     *job = (struct net_job){.netsync = n,
                             .generation = n->generation,
                             .index = store_index(d->store),
+                            .mesh_generation = mesh_generation(d->mesh),
                             .routine = routine};
     if (!netstate_init(&job->net, d, n->paths))
         free(steal(&job));
@@ -162,6 +165,7 @@ static void done(void *arg)
                      : job->net.held[0]   ? job->net.held
                                           : network_warning(n->memory));
         str_fill(n->port, sizeof(n->port), network_port_advice(n->memory));
+        mesh_on_applied(n->daemon->mesh, job->mesh_generation);
         n->on_applied(n->daemon);
         watch_paths(n, &job->err);
         watch_fast_path(n);
@@ -198,6 +202,8 @@ static void on_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_timer, 1, 0);
         return;
     }
+    if (n->disturbed)
+        mesh_check(n->daemon->mesh);
     struct net_job *job = next_job(n);
     n->dirty = n->disturbed = n->put_off = false;
     if (!job)
@@ -320,6 +326,7 @@ void netsync_describe(const struct netsync *n, struct network_status_reply *repl
 {
     reply->problem = str_copy(n->error[0] ? n->error : n->held);
     netpaths_describe(n->paths, reply);
+    mesh_describe(n->daemon->mesh, reply);
 }
 
 int64_t netsync_applied_index(const struct netsync *n)

@@ -20,6 +20,7 @@
 #include "node/status/offsite_report.h"
 #include "node/task/agent.h"
 #include "node/task/daemon_parts.h"
+#include "node/task/netsync.h"
 #include "node/task/reconcile.h"
 #include "node/task/standalone.h"
 #include "node/web/metrics_offsite.h"
@@ -222,6 +223,17 @@ static void put_backups(struct daemon *d, struct buf *out)
     metrics_offsite(&report, out);
 }
 
+static void put_paths(struct daemon *d, struct buf *out)
+{
+    const char *name = "wherry_network_encrypted";
+    cleanup_of(network_status_reply) struct network_status_reply net = {0};
+    if (d->task->netsync)
+        netsync_describe(d->task->netsync, &net);
+    describe(out, name, "gauge", "1 if this node encrypts its container traffic to that node.");
+    for (size_t i = 0; i < net.ways_n; i++)
+        put_of(out, name, "node", str_or_empty(net.ways[i].to), net.ways[i].encrypted);
+}
+
 static void put_member(struct daemon *d, struct buf *out)
 {
     describe(out, "wherry_build_info", "gauge", "Version of this node's daemon.");
@@ -248,6 +260,7 @@ static void put_member(struct daemon *d, struct buf *out)
             consensus_is_quiesced(d->consensus));
     put_one(out, "wherry_cluster_level", "gauge", "Feature level in use.", store_level(d->store));
     put_backups(d, out);
+    put_paths(d, out);
     put_nodes(d, out);
     put_services(d, out);
     put_volumes(d, out);

@@ -2,6 +2,7 @@
 #include "runtime/net/host_routes.h"
 
 #include "base/base.h"
+#include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 
@@ -35,6 +36,23 @@ char *host_routes_lan(struct in_addr address)
     }
     freeifaddrs(all);
     return lan;
+}
+
+uint32_t host_routes_mtu(const struct in6_addr *address)
+{
+    cleanup_netlink struct netlink *nl = NULL;
+    cleanup_netdevs struct netdevs devs = {0};
+    cleanup_netaddresses struct netaddresses addresses = {0};
+    struct err err;
+    if (netlink_open(NETLINK_ROUTE, &nl, &err) < 0 || netaddresses_read(nl, &addresses, &err) < 0 ||
+        netdevs_read(nl, &devs, &err) < 0)
+        return 0;
+    for (size_t i = 0; i < addresses.n; i++) {
+        const struct netdev *dev = netdevs_by_index(&devs, addresses.list[i].index);
+        if (dev && netip_equal(&addresses.list[i].address, address))
+            return dev->mtu;
+    }
+    return 0;
 }
 
 struct search {

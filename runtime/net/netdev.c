@@ -255,6 +255,25 @@ int netdev_allow_ipv6(const char *name, struct err *err)
     return rc;
 }
 
+/* The source of VXLAN packets. Inside WireGuard it must be the mesh address, so the route chooses.
+ */
+static struct in_addr tunnel_source(const struct netplan *plan)
+{
+    return plan->encrypted ? (struct in_addr){0} : plan->state->underlay;
+}
+
+/* In place, so that no packet is lost. */
+static void set_tunnel_source(struct netlink *nl, struct in_addr source)
+{
+    struct nlmsghdr *msg = link_request(nl, 0, false, NETNAME_TUNNEL);
+    struct nlattr *link = mnl_attr_nest_start(msg, IFLA_LINKINFO);
+    mnl_attr_put_strz(msg, IFLA_INFO_KIND, "vxlan");
+    struct nlattr *data = mnl_attr_nest_start(msg, IFLA_INFO_DATA);
+    mnl_attr_put_u32(msg, IFLA_VXLAN_LOCAL, source.s_addr);
+    mnl_attr_nest_end(msg, data);
+    mnl_attr_nest_end(msg, link);
+}
+
 static void create_tunnel(struct netlink *nl, const struct netplan *plan, uint32_t mtu)
 {
     const struct network_state *state = plan->state;
@@ -267,7 +286,7 @@ static void create_tunnel(struct netlink *nl, const struct netplan *plan, uint32
     mnl_attr_put_strz(msg, IFLA_INFO_KIND, "vxlan");
     struct nlattr *data = mnl_attr_nest_start(msg, IFLA_INFO_DATA);
     mnl_attr_put_u32(msg, IFLA_VXLAN_ID, state->vxlan_id);
-    mnl_attr_put(msg, IFLA_VXLAN_LOCAL, sizeof(state->underlay), &state->underlay);
+    mnl_attr_put_u32(msg, IFLA_VXLAN_LOCAL, tunnel_source(plan).s_addr);
     mnl_attr_put_u16(msg, IFLA_VXLAN_PORT, htons(state->vxlan_port));
     mnl_attr_put_u8(msg, IFLA_VXLAN_LEARNING, 0);
     mnl_attr_nest_end(msg, data);
@@ -279,9 +298,7 @@ static bool tunnel_fits(const struct netdev *dev, const struct netplan *plan)
     uint8_t mac[NETNAME_MAC];
     netname_peer_mac(plan->state->node_id, mac);
     return strcmp(dev->kind, "vxlan") == 0 && dev->vxlan_id == plan->state->vxlan_id &&
-           dev->vxlan_port == plan->state->vxlan_port &&
-           dev->vxlan_local.s_addr == plan->state->underlay.s_addr &&
-           memcmp(dev->mac, mac, sizeof(mac)) == 0;
+           dev->vxlan_port == plan->state->vxlan_port && memcmp(dev->mac, mac, sizeof(mac)) == 0;
 }
 
 int netdev_ensure_tunnel(struct netlink *nl, const struct netdevs *devs, const struct netplan *plan,
@@ -297,6 +314,8 @@ int netdev_ensure_tunnel(struct netlink *nl, const struct netdevs *devs, const s
         create_tunnel(nl, plan, mtu);
         netdev_no_ipv6(nl, NETNAME_TUNNEL);
     }
+    if (dev && dev->vxlan_local.s_addr != tunnel_source(plan).s_addr)
+        set_tunnel_source(nl, tunnel_source(plan));
     if (plan->tunnelled && (!dev || !dev->route_localnet || dev->rp_filter != rp_filter))
         put_devconf(nl, NETNAME_TUNNEL, rp_filter);
     if (plan->tunnelled && (!dev || !dev->up || dev->mtu != mtu))

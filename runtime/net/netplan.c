@@ -175,7 +175,7 @@ static void plan_peers(struct netplan *plan)
     for (size_t i = 0; i < state->peers_n; i++) {
         const struct network_peer *peer = &state->peers[i];
         if (peer->id == 0 || peer->id > NODE_ID_MAX || peer->id == state->node_id ||
-            peer->underlay.s_addr == 0)
+            (peer->encrypted ? state->mesh_port == 0 : peer->underlay.s_addr == 0))
             problem(plan, "peer %u: requires a unique ID from 1 to %d and an address", peer->id,
                     NODE_ID_MAX);
         else
@@ -185,10 +185,11 @@ static void plan_peers(struct netplan *plan)
     size_t kept = 0;
     for (size_t i = 0; i < plan->peers_n; i++) {
         const struct network_peer *peer = plan->peers[i];
-        bool known = peer->underlay.s_addr == state->underlay.s_addr;
+        const in_addr_t underlay = peer->underlay.s_addr;
+        bool known = underlay != 0 && underlay == state->underlay.s_addr;
         for (size_t j = 0; j < kept; j++)
             known |= plan->peers[j]->id == peer->id ||
-                     plan->peers[j]->underlay.s_addr == peer->underlay.s_addr;
+                     (underlay != 0 && plan->peers[j]->underlay.s_addr == underlay);
         if (known)
             problem(plan, "peer %u: another node has the same ID or address", peer->id);
         else
@@ -199,6 +200,12 @@ static void plan_peers(struct netplan *plan)
         problem(plan, "%zu peers, but this node has no address to reach them from", kept);
         plan->peers_n = 0;
     }
+    for (size_t i = 0; i < plan->peers_n; i++) {
+        plan->encrypted |= plan->peers[i]->encrypted;
+        plan->by_hop |= plan->peers[i]->twin || state->underlay.s_addr == 0;
+    }
+    if (plan->by_hop)
+        plan->source = netname_peer_hop(state->node_id);
 }
 
 /* Why @endpoint cannot be connected, or NULL. */
@@ -353,11 +360,11 @@ static void plan_plain_hop(struct netplan *plan, const struct network_peer *peer
     struct net_route route = {.table = NETNAME_MARK_PLAIN, .type = RTN_UNREACHABLE};
     struct in6_addr hop = netip_from4(netname_peer_hop(peer->id));
     route.prefix = netprefix_of(&hop);
-    if (is_linked(plan, peer)) {
+    plan->linked |= is_linked(plan, peer);
+    if (is_linked(plan, peer) && !peer->encrypted) {
         route.type = RTN_UNICAST;
         str_fill(route.dev, sizeof(route.dev), plan->link.dev);
         route.via = netip_from4(peer->underlay);
-        plan->linked = true;
     }
     add_route(plan, &route);
 }
@@ -399,7 +406,7 @@ static void plan_peer_routes(struct netplan *plan, const struct network_peer *pe
 {
     struct net_tunnel *tunnel = &plan->tunnels[plan->tunnels_n++];
     netname_peer_mac(peer->id, tunnel->mac);
-    tunnel->underlay = peer->underlay;
+    tunnel->underlay = peer->encrypted ? netname_mesh_address(peer->id) : peer->underlay;
     plan_peer_family(plan, peer, tunnel->mac, false);
     if (plan->six)
         plan_peer_family(plan, peer, tunnel->mac, true);
@@ -436,7 +443,7 @@ static void plan_plain_routes(struct netplan *plan)
     for (size_t i = 0; i < n; i++) {
         const struct network_peer *peer =
             plan->routes[i].peer ? find_peer(plan, plan->routes[i].peer) : NULL;
-        if (!peer || !peer->plain || !is_linked(plan, peer) ||
+        if (!peer || !peer->plain || peer->encrypted || !is_linked(plan, peer) ||
             !netprefix_is4(&plan->routes[i].prefix))
             continue;
         struct net_route plain = {.table = NETNAME_MARK_PLAIN, .type = RTN_UNICAST};
@@ -544,7 +551,8 @@ static const char *publish_fault(const struct netplan *plan, const struct networ
         return "the protocol must be TCP or UDP";
     if (publish->port == 0)
         return "the port must not be 0";
-    if (publish->protocol == IPPROTO_UDP && publish->port == plan->state->vxlan_port)
+    if (publish->protocol == IPPROTO_UDP &&
+        (publish->port == plan->state->vxlan_port || publish->port == plan->state->mesh_port))
         return "the port is used by the tunnel between nodes";
     for (size_t i = 0; i < publish->backends_n; i++)
         if (publish->backends[i].port == 0 || !netplan_is_ours(plan, &publish->backends[i].address))
@@ -675,7 +683,7 @@ int netplan_init(struct netplan *plan, const struct network_state *state,
         plan->link = *link;
     if (state->underlay.s_addr == 0 || (ntohl(state->underlay.s_addr) >> 24) == 127) {
         plan->source = netname_gateway();
-        plan->tunnelled = false;
+        plan->tunnelled = state->underlay.s_addr == 0 && state->mesh_port != 0;
     }
     plan_networks(plan);
     plan_ranges(plan);

@@ -27,9 +27,9 @@
 #include <unistd.h>
 
 enum {
-    VXLAN_OVERHEAD = 50, /* outer Ethernet, IPv4, UDP and VXLAN headers */
-    MTU_DEFAULT = 1500,  /* of machines whose link is not known */
-    MTU_MIN = 576 + VXLAN_OVERHEAD,
+    MTU_DEFAULT = 1500, /* of machines whose link is not known */
+    MTU_MIN = 576 + NETWORK_VXLAN_OVERHEAD,
+    MTU6_MIN = 1280,
     HALF_CLOSED_S = 3600, /* that a half-closed connection may be silent */
 };
 
@@ -168,9 +168,9 @@ static int find_mtu(struct apply *apply, const struct netdev *link, struct err *
 {
     const struct network_state *state = apply->plan.state;
     uint32_t mtu = link && apply->plan.tunnelled ? link->mtu : MTU_DEFAULT;
-    apply->mtu = (mtu < MTU_MIN ? MTU_MIN : mtu) - VXLAN_OVERHEAD;
+    apply->mtu = (mtu < MTU_MIN ? MTU_MIN : mtu) - NETWORK_VXLAN_OVERHEAD;
     apply->memory->mtu = apply->mtu;
-    if (link || !apply->plan.tunnelled)
+    if (link || !apply->plan.tunnelled || state->underlay.s_addr == 0)
         return 0;
     char text[INET_ADDRSTRLEN];
     inet_ntop(AF_INET, &state->underlay, text, sizeof(text));
@@ -356,6 +356,23 @@ static int delete_ports(struct netlink *nl, const struct netdevs *devs, const st
     return netlink_flush(nl, err);
 }
 
+/* A new container gets packets that fit every encrypted tunnel, so that it never has to learn that
+ * from a lost one. A running one keeps its MTU if it can: a change would drop what is under way. */
+static uint32_t port_mtu(const struct apply *apply, const struct net_port *port)
+{
+    const struct netdev *dev = netdevs_by_name(&apply->devs, port->name);
+    uint32_t mtu = apply->mtu;
+    if (dev && apply->plan.state->mesh_port && dev->mtu <= mtu)
+        return dev->mtu;
+    for (size_t i = 0; i < apply->plan.peers_n; i++) {
+        const struct network_peer *peer = apply->plan.peers[i];
+        const uint32_t fits = peer->mtu < MTU6_MIN ? MTU6_MIN : peer->mtu;
+        if (peer->encrypted && peer->mtu && fits < mtu)
+            mtu = fits;
+    }
+    return mtu;
+}
+
 static void connect_ports(struct apply *apply, const char *link)
 {
     const struct netplan *plan = &apply->plan;
@@ -363,7 +380,7 @@ static void connect_ports(struct apply *apply, const char *link)
     for (size_t i = 0; i < plan->ports_n; i++) {
         const struct net_port *port = &plan->ports[i];
         if (netport_connect(apply->route, &apply->devs, netdevs_by_name(&apply->devs, link), port,
-                            apply->mtu, &err) < 0)
+                            port_mtu(apply, port), &err) < 0)
             note(apply, &err);
         else
             apply->connected[port->endpoint - plan->state->endpoints] = true;

@@ -7,11 +7,12 @@
  * fe80::1, which nobody holds: neighbours are told, not asked for. Between machines there are /32
  * routes over one VXLAN device with static neighbours and forwarding entries; what containers of
  * one network send each other takes plain routes instead where both machines are on one link and
- * the caller found that such packets get through (network_peer.plain). A container may also be on a
- * link of the machine itself (network_lan). One nftables table holds
- * isolation, published ports, service addresses and masquerading. All of it is a function of one
- * struct network_state: apply it as often as you like, what is already so is left alone, what is
- * not in it goes away, and what a stranger flushed comes back.
+ * the caller found that such packets get through (network_peer.plain). To an encrypted peer all
+ * goes by VXLAN inside the WireGuard device, which wireguard/wireguard.h makes. A container may
+ * also be on a link of the machine itself (network_lan). One nftables table holds isolation,
+ * published ports, service addresses and masquerading. All of it is a function of one struct
+ * network_state: apply it as often as you like, what is already so is left alone, what is not in it
+ * goes away, and what a stranger flushed comes back.
  *
  * Everything happens in the network namespace of the calling thread. Links, routes, rules and
  * tables carry our names (device "wherry0", veths "wv…", table inet "wherry", route protocol 87,
@@ -43,7 +44,8 @@ struct fastpath;
 enum {
     NETWORK_ENDPOINT_ADDRESSES = 32,
     NETWORK_ENDPOINT_LANS = 4,
-    NETWORK_LINK_NAME = 16, /* IFNAMSIZ */
+    NETWORK_LINK_NAME = 16,      /* IFNAMSIZ */
+    NETWORK_VXLAN_OVERHEAD = 50, /* outer Ethernet, IPv4, UDP and VXLAN headers */
 };
 
 #define NETWORK_GATEWAY "169.254.1.1"
@@ -82,7 +84,10 @@ struct network_endpoint {
 /* Another member. */
 struct network_peer {
     uint32_t id;             /* its node id, 1..65535: makes its MAC and its tunnel address */
-    struct in_addr underlay; /* where its VXLAN packets go */
+    struct in_addr underlay; /* where its plain VXLAN packets go; may be 0 if @encrypted */
+    bool encrypted;          /* its VXLAN packets go through the WireGuard device instead */
+    bool sealed;             /* nothing is accepted from it outside that device */
+    bool twin;               /* behind another router, it has the same address as this node */
     bool plain;              /* plain routes work: taken if it is on our link too */
     uint16_t mtu;            /* the largest packet that gets through the tunnel; 0: our device's */
 };
@@ -123,6 +128,7 @@ struct network_state {
     struct in_addr underlay;    /* our address on the machines' network */
     struct network_prefix pool; /* range of all networks that have none of their own */
     uint16_t vxlan_port;        /* 4789 */
+    uint16_t mesh_port;         /* of WireGuard and the bus; 0: there is no WireGuard device */
     uint32_t vxlan_id;          /* 7400 + something of the cluster's own */
     const struct network_prefix
         *networks; /* all networks; containers of one reach each other only */

@@ -114,6 +114,21 @@ static void set_isolate(struct apply *apply, const struct cluster *cluster,
     apply_event(apply, "cluster", cluster->uuid, "isolation rules changed");
 }
 
+/* --- encryption ------------------------------------------------------------------------------- */
+
+/* Setting wan again is a change too: it releases pairs that have come to share a link. */
+static void set_encryption(struct apply *apply, struct cluster *cluster, enum encryption setting)
+{
+    if (setting == ENCRYPTION_UNSET ||
+        (setting == cluster->encryption && setting != ENCRYPTION_WAN))
+        return;
+    cluster->encryption = setting;
+    cluster->encryption_ms =
+        apply->now_ms > cluster->encryption_ms ? apply->now_ms : cluster->encryption_ms + 1;
+    apply_put(apply, TABLE_CLUSTER, cluster);
+    apply_event(apply, "cluster", cluster->uuid, "encryption is %s", encryption_names[setting]);
+}
+
 /* --- all of it -------------------------------------------------------------------------------- */
 
 int apply_cluster_set(struct apply *apply, const struct change_cluster_set *change, struct err *err)
@@ -152,6 +167,7 @@ int apply_cluster_set(struct apply *apply, const struct change_cluster_set *chan
     }
     if (replication_set_default(apply, &cluster, change->copies, err) < 0)
         return err->code;
+    set_encryption(apply, &cluster, change->encryption);
     set_backup(apply, &cluster, &change->backup);
     set_isolate(apply, &cluster, change);
     return 0;

@@ -198,6 +198,7 @@ static int put_cluster(struct apply *apply, struct cluster *old, const struct re
     cluster.saved_labels = steal(&old->saved_labels);
     cluster.saved_labels_n = old->saved_labels_n;
     old->saved_labels_n = 0;
+    cluster.encryption = old->encryption;
     for (size_t i = 0; i < old->isolate_n; i++)
         LIST_ADD(cluster.isolate) = str_copy(old->isolate[i]);
     record_release(&backup_policy_type, &cluster.backup);

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 
+#include <netinet/tcp.h>
 #include <stdio.h>
 
 #include <libnftnl/expr.h>
@@ -85,6 +86,35 @@ void nft_and(struct nftnl_rule *rule, uint32_t reg, const void *mask, uint32_t l
     nftnl_expr_set_u32(expr, NFTNL_EXPR_BITWISE_LEN, len);
     nftnl_expr_set(expr, NFTNL_EXPR_BITWISE_MASK, mask, len);
     nftnl_expr_set(expr, NFTNL_EXPR_BITWISE_XOR, zero, len);
+}
+
+static void load_route(struct nftnl_rule *rule, uint32_t key, uint32_t reg)
+{
+    struct nftnl_expr *expr = add(rule, "rt");
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_RT_KEY, key);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_RT_DREG, reg);
+}
+
+void nft_next_hop(struct nftnl_rule *rule, uint32_t reg)
+{
+    load_route(rule, NFT_RT_NEXTHOP4, reg);
+}
+
+void nft_clamp_mss(struct nftnl_rule *rule)
+{
+    load_route(rule, NFT_RT_TCPMSS, NFT_REG_1);
+    struct nftnl_expr *expr = add(rule, "byteorder");
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_BYTEORDER_SREG, NFT_REG_1);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_BYTEORDER_DREG, NFT_REG_1);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_BYTEORDER_OP, NFT_BYTEORDER_HTON);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_BYTEORDER_LEN, 2);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_BYTEORDER_SIZE, 2);
+    expr = add(rule, "exthdr");
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT);
+    nftnl_expr_set_u8(expr, NFTNL_EXPR_EXTHDR_TYPE, TCPOPT_MAXSEG);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_EXTHDR_OFFSET, 2);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_EXTHDR_LEN, 2);
+    nftnl_expr_set_u32(expr, NFTNL_EXPR_EXTHDR_SREG, NFT_REG_1);
 }
 
 void nft_compare(struct nftnl_rule *rule, uint32_t op, uint32_t reg, const void *data, uint32_t len)

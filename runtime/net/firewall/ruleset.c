@@ -3,6 +3,7 @@
 
 #include "base/cleanup.h"
 #include "runtime/net/firewall/ruleset_match.h"
+#include "runtime/net/firewall/ruleset_mesh.h"
 #include "runtime/net/firewall/ruleset_sets.h"
 #include "runtime/net/netplan.h"
 #include "runtime/net/network.h"
@@ -600,5 +601,6 @@ void ruleset_build(struct nft_batch *b, const struct netplan *plan)
     nft_base_chain(b, "snat", "nat", NF_INET_POST_ROUTING, PRIORITY_SRCNAT);
     for (size_t i = 0; i < families_n(plan); i++)
         build_sources(b, plan, families[i]);
+    ruleset_build_mesh(b, plan);
     nft_batch_end(b);
 }

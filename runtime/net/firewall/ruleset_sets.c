@@ -156,7 +156,11 @@ static void build_members(struct nft_batch *b, const struct netplan *plan)
         uint8_t mac[NETNAME_MAC];
         uint32_t mark = NETNAME_MARK | peer->id;
         netname_peer_mac(peer->id, mac);
-        nft_set_add(members, &peer->underlay, NULL, NULL);
+        const struct in_addr mesh = netname_mesh_address(peer->id);
+        if (peer->underlay.s_addr != 0)
+            nft_set_add(members, &peer->underlay, NULL, NULL);
+        if (plan->state->mesh_port != 0)
+            nft_set_add(members, &mesh, NULL, NULL);
         nft_set_add(marks, mac, NULL, &mark);
     }
     nft_set_end(b, members);

@@ -41,7 +41,12 @@ static struct signed_record record_of(const struct identity *id, int64_t sequenc
                                       const char *address)
 {
     struct known_peer self = {0};
-    book_write(id, sequence, address, &self);
+    const struct whereabouts w = {.cluster = (char *)(uintptr_t)identity_cluster(id),
+                                  .node_id = identity_node_id(id),
+                                  .sequence = sequence,
+                                  .addresses = (char *[]){(char *)(uintptr_t)address},
+                                  .addresses_n = 1};
+    book_write(id, &w, &self);
     return (struct signed_record){.record = self.record, .signature = self.signature};
 }
 

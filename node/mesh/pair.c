@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/mesh/pair.h"
+
+static bool is_off(const struct pair_facts *facts)
+{
+    return facts->setting == ENCRYPTION_UNSET || facts->setting == ENCRYPTION_OFF;
+}
+
+bool pair_is_required(const struct pair_facts *facts)
+{
+    return !facts->witness &&
+           (facts->setting == ENCRYPTION_ON ||
+            (facts->setting == ENCRYPTION_WAN && facts->known && !facts->same_link));
+}
+
+bool pair_wants(const struct pair_state *pair, const struct pair_facts *facts)
+{
+    return !facts->witness && (pair->locked || facts->needed || pair_is_required(facts) ||
+                               (facts->setting == ENCRYPTION_AUTO && facts->kernels));
+}
+
+static void weigh_setting(struct pair_state *pair, const struct pair_facts *facts)
+{
+    if (!facts->known || facts->setting_ms <= pair->setting_ms)
+        return;
+    if (is_off(facts) || (facts->setting == ENCRYPTION_WAN && facts->same_link))
+        pair->locked = false;
+    pair->setting_ms = facts->setting_ms;
+}
+
+/* @report is one under the same setting, or NULL. */
+static enum pair_stage next_stage(enum pair_stage stage, bool wanted,
+                                  const struct pair_facts *facts, const struct pair_report *report)
+{
+    switch (stage) {
+    case PAIR_PLAIN:
+        if (pair_is_required(facts) && facts->known && !facts->predates)
+            return PAIR_SEALED;
+        /* A peer that has moved needs no handshake as proof: it may refuse plain text already. */
+        if (wanted && report &&
+            (report->stage != PAIR_PLAIN || (report->ready && facts->handshake)))
+            return PAIR_ENCRYPTED;
+        break;
+    case PAIR_ENCRYPTED:
+        if (wanted && report && report->stage != PAIR_PLAIN)
+            return PAIR_SEALED;
+        if (!wanted && report && report->stage != PAIR_SEALED)
+            return PAIR_PLAIN;
+        break;
+    case PAIR_SEALED:
+        if (!wanted)
+            return PAIR_ENCRYPTED;
+        break;
+    }
+    return stage;
+}
+
+void pair_step(struct pair_state *pair, const struct pair_facts *facts,
+               const struct pair_report *report)
+{
+    if (report && report->setting_ms != facts->setting_ms)
+        report = NULL;
+    weigh_setting(pair, facts);
+    const bool wanted = pair_wants(pair, facts) || (report && report->wants && !facts->witness);
+    pair->stage = next_stage(pair->stage, wanted, facts, report);
+    pair->locked |= wanted && pair->stage != PAIR_PLAIN && !is_off(facts);
+}
+
+bool pair_uses_tunnel(const struct pair_state *pair, const struct pair_facts *facts,
+                      const struct pair_report *report)
+{
+    return pair->stage != PAIR_PLAIN || pair_wants(pair, facts) ||
+           (report && (report->wants || report->stage != PAIR_PLAIN));
+}

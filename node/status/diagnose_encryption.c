@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/status/diagnose_encryption.h"
+
+#include "base/base.h"
+#include "base/reason.h"
+#include "cluster/api/api.h"
+#include "node/status/diagnose.h"
+
+enum {
+    NAMED_MAX = 6,
+};
+
+void diagnose_encryption_node(const char *name, const struct network_status_reply *net,
+                              struct health_reply *to)
+{
+    bool plain = false, encrypted = false;
+    for (size_t i = 0; i < net->ways_n; i++) {
+        plain |= !net->ways[i].encrypted;
+        encrypted |= net->ways[i].encrypted;
+    }
+    /* Under auto, a node that cannot run WireGuard may have been set up for an older release. */
+    if (*str_or_empty(net->wireguard_error))
+        diagnose_add(to, REASON_WIREGUARD_FAILED, encrypted ? FINDING_BROKEN : FINDING_NOTE,
+                     "network", name, "run 'wherry check-host' on that node",
+                     "WireGuard does not work: %s", net->wireguard_error);
+    if (plain && net->encryption == ENCRYPTION_UNSET)
+        diagnose_add(to, REASON_TRAFFIC_NOT_ENCRYPTED, FINDING_NOTE, "network", name,
+                     "wherry network encrypt on", "container traffic is not encrypted");
+    if (plain && net->encryption == ENCRYPTION_AUTO && !str_equal(net->wireguard, "kernel"))
+        diagnose_add(to, REASON_TRAFFIC_NOT_ENCRYPTED, FINDING_NOTE, "network", name,
+                     "wherry network encrypt on", "not encrypted: no WireGuard in the kernel");
+    if (encrypted && str_equal(net->wireguard, "userspace"))
+        diagnose_add(to, REASON_WIREGUARD_USERSPACE, FINDING_NOTE, "network", name, "",
+                     "encrypted by wireguard-go, which is slower than the kernel's WireGuard");
+}
+
+void diagnose_encryption_way(const struct network_way *way, const char *pair,
+                             struct health_reply *to)
+{
+    const char *advice = "open 7400/udp between them";
+    if (way->encrypted || way->handshake_ms != 0)
+        return;
+    if (way->required)
+        diagnose_add(to, REASON_ENCRYPTION_PENDING, FINDING_WARNING, "network", pair, advice,
+                     "container traffic must be encrypted, but is not: no WireGuard handshake");
+    else if (way->switching)
+        diagnose_add(to, REASON_TRAFFIC_NOT_ENCRYPTED, FINDING_NOTE, "network", pair, advice,
+                     "not encrypted: no WireGuard handshake");
+}
+
+static bool is_node_note(const struct health_finding *f)
+{
+    const int reason = reason_parse(f->reason);
+    return (reason == REASON_TRAFFIC_NOT_ENCRYPTED || reason == REASON_WIREGUARD_USERSPACE) &&
+           !strchr(str_or_empty(f->about), ',');
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static char *join_names(char **names, size_t n)
+{
+    struct buf out = BUF_INIT;
+    qsort(names, n, sizeof(*names), compare_names);
+    for (size_t i = 0; i < n && i < NAMED_MAX; i++)
+        buf_printf(&out, "%s%s", i ? ", " : "", names[i]);
+    if (n > NAMED_MAX)
+        buf_printf(&out, " and %zu more", n - NAMED_MAX);
+    return buf_take(&out);
+}
+
+/* Merge into finding @first the later ones with its text. */
+static void merge_from(struct health_reply *to, size_t first)
+{
+    struct health_finding *f = &to->findings[first];
+    cleanup_free char **names = mem_alloc(to->findings_n, sizeof(*names));
+    size_t n = 0, kept = first + 1;
+    names[n++] = str_copy(str_or_empty(f->about));
+    for (size_t i = first + 1; i < to->findings_n; i++) {
+        struct health_finding *other = &to->findings[i];
+        if (!is_node_note(other) || !str_equal(other->text, f->text)) {
+            to->findings[kept++] = *other;
+            continue;
+        }
+        names[n++] = str_copy(str_or_empty(other->about));
+        record_release(&health_finding_type, other);
+    }
+    to->findings_n = kept;
+    free(f->about);
+    f->about = join_names(names, n);
+    for (size_t i = 0; i < n; i++)
+        free(names[i]);
+}
+
+void diagnose_encryption_merge(struct health_reply *to)
+{
+    for (size_t i = 0; i < to->findings_n; i++)
+        if (is_node_note(&to->findings[i]))
+            merge_from(to, i);
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ruleset_mesh - the rules for the WireGuard device, and for the pairs of nodes that encrypt.
+ *
+ * They are base chains of their own, so a packet must pass the other chains too.
+ *
+ *     mesh_raw      mesh addresses are used only on the device; no plain routes from a sealed peer
+ *     mesh_in       from the device, only what nodes need; no plain VXLAN from a sealed peer
+ *     mesh_forward  from the device, only WireGuard packets for another node; TCP's segment size
+ *                   follows the route into the tunnel
+ *     mesh_out      nothing that belongs in a tunnel leaves by another route, if ours are flushed
+ *     mesh_source   plain VXLAN has this node's address, and never comes from a container
+ */
+#ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H
+#define WHERRY_RUNTIME_NET_FIREWALL_RULESET_MESH_H
+
+struct netplan;
+struct nft_batch;
+
+/* Add them, after the sets of ruleset_sets.h. Without a mesh there is only mesh_source. Pure. */
+void ruleset_build_mesh(struct nft_batch *b, const struct netplan *plan);
+
+#endif
