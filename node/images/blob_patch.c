@@ -87,9 +87,10 @@ static bool write_window(struct patch *p, struct chunk_index *old)
 static void patch(struct patch *p, const struct runtime *rt, int64_t have)
 {
     struct chunk_index old = {0};
-    p->ask_ms = BLOB_PATIENCE_MS; /* a silent holder must not hold up a plain transfer for long */
+    /* A silent holder must not hold up a plain transfer for long. */
+    p->ask_ms = p->holder->far ? BLOB_FAR_AGAIN_MS : BLOB_PATIENCE_MS;
     enum likeness like = sample(p, &old);
-    p->ask_ms = ASK_MS;
+    p->ask_ms = p->holder->far ? 2 * BLOB_FAR_PATIENCE_MS : ASK_MS;
     if ((like == LIKE_HARDLY || like == LIKE_PARTLY) && have < p->job->size / 2)
         patch_gzip(p, rt);
     if (p->done < have / CHUNKS_WINDOW * CHUNKS_WINDOW)
@@ -109,8 +110,10 @@ void blob_patch(void *blobs, const struct peers_patch *job)
     blob_search_ask(blobs, s, false);
     if (s->holders_n == 0 || have < 0 || have >= job->size)
         return;
+    const size_t choices = s->near_holders_n > 0 ? s->near_holders_n : s->holders_n;
     struct patch p = {.job = job,
-                      .holder = &s->holders[(size_t)s->self % s->holders_n],
+                      .traffic = blobs_traffic(blobs),
+                      .holder = &s->holders[(size_t)s->self % choices],
                       .exchange = exchange_open(blobs_exchanges(blobs)),
                       .window = mem_alloc(1, CHUNKS_WINDOW)};
     patch(&p, blobs_runtime(blobs), have);

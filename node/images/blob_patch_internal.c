@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/delta/chunks.h"
+#include "node/images/blobs.h"
 #include "node/images/blobs_get.h"
 
 #include <unistd.h>
@@ -37,6 +38,7 @@ bool patch_ask(struct patch *p, const char *verb, struct blob_read_request reque
     bool good = a->err.code == 0 && record_decode(&blob_read_reply_type, a->body.data, a->body.len,
                                                   false, ret, &a->err) == 0;
     p->received += (int64_t)a->body.len;
+    p->traffic->received += (int64_t)a->body.len;
     exchange_answer_free(a);
     return good;
 }

@@ -15,6 +15,7 @@ struct runtime;
 struct patch {
     const struct peers_patch *job;
     const struct blob_holder *holder;
+    struct blob_traffic *traffic;
     struct exchange *exchange;
     unsigned char *window; /* of CHUNKS_WINDOW bytes */
     int64_t done;          /* bytes of the blob that are written */

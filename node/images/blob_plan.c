@@ -88,16 +88,53 @@ static struct blob_peer *find_peer(struct blob_plan *plan, int64_t id)
     return NULL;
 }
 
-void blob_plan_add(struct blob_plan *plan, int64_t id)
+static void add_peer(struct blob_plan *plan, int64_t id, bool far)
 {
     if (find_peer(plan, id) || plan->peers_n == BLOB_PEERS_MAX)
         return;
-    plan->peers[plan->peers_n++] = (struct blob_peer){.id = id};
+    plan->peers[plan->peers_n++] = (struct blob_peer){.id = id, .far = far};
+}
+
+void blob_plan_add(struct blob_plan *plan, int64_t id)
+{
+    add_peer(plan, id, false);
+}
+
+void blob_plan_add_far(struct blob_plan *plan, int64_t id)
+{
+    add_peer(plan, id, true);
+}
+
+void blob_plan_heard(struct blob_plan *plan, int64_t id, int64_t now_ms)
+{
+    struct blob_peer *peer = find_peer(plan, id);
+    if (peer)
+        peer->heard_ms = now_ms;
+}
+
+static bool has_near_peer(const struct blob_plan *plan)
+{
+    for (size_t i = 0; i < plan->peers_n; i++)
+        if (!plan->peers[i].far && !plan->peers[i].out)
+            return true;
+    return false;
 }
 
 static bool may_ask(const struct blob_plan *plan, size_t i)
 {
-    return !plan->peers[i].out && (plan->solo == 0 || plan->solo == i + 1);
+    if (plan->peers[i].out)
+        return false;
+    return plan->solo ? plan->solo == i + 1 : !plan->peers[i].far || !has_near_peer(plan);
+}
+
+/* True when @f has waited for @near_ms, or its far node has sent nothing for @far_ms. */
+static bool is_late(const struct blob_plan *plan, const struct blob_flight *f, int64_t now_ms,
+                    int64_t near_ms, int64_t far_ms)
+{
+    const struct blob_peer *peer = &plan->peers[f->peer];
+    if (!peer->far || !may_ask(plan, f->peer))
+        return now_ms - f->at_ms >= near_ms;
+    return now_ms - f->at_ms >= far_ms && now_ms - peer->heard_ms >= far_ms;
 }
 
 bool blob_plan_is_stuck(const struct blob_plan *plan)
@@ -177,7 +214,8 @@ static size_t slowest(const struct blob_plan *plan, int64_t now_ms)
     for (size_t k = 0; k < BLOB_FLIGHT; k++) {
         const struct blob_flight *f = &plan->flights[k];
         if (f->tag && !plan->pieces[f->piece].done && plan->pieces[f->piece].asked == 1 &&
-            now_ms - f->at_ms >= BLOB_AGAIN_MS && (!oldest || f->at_ms < oldest->at_ms))
+            is_late(plan, f, now_ms, BLOB_AGAIN_MS, BLOB_FAR_AGAIN_MS) &&
+            (!oldest || f->at_ms < oldest->at_ms))
             oldest = f;
     }
     return oldest ? oldest->piece : plan->pieces_n;
@@ -204,7 +242,8 @@ bool blob_plan_next(struct blob_plan *plan, int64_t now_ms, struct blob_question
     *ret = (struct blob_question){.tag = f->tag,
                                   .to = plan->peers[peer].id,
                                   .offset = (int64_t)piece * BLOB_PIECE,
-                                  .len = piece_len(plan, piece)};
+                                  .len = piece_len(plan, piece),
+                                  .far = plan->peers[peer].far};
     return true;
 }
 
@@ -279,7 +318,7 @@ void blob_plan_expire(struct blob_plan *plan, int64_t now_ms)
 {
     for (size_t k = 0; k < BLOB_FLIGHT; k++) {
         struct blob_flight *f = &plan->flights[k];
-        if (f->tag && now_ms - f->at_ms >= BLOB_PATIENCE_MS)
+        if (f->tag && is_late(plan, f, now_ms, BLOB_PATIENCE_MS, BLOB_FAR_PATIENCE_MS))
             blob_plan_failed(plan, f->tag, BLOB_LOST, now_ms);
     }
 }

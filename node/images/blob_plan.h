@@ -7,6 +7,9 @@
  * and what it was asked goes to the others. At the end, when nothing is left to ask, a piece that
  * takes long is asked of a second member.
  *
+ * Far nodes (node/peers/distance.h) are asked only while no near one is left. Their pieces queue up
+ * on a slow link, so they count as late only when that node has sent nothing for a long time.
+ *
  * The origin of every piece is remembered. When the whole does not have its digest,
  * blob_plan_solo() has one member send all pieces that are not its own: then the blob is that
  * member's alone, and right or wrong.
@@ -21,15 +24,17 @@
 #include <stdint.h>
 
 enum {
-    BLOB_PIECE = 256 << 10,     /* bytes asked for at once; the last piece may be shorter */
-    BLOB_PIECE_MAX = 512 << 10, /* what a member gives at most */
-    BLOB_PEERS_MAX = 32,        /* members that one blob comes from */
-    BLOB_PEER_FLIGHT = 4,       /* pieces on their way from one member */
-    BLOB_FLIGHT = 16,           /* … from all */
-    BLOB_PATIENCE_MS = 4000,    /* until a piece is asked of another one */
-    BLOB_AGAIN_MS = 1000,       /* … when there is nothing else to ask */
-    BLOB_PAUSE_MS = 200,        /* for a member that is busy */
-    BLOB_STRIKES = 3,           /* failures in a row until a member is left out */
+    BLOB_PIECE = 256 << 10,       /* bytes asked for at once; the last piece may be shorter */
+    BLOB_PIECE_MAX = 512 << 10,   /* what a member gives at most */
+    BLOB_PEERS_MAX = 32,          /* members that one blob comes from */
+    BLOB_PEER_FLIGHT = 4,         /* pieces on their way from one member */
+    BLOB_FLIGHT = 16,             /* … from all */
+    BLOB_PATIENCE_MS = 4000,      /* until a piece is asked of another one */
+    BLOB_AGAIN_MS = 1000,         /* … when there is nothing else to ask */
+    BLOB_FAR_PATIENCE_MS = 60000, /* the same two for a far node, since its last piece */
+    BLOB_FAR_AGAIN_MS = 20000,
+    BLOB_PAUSE_MS = 200, /* for a member that is busy */
+    BLOB_STRIKES = 3,    /* failures in a row until a member is left out */
 };
 
 /* How a question ended without a piece. */
@@ -45,6 +50,7 @@ struct blob_question {
     int64_t to;
     int64_t offset;
     size_t len;
+    bool far;
 };
 
 /* Where a piece goes. */
@@ -71,9 +77,11 @@ struct blob_plan {
         int strikes;
         int64_t struck_ms; /* what was asked before counts no more */
         int64_t pause_until_ms;
-        int64_t bytes; /* it sent */
-        bool out;      /* not asked any more */
-        bool bad;      /* it sent wrong bytes */
+        int64_t heard_ms; /* when its last piece came */
+        int64_t bytes;    /* it sent */
+        bool far;
+        bool out; /* not asked any more */
+        bool bad; /* it sent wrong bytes */
     } peers[BLOB_PEERS_MAX];
     size_t peers_n;
     struct blob_flight {
@@ -94,6 +102,12 @@ void blob_plan_release(struct blob_plan *plan);
 
 /* Member @id has the blob. Fine when it is known; one that was left out stays so. */
 void blob_plan_add(struct blob_plan *plan, int64_t id);
+
+/* The same for a far node. */
+void blob_plan_add_far(struct blob_plan *plan, int64_t id);
+
+/* Node @id has sent a piece, perhaps one that was given up. */
+void blob_plan_heard(struct blob_plan *plan, int64_t id, int64_t now_ms);
 
 /* The next question. False: there is none now. */
 bool blob_plan_next(struct blob_plan *plan, int64_t now_ms, struct blob_question *ret);

@@ -23,7 +23,8 @@
 
 enum {
     TICK_MS = 100,
-    READ_MS = 10000,  /* a call's time-out; the plan gives up earlier */
+    READ_MS = 10000, /* a call's time-out; the plan gives up earlier */
+    FAR_READ_MS = (BLOB_PEER_FLIGHT + 1) * BLOB_FAR_PATIENCE_MS,
     SEARCH_MS = 2000, /* between looks for more members that have it */
     ATTEMPTS_MAX = 6, /* to get a blob whose digest is right */
 };
@@ -60,9 +61,13 @@ static const char *name_of(const struct transfer *t, int64_t id)
 
 static void add_holders(struct transfer *t)
 {
-    for (size_t i = 0; i < t->search->holders_n; i++)
-        if (t->search->holders[i].size == t->plan.size)
-            blob_plan_add(&t->plan, t->search->holders[i].id);
+    for (size_t i = 0; i < t->search->holders_n; i++) {
+        const struct blob_holder *h = &t->search->holders[i];
+        if (h->size == t->plan.size && h->far)
+            blob_plan_add_far(&t->plan, h->id);
+        else if (h->size == t->plan.size)
+            blob_plan_add(&t->plan, h->id);
+    }
 }
 
 /* --- the file --------------------------------------------------------------------------------- */
@@ -181,6 +186,10 @@ static int take_answer(struct transfer *t, const struct exchange_answer *a, stru
     mem_reuse();
     if (why.code == 0)
         record_decode(&blob_read_reply_type, a->body.data, a->body.len, false, &reply, &why);
+    if (why.code == 0) {
+        blob_plan_heard(&t->plan, a->from, clock_boot_ms());
+        blobs_traffic(t->blobs)->received += (int64_t)reply.data.len;
+    }
     if (why.code == 0 && reply.data.len == len)
         rv = len ? take_piece(t, a->tag, reply.data.data, err) : 0;
     else
@@ -198,7 +207,7 @@ static void ask_pieces(struct transfer *t)
                                             .offset = q.offset,
                                             .len = (int64_t)q.len};
         exchange_ask(t->exchange, q.to, q.tag, "blob.read", &blob_read_request_type, &request,
-                     READ_MS);
+                     q.far ? FAR_READ_MS : READ_MS);
     }
 }
 
@@ -229,8 +238,8 @@ static void search_again(struct transfer *t)
     if (clock_boot_ms() - t->searched_ms < SEARCH_MS)
         return;
     cleanup_free struct blob_search *fresh = mem_copy(s, sizeof(*s));
-    t->searched_ms = clock_boot_ms();
     blob_search_ask(t->blobs, fresh, false);
+    t->searched_ms = clock_boot_ms();
     for (size_t i = 0; i < fresh->holders_n && s->holders_n < BLOB_PEERS_MAX; i++)
         if (!holder(t, fresh->holders[i].id))
             s->holders[s->holders_n++] = fresh->holders[i];
@@ -241,7 +250,6 @@ static void search_again(struct transfer *t)
 static int get_pieces(struct transfer *t, struct err *err)
 {
     while (!blob_plan_is_whole(&t->plan)) {
-        blob_plan_expire(&t->plan, clock_boot_ms());
         /* Where one was to send all, and cannot, the next one is. */
         if (blob_plan_is_stuck(&t->plan) && !(t->plan.solo && blob_plan_solo(&t->plan)))
             return err_set(err, ERR_NOTFOUND, "the nodes that have it stopped responding");
@@ -257,6 +265,8 @@ static int get_pieces(struct transfer *t, struct err *err)
             return rv;
         if (!tell(t))
             return err_set(err, ERR_CANCELED, "canceled");
+        /* Only after the answers are read: some may have come during a slow search. */
+        blob_plan_expire(&t->plan, clock_boot_ms());
         search_again(t);
     }
     return 0;

@@ -38,6 +38,7 @@ struct blob_found {
 struct blob_have_reply {
     struct blob_found *blobs; /* one for each that was asked for, in order */
     size_t blobs_n;
+    int64_t activity; /* if it fetches one: changes whenever it receives bytes of any blob */
 } RECORD(blob_have_reply);
 
 struct blob_range {

@@ -133,6 +133,16 @@ enum blob_want blob_wants_asked(struct blob_wants *w, const char *digest, int64_
     return state;
 }
 
+void blob_wants_each_fetch(struct blob_wants *w, void (*cb)(void *arg, const char *digest),
+                           void *arg)
+{
+    pthread_mutex_lock(&w->lock);
+    for (const struct want *want = w->first; want; want = want->next)
+        if (want->fetchers > 0)
+            cb(arg, want->digest);
+    pthread_mutex_unlock(&w->lock);
+}
+
 static void rank(const char *digest, int64_t id, unsigned char out[DIGEST_BYTES])
 {
     struct digest *hash = digest_new();

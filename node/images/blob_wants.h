@@ -14,6 +14,9 @@
  *        ▲                  │ yield, outbid    │ end
  *        └──────────────────┴──────────────────┘
  *
+ * Only near nodes count (node/peers/distance.h), so each site has its own winner. The same contest
+ * decides who fetches a blob that only far nodes have (blob_turn.c).
+ *
  * Nothing of it is kept: it ends with the pull, and who does not answer or makes no progress counts
  * no more. Any thread.
  */
@@ -59,6 +62,10 @@ void blob_wants_end(struct blob_wants *wants, const char *digest, bool fetching)
  * claim already considered. */
 enum blob_want blob_wants_asked(struct blob_wants *wants, const char *digest, int64_t self,
                                 int64_t from, bool claims);
+
+/* Call @cb for each blob that this node fetches. It must not call into @wants. */
+void blob_wants_each_fetch(struct blob_wants *wants, void (*cb)(void *arg, const char *digest),
+                           void *arg);
 
 /* True when @a comes before @b for @digest (rendezvous hashing, Thaler and Ravishankar 1996). */
 bool blob_ranks_before(const char *digest, int64_t a, int64_t b);

@@ -30,6 +30,7 @@ struct blobs {
     struct blob_wants *wants;
     struct runtime_peers peers;
     atomic_llong self;
+    struct blob_traffic traffic;
     struct question *questions; /* that jobs work on; loop only */
 };
 
@@ -52,13 +53,40 @@ struct question {
     struct err err;
 };
 
+struct digests {
+    char **items;
+    size_t items_n;
+};
+
 /* --- in jobs ---------------------------------------------------------------------------------- */
+
+static void note_fetch(void *arg, const char *digest)
+{
+    struct digests *list = arg;
+    LIST_ADD(list->items) = str_copy(digest);
+}
+
+/* A blob may wait in line behind others, and that is no stall. */
+static int64_t activity_of(const struct question *q)
+{
+    struct digests list = {0};
+    int64_t bytes = q->blobs->traffic.received;
+    /* The disk is read without the lock, which the loop takes too. */
+    blob_wants_each_fetch(q->blobs->wants, note_fetch, &list);
+    for (size_t i = 0; i < list.items_n; i++) {
+        bytes += image_blob_part(q->runtime, list.items[i]);
+        free(list.items[i]);
+    }
+    free(list.items);
+    return bytes;
+}
 
 /* What we do was noted before we look, so a blob that is filed meanwhile is seen as one or the
  * other. */
 static void work_have(void *arg)
 {
     struct question *q = arg;
+    bool fetches = false;
     for (size_t i = 0; i < q->found.blobs_n; i++) {
         struct blob_found *b = &q->found.blobs[i];
         int64_t size = image_blob_size(q->runtime, q->request.have.digests[i]);
@@ -66,7 +94,9 @@ static void work_have(void *arg)
         b->size = size >= 0 ? size : 0;
         if (!b->whole && b->want == BLOB_FETCHING)
             b->bytes = image_blob_part(q->runtime, q->request.have.digests[i]);
+        fetches |= !b->whole && b->want == BLOB_FETCHING;
     }
+    q->found.activity = fetches ? activity_of(q) : 0;
     record_encode(&blob_have_reply_type, &q->found, &q->body);
 }
 
@@ -240,9 +270,10 @@ static int check_have(struct question *q)
             return refuse(q, ERR_INVALID, "invalid digest");
     q->found.blobs = mem_alloc(r->digests_n, sizeof(*q->found.blobs));
     q->found.blobs_n = r->digests_n;
+    const bool claims = r->claims && exchange_distance(d, q->from) != DISTANCE_FAR;
     for (size_t i = 0; i < r->digests_n; i++)
         q->found.blobs[i].want =
-            blob_wants_asked(q->blobs->wants, r->digests[i], d->id, q->from, r->claims);
+            blob_wants_asked(q->blobs->wants, r->digests[i], d->id, q->from, claims);
     return 0;
 }
 
@@ -311,6 +342,11 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
 }
 
 /* --- beginning and end ------------------------------------------------------------------------ */
+
+struct blob_traffic *blobs_traffic(struct blobs *b)
+{
+    return &b->traffic;
+}
 
 struct exchanges *blobs_exchanges(struct blobs *b)
 {

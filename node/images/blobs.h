@@ -15,6 +15,7 @@
 
 #include "cluster/rpc/wire.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 
 struct blob_wants;
@@ -46,6 +47,12 @@ bool blobs_on_call(struct daemon *d, int64_t from, const struct call *call, blob
 /* --- for blobs_get.c: any thread ---------------------------------------------------------------
  */
 
+struct blob_traffic {
+    atomic_llong received; /* bytes of blobs from other nodes */
+    atomic_bool has_sites; /* the last search reached a far node, or one of our site by label */
+};
+
+struct blob_traffic *blobs_traffic(struct blobs *blobs);
 struct exchanges *blobs_exchanges(struct blobs *blobs);
 struct runtime *blobs_runtime(struct blobs *blobs);
 struct blob_wants *blobs_wants(struct blobs *blobs);

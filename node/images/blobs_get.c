@@ -26,7 +26,7 @@ enum {
     AGAIN_MS = 250,         /* until a member that gets the blob is asked again */
     STALL_MS = 5000,        /* a member that gets it is waited for while it gets … */
     STALL_BYTES = 64 << 10, /* … so many bytes meanwhile */
-    SMALL = 16 << 10,       /* blobs that are not worth a word about who gets them */
+    SITE_STALL_MS = 30000,  /* the same with sites, where any bytes of any blob count */
 };
 
 /* --- who has it ------------------------------------------------------------------------------- */
@@ -59,25 +59,39 @@ void blob_search_ban(struct blob_search *s, int64_t id)
         s->banned[s->banned_n++] = id;
 }
 
+static void add_holder(struct blob_search *s, const struct exchange_answer *a, int64_t size)
+{
+    struct blob_holder h = {.id = a->from, .size = size, .far = a->distance == DISTANCE_FAR};
+    str_fill(h.name, sizeof(h.name), a->name);
+    if (!h.far && s->near_holders_n < s->holders_n) { /* a far one moves to the end, or drops out */
+        const struct blob_holder far = s->holders[s->near_holders_n];
+        s->holders[s->near_holders_n++] = h;
+        h = far;
+    }
+    if (s->holders_n == BLOB_PEERS_MAX)
+        return;
+    s->holders[s->holders_n++] = h;
+    s->near_holders_n += !h.far;
+}
+
 /* What one member answered about the blob. */
 static void take_found(struct blob_search *s, const struct exchange_answer *a,
-                       const struct blob_found *found, bool claims)
+                       const struct blob_have_reply *reply, bool claims)
 {
+    const struct blob_found *found = &reply->blobs[0];
     bool sized = found->size >= 0 &&
                  (s->size < 0 ? found->size <= IMAGE_DOCUMENT_MAX : found->size == s->size);
-    if (found->whole && sized && !blob_search_is_banned(s, a->from) &&
-        s->holders_n < BLOB_PEERS_MAX) {
-        struct blob_holder *h = &s->holders[s->holders_n++];
-        h->id = a->from;
-        h->size = found->size;
-        str_fill(h->name, sizeof(h->name), a->name);
+    if (found->whole && sized && !blob_search_is_banned(s, a->from)) {
+        add_holder(s, a, found->size);
     } else if (found->whole && !sized) {
         log_warn("image", "%s has blob %.19s... with the wrong size (%lld bytes)", a->name,
                  s->digest, (long long)found->size);
     }
-    if (is_left_out(s, a->from))
+    /* A far node's download would cross its link on the way in, and again on the way to us. */
+    if (is_left_out(s, a->from) || a->distance == DISTANCE_FAR)
         return;
     if (found->want == BLOB_FETCHING) {
+        s->activity += (uint64_t)reply->activity;
         s->fetchers[s->fetchers_n++ % BLOB_PEERS_MAX] = a->from;
         if (found->bytes > s->fetched)
             s->fetched = found->bytes;
@@ -87,6 +101,19 @@ static void take_found(struct blob_search *s, const struct exchange_answer *a,
     }
 }
 
+/* The next answer to a call of @x that times out at @until_ms on a LAN; NULL: there is no more. */
+static struct exchange_answer *next_answer(struct exchange *x, int64_t until_ms)
+{
+    while (exchange_is_open(x)) {
+        /* The slack is known only once the calls are sent, and so is read again after a wait. */
+        int64_t left_ms = until_ms + exchange_slack_ms(x) - clock_boot_ms();
+        struct exchange_answer *a = exchange_next(x, left_ms > 0 ? left_ms : 0);
+        if (a || left_ms <= 0)
+            return a;
+    }
+    return NULL;
+}
+
 void blob_search_ask(struct blobs *blobs, struct blob_search *s, bool claims)
 {
     char *digests[] = {(char *)(uintptr_t)s->digest};
@@ -94,36 +121,37 @@ void blob_search_ask(struct blobs *blobs, struct blob_search *s, bool claims)
     struct exchange *x = exchange_open(blobs_exchanges(blobs));
     struct exchange_answer *a;
     int64_t until_ms = clock_boot_ms() + HAVE_MS;
-    s->holders_n = s->fetchers_n = s->claimants_n = 0;
+    s->holders_n = s->near_holders_n = s->fetchers_n = s->claimants_n = 0;
+    s->activity = 0;
+    s->has_sites = false;
     s->fetched = 0;
     s->self = blobs_self(blobs);
     exchange_ask(x, 0, 0, "blob.have", &blob_have_request_type, &request, HAVE_MS);
-    while (exchange_is_open(x)) {
-        int64_t left_ms = until_ms - clock_boot_ms();
-        if (left_ms <= 0 || !(a = exchange_next(x, left_ms)))
-            break;
+    while ((a = next_answer(x, until_ms))) {
         struct blob_have_reply reply;
+        s->has_sites |= a->distance != DISTANCE_LAN;
         if (a->err.code == 0 && record_decode(&blob_have_reply_type, a->body.data, a->body.len,
                                               false, &reply, &a->err) == 0) {
             if (reply.blobs_n == 1)
-                take_found(s, a, &reply.blobs[0], claims);
+                take_found(s, a, &reply, claims);
             record_release(&blob_have_reply_type, &reply);
         }
         exchange_answer_free(a);
     }
     exchange_close(x);
+    blobs_traffic(blobs)->has_sites = s->has_sites;
 }
 
 /* --- is it for us to get? --------------------------------------------------------------------- */
 
-/* Claim the blob. True: it is ours; false: somebody has it or is before us, which @s says. */
-static bool claim(struct blobs *blobs, struct blob_search *s)
+bool blob_search_claim(struct blobs *blobs, struct blob_search *s, bool from_afar)
 {
     struct blob_wants *wants = blobs_wants(blobs);
     if (blob_wants_claim(wants, s->digest) == BLOB_FETCHING)
         return blob_wants_win(wants, s->digest); /* another pull of this machine gets it */
     blob_search_ask(blobs, s, true);
-    if (s->holders_n == 0 && s->fetchers_n == 0 && s->claimants_n == 0)
+    if ((from_afar ? s->near_holders_n : s->holders_n) == 0 && s->fetchers_n == 0 &&
+        s->claimants_n == 0)
         return blob_wants_win(wants, s->digest);
     blob_wants_yield(wants, s->digest);
     return false;
@@ -134,8 +162,8 @@ static bool on_want(void *arg, const char *digest, int64_t size)
     struct blobs *blobs = arg;
     struct blob_search s = {.digest = digest, .size = size};
     blob_wants_begin(blobs_wants(blobs), digest);
-    if (size > SMALL)
-        return !claim(blobs, &s);
+    if (size > BLOB_SMALL)
+        return !blob_search_claim(blobs, &s, false);
     blob_search_ask(blobs, &s, false);
     if (s.holders_n > 0)
         return true;
@@ -150,35 +178,30 @@ static void on_release(void *arg, const char *digest, bool ours)
 
 /* --- waiting for who gets it ------------------------------------------------------------------ */
 
-struct waiting {
-    int64_t bytes;    /* that it had … */
-    int64_t since_ms; /* … at this time */
-};
-
-/* Is somebody getting it, with progress? Else those who say so count no more. */
-static bool is_under_way(struct blob_search *s, struct waiting *w)
+bool blob_search_is_under_way(struct blob_search *s, struct blob_waiting *w, int64_t now_ms)
 {
-    int64_t now_ms = clock_boot_ms();
     if (s->fetchers_n == 0 && s->claimants_n == 0)
         return false;
-    if (w->since_ms == 0 || s->fetched >= w->bytes + STALL_BYTES) {
+    if (w->since_ms == 0 || s->fetched >= w->bytes + STALL_BYTES ||
+        (s->has_sites && s->activity != w->activity)) {
+        w->activity = s->activity;
         w->bytes = s->fetched;
         w->since_ms = now_ms;
     }
-    if (now_ms - w->since_ms < STALL_MS)
+    if (now_ms - w->since_ms < (s->has_sites ? SITE_STALL_MS : STALL_MS))
         return true;
     for (size_t i = 0; i < s->fetchers_n && i < BLOB_PEERS_MAX; i++) {
         log_info("image", "n%lld is making no progress on blob %.19s...; no longer waiting for it",
                  (long long)s->fetchers[i], s->digest);
         leave_out(s, s->fetchers[i]);
     }
-    *w = (struct waiting){0};
+    *w = (struct blob_waiting){0};
     return false;
 }
 
-static bool pause_for(peers_progress_cb progress, void *arg, int64_t bytes, int64_t ms)
+bool blob_search_pause(peers_progress_cb progress, void *arg, int64_t bytes)
 {
-    struct timespec t = {.tv_nsec = ms * 1000000};
+    struct timespec t = {.tv_nsec = AGAIN_MS * 1000000L};
     if (!progress(arg, bytes, ""))
         return false;
     nanosleep(&t, NULL);
@@ -190,7 +213,7 @@ static int on_blob(void *arg, const char *digest, int64_t size, bool wanted, int
 {
     struct blobs *blobs = arg;
     cleanup_free struct blob_search *s = mem_alloc(1, sizeof(*s));
-    struct waiting w = {0};
+    struct blob_waiting w = {0};
     int failures = 0;
     s->digest = digest;
     s->size = size;
@@ -207,14 +230,14 @@ static int on_blob(void *arg, const char *digest, int64_t size, bool wanted, int
             if (++failures < BLOB_PEERS_MAX)
                 continue; /* those that failed are banned; others may be left */
         }
-        if (wanted && is_under_way(s, &w)) {
-            if (!pause_for(progress, progress_arg, s->fetched, AGAIN_MS))
+        if (wanted && blob_search_is_under_way(s, &w, clock_boot_ms())) {
+            if (!blob_search_pause(progress, progress_arg, s->fetched))
                 return err_set(err, ERR_CANCELED, "canceled");
             continue;
         }
-        if (!wanted || claim(blobs, s))
+        if (!wanted || blob_search_claim(blobs, s, false))
             return err_set(err, ERR_NOTFOUND, "no other node has blob %.19s...", digest);
-        if (!pause_for(progress, progress_arg, 0, AGAIN_MS))
+        if (!blob_search_pause(progress, progress_arg, 0))
             return err_set(err, ERR_CANCELED, "canceled");
     }
 }
@@ -270,11 +293,8 @@ static int on_resolve(void *arg, const char *name, char ret_digest[72], struct e
     struct exchange_answer *a;
     int64_t until_ms = clock_boot_ms() + NAME_MS;
     exchange_ask(x, 0, 0, "image.name", &image_name_request_type, &request, NAME_MS);
-    while (exchange_is_open(x)) {
-        int64_t left_ms = until_ms - clock_boot_ms();
+    while ((a = next_answer(x, until_ms))) {
         struct image_name_reply reply;
-        if (left_ms <= 0 || !(a = exchange_next(x, left_ms)))
-            break;
         if (a->err.code == 0 && a->same_machine &&
             record_decode(&image_name_reply_type, a->body.data, a->body.len, false, &reply,
                           &a->err) == 0) {
@@ -296,6 +316,7 @@ static int on_resolve(void *arg, const char *name, char ret_digest[72], struct e
 void blobs_fill_peers(struct blobs *blobs, struct runtime_peers *ret)
 {
     *ret = (struct runtime_peers){.want = on_want,
+                                  .take_turn = blob_take_turn,
                                   .blob = on_blob,
                                   .patch = blob_patch,
                                   .release = on_release,

@@ -3,6 +3,7 @@
  * blobs_get - what the files share that get blobs from other members.
  *
  *     blobs_get.c       who has a blob, who is getting it, is it for us to get
+ *     blob_turn.c       one node of a site fetches from far away, and the others wait for it
  *     blob_transfer.c   a blob from those that have it, in pieces, checked
  *     blob_patch.c      before that: what a similar blob here has of it
  */
@@ -15,10 +16,15 @@
 
 struct blobs;
 
+enum {
+    BLOB_SMALL = 16 << 10, /* blobs that are not worth a word about who gets them */
+};
+
 /* A member that has a blob whole. */
 struct blob_holder {
     int64_t id;
     int64_t size;
+    bool far;
     char name[EXCHANGE_NAME_MAX];
 };
 
@@ -28,9 +34,12 @@ struct blob_search {
     int64_t size; /* -1: unknown */
     int64_t self;
     /* What the members said last. */
-    struct blob_holder holders[BLOB_PEERS_MAX];
+    struct blob_holder holders[BLOB_PEERS_MAX]; /* near ones first */
     size_t holders_n;
-    int64_t fetchers[BLOB_PEERS_MAX]; /* that get it from the registry */
+    size_t near_holders_n;
+    bool has_sites;                   /* as in struct blob_traffic */
+    uint64_t activity;                /* changes while a fetcher receives anything */
+    int64_t fetchers[BLOB_PEERS_MAX]; /* near nodes that get it from the registry or from afar */
     size_t fetchers_n;
     int64_t fetched;    /* bytes that the farthest of them has */
     size_t claimants_n; /* that are about to, and are before us */
@@ -43,6 +52,27 @@ struct blob_search {
 
 /* Ask all members where @s->digest is; @claims: we are about to get it. */
 void blob_search_ask(struct blobs *blobs, struct blob_search *s, bool claims);
+
+/* Claim the blob, which must be wanted (blob_wants.h), among the near nodes. True: it is ours to
+ * fetch. False: a node has it or is before us, which @s says. With @from_afar, far holders are no
+ * obstacle. */
+bool blob_search_claim(struct blobs *blobs, struct blob_search *s, bool from_afar);
+
+/* The progress of those who fetch a blob. Zeroed at first. */
+struct blob_waiting {
+    int64_t bytes;
+    uint64_t activity;
+    int64_t since_ms; /* when these last grew */
+};
+
+/* True while a near node fetches the blob and makes progress. Those that stall count no more. */
+bool blob_search_is_under_way(struct blob_search *s, struct blob_waiting *w, int64_t now_ms);
+
+/* Report @bytes and wait until it is time to ask again. False: the pull was canceled. */
+bool blob_search_pause(peers_progress_cb progress, void *arg, int64_t bytes);
+
+/* runtime_peers.take_turn, for these @blobs. */
+int blob_take_turn(void *blobs, const struct peers_turn *turn, bool *ret_ours, struct err *err);
 
 /* A holder that is not asked for this blob any more. */
 bool blob_search_is_banned(const struct blob_search *s, int64_t id);

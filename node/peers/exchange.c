@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -10,6 +11,10 @@
 
 #include <pthread.h>
 #include <time.h>
+
+enum {
+    FAR_QUEUE_MS = 2000, /* what a call may wait behind a transfer that fills a slow link */
+};
 
 /* A call on its way from a job to the loop. */
 struct ask {
@@ -36,6 +41,7 @@ struct exchange {
     pthread_cond_t wake;
     size_t references; /* from here on under the lock */
     size_t pending;    /* answers, and calls to give out */
+    int64_t slack_ms;
     struct exchange_answer *first, **last;
 };
 
@@ -104,24 +110,39 @@ static void on_reply(void *arg, const struct err *err, const struct reply *reply
     free(sent);
 }
 
+enum distance exchange_distance(struct daemon *d, int64_t id)
+{
+    cleanup_of(node) struct node self = {0};
+    cleanup_of(node) struct node other = {0};
+    if (store_get(d->store, TABLE_NODE, d->id, &self) < 0 ||
+        store_get(d->store, TABLE_NODE, id, &other) < 0)
+        return DISTANCE_LAN;
+    return distance_between(&self, &other, bus_link(d->bus, id).rtt_ms);
+}
+
 static void send_to(struct daemon *d, const struct ask *ask, const struct node *node)
 {
     struct sent *sent = mem_alloc(1, sizeof(*sent));
     struct exchange_answer *answer = new_answer(ask, node->id);
+    const struct link link = bus_link(d->bus, node->id);
     struct node self;
     str_fill(answer->name, sizeof(answer->name), str_or_empty(node->name));
     if (store_get(d->store, TABLE_NODE, d->id, &self) == 0) {
         answer->same_machine = str_equal(self.os, node->os) && str_equal(self.arch, node->arch);
+        answer->distance = distance_between(&self, node, link.rtt_ms);
         record_release(&node_type, &self);
     }
+    const int64_t queue_ms = answer->distance == DISTANCE_FAR ? FAR_QUEUE_MS : 0;
     *sent = (struct sent){.exchange = ask->exchange, .answer = answer};
     pthread_mutex_lock(&ask->exchange->lock);
     ask->exchange->references++;
     ask->exchange->pending++;
+    if (ask->exchange->slack_ms < link.slack_ms + queue_ms)
+        ask->exchange->slack_ms = link.slack_ms + queue_ms;
     pthread_mutex_unlock(&ask->exchange->lock);
     struct call call = {.verb = (char *)(uintptr_t)ask->verb,
                         .body = {(unsigned char *)ask->body.data, ask->body.len}};
-    forward_call(d->reach->forward, node->id, &call, ask->timeout_ms, on_reply, sent);
+    forward_call(d->reach->forward, node->id, &call, ask->timeout_ms + queue_ms, on_reply, sent);
 }
 
 bool exchange_is_for(const struct node *node, int64_t to, bool synced)
@@ -260,6 +281,14 @@ struct exchange_answer *exchange_next(struct exchange *x, int64_t wait_ms)
     }
     pthread_mutex_unlock(&x->lock);
     return answer;
+}
+
+int64_t exchange_slack_ms(struct exchange *x)
+{
+    pthread_mutex_lock(&x->lock);
+    int64_t slack_ms = x->slack_ms;
+    pthread_mutex_unlock(&x->lock);
+    return slack_ms;
 }
 
 bool exchange_is_open(struct exchange *x)

@@ -19,6 +19,7 @@
 
 #include "base/err.h"
 #include "base/record/record.h"
+#include "node/peers/distance.h"
 
 struct daemon;
 struct exchange;
@@ -35,6 +36,7 @@ struct exchange_answer {
     int64_t from;                 /* the member that was asked */
     char name[EXCHANGE_NAME_MAX]; /* its name */
     bool same_machine;            /* it is of our operating system and architecture */
+    enum distance distance;       /* from us */
     uint64_t tag;                 /* as given to the call */
     struct err err;               /* code 0: the body is the answer */
     struct bytes body;
@@ -45,6 +47,9 @@ struct exchanges *exchanges_new(struct daemon *d);
 
 /* End, when no exchange is open any more and the daemon forwards no calls. */
 void exchanges_free(struct exchanges *all);
+
+/* How far node @id is from us. Loop thread. */
+enum distance exchange_distance(struct daemon *d, int64_t id);
 
 /* Begin to ask. */
 struct exchange *exchange_open(struct exchanges *all);
@@ -62,6 +67,9 @@ void exchange_ask(struct exchange *x, int64_t to, uint64_t tag, const char *verb
 /* The next answer, which the caller frees; NULL when none came within @wait_ms, or none is on its
  * way any more. */
 struct exchange_answer *exchange_next(struct exchange *x, int64_t wait_ms);
+
+/* How much longer than their timeout the calls so far may take, because of distance. 0 on a LAN. */
+int64_t exchange_slack_ms(struct exchange *x);
 
 /* True while answers are on their way. */
 bool exchange_is_open(struct exchange *x);

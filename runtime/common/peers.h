@@ -30,6 +30,15 @@ struct peers_patch {
     void *progress_arg;
 };
 
+/* A blob that is about to be fetched from peers. */
+struct peers_turn {
+    const char *digest;
+    int64_t size;
+    bool wanted; /* as for blob() */
+    peers_progress_cb progress;
+    void *progress_arg;
+};
+
 /* All functions are called from threads that may block, several at once. */
 struct runtime_peers {
     /* We need blob @digest of @size bytes. True: a peer has it, or is getting it from the registry
@@ -45,6 +54,11 @@ struct runtime_peers {
      * want() had said so. */
     int (*blob)(void *arg, const char *digest, int64_t size, bool wanted, int fd,
                 peers_progress_cb progress, void *progress_arg, struct err *err);
+
+    /* Before patch() and blob(): wait while a near peer fetches the blob over a slow link. If that
+     * is for us to do, set *@ret_ours: then release() with true follows once the blob is filed or
+     * given up, besides the one for want(). ERR_CANCELED. May be NULL. */
+    int (*take_turn)(void *arg, const struct peers_turn *turn, bool *ret_ours, struct err *err);
 
     /* Before blob(): write as much of the blob's start as can be had cheaply. May be NULL. */
     void (*patch)(void *arg, const struct peers_patch *job);

@@ -202,16 +202,26 @@ static int fetch(struct image_supply *s, const struct image_blob *blob, bool wan
     int rv = lock_part(&a, blob, path, &fd, err);
     if (rv < 0 || fd < 0)
         return rv;
-    patch(&a, blob, fd);
-    rv = peers->blob(peers->arg, blob->digest, blob->size, wanted, fd, on_progress, &a, err);
+    const struct peers_turn turn = {.digest = blob->digest,
+                                    .size = blob->size,
+                                    .wanted = wanted,
+                                    .progress = on_progress,
+                                    .progress_arg = &a};
+    bool ours = false;
+    if (peers->take_turn)
+        rv = peers->take_turn(peers->arg, &turn, &ours, err);
+    if (rv == 0) {
+        patch(&a, blob, fd);
+        rv = peers->blob(peers->arg, blob->digest, blob->size, wanted, fd, on_progress, &a, err);
+    }
     if (rv == 0 && fstat(fd, &st) < 0)
         rv = err_errno(err, errno, "stat %s", path);
     if (rv == 0)
-        return image_store_file(s->rt, ingest, strrchr(path, '/') + 1, blob->digest, st.st_size,
-                                err);
-    /* The start of a blob is worth keeping, no more. */
-    if (fstat(fd, &st) < 0 || st.st_size == 0)
+        rv = image_store_file(s->rt, ingest, strrchr(path, '/') + 1, blob->digest, st.st_size, err);
+    else if (fstat(fd, &st) < 0 || st.st_size == 0) /* the start of a blob is worth keeping */
         unlink(path);
+    if (ours)
+        peers->release(peers->arg, blob->digest, true);
     return rv;
 }
 

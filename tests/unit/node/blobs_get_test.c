@@ -35,6 +35,13 @@ struct exchanges *blobs_exchanges(struct blobs *blobs)
     return NULL;
 }
 
+struct blob_traffic *blobs_traffic(struct blobs *blobs)
+{
+    static struct blob_traffic traffic;
+    (void)blobs;
+    return &traffic;
+}
+
 struct runtime *blobs_runtime(struct blobs *blobs)
 {
     (void)blobs;
@@ -67,7 +74,8 @@ void exchange_ask(struct exchange *x, int64_t to, uint64_t tag, const char *verb
     (void)verb, (void)timeout_ms;
     if (type == &blob_have_request_type) {
         struct blob_found found = {.whole = true, .size = SIZE};
-        record_encode(&blob_have_reply_type, &(struct blob_have_reply){&found, 1}, &body);
+        record_encode(&blob_have_reply_type,
+                      &(struct blob_have_reply){.blobs = &found, .blobs_n = 1}, &body);
     } else {
         const struct blob_read_request *read = request;
         unsigned char *zeros = mem_alloc(1, (size_t)read->len);
@@ -88,6 +96,12 @@ struct exchange_answer *exchange_next(struct exchange *x, int64_t wait_ms)
     if (a)
         x->first = a->next;
     return a;
+}
+
+int64_t exchange_slack_ms(struct exchange *x)
+{
+    (void)x;
+    return 0;
 }
 
 bool exchange_is_open(struct exchange *x)
