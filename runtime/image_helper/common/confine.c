@@ -121,11 +121,6 @@ static int root_with_resolver(const char *folder, bool read_only, struct err *er
     cleanup_close int tree = open_tree(AT_FDCWD, folder, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
     if (tree < 0)
         return err_errno(err, errno, "open %s", folder);
-    struct mount_attr attr = {.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC};
-    if (read_only)
-        attr.attr_set |= MOUNT_ATTR_RDONLY;
-    if (mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
-        return err_errno(err, errno, "restrict %s", folder);
     unsigned long flags = MS_NODEV | MS_NOSUID | MS_NOEXEC;
     if (mount("wherry", folder, "tmpfs", flags, "size=8m,mode=0755") < 0 || chdir(folder) < 0)
         return err_errno(err, errno, "mount a root for wherry-image");
@@ -135,6 +130,10 @@ static int root_with_resolver(const char *folder, bool read_only, struct err *er
     if (mkdir("ingest", 0700) < 0 ||
         move_mount(tree, "", AT_FDCWD, "ingest", MOVE_MOUNT_F_EMPTY_PATH) < 0)
         return err_errno(err, errno, "mount %s", folder);
+    /* Not mount_setattr(2), which Linux 5.10 lacks. */
+    if (mount(NULL, "ingest", NULL, MS_REMOUNT | MS_BIND | flags | (read_only ? MS_RDONLY : 0),
+              NULL) < 0)
+        return err_errno(err, errno, "restrict %s", folder);
     if (mount(NULL, ".", NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | flags, NULL) < 0)
         return err_errno(err, errno, "make the root read-only");
     return pivot_here(err);

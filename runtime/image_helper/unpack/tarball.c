@@ -84,7 +84,9 @@ int tarball_open_tree(const char *root, bool mounts, uint32_t first, struct err 
     }
     struct mount_attr attr = {.attr_set = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NOEXEC};
     if (mount_setattr(TARBALL_TREE_FD, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) < 0)
-        return err_errno(err, errno, "restrict the container's mounts");
+        return errno == ENOSYS
+                   ? err_set(err, ERR_UNSUPPORTED, "copying files requires Linux 5.12 or newer")
+                   : err_errno(err, errno, "restrict the container's mounts");
     return become_its_root(err);
 }
 

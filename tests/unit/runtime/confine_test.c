@@ -13,6 +13,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,10 +23,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -41,6 +46,19 @@ static char folder[] = "/tmp/wherry-confine.XXXXXX";
         }                                                                                          \
     } while (0)
 
+/* As on Linux 5.10, the oldest kernel that Wherry supports. */
+static void lose_mount_setattr(void)
+{
+    struct sock_filter filter[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mount_setattr, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    const struct sock_fprog program = {.len = sizeof(filter) / sizeof(*filter), .filter = filter};
+    EXPECT(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0);
+}
+
 /* Run @probe in a confined process; its status. */
 static int confined(bool network, uint64_t capabilities, void (*probe)(void))
 {
@@ -54,6 +72,7 @@ static int confined(bool network, uint64_t capabilities, void (*probe)(void))
                             .capabilities = capabilities,
                             .max_file_bytes = 1 << 20};
         struct err err = {0};
+        lose_mount_setattr();
         if (confine_enter(&c, &err) < 0) {
             fprintf(stderr, "confine_test: %s\n", err.msg);
             _exit(2);
@@ -115,6 +134,9 @@ static void probe_unpack(void)
 
 static void probe_pull(void)
 {
+    const unsigned long limits = ST_NODEV | ST_NOSUID | ST_NOEXEC;
+    struct statvfs ingest = {0};
+    EXPECT(statvfs("/ingest", &ingest) == 0 && (ingest.f_flag & limits) == limits);
     probe_calls();
     EXPECT(socket(AF_INET, SOCK_STREAM, 0) >= 0);
     EXPECT(access("/ingest/here", R_OK) == 0);
