@@ -9,6 +9,10 @@
 
 #define STATE_PATH "/state" /* offsite_path() */
 
+enum {
+    REHEARSAL_MS = 7 * 24 * 3600 * 1000, /* a cluster that backs up for longer is a real one */
+};
+
 /* From the first to the last backup of a cluster. */
 struct life {
     int64_t first_ms;
@@ -84,10 +88,30 @@ static void explain_two(const struct cluster_choice *c, const struct restic_snap
             cluster_choice_time(life_of(c, b->cluster).last_ms, when_b));
 }
 
+/* If the real cluster died before its next backup, a rehearsal looks just like its successor. */
+static bool may_be_rehearsal(const struct cluster_choice *c, const char *cluster)
+{
+    struct cluster_choice ever = *c;
+    ever.at_ms = 0;
+    const struct life life = life_of(&ever, cluster);
+    return life.last_ms - life.first_ms < REHEARSAL_MS;
+}
+
+static void explain_rehearsal(const struct cluster_choice *c, const char *newer, const char *older,
+                              struct err *err)
+{
+    char when_newer[32], when_older[32];
+    err_set(err, ERR_INVALID,
+            "cluster %.8s (until %s) followed cluster %.8s (until %s), and may have been a "
+            "rehearsal; choose one with --cluster ID",
+            newer, cluster_choice_time(life_of(c, newer).last_ms, when_newer), older,
+            cluster_choice_time(life_of(c, older).last_ms, when_older));
+}
+
 const struct restic_snapshot *cluster_choice_state(const struct cluster_choice *c, struct err *err)
 {
     const struct restic_snapshot *newest = NULL;
-    const char *checked = NULL;
+    const char *checked = NULL, *previous = NULL;
     int64_t first_ms = 0;
     for (size_t i = c->snapshots_n; i-- > 0;) {
         const struct restic_snapshot *s = &c->snapshots[i];
@@ -100,13 +124,18 @@ const struct restic_snapshot *cluster_choice_state(const struct cluster_choice *
         if (str_equal(s->cluster, newest->cluster) || str_equal(s->cluster, checked))
             continue;
         checked = s->cluster;
+        previous = previous ? previous : s->cluster;
         if (*str_or_empty(c->cluster) || life_of(c, s->cluster).last_ms > first_ms) {
             explain_two(c, newest, s, err);
             return NULL;
         }
     }
-    if (!newest)
+    if (!newest) {
         explain_none(c, err);
+    } else if (previous && may_be_rehearsal(c, newest->cluster)) {
+        explain_rehearsal(c, newest->cluster, previous, err);
+        return NULL;
+    }
     return newest;
 }
 

@@ -3,8 +3,8 @@
  * cluster_choice - which snapshots of a repository bring a cluster back.
  *
  * A repository may have backups of several clusters. One that was restored from another follows it
- * in time, so the last one is meant. Clusters that ran side by side need the user's choice.
- * Pure functions; any thread.
+ * in time, so the last one is meant. The user has to choose if they ran side by side, or if the
+ * last one backed up for less than a week, as a rehearsal would. Pure functions; any thread.
  */
 #ifndef WHERRY_NODE_RESTORE_CLUSTER_CHOICE_H
 #define WHERRY_NODE_RESTORE_CLUSTER_CHOICE_H

@@ -6,7 +6,6 @@
 
 enum {
     NAMES_SHOWN = 20,
-    REHEARSAL_MS = 7 * 24 * 3600 * 1000,
 };
 
 bool name_list_has(const struct name_list *list, const char *name)
@@ -112,20 +111,6 @@ static int keep_target(struct refounding *r, struct err *err)
     return 0;
 }
 
-/* Until the real cluster's next backup, a rehearsal looks like its successor. */
-static void note_rehearsal(struct refounding *r, const char *cluster, int64_t state_ms)
-{
-    const struct offsite_target *target = &r->offsite->target;
-    if (target->ancestors_n == 0)
-        return;
-    const struct offsite_ancestor *parent = &target->ancestors[target->ancestors_n - 1];
-    if (state_ms - parent->until_ms < REHEARSAL_MS)
-        buf_printf(&r->notes,
-                   "Cluster %.8s was itself restored from cluster %.8s. If that was a rehearsal, "
-                   "this is the rehearsal's data: restore with --cluster %.8s on empty machines.\n",
-                   cluster, parent->cluster, parent->cluster);
-}
-
 static void add_ancestor(struct refounding *r, const char *cluster)
 {
     struct offsite_target *targets;
@@ -197,7 +182,6 @@ int refound_offsite(struct apply *apply, const struct refound *refound, const st
     check(state);
     if (keep_target(&r, err) < 0)
         return err->code;
-    note_rehearsal(&r, old->uuid, state->snapshot.snapshot_ms);
     add_ancestor(&r, old->uuid);
     drop_old_restores(&r);
     refounding_match_nodes(&r);

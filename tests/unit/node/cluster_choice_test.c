@@ -18,7 +18,7 @@
 static const struct restic_snapshot in_turn[] = {
     AT(10, "old", "/state"),     AT(11, "old", "/volumes/a"), AT(12, "old", "/volumes/b"),
     AT(20, "new", "/state"),     AT(21, "new", "/volumes/a"), AT(30, "new", "/state"),
-    AT(31, "new", "/volumes/a"), AT(32, "new", "/images/f")};
+    AT(31, "new", "/volumes/a"), AT(32, "new", "/images/f"),  AT(700000, "new", "/images/f")};
 
 static void assert_state(struct cluster_choice choice, const char *id)
 {
@@ -84,12 +84,28 @@ static void each_item_comes_from_its_newest_snapshot_also_of_an_ancestor(void **
 {
     struct cluster_choice choice = CHOICE(in_turn);
     (void)state;
-    assert_backups(&choice, "/state=30 /volumes/a=31 /volumes/b=12 /images/f=32 ");
+    assert_backups(&choice, "/state=30 /volumes/a=31 /volumes/b=12 /images/f=700000 ");
     choice.state = "20";
-    assert_backups(&choice, "/state=20 /volumes/a=31 /volumes/b=12 /images/f=32 ");
+    assert_backups(&choice, "/state=20 /volumes/a=31 /volumes/b=12 /images/f=700000 ");
     choice.state = NULL;
     choice.at_ms = 29000;
-    assert_backups(&choice, "/state=20 /volumes/a=21 /volumes/b=12 /images/f=32 ");
+    assert_backups(&choice, "/state=20 /volumes/a=21 /volumes/b=12 /images/f=700000 ");
+}
+
+static void a_short_lived_successor_may_be_a_rehearsal(void **state)
+{
+    const struct restic_snapshot snapshots[] = {AT(10, "real", "/state"), AT(20, "trial", "/state"),
+                                                AT(90000, "trial", "/state")};
+    struct cluster_choice choice = CHOICE(snapshots);
+    (void)state;
+    assert_refused(choice, ERR_INVALID, "may have been a rehearsal; choose one with --cluster");
+    choice.at_ms = 15000;
+    assert_state(choice, "10");
+    choice.at_ms = 0;
+    choice.cluster = "real";
+    assert_state(choice, "10");
+    choice.cluster = "trial";
+    assert_state(choice, "90000");
 }
 
 int main(void)
@@ -98,6 +114,7 @@ int main(void)
         cmocka_unit_test(a_cluster_that_followed_another_is_chosen_unless_the_time_is_earlier),
         cmocka_unit_test(clusters_that_ran_side_by_side_need_a_choice),
         cmocka_unit_test(each_item_comes_from_its_newest_snapshot_also_of_an_ancestor),
+        cmocka_unit_test(a_short_lived_successor_may_be_a_rehearsal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -386,14 +386,6 @@ a_global_service_is_stopped_if_new_node_names_would_leave_it_without_its_data(vo
     assert_int_equal(store_count(w->store, TABLE_OFFSITE_RESTORE), rows); /* none waits for n1 */
 }
 
-static void a_cluster_that_may_have_been_a_rehearsal_is_pointed_out(void **state)
-{
-    offsite.target.ancestors = &(struct offsite_ancestor){"fedcba9876", STATE_MS - 1000};
-    offsite.target.ancestors_n = 1;
-    RESTORE_ON((struct world *)*state, "a");
-    assert_note("the rehearsal's data: restore with --cluster fedcba98 ");
-}
-
 static void an_anonymous_volume_is_restored_or_its_service_stays_stopped(void **state)
 {
     struct world *w = *state;
@@ -569,7 +561,6 @@ int main(void)
         TEST(volumes_that_were_removed_before_the_state_was_saved_are_not_restored),
         TEST(a_stack_that_is_newer_than_the_state_gets_its_data_when_it_is_deployed_again),
         TEST(a_global_service_is_stopped_if_new_node_names_would_leave_it_without_its_data),
-        TEST(a_cluster_that_may_have_been_a_rehearsal_is_pointed_out),
         TEST(an_anonymous_volume_is_restored_or_its_service_stays_stopped),
         TEST(a_changed_file_is_restored_only_from_a_backup_of_its_version),
         TEST(a_host_path_that_held_data_keeps_its_tasks_waiting),
