@@ -48,12 +48,32 @@ static int restart(struct machine *m, const char *options, struct err *err)
     return 0;
 }
 
+/* The labels of @spec without those that @node, which may be NULL, got from 'wherry node label':
+ * they need no restart. The caller frees the array, whose strings are borrowed. */
+static struct pair *labels_for_daemon(const struct machine_spec *spec, const struct node_info *node,
+                                      size_t *ret_n)
+{
+    struct pair *labels = mem_alloc(spec->labels_n, sizeof(*labels));
+    *ret_n = 0;
+    for (size_t i = 0; i < spec->labels_n; i++) {
+        const struct pair *label = &spec->labels[i];
+        const char *assigned =
+            node ? pair_get(node->assigned_labels, node->assigned_labels_n, label->key) : NULL;
+        if (!assigned || !str_equal(assigned, label->value))
+            labels[(*ret_n)++] = *label;
+    }
+    return labels;
+}
+
 static int set_options(struct machine *m, struct applying *p, struct err *err)
 {
     cleanup_buf struct buf changes = BUF_INIT;
     cleanup_free char *options = NULL;
     struct machine_spec spec = *m->spec;
     spec.name = NULL; /* it has that name, by an option or as its host name */
+    cleanup_free struct pair *labels =
+        labels_for_daemon(m->spec, cluster_access_member(p->access, m->name), &spec.labels_n);
+    spec.labels = labels;
     if (str_equal(spec.role, "witness") != (strstr(m->facts.options, "--witness") != NULL))
         return err_set(err, ERR_CONFLICT,
                        "cannot change a node's role: run 'wherry machine rm %s', then apply again",

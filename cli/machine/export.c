@@ -21,6 +21,14 @@ static char *variable_for(const char *name, const char *suffix)
     return variable;
 }
 
+/* The file takes only labels that could also be options of a daemon. */
+static void export_assigned(struct machine *m, const struct pair *label, struct machine_spec *s)
+{
+    cleanup_free char *word = str_printf("%s=%s", label->key, str_or_empty(label->value));
+    if (node_flags_add_pair(word, &s->labels, &s->labels_n, &(struct err){0}) < 0)
+        buf_printf(&m->notes, "its label %s is omitted from the file\n", label->key);
+}
+
 /* Only the machine knows its daemon's options. If it is out of reach the cluster knows most. */
 static void export_machine(struct machine *m, const struct node_info *member,
                            struct machine_spec *s)
@@ -37,6 +45,8 @@ static void export_machine(struct machine *m, const struct node_info *member,
         }
     } else {
         node_flags_read(m->facts.options, s);
+        for (size_t i = 0; i < member->assigned_labels_n; i++)
+            export_assigned(m, &member->assigned_labels[i], s);
     }
     free(s->name);
     s->name = str_copy(m->name);

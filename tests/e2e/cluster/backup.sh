@@ -29,6 +29,7 @@ wait_for 60 "the app" running_is 1 shop 3 || { w 1 ps shop; exit 1; }
 
 # --- backup ---------------------------------------------------------------------------------------
 
+w 1 node label n1 site=home >/dev/null
 backup() { w 3 backup "$B"; }
 test_case "a follower writes a backup" backup
 test_case "it is checked without a daemon" "$WHERRY" backup --verify "$B"
@@ -176,6 +177,7 @@ join() {
         wait_for 30 "two members" members_up 2 2
 }
 test_case "machines join it" join
+test_case "and get their labels back" grep 'site *home' <(w 2 node label n1)
 old_gone() { [ -n "$keep_pids" ] && [ -z "$(for p in $keep_pids; do [ -e "/proc/$p" ] && echo "$p"; done)" ]; }
 test_case "the old cluster's containers end" wait_for 30 "their end" old_gone
 daemon_kill 2

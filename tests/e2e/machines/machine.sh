@@ -118,8 +118,11 @@ test_case "the cluster has the label" wait_for 10 label prints '^b$' laptop node
 test_case "other options stay" on 2 grep -q -- '--http off' /etc/default/wherry
 test_case "other daemons were not restarted" [ "$(daemons 1 3)" = "$before" ]
 test_case "applied twice it changes nothing" prints '^Nothing to do' apply
+laptop node label c site=home >/dev/null
+test_case "a label from 'node label' is no change" prints '^Nothing to do' apply
 laptop machine export >"$home/exported.yaml"
-test_case "nor does the exported file" prints '^Nothing to do' apply --prune exported.yaml
+test_case "it is exported" grep 'site' "$home/exported.yaml"
+test_case "the exported file changes nothing" prints '^Nothing to do' apply --prune exported.yaml
 password=second-secret
 edit 's/:81/:82/; s/, availability: pause//'
 test_case "a new password, address and availability" changes "update machine c: availability active

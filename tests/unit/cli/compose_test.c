@@ -279,6 +279,7 @@ static void deploy_says_how_many_and_where(void **state)
         {"x-wherry: {failover: 10m, drain: 0s, rollout-deadline: 1m}",
          "\"failover_ms\": 600000, \"drain_ms\": -1, \"rollout_deadline_ms\": 60000"},
         {"x-wherry: {failover: never}", "\"failover_ms\": -1"},
+        {"x-wherry: {prefer: site}", "\"prefer_site\": true"},
         {"x-wherry: {rebalance: false}", "\"no_rebalance\": true"},
         {"x-wherry: {schedule: 0 0 29 2 *}\n    deploy: {mode: replicated-job}",
          "\"schedule\": \"0 0 29 2 *\""},

@@ -351,6 +351,36 @@ static void any_order_of_events(void **state)
     }
 }
 
+static void a_far_node_is_asked_only_when_no_near_one_is_left(void **state)
+{
+    struct blob_question q = {0};
+    (void)state;
+    blob_plan_add_far(&plan, 2);
+    blob_plan_add(&plan, 3);
+    for (int i = 0; i < BLOB_PEER_FLIGHT; i++) {
+        q = must_ask(0);
+        assert_int_equal(q.to, 3);
+    }
+    must_not_ask(0);
+    blob_plan_failed(&plan, q.tag, BLOB_GONE, 0);
+    assert_false(blob_plan_is_stuck(&plan));
+    q = must_ask(0);
+    assert_true(q.to == 2 && q.far);
+}
+
+static void pieces_of_a_far_node_are_awaited_while_it_sends_any(void **state)
+{
+    const int64_t heard_ms = BLOB_FAR_PATIENCE_MS - 1;
+    (void)state;
+    blob_plan_add_far(&plan, 2);
+    const struct blob_question q = must_ask(0);
+    blob_plan_heard(&plan, 2, heard_ms);
+    blob_plan_expire(&plan, heard_ms + BLOB_FAR_PATIENCE_MS - 1);
+    assert_int_equal(blob_plan_expects(&plan, q.tag), BLOB_PIECE);
+    blob_plan_expire(&plan, heard_ms + BLOB_FAR_PATIENCE_MS);
+    assert_int_equal(blob_plan_expects(&plan, q.tag), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -370,6 +400,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(in_a_solo_one_sends_what_is_not_its_own, setup, teardown),
         cmocka_unit_test_setup_teardown(what_was_here_before_is_nobodys, setup, teardown),
         cmocka_unit_test_setup_teardown(any_order_of_events, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_far_node_is_asked_only_when_no_near_one_is_left, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(pieces_of_a_far_node_are_awaited_while_it_sends_any, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,10 @@
 #include "base/mem.h"
 #include "node/images/blob_verbs.h"
 #include "node/images/blobs.h"
+#include "node/images/blobs_get.h"
 #include "node/peers/exchange.h"
 #include "runtime/common/peers.h"
+#include "store/model.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -161,11 +163,39 @@ static void a_full_disk_is_an_error(void **state)
     close(fd);
 }
 
+static void a_neighbor_is_awaited_while_it_receives_any_blob(void **state)
+{
+    struct blob_search s = {.digest = "sha256:0", .has_sites = true, .fetchers_n = 1};
+    struct blob_waiting w = {0};
+    int64_t now_ms = 1;
+    (void)state;
+    for (; s.activity < 5; s.activity++, now_ms += 20000)
+        assert_true(blob_search_is_under_way(&s, &w, now_ms));
+    s.activity--;
+    assert_true(blob_search_is_under_way(&s, &w, now_ms));
+    assert_false(blob_search_is_under_way(&s, &w, now_ms + 20000));
+    assert_int_equal(s.left_out_n, 1);
+}
+
+static void labels_decide_the_distance_if_both_nodes_have_one(void **state)
+{
+    const struct node home = {.labels = &(struct pair){"site", "home"}, .labels_n = 1};
+    const struct node cloud = {.labels = &(struct pair){"site", "cloud"}, .labels_n = 1};
+    const struct node none = {0};
+    (void)state;
+    assert_int_equal(distance_between(&home, &home, 100), DISTANCE_SAME_SITE);
+    assert_int_equal(distance_between(&home, &cloud, 0), DISTANCE_FAR);
+    assert_int_equal(distance_between(&home, &none, 1), DISTANCE_LAN);
+    assert_int_equal(distance_between(&none, &none, 20), DISTANCE_FAR);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_blob_comes_whole),
         cmocka_unit_test(a_full_disk_is_an_error),
+        cmocka_unit_test(a_neighbor_is_awaited_while_it_receives_any_blob),
+        cmocka_unit_test(labels_decide_the_distance_if_both_nodes_have_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -103,6 +103,33 @@ static void users_are_read_from_utf16_and_with_any_line_end(void **state)
     assert_string_equal(decoded.data, plain.data);
 }
 
+static void near_tasks_take_the_whole_share_of_their_service(void **state)
+{
+    struct route_task stable[] = {{0}, {.near = true}, {0}}, canary[] = {{0}};
+    struct route_share shares[] = {{.tasks = stable, .tasks_n = 3},
+                                   {.weight = 20, .tasks = canary, .tasks_n = 1}};
+    (void)state;
+    route_weigh(&(struct route){.shares = shares, .shares_n = 2});
+    assert_int_equal(stable[1].weight, 4 * canary[0].weight);
+    assert_int_equal(stable[0].weight + stable[2].weight, 0);
+    assert_true(stable[0].backup && stable[2].backup && !canary[0].backup);
+
+    stable[1].silent = true;
+    route_weigh(&(struct route){.shares = shares, .shares_n = 2});
+    assert_int_equal(shares[0].tasks_n, 2);
+    assert_true(stable[0].weight > 0 && !stable[0].backup);
+}
+
+static void backups_have_no_turns(void **state)
+{
+    const struct haproxy_server servers[] = {{"far", .weight = 1, .backup = true},
+                                             {"near", .weight = 256}};
+    cleanup_buf struct buf map = BUF_INIT;
+    (void)state;
+    haproxy_relay_put_turns(servers, 2, 7, &map);
+    assert_string_equal(map.data, "r7 1\n0:r7 near\nt7 1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -112,6 +139,8 @@ int main(void)
         cmocka_unit_test(turns_follow_the_weights_and_are_spread_out),
         cmocka_unit_test(weights_need_not_add_up),
         cmocka_unit_test(users_are_read_from_utf16_and_with_any_line_end),
+        cmocka_unit_test(near_tasks_take_the_whole_share_of_their_service),
+        cmocka_unit_test(backups_have_no_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

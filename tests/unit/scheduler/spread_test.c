@@ -114,6 +114,25 @@ static void an_update_keeps_the_spread(void **state)
     }
 }
 
+static void tasks_are_spread_again_when_labels_change(void **state)
+{
+    (void)state;
+    struct world *w = world_new();
+    for (int i = 0; i < 4; i++)
+        node(w, "a", NULL);
+    struct service *s = service(w, 4, 1);
+    world_settle(w);
+    labels[3][0].value = (char *)(uintptr_t) "b";
+    s->spec.no_rebalance = true;
+    world_settle(w);
+    assert_int_equal(count_on(w, s, 4), 1);
+    s->spec.no_rebalance = false;
+    world_settle(w);
+    assert_int_equal(count_on(w, s, 4), 2);
+    assert_int_equal(w->tasks_n, 4);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +141,7 @@ int main(void)
         cmocka_unit_test(nodes_without_the_label_are_one_group),
         cmocka_unit_test(a_full_zone_is_no_reason_to_wait),
         cmocka_unit_test(an_update_keeps_the_spread),
+        cmocka_unit_test(tasks_are_spread_again_when_labels_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,11 +71,11 @@ static void every_other_field_asks_for_new_tasks(void **state)
 {
     (void)state;
     static const char *const harmless[] = {
-        "replicas",       "pull_policy",  "update",        "rollback",
-        "spread",         "ports",        "failover_ms",   "rollout_deadline_ms",
-        "drain_ms",       "no_rebalance", "restart",       "limits",
-        "depends_on",     "reservations", "stop_grace_ms", "no_affinity",
-        "container_name", "exposed"};
+        "replicas",    "pull_policy",    "update",        "rollback",
+        "spread",      "ports",          "failover_ms",   "rollout_deadline_ms",
+        "drain_ms",    "no_rebalance",   "restart",       "limits",
+        "depends_on",  "reservations",   "stop_grace_ms", "no_affinity",
+        "prefer_site", "container_name", "exposed"};
     for (size_t i = 0; i < spec_type.fields_n; i++) {
         const struct field *f = &spec_type.fields[i];
         bool is_harmless = false;

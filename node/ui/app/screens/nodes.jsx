@@ -12,6 +12,7 @@ import { Tasks } from "./tasks.jsx";
 
 const stateOf = (node) => (node.status === "up" && node.availability !== "active" ? node.availability : node.status);
 const roleOf = (node) => (node.leader ? "leader" : node.role);
+const siteOf = (node) => node.labels.find((l) => l.key === "site")?.value;
 
 function Gauge({ part, whole, of }) {
   if (part === undefined || !whole) return "–";
@@ -60,6 +61,7 @@ export function NodeTable() {
             </>
           ),
         ],
+        ...(rows.some(siteOf) ? [["Site", (n) => siteOf(n) || "–", "wide"]] : []),
         ["Tasks", (n) => n.tasks, "wide"],
         [
           "CPU",
