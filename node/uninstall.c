@@ -10,6 +10,7 @@
 #include "runtime/container/container.h"
 #include "runtime/image/image.h"
 #include "runtime/net/network.h"
+#include "runtime/net/wireguard/wireguard.h"
 #include "runtime/replica/drbd.h"
 #include "runtime/replica/drbd_status.h"
 #include "runtime/replica/replica_fs.h"
@@ -212,6 +213,8 @@ int uninstall(const struct uninstall_options *options, struct err *err)
         note(&u, &failed);
     remove_containers_and_replicas(&u, rt);
     remove_namespaces(&u);
+    if (wireguard_remove(u.run_dir, &failed) < 0)
+        note(&u, &failed);
     if (network_clear(&failed) < 0)
         note(&u, &failed);
     runtime_close(rt);

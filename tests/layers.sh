@@ -49,7 +49,7 @@ node/backup          | backups, and clusters that start from one                
 node/join            | joining, replacing the raft log, and leaving              | node/task node/trust node/member node/disk node/peers node/common
 node/leader          | what only the leader does                                 | node/member node/call node/peers node/common
 node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
-node/volume          | this node's copies of replicated volumes                  | node/task node/member node/common
+node/volume          | this node's copies of replicated volumes                  | node/task node/mesh node/member node/common
 node/dns             | the name server for services                              | node/task node/common
 node/task            | this node's tasks, their containers and their network     | node/mesh node/images node/trust node/member node/call node/peers node/common
 node/builds          | builds: who has an image, who builds it, and its progress | node/images node/call node/peers node/auth node/common

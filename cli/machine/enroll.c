@@ -222,6 +222,12 @@ static int provide_replication(struct machine *m, const struct enroll_options *o
                                                          : ssh_step(m, LIST("replication"), err);
 }
 
+/* Witnesses too: behind NAT they may need a tunnel. A bundle does not have the package. */
+static int provide_wireguard(struct machine *m, const struct enroll_options *o, struct err *err)
+{
+    return o->minimal || o->bundle_root ? 0 : ssh_step(m, LIST("wireguard"), err);
+}
+
 static int start(struct machine *m, const char *options, struct err *err)
 {
     machine_say(m, "starting");
@@ -251,7 +257,7 @@ static int prepare(struct machine *m, void *arg, struct err *err)
         return err_wrap(err, "open firewall ports");
     if (is_member(m) && !o->bundle_root && provide_backups(m, o, err) < 0)
         return err->code;
-    if (is_member(m) && provide_replication(m, o, err) < 0)
+    if (is_member(m) && (provide_replication(m, o, err) < 0 || provide_wireguard(m, o, err) < 0))
         return err->code;
     if (is_member(m))
         return *m->facts.version ? 0 : start(m, m->facts.options, err);
@@ -261,7 +267,8 @@ static int prepare(struct machine *m, void *arg, struct err *err)
                                      ? LIST("install", "haproxy")
                                      : LIST("install", "haproxy", "buildah", "slirp4netns");
     if (enroll_runtime(m, err) < 0 || ssh_step(m, install, err) < 0 ||
-        provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0)
+        provide_backups(m, o, err) < 0 || provide_replication(m, o, err) < 0 ||
+        provide_wireguard(m, o, err) < 0)
         return err->code;
     note_old_tools(m);
     if (start(m, m->options, err) < 0)

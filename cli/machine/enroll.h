@@ -27,8 +27,9 @@ struct enroll_options {
     PROGRAMS_OPTIONS(struct enroll_options),                                                       \
         ARG_OPTION(struct enroll_options, ARG_FLAG, open_firewall, 0, "open-firewall", NULL,       \
                    "open Wherry's ports in ufw, firewalld or iptables"),                           \
-        ARG_OPTION(struct enroll_options, ARG_FLAG, minimal, 0, "minimal", NULL,                   \
-                   "skip packages that only sites, builds, backups and replicated volumes need"),  \
+        ARG_OPTION(                                                                                \
+            struct enroll_options, ARG_FLAG, minimal, 0, "minimal", NULL,                          \
+            "skip packages for sites, builds, backups, replicated volumes and wireguard-go"),      \
         FLEET_OPTIONS(struct enroll_options)
 
 /* Give the machines their names, and fail those that cannot be members: of another cluster, or with

@@ -346,27 +346,39 @@ step_replication() { # what volumes with two copies need, as far as it can be ha
     [ -e $stage/programs ] || step_clean
 }
 
+has_wireguard_module() { [ -d /sys/module/wireguard ] || modprobe -nq wireguard 2>/dev/null; }
+
+step_wireguard() { # only where the kernel cannot encrypt
+    ! { has_wireguard_module || has wireguard-go; } || return 0
+    why=$(provide wireguard-go 2>&1) ||
+        note "this node cannot encrypt its traffic: its kernel has no WireGuard, and $(printf '%s\n' "$why" | tail -n 1)"
+    [ -e $stage/programs ] || step_clean
+}
+
 step_firewall() {
     mkdir -p $state
-    for port in 7400/tcp 7401/tcp 17400:17655/tcp 4789/udp; do
+    for port in 7400/tcp 7401/tcp 17400:17655/tcp 7400/udp 4789/udp; do
         if firewall-cmd --state >/dev/null 2>&1; then
             port=$(echo $port | tr : -)
             ! firewall-cmd -q --query-port=$port || continue
             quietly firewall-cmd --permanent --add-port=$port
             quietly firewall-cmd --add-port=$port
             echo "firewall-cmd --permanent --remove-port=$port; firewall-cmd --remove-port=$port"
-        elif [ $port = 4789/udp ]; then
-            continue # the daemon has its own rule in iptables
+        elif [ ${port#*/} = udp ]; then
+            continue # the daemon has its own rules in iptables
         elif ufw status 2>/dev/null | grep -q '^Status: active'; then
             ! ufw show added | grep -qx "ufw allow $port" || continue
             quietly ufw allow $port
             echo "ufw delete allow $port"
-        elif iptables -S INPUT 2>/dev/null | grep -qE 'DROP|REJECT'; then
+        else
             set -- INPUT -p tcp --dport ${port%/*} -j ACCEPT
-            ! iptables -C "$@" 2>/dev/null || continue
-            iptables -I "$@"
-            echo "iptables -D $*"
-            note "the iptables rule for $port will not survive a reboot: save it with your other rules"
+            for program in iptables ip6tables; do
+                $program -S INPUT 2>/dev/null | grep -qE 'DROP|REJECT' || continue
+                ! $program -C "$@" 2>/dev/null || continue
+                $program -I "$@"
+                echo "$program -D $*"
+                note "the $program rule for $port will not survive a reboot: save it with your other rules"
+            done
         fi
     done >>$state/firewall
 }

@@ -80,6 +80,8 @@ struct network_status_reply {
     enum encryption encryption; /* the setting that the node follows */
     char *wireguard;            /* what it runs or would: "kernel", "userspace"; "": it has none */
     char *wireguard_error;      /* why its device does not work; "": it does, or is not needed */
+    char *wireguard_firewall; /* the command that lets its packets into the node; "": none is needed
+                               */
 } RECORD(network_status_reply);
 
 /* What `wherry network encrypt` shows. */

@@ -14,6 +14,7 @@
 #include "node/member/propose.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
+#include "runtime/net/wireguard/wireguard.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -172,6 +173,9 @@ int leave_forget(const char *data_dir, struct err *err)
     cleanup_free char *going = str_printf("%s/identity.left", data_dir);
     cleanup_free char *stopped = str_printf("%s/stopped", data_dir);
     file_remove_tree(stopped, NULL); /* their numbers mean other services in the next cluster */
+    struct err why;
+    if (wireguard_remove(NULL, &why) < 0) /* it holds the old key */
+        log_warn("network", "%s", why.msg);
     int rv = file_remove_tree(raft, err);
     if (rv == 0)
         rv = log_state_forget(data_dir, err);

@@ -47,6 +47,11 @@ bool mesh_has_session(const struct mesh_peer *peer)
            clock_wall_ms() - peer->status.handshake_ms < MESH_SESSION_MS;
 }
 
+bool mesh_admits(const struct mesh *m, const struct mesh_peer *peer)
+{
+    return !*str_or_empty(m->firewall) || peer->route.needed;
+}
+
 /* --- pairs ------------------------------------------------------------------------------------ */
 
 static const struct pair_report *report_of(const struct mesh_peer *peer)
@@ -72,7 +77,7 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
     const enum pair_stage before = peer->pair.stage;
     peer->facts.kernels = m->support == TUNNEL_KERNEL && peer->card.support == TUNNEL_KERNEL;
     peer->facts.needed = peer->route.needed;
-    peer->facts.handshake = mesh_has_session(peer);
+    peer->facts.handshake = mesh_has_session(peer) && mesh_admits(m, peer);
     pair_step(&peer->pair, &peer->facts, report_of(peer));
     keep_pair(&m->file, &peer->pair);
     /* A pair that is born sealed cannot wait for the disk: its routes are about to be added. */
@@ -282,6 +287,15 @@ void mesh_on_applied(struct mesh *m, int64_t generation)
     mesh_wake(m);
 }
 
+void mesh_on_firewall(struct mesh *m, const char *command)
+{
+    if (!m || str_equal(str_or_empty(m->firewall), command))
+        return;
+    free(m->firewall);
+    m->firewall = str_copy(command);
+    mesh_wake(m);
+}
+
 /* --- life ------------------------------------------------------------------------------------- */
 
 struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d))
@@ -322,5 +336,6 @@ void mesh_free(struct mesh *m)
     mesh_file_release(&m->stored);
     mesh_file_release(&m->attempted);
     buf_release(&m->applied);
+    free(m->firewall);
     free(m);
 }

@@ -62,6 +62,10 @@ struct mesh_view mesh_view(const struct mesh *m, int64_t id);
 int64_t mesh_generation(const struct mesh *m);
 void mesh_on_applied(struct mesh *m, int64_t generation);
 
+/* Another firewall drops what comes out of the device until somebody runs @command; "": none does.
+ * Meanwhile a plain pair stays plain, unless it has no other path. */
+void mesh_on_firewall(struct mesh *m, const char *command);
+
 /* Append the names of the nodes that cannot run WireGuard, witnesses apart, to the empty @names. */
 void mesh_list_unable(const struct mesh *m, struct buf *names);
 

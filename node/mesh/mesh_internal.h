@@ -68,6 +68,8 @@ struct mesh {
     uint16_t mtu;                /* of the device */
     char error[240];             /* why the device is not as it should be; "": it is */
 
+    char *firewall; /* as in mesh_on_firewall(); may be NULL */
+
     struct mesh_file file;      /* as it is to be */
     struct mesh_file stored;    /* as it is on disk */
     struct mesh_file attempted; /* as the last job had it */
@@ -97,6 +99,9 @@ void mesh_wake(struct mesh *m);
 
 /* True if the tunnel to @peer has a session that WireGuard still uses. */
 bool mesh_has_session(const struct mesh_peer *peer);
+
+/* False while another firewall keeps the pair with @peer plain. */
+bool mesh_admits(const struct mesh *m, const struct mesh_peer *peer);
 
 /* mesh_peers.c: bring the list of peers, their cards and their facts up to date. */
 void mesh_peers_refresh(struct mesh *m);

@@ -28,7 +28,8 @@ void mesh_send_reports(struct mesh *m)
         const struct pair_report report = {.setting_ms = peer->facts.setting_ms,
                                            .stage = peer->live,
                                            .wants = pair_wants(&peer->pair, &peer->facts),
-                                           .ready = peer->listed && peer->installed};
+                                           .ready = peer->listed && peer->installed &&
+                                                    mesh_admits(m, peer)};
         if (peer->card.public_key.len == 0 || /* an older release */
             (peer->has_told && record_equal(&pair_report_type, &report, &peer->told)))
             continue;
@@ -108,6 +109,7 @@ void mesh_describe(const struct mesh *m, struct network_status_reply *reply)
         return;
     reply->encryption = m->file.setting;
     reply->wireguard = str_copy(wireguard_word(m));
+    reply->wireguard_firewall = str_copy(m->firewall);
     reply->wireguard_error = str_copy(m->error);
     for (size_t i = 0; i < reply->ways_n; i++)
         for (size_t k = 0; k < m->peers_n; k++)

@@ -23,6 +23,12 @@ void diagnose_encryption_node(const char *name, const struct network_status_repl
         diagnose_add(to, REASON_WIREGUARD_FAILED, encrypted ? FINDING_BROKEN : FINDING_NOTE,
                      "network", name, "run 'wherry check-host' on that node",
                      "WireGuard does not work: %s", net->wireguard_error);
+    if (*str_or_empty(net->wireguard_firewall)) {
+        cleanup_free char *how =
+            str_printf("run on that node, and add to its firewall: %s", net->wireguard_firewall);
+        diagnose_add(to, REASON_FIREWALL_BLOCKS_CONTAINERS, FINDING_NOTE, "network", name, how,
+                     "its firewall has no rule for encrypted traffic");
+    }
     if (plain && net->encryption == ENCRYPTION_UNSET)
         diagnose_add(to, REASON_TRAFFIC_NOT_ENCRYPTED, FINDING_NOTE, "network", name,
                      "wherry network encrypt on", "container traffic is not encrypted");

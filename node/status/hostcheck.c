@@ -11,10 +11,12 @@
 #include "runtime/common/tool_version.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
+#include "runtime/net/host_routes.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netname.h"
 #include "runtime/net/network.h"
+#include "runtime/net/wireguard/wireguard.h"
 #include "runtime/replica/drbd.h"
 #include "runtime/restic/restic.h"
 #include "store/model.h"
@@ -236,6 +238,31 @@ static void check_drbd(struct host_checks *checks)
 }
 
 /* Optional too. */
+static void check_wireguard(struct host_checks *checks)
+{
+    static const char *const texts[] = {
+        [WIREGUARD_KERNEL] = "the kernel has WireGuard; it needs 7400/udp open to the other nodes",
+        [WIREGUARD_USERSPACE] =
+            "the kernel has no WireGuard; 'wherry network encrypt on' and nodes "
+            "behind NAT use wireguard-go, which is slower",
+        [WIREGUARD_NONE] = "not available: install the kernel's wireguard module, or wireguard-go"};
+    const struct in_addr firsts[] = {netname_mesh_address(0), netname_relay_address(0)};
+    say(checks, "encryption", ok, REASON_OK, "%s", texts[wireguard_support()]);
+    for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
+        const struct network_prefix range = {.address = netip_from4(firsts[i]),
+                                             .length = NETIP_4_BITS + NETNAME_MESH_BITS};
+        char text[INET6_ADDRSTRLEN];
+        struct err err;
+        bool overlaps;
+        if (host_routes_overlap(&range, 1, &overlaps, &err) == 0 && overlaps)
+            say(checks, "encryption", warning, REASON_ADDRESS_POOL_OVERLAP,
+                "a route overlaps %s/%d, which Wherry uses inside its tunnels: while traffic is "
+                "encrypted, this node cannot reach other hosts in that range",
+                netip_text(&range.address, text), NETNAME_MESH_BITS);
+    }
+}
+
+/* Optional too. */
 static void check_restic(struct host_checks *checks)
 {
     struct err err;
@@ -347,6 +374,7 @@ static void check_ports(struct host_checks *checks)
         {IPPROTO_TCP, 7400, "7400/tcp (traffic between nodes)", true},
         {IPPROTO_TCP, 7401, "7401/tcp (remote CLI access)", true},
         {IPPROTO_UDP, 4789, "4789/udp (VXLAN)", true},
+        {IPPROTO_UDP, 7400, "7400/udp (WireGuard)", false},
         {IPPROTO_TCP, 7480, "7480/tcp (HTTP API)", false},
     };
     struct listener *list = NULL;
@@ -362,8 +390,9 @@ static void check_ports(struct host_checks *checks)
         char holder[LISTENERS_HOLDER] = "";
         if (held)
             listener_holder(held, holder);
-        /* The kernel itself holds the port of a VXLAN device. */
-        bool tunnel = ports[i].port == 4789 && if_nametoindex(NETNAME_TUNNEL) > 0;
+        /* The kernel or wireguard-go holds the port of one of our devices. */
+        bool tunnel = ports[i].protocol == IPPROTO_UDP &&
+                      if_nametoindex(ports[i].port == 4789 ? NETNAME_TUNNEL : NETNAME_MESH) > 0;
         if (!held || tunnel || strstr(holder, "wherry"))
             free_n++;
         else
@@ -400,6 +429,11 @@ static void check_firewall(struct host_checks *checks)
             /* 'machine add' of 0.9.0 matches the first two words. */
             "other members cannot connect to this node unless a rule already allows them: %s",
             port);
+    else if (*foreign.mesh_command)
+        say(checks, "firewall", ok, REASON_OK,
+            "rules drop encrypted traffic; to allow it, run this and add it to your nftables "
+            "config: nft '%s'",
+            foreign.mesh_command);
     else
         say(checks, "firewall", ok, REASON_OK, "no rules drop node or container traffic%s",
             foreign.docker ? "; Docker's rules allow it" : "");
@@ -419,6 +453,7 @@ void hostcheck(const char *data_dir, struct host_checks *ret)
     check_network(ret);
     check_runtimes(ret);
     check_tools(ret);
+    check_wireguard(ret);
     check_drbd(ret);
     check_restic(ret);
     check_disk(ret, data_dir ? data_dir : NODE_DATA_DIR);

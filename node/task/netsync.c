@@ -165,6 +165,7 @@ static void done(void *arg)
                      : job->net.held[0]   ? job->net.held
                                           : network_warning(n->memory));
         str_fill(n->port, sizeof(n->port), network_port_advice(n->memory));
+        mesh_on_firewall(n->daemon->mesh, network_mesh_advice(n->memory));
         mesh_on_applied(n->daemon->mesh, job->mesh_generation);
         n->on_applied(n->daemon);
         watch_paths(n, &job->err);

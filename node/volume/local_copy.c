@@ -9,9 +9,11 @@
 #include "node/common/job.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
+#include "node/mesh/mesh.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/reconcile.h"
 #include "node/task/volume_gate.h"
+#include "runtime/net/netname.h"
 #include "store/options.h"
 
 #include <arpa/inet.h>
@@ -87,7 +89,9 @@ static void read_row(struct local_copy *copy)
     copy->facts.role = role;
 }
 
-/* Fill @ret_node and the addresses of @ret. False when the row names no other node. */
+/* Fill @ret_node and the addresses of @ret. False when the row names no other node, or there
+ * is no path to it yet. When a pair starts or stops encrypting, its addresses change, and the
+ * copies reconnect as they do for a node that has moved. */
 static bool read_peer(const struct local_copy *copy, struct node *ret_node, struct drbd_peer *ret)
 {
     struct daemon *d = copy->daemon;
@@ -98,7 +102,11 @@ static bool read_peer(const struct local_copy *copy, struct node *ret_node, stru
     const char *address = str_or_empty(ret_node->address);
     cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
     *ret = (struct drbd_peer){.local = d->ip, .port = REPLICATION_PORT_BASE + copy->replica.minor};
-    return inet_pton(AF_INET, host, &ret->remote) == 1;
+    if (!mesh_view(d->mesh, id).encrypted)
+        return d->ip.s_addr != 0 && inet_pton(AF_INET, host, &ret->remote) == 1;
+    ret->local = netname_mesh_address((uint32_t)d->id);
+    ret->remote = netname_mesh_address((uint32_t)id);
+    return true;
 }
 
 /* The lane that keeps failing to let go of the volume; NULL: none does. */

@@ -9,6 +9,7 @@
 #include <ifaddrs.h>
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
+#include <net/if.h>
 
 enum {
     ROUTE_BITS_MIN = 7, /* VPNs replace the default route with shorter ones, such as 0.0.0.0/1 */
@@ -59,6 +60,7 @@ struct search {
     const struct network_prefix *ranges;
     size_t n;
     bool *overlaps;
+    uint32_t mesh_index; /* of the WireGuard device, whose addresses have routes of the kernel's */
 };
 
 static void on_route(const struct nlmsghdr *msg, void *arg)
@@ -73,10 +75,12 @@ static void on_route(const struct nlmsghdr *msg, void *arg)
         info->rtm_protocol == NETNAME_PROTOCOL || info->rtm_protocol == NETNAME_MESH_PROTOCOL ||
         info->rtm_dst_len < ROUTE_BITS_MIN)
         return;
-    const struct nlattr *attrs[RTA_DST + 1];
+    const struct nlattr *attrs[RTA_OIF + 1];
     struct network_prefix route = netprefix_all(info->rtm_family == AF_INET6);
     route.length += info->rtm_dst_len;
-    netlink_attributes(msg, sizeof(*info), attrs, RTA_DST);
+    netlink_attributes(msg, sizeof(*info), attrs, RTA_OIF);
+    if (search->mesh_index && netlink_u32(attrs[RTA_OIF]) == search->mesh_index)
+        return;
     netlink_address(attrs[RTA_DST], &route.address);
     for (size_t i = 0; i < search->n; i++)
         search->overlaps[i] |= netprefix_contains(&route, &search->ranges[i].address) ||
@@ -92,5 +96,9 @@ int host_routes_overlap(const struct network_prefix *ranges, size_t n, bool *ret
         return err->code;
     memset(ret_overlaps, 0, n * sizeof(*ret_overlaps));
     netlink_dump(nl, RTM_GETROUTE, &all_families, sizeof(all_families));
-    return netlink_dump_run(nl, on_route, &(struct search){ranges, n, ret_overlaps}, err);
+    struct search search = {.ranges = ranges,
+                            .n = n,
+                            .overlaps = ret_overlaps,
+                            .mesh_index = if_nametoindex(NETNAME_MESH)};
+    return netlink_dump_run(nl, on_route, &search, err);
 }

@@ -45,6 +45,8 @@ struct network_memory {
     bool looked;                /* at rules of others … */
     uint32_t looked_generation; /* … when this was the last change to any … */
     bool looked_six;            /* … and there were networks of IPv6, or not */
+    uint16_t looked_mesh_port;  /* … and this was WireGuard's port */
+    char mesh[FOREIGN_TEXT];    /* what lets packets from its device in; "": nothing is needed */
     char warning[FOREIGN_TEXT]; /* what they do; "" : nothing */
     char port[FOREIGN_TEXT];    /* what lets other members connect; "": nothing is needed */
     bool zones;                 /* they refuse what comes by plain routes */
@@ -287,12 +289,13 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     struct network_memory *memory = apply->memory;
     struct foreign foreign;
     struct err why;
+    const uint16_t mesh_port = apply->plan.state->mesh_port;
     uint32_t generation;
     int rc = nft_generation(apply->filter, &generation, err);
     if (rc < 0)
         return rc;
     if (!memory->looked || memory->looked_generation != generation ||
-        memory->looked_six != apply->plan.six) {
+        memory->looked_six != apply->plan.six || memory->looked_mesh_port != mesh_port) {
         memory->looked = false;
         if ((rc = other_firewalls_scan(apply->filter, apply->plan.six, &foreign, err)) < 0)
             return rc;
@@ -303,11 +306,13 @@ static int look_at_foreign(struct apply *apply, struct err *err)
         memory->looked_six = apply->plan.six;
         if (other_firewalls_open(&foreign, &why) < 0)
             warn(memory, &why);
+        other_firewalls_set_mesh(&foreign, mesh_port, memory->mesh);
+        memory->looked_mesh_port = mesh_port;
         if ((rc = nft_generation(apply->filter, &memory->looked_generation, err)) < 0)
             return rc;
     }
-    if (iptables_legacy_open(memory->legacy, apply->plan.six, &why) <
-        0) /* they have no generation */
+    /* These tables have no generation. */
+    if (iptables_legacy_open(memory->legacy, apply->plan.six, mesh_port, &why) < 0)
         warn(memory, &why);
     if (!memory->port[0] && iptables_legacy_guards_port())
         str_fill(memory->port, sizeof(memory->port),
@@ -530,6 +535,11 @@ const char *network_warning(const struct network_memory *memory)
 const char *network_port_advice(const struct network_memory *memory)
 {
     return memory->port;
+}
+
+const char *network_mesh_advice(const struct network_memory *memory)
+{
+    return memory->mesh;
 }
 
 uint32_t network_mtu(const struct network_memory *memory)

@@ -189,6 +189,9 @@ const char *network_warning(const struct network_memory *memory);
  * given it; "": none. Borrowed. */
 const char *network_port_advice(const struct network_memory *memory);
 
+/* The same for the packets that come out of the WireGuard device. */
+const char *network_mesh_advice(const struct network_memory *memory);
+
 /* Take everything of ours out of this namespace again. The ip_forward setting stays. */
 int network_clear(struct err *err);
 

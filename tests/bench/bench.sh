@@ -5,6 +5,8 @@
 # costs without a cluster. Prints a table; nothing is judged.
 #
 #   bench.sh [--peer SAMPLES]      SAMPLES: what swarm.sh measured of its cluster
+#
+# With LAB_ENCRYPT=on the cluster's network is encrypted.
 here=$(dirname "$0")
 . "$here/lib.sh"
 . "$top/tests/e2e/lib.sh"
@@ -61,11 +63,13 @@ memory_sample() { # memory_sample KEY
     done
 }
 
-shims() {
+pids_below() { # pids_below CGROUP: of all hosts
     local n
-    for n in 1 2 3; do cat /sys/fs/cgroup/*/"$(host_cgroup $n)"/shim/cgroup.procs \
-        /sys/fs/cgroup/"$(host_cgroup $n)"/shim/cgroup.procs 2>/dev/null; done | sort -un
+    for n in 1 2 3; do cat /sys/fs/cgroup/*/"$(host_cgroup $n)/$1"/cgroup.procs \
+        /sys/fs/cgroup/"$(host_cgroup $n)/$1"/cgroup.procs 2>/dev/null; done | sort -un
 }
+
+shims() { pids_below shim; }
 
 watch_members() { # watch_members KEY: while nothing happens
     local p
@@ -73,7 +77,11 @@ watch_members() { # watch_members KEY: while nothing happens
     sleep 25 # workers have ended by then, and memory is given back
     for p in $(daemons); do before[$p]=$(wakeups_of "$p"); done
     # shellcheck disable=SC2046
+    [ -z "$(pids_below wireguard)" ] || watch_idle "$1"_wireguard $(pids_below wireguard) &
+    # shellcheck disable=SC2046
     watch_idle "$1" $(daemons) $(shims)
+    wait $!
+    for p in $(pids_below wireguard); do sample "$1"_wireguard_rss "$(memory_of "$p" Rss)"; done
     for p in $(daemons); do
         sample "$1"_wakeups "$(jq -n "($(wakeups_of "$p") - ${before[$p]}) / $seconds")"
         sample "$1"_threads "$(find "/proc/$p/task" -mindepth 1 -maxdepth 1 | wc -l)"

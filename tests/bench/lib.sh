@@ -98,6 +98,8 @@ idle_written|written by three idle members a minute|B|0||
 busy_written|the same, 30 containers running|B|0||
 idle_cpu|processor time of three idle members a minute|ms|200 ms||
 busy_cpu|the same, 30 containers running|ms|||
+idle_wireguard_cpu|the same of their wireguard-go, idle|ms|||
+idle_wireguard_rss|resident, an idle wireguard-go|KiB|||
 deploy|30 replicas deployed until all run|ms||crun|30 x crun run
 command|from then until the command is back|ms|||
 update|30 updated by tens|ms||crun|30 x crun run

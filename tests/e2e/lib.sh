@@ -16,6 +16,9 @@ passed=0 failed=0
 WAIT_FACTOR=4 # a busy machine makes a test slower, not red
 MB=1000000
 [ -z "${LAB_VM:-}" ] || WAIT_FACTOR=10 MB=100000 # emulated guests get more time and less data
+# Whether a new cluster encrypts depends on the kernel. Tests see the same on every machine, unless
+# WHERRY_WIREGUARD=kernel is set. LAB_ENCRYPT=on runs one on an encrypted network.
+export WHERRY_WIREGUARD=${WHERRY_WIREGUARD:-userspace}
 # Hosts of tests do not ask this machine's name servers: a lookup of a public registry fails at once.
 LAB_UNREACHABLE=$(awk '$1 == "nameserver" && $2 ~ /^[0-9.]+$/ {print $2}' /etc/resolv.conf)
 
@@ -42,6 +45,7 @@ begin() { # begin NAME HOSTS
     for n in $(seq "$2"); do host_up "$n"; done
     # shellcheck disable=SC2046
     [ "$2" -eq 0 ] || cluster_form $(seq "$2") || { echo "FAIL $name: no cluster"; exit 1; }
+    [ "$2" -eq 0 ] || [ -z "${LAB_ENCRYPT:-}" ] || w 1 network encrypt "$LAB_ENCRYPT" >/dev/null || exit 1
     [ "$2" -lt 3 ] || wait_for 30 "three voters" survives_a_loss
 }
 

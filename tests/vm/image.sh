@@ -8,9 +8,10 @@
 # OUT-DIR gets vmlinuz, initrd.gz (busybox and the modules a container host needs) and, with BUILD-DIR,
 # root.img, a read-only ext4 with this machine's tools and the programs and tests of BUILD-DIR at
 # /wherry. With SSHD=DIR, an unpacked openssh-server, it is replicas.img instead: a node with DRBD (replicas/lib.sh).
+# With LAB_IMAGE=NAME it is NAME.img, in which end-to-end scripts run on a kernel that has WireGuard (lib.sh).
 set -euo pipefail
 
-[ $# = 1 ] || [ $# = 3 ] || { sed -n '3,11s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# = 1 ] || [ $# = 3 ] || { sed -n '3,12s/^# \{0,1\}//p' "$0"; exit 2; }
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1"
 out=$(realpath "$1") build=${2:+$(realpath "$2")} image=${3:+$(realpath "$3")}
@@ -88,24 +89,45 @@ add_runtime_tests() {
     cp "$image" "$root/wherry/image.tar"
 }
 
-# The daemon loads these modules itself.
-add_drbd() {
+# add_modules MODULE...: for the daemon or the kernel to load when they are needed.
+add_modules() {
     local version module
     version=$(basename "$out"/kernel/lib/modules/*)
-    name=replicas
-    tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate kmod restic ssh
+    tools kmod
     ln -sf "$(command -v kmod)" "$root/sbin/modprobe"
     rm -f "$root/bin/modprobe"
-    modprobe -d "$out/kernel" -S "$version" -a --show-depends drbd xfs | awk '$1 == "insmod" {print $2}' |
+    modprobe -d "$out/kernel" -S "$version" -a --show-depends "$@" | awk '$1 == "insmod" && !seen[$2]++ {print $2}' |
         while read -r file; do
             module=${file##*/lib/modules/}
             copy_module "$file" "$root/lib/modules/${module%.xz}"
         done
     cp "$out/kernel/lib/modules/$version"/modules.{order,builtin*} "$root/lib/modules/$version/"
     depmod -b "$root" "$version"
-    cp "$here/replicas/guest.sh" "$root/wherry/"
     ln -s /run "$root/var/run"
     ln -s /proc/self/mounts "$root/etc/mtab"
+}
+
+add_drbd() {
+    name=replicas
+    tools drbdsetup drbdmeta /lib/drbd/drbdsetup-84 mkfs.xfs xfs_growfs xfs_io fstrim fallocate restic ssh
+    add_modules drbd xfs wireguard
+    cp "$here/replicas/guest.sh" "$root/wherry/"
+}
+
+# The scripts of the end-to-end tests, with the tools and images that those of the network use.
+add_lab() {
+    name=$LAB_IMAGE tests=("$build/tests/unit/runtime/wireguard_test")
+    [ -e "${tests[0]}" ] || tests=()
+    tools tar timeout find nsenter unshare jq curl flock sort cksum sha256sum stat date sed grep xargs mktemp realpath \
+        ss tc bridge wg wireguard-go tcpdump iperf3 wrk
+    ln -sf bash "$root/bin/sh" # busybox would run its own ip
+    add_modules wireguard sch_ingress cls_bpf nf_conntrack_bridge
+    (cd "$here/../.." && cp -r --parents deploy/demo tests/e2e tests/bench tests/vm "$root/wherry/")
+    cp "$here/../e2e/lib/vm/lab_init.sh" "$root/wherry/guest.sh"
+    mkdir "$root/wherry/build/images"
+    cp "$(dirname "$image")"/{busybox,nginx,redis,web}.tar "$root/wherry/build/images/"
+    ln -s . "$root/wherry/build/release"
+    ln -s /run "$root/var/lock"
 }
 
 # Wherry as its archive installs it, and an sshd, so that 'wherry upgrade' works.
@@ -139,6 +161,8 @@ make_root() {
     if [ -n "${SSHD:-}" ]; then
         add_drbd
         add_installation
+    elif [ -n "${LAB_IMAGE:-}" ]; then
+        add_lab
     else
         add_runtime_tests
     fi

@@ -10,6 +10,8 @@
 #   await SECONDS STAGE WORD     until a line of the console begins with it, or the machine ended
 #   end                          its power is cut
 #   report STAGE...              show the consoles, count their "ok " and "FAIL " lines, and exit
+#
+#   run_in_guest COMMAND         all of that for one command, run in a copy of the repository's test scripts
 
 vm=build/vm
 log=$vm/$(basename "$0" .sh).log
@@ -72,4 +74,20 @@ report() {
     [ -z "${WHERRY_COUNTS:-}" ] || echo "$passed $failed 0" >>"$WHERRY_COUNTS"
     [ "$failed" = 0 ]
     exit
+}
+
+# The guest's kernel has WireGuard, and hosts of labs are network namespaces inside it.
+run_in_guest() {
+    local data=${log%.log}.data
+    deploy/demo/images.sh build/images busybox nginx redis web >/dev/null || exit 1
+    LAB_IMAGE=$(basename "${log%.log}") tests/vm/image.sh "$vm" build/release build/images/busybox.tar || exit 1
+    rm -rf "$data" "$data.img"
+    mkdir "$data"
+    echo "$1" >"$data/command"
+    mke2fs -q -t ext4 -O quota,project -E quotatype=prjquota -d "$data" "$data.img" 2G >/dev/null
+    boot lab "file=${log%.log}.img,readonly=on" "file=$data.img,cache=unsafe"
+    await 3300 lab READY
+    end
+    rm -rf "$data" "$data.img"
+    report lab
 }

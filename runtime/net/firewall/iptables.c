@@ -12,11 +12,9 @@
 enum {
     TIMEOUT_MS = 10000,
     OUTPUT_MAX = 4 << 20, /* of all rules */
-    REMOVE_MAX = 16,      /* of one rule, that somebody may have doubled */
     WORDS_MAX = 6,
+    ARGUMENTS_MAX = 24,
 };
-
-#define COMMENT "--comment " RULESET_TABLE " "
 
 struct rule {
     bool forward; /* else of INPUT, which IPv6 needs none in */
@@ -33,13 +31,24 @@ static const struct rule rules[] = {
     {false, {"-p", "udp", "--dport", "4789"}},
 };
 
+/* Rules that are added and removed together, known by their comment. */
+struct group {
+    const char *comment;
+    const struct rule *rules;
+    size_t n;
+    const char *port; /* the only one that its rules name */
+};
+
+static const struct group containers = {RULESET_TABLE, rules, ARRAY_SIZE(rules), "4789"};
+
 /* A chain as it is. */
 struct chain {
     const char *name;
-    bool drops;      /* what it does not know */
-    bool misplaced;  /* rules of ours stand before those of ufw */
-    unsigned others; /* rules, without ours … */
-    unsigned last;   /* … and how many of them stand before the first that is for all the rest */
+    const struct group *group; /* whose rules count as ours */
+    bool drops;                /* what it does not know */
+    bool misplaced;            /* rules of ours stand before those of ufw, or name an old port */
+    unsigned others;           /* rules, without ours … */
+    unsigned last; /* … and how many of them stand before the first that is for all the rest */
     unsigned ours;
 };
 
@@ -58,24 +67,35 @@ static char *find_program(struct iptables_kind kind)
     return NULL;
 }
 
-/* Do @action with @rule in @chain, @at the place it is to have (NULL: any). */
-static int run(const char *program, const char *action, const char *chain, const char *at,
-               const struct rule *rule, int *ret_code, struct err *err)
+static int run(const char *const *argv, struct err *err)
 {
-    const char *argv[20] = {program, "-w", "5", action, chain};
-    size_t n = 5;
-    if (at)
-        argv[n++] = at;
-    for (size_t i = 0; rule->words[i]; i++)
-        argv[n++] = rule->words[i];
-    const char *const end[] = {"-m", "comment", "--comment", RULESET_TABLE, "-j", "ACCEPT"};
-    for (size_t i = 0; i < ARRAY_SIZE(end); i++)
-        argv[n++] = end[i];
     cleanup_buf struct buf said = BUF_INIT;
-    int rc = process_run(argv, NULL, TIMEOUT_MS, 300, &said, ret_code, err);
-    if (rc == 0 && *ret_code != 0 && at)
+    int code, rc = process_run(argv, NULL, TIMEOUT_MS, 300, &said, &code, err);
+    if (rc == 0 && code != 0)
         rc = err_set(err, ERR_IO, "iptables: %s", said.len ? said.data : "failed");
     return rc;
+}
+
+/* Insert @rule behind the chain's last one that is for certain packets. */
+static int insert_rule(const char *program, const struct chain *chain, const struct rule *rule,
+                       struct err *err)
+{
+    cleanup_free char *at = str_printf("%u", chain->last + 1);
+    const char *argv[ARGUMENTS_MAX] = {program, "-w", "5", "-I", chain->name, at};
+    const char *const end[] = {"-m", "comment", "--comment", chain->group->comment, "-j", "ACCEPT"};
+    size_t n = 6;
+    for (size_t i = 0; rule->words[i]; i++)
+        argv[n++] = rule->words[i];
+    for (size_t i = 0; i < ARRAY_SIZE(end); i++)
+        argv[n++] = end[i];
+    return run(argv, err);
+}
+
+/* True if @rule, as -S prints it, has @option with exactly @value. */
+static bool has_option(const char *rule, const char *option, const char *value)
+{
+    cleanup_free char *text = str_printf("%s %s ", option, value);
+    return strstr(rule, text) != NULL;
 }
 
 /* Whether @rule, as -S prints it behind the chain's name, is for all packets that came so far. */
@@ -87,8 +107,10 @@ static bool is_for_the_rest(const char *rule)
 
 static void read_rule(struct chain *chain, const char *rule)
 {
-    if (strstr(rule, COMMENT)) {
+    if (has_option(rule, "--comment", chain->group->comment)) {
         chain->ours++;
+        chain->misplaced |=
+            strstr(rule, "--dport ") && !has_option(rule, "--dport", chain->group->port);
         return;
     }
     chain->others++;
@@ -99,9 +121,9 @@ static void read_rule(struct chain *chain, const char *rule)
 }
 
 /* Read what -S printed of the chain @name. */
-static struct chain read_chain(const char *text, const char *name)
+static struct chain read_chain(const char *text, const char *name, const struct group *group)
 {
-    struct chain chain = {.name = name};
+    struct chain chain = {.name = name, .group = group};
     cleanup_free char *policy = str_printf("-P %s DROP", name);
     cleanup_free char *append = str_printf("-A %s ", name);
     cleanup_free char *copy = str_copy(text);
@@ -114,32 +136,38 @@ static struct chain read_chain(const char *text, const char *name)
     return chain;
 }
 
-static int remove_rule(const char *program, const char *chain, const struct rule *rule,
-                       struct err *err)
+/* Delete the rules of the chain's group, with the words that -S printed for them in @text. One
+ * that somebody else has deleted meanwhile is no error. */
+static void remove_rules(const char *program, const char *text, const struct chain *chain)
 {
-    int rc = 0;
-    for (int i = 0, code = 0; rc == 0 && code == 0 && i < REMOVE_MAX; i++)
-        rc = run(program, "-D", chain, NULL, rule, &code, err);
-    return rc;
+    cleanup_free char *append = str_printf("-A %s ", chain->name);
+    cleanup_free char *copy = str_copy(text);
+    for (char *rest = copy, *line; (line = strsep(&rest, "\n"));) {
+        if (!str_starts(line, append) || !has_option(line, "--comment", chain->group->comment))
+            continue;
+        const char *argv[ARGUMENTS_MAX] = {program, "-w", "5", "-D"};
+        line += strlen("-A ");
+        for (size_t n = 4; line && n + 1 < ARRAY_SIZE(argv); n++)
+            argv[n] = strsep(&line, " ");
+        run(argv, NULL);
+    }
 }
 
 /* Have all of ours in @chain, once, in their place. */
-static int open_chain(const char *program, const struct chain *chain, bool forward, struct err *err)
+static int open_chain(const char *program, const char *text, const struct chain *chain,
+                      bool forward, struct err *err)
 {
+    const struct group *group = chain->group;
     unsigned wanted = 0;
-    char at[16];
-    int rc = 0, code;
-    for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
-        wanted += rules[i].forward == forward;
+    int rc = 0;
+    for (size_t i = 0; i < group->n; i++)
+        wanted += group->rules[i].forward == forward;
     if (!chain->drops || (chain->ours == wanted && !chain->misplaced))
         return 0;
-    for (size_t i = 0; rc == 0 && chain->ours && i < ARRAY_SIZE(rules); i++)
-        if (rules[i].forward == forward)
-            rc = remove_rule(program, chain->name, &rules[i], err);
-    snprintf(at, sizeof(at), "%u", chain->last + 1);
-    for (size_t i = 0; rc == 0 && i < ARRAY_SIZE(rules); i++)
-        if (rules[i].forward == forward)
-            rc = run(program, "-I", chain->name, at, &rules[i], &code, err);
+    remove_rules(program, text, chain);
+    for (size_t i = 0; rc == 0 && i < group->n; i++)
+        if (group->rules[i].forward == forward)
+            rc = insert_rule(program, chain, &group->rules[i], err);
     return rc < 0 ? err_wrap(err, "allow container traffic in chain %s", chain->name) : 0;
 }
 
@@ -153,7 +181,8 @@ static int list(const char *program, struct buf *out, struct err *err)
     return rc;
 }
 
-int iptables_open(struct iptables_kind kind, struct err *err)
+static int open_group(struct iptables_kind kind, const struct group *group, bool with_input,
+                      struct err *err)
 {
     cleanup_free char *program = find_program(kind);
     cleanup_buf struct buf text = BUF_INIT;
@@ -163,29 +192,49 @@ int iptables_open(struct iptables_kind kind, struct err *err)
     int rc = list(program, &text, err);
     if (rc < 0)
         return rc;
-    struct chain forward = read_chain(text.data, "FORWARD");
+    struct chain forward = read_chain(text.data, "FORWARD", group);
     if (strstr(text.data, "-N DOCKER-USER\n")) {
         bool drops = forward.drops;
-        forward = read_chain(text.data, "DOCKER-USER");
+        forward = read_chain(text.data, "DOCKER-USER", group);
         forward.drops = drops;
         forward.last = 0;
     }
-    const struct chain input = read_chain(text.data, "INPUT");
-    rc = open_chain(program, &forward, true, err);
-    return rc < 0 || kind.six ? rc : open_chain(program, &input, false, err);
+    const struct chain input = read_chain(text.data, "INPUT", group);
+    rc = open_chain(program, text.data, &forward, true, err);
+    return rc < 0 || !with_input ? rc : open_chain(program, text.data, &input, false, err);
 }
 
-int iptables_close(struct iptables_kind kind, struct err *err)
+static int close_group(struct iptables_kind kind, const struct group *group, struct err *err)
 {
     static const char *const chains[] = {"INPUT", "FORWARD", "DOCKER-USER"};
     cleanup_free char *program = find_program(kind);
     cleanup_buf struct buf text = BUF_INIT;
-    int rc = program ? list(program, &text, err) : 0;
-    for (size_t k = 0; program && k < ARRAY_SIZE(chains); k++) {
-        const struct chain chain = rc == 0 ? read_chain(text.data, chains[k]) : (struct chain){0};
-        for (size_t i = 0; rc == 0 && chain.ours && i < ARRAY_SIZE(rules); i++)
-            if (rules[i].forward == (k > 0))
-                rc = remove_rule(program, chains[k], &rules[i], err);
-    }
-    return rc < 0 ? err_wrap(err, "remove Wherry's iptables rules") : 0;
+    if (program && list(program, &text, err) < 0)
+        return err_wrap(err, "remove Wherry's iptables rules");
+    for (size_t i = 0; program && i < ARRAY_SIZE(chains); i++)
+        remove_rules(program, text.data, &(struct chain){.name = chains[i], .group = group});
+    return 0;
+}
+
+int iptables_open(struct iptables_kind kind, struct err *err)
+{
+    return open_group(kind, &containers, !kind.six, err);
+}
+
+int iptables_set_mesh(struct iptables_kind kind, uint16_t port, struct err *err)
+{
+    cleanup_free char *number = str_printf("%u", port);
+    /* Inside the device there is only IPv4. */
+    const struct rule mesh_rules[] = {{false, {"-p", "udp", "--dport", number}},
+                                      {false, {"-i", NETNAME_MESH}},
+                                      {true, {"-i", NETNAME_MESH, "-o", NETNAME_MESH}}};
+    const struct group mesh = {NETNAME_MESH, mesh_rules, kind.six ? 1 : ARRAY_SIZE(mesh_rules),
+                               number};
+    return port ? open_group(kind, &mesh, true, err) : close_group(kind, &mesh, err);
+}
+
+int iptables_close(struct iptables_kind kind, struct err *err)
+{
+    int rc = close_group(kind, &containers, err);
+    return rc < 0 ? rc : iptables_set_mesh(kind, 0, err);
 }

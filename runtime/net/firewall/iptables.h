@@ -18,6 +18,7 @@
 #define WHERRY_RUNTIME_NET_FIREWALL_IPTABLES_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct err;
 
@@ -30,7 +31,11 @@ struct iptables_kind {
  * the program is not installed. One process when there is nothing to do. */
 int iptables_open(struct iptables_kind kind, struct err *err);
 
-/* Take them out again. Fine when there are none, or no program. */
+/* The same for the WireGuard device and its UDP @port, with the comment "wherry1". Port 0 removes
+ * these rules. */
+int iptables_set_mesh(struct iptables_kind kind, uint16_t port, struct err *err);
+
+/* Take all of them out again. Fine when there are none, or no program. */
 int iptables_close(struct iptables_kind kind, struct err *err);
 
 #endif

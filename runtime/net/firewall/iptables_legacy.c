@@ -90,34 +90,48 @@ static struct legacy_table read_table(bool six, bool *input)
             .rules = info.num_entries,
             .drops = *input || policy_drops(rules, info.size, info.underflow[NF_INET_FORWARD], six),
             .port = memmem(rules, info.size, ports, sizeof(ports)) != NULL,
+            .mesh = memmem(rules, info.size, NETNAME_MESH, strlen(NETNAME_MESH)) != NULL,
             .known = memmem(rules, info.size, NETNAME_TUNNEL, strlen(NETNAME_TUNNEL)) != NULL};
     }
     free(table);
     return found;
 }
 
-static int open_table(struct legacy_table *last, bool six, struct err *err)
+static int open_table(struct legacy_table *last, bool six, bool containers, uint16_t mesh_port,
+                      struct err *err)
 {
+    const struct iptables_kind kind = {.legacy = true, .six = six};
     bool input;
     struct legacy_table now = read_table(six, &input);
-    if (now.size == last->size && now.rules == last->rules && now.drops == last->drops)
+    if (now.size == last->size && now.rules == last->rules && now.drops == last->drops &&
+        containers == last->containers && mesh_port == last->mesh_port)
         return 0;
-    int rc = now.size ? iptables_open((struct iptables_kind){.legacy = true, .six = six}, err) : 0;
+    int rc = now.size && containers ? iptables_open(kind, err) : 0;
+    if (rc == 0 && now.size && (mesh_port || now.mesh))
+        rc = iptables_set_mesh(kind, mesh_port, err);
     now = read_table(six, &input);
-    if (now.drops && !now.known) /* the program may be missing, or of the other kind */
+    if (containers && now.drops &&
+        !now.known) /* the program may be missing, or of the other kind */
         return err_set(err, ERR_UNSUPPORTED,
                        "legacy %s rules drop container traffic, and %s-legacy is not installed to "
                        "allow it; install iptables or remove the rules",
                        six ? "ip6tables" : "iptables", six ? "ip6tables" : "iptables");
+    if (!containers) /* only WireGuard's port: a missing handshake is reported by itself */
+        rc = 0;
+    now.containers = containers;
+    now.mesh_port = mesh_port;
     if (rc == 0)
         *last = now;
     return rc;
 }
 
-int iptables_legacy_open(struct legacy_table tables[2], bool six, struct err *err)
+int iptables_legacy_open(struct legacy_table tables[2], bool six, uint16_t mesh_port,
+                         struct err *err)
 {
-    int rc = open_table(&tables[0], false, err);
-    return rc == 0 && six ? open_table(&tables[1], true, err) : rc;
+    int rc = open_table(&tables[0], false, true, mesh_port, err);
+    if (rc == 0 && (six || mesh_port || tables[1].mesh_port))
+        rc = open_table(&tables[1], true, six, mesh_port, err);
+    return rc;
 }
 
 int iptables_legacy_close(struct err *err)

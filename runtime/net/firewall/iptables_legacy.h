@@ -19,14 +19,18 @@ struct err;
 /* A table "filter" as it was seen last; all zero at first. */
 struct legacy_table {
     uint32_t size, rules;
-    bool drops; /* INPUT or FORWARD does, by its policy */
-    bool port;  /* a rule names the port for members … */
-    bool known; /* … or our tunnel */
+    bool drops;         /* INPUT or FORWARD does, by its policy */
+    bool port;          /* a rule names the port for members … */
+    bool mesh;          /* … or the WireGuard device … */
+    bool known;         /* … or our tunnel */
+    bool containers;    /* it was opened for them */
+    uint16_t mesh_port; /* that its rules for WireGuard were set for */
 };
 
 /* Have the tables of IPv4 ([0]), and with @six of IPv6 ([1]), let our packets through (iptables.h),
- * when they were changed since. */
-int iptables_legacy_open(struct legacy_table tables[2], bool six, struct err *err);
+ * when they were changed since. Both are also set for @mesh_port, as by iptables_set_mesh(). */
+int iptables_legacy_open(struct legacy_table tables[2], bool six, uint16_t mesh_port,
+                         struct err *err);
 
 /* Take that back. */
 int iptables_legacy_close(struct err *err);

@@ -33,6 +33,7 @@ struct chain {
     char table[NAME_BYTES], name[NAME_BYTES];
     bool drops; /* what it does not know */
     bool known; /* our devices are named in its table */
+    bool mesh;  /* … and the WireGuard device is */
     bool port;  /* … and the port for members is */
 };
 
@@ -85,8 +86,10 @@ static void on_chain(const struct nlmsghdr *msg, void *arg)
                           .hook = ntohl(netlink_u32(hook[NFTA_HOOK_HOOKNUM]))};
     str_fill(chain.table, sizeof(chain.table), text_of(attrs[NFTA_CHAIN_TABLE]));
     str_fill(chain.name, sizeof(chain.name), text_of(attrs[NFTA_CHAIN_NAME]));
-    if (!*family_name(chain.family) || strcmp(chain.table, RULESET_TABLE) == 0 ||
-        (chain.family == NFPROTO_IPV6 && !looking->six))
+    if (!*family_name(chain.family) || strcmp(chain.table, RULESET_TABLE) == 0)
+        return;
+    /* WireGuard's packets may use IPv6 even if no container does. */
+    if (chain.family == NFPROTO_IPV6 && !looking->six && strcmp(chain.name, "INPUT") != 0)
         return;
     foreign->docker |= strcmp(chain.name, "DOCKER-USER") == 0;
     foreign->ufw |= strcmp(chain.name, "ufw-user-input") == 0;
@@ -149,6 +152,7 @@ static void note_names(const struct nlmsghdr *msg, struct chain *chain)
     const char *bytes = mnl_nlmsg_get_payload(msg);
     size_t len = mnl_nlmsg_get_payload_len(msg);
     chain->known |= memmem(bytes, len, NETNAME_TUNNEL, strlen(NETNAME_TUNNEL)) != NULL;
+    chain->mesh |= memmem(bytes, len, NETNAME_MESH, strlen(NETNAME_MESH)) != NULL;
     chain->port |= memmem(bytes, len, port, sizeof(port)) != NULL;
 }
 
@@ -205,7 +209,7 @@ static int read_table(struct netlink *nl, struct looking *looking, struct err *e
     struct chain *at = looking->at;
     mnl_attr_put_strz(ask(nl, looking, NFT_MSG_GETRULE), NFTA_RULE_TABLE, at->table);
     int rc = netlink_dump_run(nl, on_rule, looking, err);
-    if (rc < 0 || !at->drops || is_iptables(at) || (at->known && at->port))
+    if (rc < 0 || !at->drops || is_iptables(at) || (at->known && at->mesh && at->port))
         return rc;
     mnl_attr_put_strz(ask(nl, looking, NFT_MSG_GETSET), NFTA_SET_TABLE, at->table);
     rc = netlink_dump_run(nl, on_set, looking, err);
@@ -229,8 +233,28 @@ static void add_rules(const struct chain *chain, struct foreign *foreign)
     const char *to = chain->hook == NF_INET_FORWARD ? "oifname { " NETNAME_TUNNEL ", \"wv*\" }"
                                                     : "th dport { 4789, 7400 }";
     snprintf(foreign->command + len, sizeof(foreign->command) - len,
-             "%s iifname { " NETNAME_TUNNEL ", \"wv*\" } accept; %s %s accept", insert,
-             insert + (*foreign->command ? 2 : 0), to);
+             "%s iifname { " NETNAME_TUNNEL ", " NETNAME_MESH ", \"wv*\" } accept; %s %s accept",
+             insert, insert + (*foreign->command ? 2 : 0), to);
+}
+
+/* Only input decides whether a pair can talk. A forward chain matters on a relay alone. */
+static void judge_mesh(const struct chain *chain, struct foreign *foreign)
+{
+    const bool six = chain->family == NFPROTO_IPV6;
+    char *command = foreign->mesh_command;
+    const size_t len = strlen(command);
+    if (is_iptables(chain)) {
+        foreign->mesh_drops[six] |= chain->drops && (!six || chain->hook == NF_INET_LOCAL_IN);
+        foreign->mesh_rules[six] |= chain->mesh;
+    } else if (!chain->drops || chain->mesh || six) {
+        return;
+    } else if (strcmp(chain->table, FIREWALLD) == 0) {
+        foreign->mesh_zoneless = true;
+    } else if (chain->hook == NF_INET_LOCAL_IN) {
+        snprintf(command + len, sizeof(foreign->mesh_command) - len,
+                 "%sinsert rule %s %s %s iifname " NETNAME_MESH " accept", len ? "; " : "",
+                 family_name(chain->family), chain->table, chain->name);
+    }
 }
 
 static void judge(const struct chain *chain, struct foreign *foreign)
@@ -266,8 +290,11 @@ int other_firewalls_scan(struct netlink *nl, bool six, struct foreign *ret, stru
         looking->at = &looking->chains[i];
         rc = read_table(nl, looking, err);
     }
-    for (size_t i = 0; rc == 0 && i < looking->n; i++)
-        judge(&looking->chains[i], &looking->found);
+    for (size_t i = 0; rc == 0 && i < looking->n; i++) {
+        judge_mesh(&looking->chains[i], &looking->found);
+        if (six || looking->chains[i].family != NFPROTO_IPV6)
+            judge(&looking->chains[i], &looking->found);
+    }
     *ret = looking->found;
     free(looking);
     return rc;
@@ -293,9 +320,12 @@ static int open_zone(struct err *err)
 /* It forgets them by itself when it is loaded anew. */
 static void close_zone(void)
 {
-    const char *const argv[] = {FIREWALL_CMD, "--zone=trusted",
+    const char *const argv[] = {FIREWALL_CMD,
+                                "--zone=trusted",
                                 "--remove-interface=" NETNAME_TUNNEL,
-                                "--remove-interface=" NETNAME_PORT_PREFIX "+", NULL};
+                                "--remove-interface=" NETNAME_MESH,
+                                "--remove-interface=" NETNAME_PORT_PREFIX "+",
+                                NULL};
     cleanup_buf struct buf said = BUF_INIT;
     struct err ignored;
     int code;
@@ -309,6 +339,32 @@ int other_firewalls_open(const struct foreign *foreign, struct err *err)
         if (foreign->drops[six])
             rc = iptables_open((struct iptables_kind){.six = six}, err);
     return rc == 0 && foreign->zoneless ? open_zone(err) : rc;
+}
+
+static bool trust_mesh(void)
+{
+    const char *const argv[] = {FIREWALL_CMD, "--zone=trusted", "--add-interface=" NETNAME_MESH,
+                                NULL};
+    cleanup_buf struct buf said = BUF_INIT;
+    struct err ignored;
+    int code;
+    return process_run(argv, NULL, TIMEOUT_MS, OUTPUT_MAX, &said, &code, &ignored) == 0 &&
+           code == 0;
+}
+
+void other_firewalls_set_mesh(const struct foreign *foreign, uint16_t port, char out[FOREIGN_TEXT])
+{
+    struct err ignored;
+    out[0] = '\0';
+    for (int six = 0; six < 2; six++)
+        if ((port ? foreign->mesh_drops : foreign->mesh_rules)[six] &&
+            iptables_set_mesh((struct iptables_kind){.six = six}, port, &ignored) < 0 && port &&
+            !six && foreign->guards && !foreign->mesh_rules[0])
+            str_fill(out, FOREIGN_TEXT, "iptables -I INPUT -i " NETNAME_MESH " -j ACCEPT");
+    if (port && foreign->mesh_zoneless && !trust_mesh())
+        str_fill(out, FOREIGN_TEXT, "firewall-cmd --zone=trusted --add-interface=" NETNAME_MESH);
+    if (port && *foreign->mesh_command)
+        snprintf(out, FOREIGN_TEXT, "nft '%s'", foreign->mesh_command);
 }
 
 int other_firewalls_close(const struct foreign *foreign, struct err *err)
@@ -341,8 +397,8 @@ void other_firewalls_port_advice(const struct foreign *foreign, char out[FOREIGN
     if (foreign->ufw)
         how = "ufw allow 7400/tcp";
     else if (foreign->firewalld)
-        how = "firewall-cmd --permanent --add-port=7400/tcp --add-port=4789/udp && firewall-cmd "
-              "--reload";
+        how = "firewall-cmd --permanent --add-port=7400/tcp --add-port=7400/udp "
+              "--add-port=4789/udp && firewall-cmd --reload";
     else if (*foreign->command)
         how = foreign->command;
     snprintf(out, FOREIGN_TEXT, *foreign->command && how == foreign->command ? "nft '%s'" : "%s",

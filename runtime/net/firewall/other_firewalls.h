@@ -20,6 +20,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct err;
 struct netlink;
@@ -39,6 +40,11 @@ struct foreign {
     bool port;         /* … and nobody has let the port for members in */
     char chain[160];   /* "forward of table inet filter": one of another table that drops … */
     char command[400]; /* … and the rules that open all of them */
+    /* The same for the WireGuard device, which rules from before release 0.10.0 do not name. */
+    bool mesh_drops[2];     /* a chain of iptables, [1] of ip6tables, would drop its packets */
+    bool mesh_rules[2];     /* one has rules of ours for it */
+    bool mesh_zoneless;     /* firewalld has it in no zone */
+    char mesh_command[400]; /* the rules that let it into the input chains of other tables */
 };
 
 /* Look at all chains; with @six at those of IPv6, too. @nl is a netfilter socket. */
@@ -47,7 +53,11 @@ int other_firewalls_scan(struct netlink *nl, bool six, struct foreign *ret, stru
 /* Let our packets through where that is ours to do. Fails when a program is missing or refuses. */
 int other_firewalls_open(const struct foreign *foreign, struct err *err);
 
-/* Take that back. Fine when there is nothing. */
+/* Let the WireGuard device and its UDP @port through in the same way; port 0 takes that back. Sets
+ * @out to the command that somebody has to run before packets from the device get in; "": none. */
+void other_firewalls_set_mesh(const struct foreign *foreign, uint16_t port, char out[FOREIGN_TEXT]);
+
+/* Take all of that back. Fine when there is nothing. */
 int other_firewalls_close(const struct foreign *foreign, struct err *err);
 
 /* What somebody has to do for containers, with the command; "": nothing. */

@@ -50,6 +50,12 @@ kill "$(cat "$LAB_RUN/server")"
 in_host 1 ip addr add 10.200.1.1/24 dev lo
 test_case "an address where containers are to be" is "$(result "addresses of containers")" warning
 in_host 1 ip addr del 10.200.1.1/24 dev lo
+offers() { WHERRY_WIREGUARD=$1 look | grep -E "ok +encryption .*$2"; }
+test_case "wireguard-go is found" offers userspace "use wireguard-go"
+test_case "a machine without WireGuard is told what to install" offers none "not available: install"
+in_host 1 ip route add 240.88.7.0/24 dev eth0
+test_case "a route into the tunnels' range is a warning" says "warning +encryption .*240.88.0.0/16" eval 'look; false'
+in_host 1 ip route del 240.88.7.0/24
 in_host 1 nft 'add table inet strict; add chain inet strict pass { type filter hook forward priority 10; policy drop; }'
 test_case "a firewall that drops" is "$(result firewall)" warning
 in_host 1 nft delete table inet strict
