@@ -203,6 +203,11 @@ static void on_forwarded(void *arg, const struct err *err, const struct reply *r
             try_again(q, remote.code == ERR_UNKNOWN);
             return;
         }
+        /* An older leader cannot say which nodes have to be upgraded. */
+        struct err level;
+        if (remote.reason == REASON_UNKNOWN_FIELD &&
+            feature_level_check(q->owner->daemon, &q->change, &level) < 0)
+            str_fill(remote.msg, sizeof(remote.msg), level.msg);
         q->state = PROPOSAL_WAITING;
         struct change_result refused = {.err = remote};
         complete(q, &refused);

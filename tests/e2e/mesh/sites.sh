@@ -87,9 +87,9 @@ test_case "also for the ingress" soon gives "web-2 web-3" ingress 2
 test_case "the plan shows a change of the key" shows 'prefer' w 1 plan -f "$(project none)"
 unprefers() { w 1 deploy -f "$(project none)" && soon gives "web-1 web-2 web-3" port 1 && w 1 deploy -f "$(project site)"; }
 test_case "without the key, all tasks serve" unprefers
-test_case "none of this restarts a task" eval '[ "$(ids)" = "$before" ]'
+test_case "none of this restarts a task" test "$(ids)" = "$before"
 
-refused() { soon gives web-1 ingress 1 && w 1 exec app.web.1 sh -c 'kill $(cat /pid)' && gives "web-2 web-3" ingress 1; }
+refused() { soon gives web-1 ingress 1 && w 1 exec app.web.1 sh -c 'xargs kill </pid' && gives "web-2 web-3" ingress 1; }
 test_case "the ingress tries another site when the local task refuses" refused
 test_case "a site without a task uses the others" eval 'w 1 node drain --yes n1 && soon gives "web-2 web-3" port 1'
 

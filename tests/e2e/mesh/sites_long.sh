@@ -36,7 +36,7 @@ if [ "$RELEASE" != 0.8.0 ]; then
     test_case "labels are set while a node runs the previous release" labels
     test_case "that node knows them" soon site_is 1 n1 cloud
 fi
-test_case "prefer waits for the upgrade" says 'upgraded' w 2 deploy -f "$file"
+test_case "prefer waits for the upgrade" says 'all nodes must support this feature first: .*n1' w 2 deploy -f "$file"
 stop_for_upgrade 1
 daemon_start 1
 [ "$RELEASE" != 0.8.0 ] || soon labels
@@ -53,7 +53,8 @@ task_on() { tasks 2 app.web | jq -er --arg n "$1" '.[] | select(.node == $n and 
 free=$(printf 'n1\nn2\nn3\n' | grep -vxF "$(nodes)")
 w 2 node label "$free" site=home >/dev/null
 test_case "a task moves to a site that has none" soon task_on "$free"
-wait_for 30 "two tasks" eval '[ "$(tasks 2 app.web | jq length)" = 2 ]'
+has_moved() { tasks 2 app.web | jq -e 'length == 2'; }
+wait_for 30 "the end of the old task" has_moved
 near=$(task_on "$free") far=$((3 - $(task_on "$free")))
 
 gives() { # gives SLOT: the ingress and the port of host 4 lead only there
