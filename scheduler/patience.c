@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "scheduler/patience.h"
 
+#include "scheduler/site_cut.h"
 #include "scheduler/slot_home.h"
 
 #include "base/base.h"
@@ -43,14 +44,18 @@ bool patience_holds(struct planner *planner, const struct service *service, cons
     int64_t patience_ms = patience_of(planner->view, service, task, node);
     int64_t now_ms = planner->view->now_ms;
     int64_t until_ms;
-    if (patience_ms == 0 || node->availability == AVAILABLE_DRAIN)
+    int64_t site_ms =
+        service->spec.failover_ms == 0 ? site_cut_waits_until_ms(planner->view, service, node) : 0;
+    if ((patience_ms == 0 && site_ms == 0) || node->availability == AVAILABLE_DRAIN)
         return false;
     if (patience_ms < 0 || __builtin_add_overflow(node->status_ms, patience_ms, &until_ms))
         until_ms = INT64_MAX;
+    if (site_ms > until_ms)
+        until_ms = site_ms;
     if (now_ms >= until_ms)
         return false;
     struct unplaced *unplaced = planner_unplaced(planner, service, task->slot);
-    if (patience_ms < 0) {
+    if (patience_ms < 0 || site_ms == INT64_MAX) {
         snprintf(unplaced->waits_for, sizeof(unplaced->waits_for), "node %.60s to come back",
                  str_or_empty(node->name));
     } else {

@@ -11,6 +11,8 @@
  * - Until all nodes have feature level 10, the cluster does not know which tasks have slot volumes,
  *   so all of them wait for a short time. Host paths have no homes yet, so their writers wait
  * without a limit.
+ *
+ * They also wait where a site may only be cut off: see site_cut.h.
  */
 #ifndef WHERRY_SCHEDULER_PATIENCE_H
 #define WHERRY_SCHEDULER_PATIENCE_H

@@ -4,6 +4,7 @@
 #include "scheduler/affinity.h"
 #include "scheduler/companion.h"
 #include "scheduler/filter.h"
+#include "scheduler/site_cut.h"
 #include "scheduler/slot_home.h"
 #include "scheduler/spread.h"
 #include "scheduler/supervise.h"
@@ -104,14 +105,18 @@ static const struct task *pick(const struct view *view, const struct service_tas
 }
 
 /* Where a task of the service in focus is best placed: the fewest of its own, then of all. */
-static const struct node_ledger *best_target(const struct planner *planner,
-                                             const struct demand *demand)
+static const struct node_ledger *best_target(struct planner *planner, const struct demand *demand)
 {
     const struct node_ledger *best = NULL;
     for (size_t i = 0; i < planner->ledger.n; i++) {
         const struct node_ledger *page = &planner->ledger.nodes[i];
         if (filter_node(demand, page) != REFUSED_MAX)
             continue;
+        int64_t steady_ms = site_cut_steady_at_ms(planner->view, page->node);
+        if (planner->view->now_ms < steady_ms) {
+            planner_wake(planner, steady_ms);
+            continue;
+        }
         if (!best || page->own < best->own || (page->own == best->own && page->tasks < best->tasks))
             best = page;
     }

@@ -80,6 +80,8 @@ struct view {
     size_t outages_n;
     const struct node_disk *disks; /* likewise; a node that is not listed has room (copy_room.h) */
     size_t disks_n;
+    const int64_t *far_nodes; /* likewise: the ids of those behind a slow link (site_cut.h) */
+    size_t far_nodes_n;
 };
 
 /* Why a node was turned down for a replica. Filters run in this order and a node is counted once,

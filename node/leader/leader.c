@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/leader/dues.h"
 #include "node/leader/outages.h"
@@ -178,6 +179,18 @@ static struct node_disk *read_disks(const struct daemon *d, struct view *view)
     return disks;
 }
 
+/* The caller frees the list that @view borrows. */
+static int64_t *read_far_nodes(const struct daemon *d, struct view *view)
+{
+    int64_t *ids = mem_alloc(view->nodes_n + 1, sizeof(*ids));
+    view->far_nodes = ids;
+    view->far_nodes_n = 0;
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (bus_link(d->bus, view->nodes[i].id).slack_ms > 0)
+            ids[view->far_nodes_n++] = view->nodes[i].id;
+    return ids;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct leader *l = timer->data;
@@ -195,6 +208,7 @@ static void on_timer(uv_timer_t *timer)
     dues_read(l->dues, &view, &view.dues, &view.dues_n);
     outages_read(l->outages, &view, clock_boot_ms());
     cleanup_free struct node_disk *disks = read_disks(l->daemon, &view);
+    cleanup_free int64_t *far_nodes = read_far_nodes(l->daemon, &view);
     scheduler_plan(&view, &plan);
     for (size_t i = 0; i < plan.steps_n; i++)
         propose_step(l, &plan.steps[i]);

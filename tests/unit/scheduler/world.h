@@ -52,6 +52,8 @@ struct world {
     size_t runs_n;
     struct outage outages[16];
     size_t outages_n;
+    int64_t far_nodes[8];
+    size_t far_nodes_n;
     struct due due;             /* of the job that has a schedule, if any */
     uint64_t broken_nodes;      /* bit n: tasks on node n fail again and again */
     int64_t imageless_revision; /* tasks of it never get ready */
@@ -137,6 +139,8 @@ static inline void world_plan(const struct world *w, struct plan *plan)
                         .runs_n = w->runs_n,
                         .outages = w->outages,
                         .outages_n = w->outages_n,
+                        .far_nodes = w->far_nodes,
+                        .far_nodes_n = w->far_nodes_n,
                         .dues = &w->due,
                         .dues_n = w->due.service_id != 0};
     *plan = (struct plan){0};
