@@ -154,6 +154,12 @@ uint16_t netpath_plain_size(struct netpath *path)
     return path->full;
 }
 
+unsigned netpath_copies(const struct netpath *path, enum netprobe_kind kind)
+{
+    bool at_stake = kind == NETPROBE_PLAIN ? path->plain : path->up;
+    return at_stake && path->ways[kind].lost > 0 ? NETPATH_COPIES : 1;
+}
+
 uint16_t netpath_sent(struct netpath *path, enum netprobe_kind kind, int64_t now_ns)
 {
     struct netpath_way *way = &path->ways[kind];
@@ -179,15 +185,29 @@ static bool size_answered(struct netpath *path)
     return changed;
 }
 
+/* The ping of @age rounds ago was not lost but stood in a queue. Those since are on their way. */
+static void note_late(struct netpath_way *way, unsigned age)
+{
+    way->history &= ~(1U << (age - way->waiting));
+    way->lost = 0;
+    way->answered++;
+}
+
 bool netpath_answered(struct netpath *path, const struct netprobe_answer *answer, int64_t now_ns,
                       int64_t now_ms)
 {
     struct netpath_way *way = &path->ways[answer->kind];
-    if (!way->waiting || way->number != answer->number)
+    unsigned age = (uint16_t)(way->number - answer->number);
+    bool late =
+        age > 0 && age <= path->late && age < NETPATH_HISTORY && age - way->waiting < way->lost;
+    if (!late && (!way->waiting || age != 0))
         return false;
-    note(way, false);
+    if (late)
+        note_late(way, age);
+    else
+        note(way, false);
     path->ever_answered = true;
-    way->rtt_ms = (double)(now_ns - way->sent_ns) / 1e6;
+    way->rtt_ms = (double)(now_ns - way->sent_ns) / 1e6 + age * NETPATH_ROUND_MS;
     bool changed = answer->kind == NETPROBE_SIZE && size_answered(path);
     return judge(path, now_ms) || changed;
 }

@@ -22,10 +22,12 @@
 struct node;
 
 enum {
+    NETPATH_ROUND_MS = 1000,
     NETPATH_PLAIN_AFTER = 3,
     NETPATH_PLAIN_UNTIL = 2,
     NETPATH_DOWN_AFTER = 3,
     NETPATH_SPARE_EVERY = 5,
+    NETPATH_COPIES = 3,
     NETPATH_SIZE_LOST = 3,   /* of one size in a row: it is too large */
     NETPATH_SIZE_EVERY = 10, /* rounds between two large packets while they get through */
     NETPATH_SIZE_RETRY = 60, /* rounds before the largest is tried again */
@@ -63,7 +65,8 @@ struct netpath {
     uint16_t trying;   /* the size that is being tried */
     unsigned size_in;  /* rounds until a large packet is due */
     unsigned plain_in; /* … by the plain route */
-    unsigned spared;   /* rounds in a row in which the tunnel was not asked */
+    unsigned late;   /* rounds by which an answer may be late and still count; the owner sets it */
+    unsigned spared; /* rounds in a row in which the tunnel was not asked */
 };
 
 /* Start with nothing known. */
@@ -87,6 +90,10 @@ uint16_t netpath_size_due(struct netpath *path);
 
 /* The size of the ping by the plain route in this round; 0: a small one. */
 uint16_t netpath_plain_size(struct netpath *path);
+
+/* How many copies of the next ping to send. After a loss there are several until the verdict, so
+ * that a lossy link is not taken for a broken or a narrow one, and a broken one is seen as soon. */
+unsigned netpath_copies(const struct netpath *path, enum netprobe_kind kind);
 
 /* A ping was sent; returns the number it is to have. */
 uint16_t netpath_sent(struct netpath *path, enum netprobe_kind kind, int64_t now_ns);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cluster/api/api.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
 #include "node/mesh/mesh.h"
@@ -13,7 +14,7 @@
 #include "runtime/net/network.h"
 
 enum {
-    ROUND_MS = 1000,
+    ROUND_MS = NETPATH_ROUND_MS,
 };
 
 struct netpaths {
@@ -94,9 +95,13 @@ static void tell(const struct netpaths *paths, const struct netpath *before,
 
 static void ask(struct netpaths *paths, struct netpath *path, enum netprobe_kind kind, size_t size)
 {
+    unsigned copies = netpath_copies(path, kind);
     uint16_t number = netpath_sent(path, kind, clock_mono_ns());
+    path->late = (unsigned)(bus_link(paths->daemon->bus, path->peer).slack_ms / ROUND_MS);
     if (netprobe_send(paths->probe, path->peer, kind, number, size) < 0)
         netpath_not_sent(path, kind);
+    while (path->ways[kind].waiting && --copies > 0)
+        netprobe_send(paths->probe, path->peer, kind, number, size);
 }
 
 static void on_round(uv_timer_t *timer)

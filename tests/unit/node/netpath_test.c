@@ -217,6 +217,47 @@ static void a_late_answer_counts_no_more(void **state)
     assert_int_equal(path.ways[NETPROBE_TUNNEL].answered, 0);
 }
 
+static void a_lossy_link_is_not_a_broken_one(void **state)
+{
+    (void)state;
+    struct netpath path;
+    uint32_t seed = 1;
+    begin(&path);
+    run_for(&path, &(struct world){.tunnel = true, .mtu = 1450}, 3);
+    for (int round = 0; round < 100000; round++) { /* 4 % of the round trips are lost */
+        netpath_round(&path, 1);
+        assert_true(path.up);
+        bool through = false;
+        for (unsigned i = netpath_copies(&path, NETPROBE_TUNNEL); i > 0; i--)
+            through |= ((seed = seed * 1664525 + 1013904223) >> 16) % 100 >= 4;
+        const struct netprobe_answer answer = {
+            .peer = 2, .kind = NETPROBE_TUNNEL, .number = netpath_sent(&path, NETPROBE_TUNNEL, 1)};
+        if (through)
+            netpath_answered(&path, &answer, 2, 1);
+    }
+    run_for(&path, &(struct world){0}, NETPATH_DOWN_AFTER + 1);
+    assert_false(path.up);
+    assert_int_equal(netpath_copies(&path, NETPROBE_TUNNEL), 1);
+}
+
+static void on_a_slow_link_a_late_answer_counts(void **state)
+{
+    (void)state;
+    struct netpath path;
+    begin(&path);
+    path.late = 2;
+    for (int round = 0; round < 20; round++) {
+        netpath_round(&path, 1);
+        uint16_t number = netpath_sent(&path, NETPROBE_TUNNEL, 0);
+        const struct netprobe_answer answer = {
+            .peer = 2, .kind = NETPROBE_TUNNEL, .number = (uint16_t)(number - 1)};
+        netpath_answered(&path, &answer, 200000000, 1);
+        assert_true(path.up == (round > 0));
+    }
+    assert_int_equal(netpath_loss(&path.ways[NETPROBE_TUNNEL]), 0);
+    assert_int_equal((int)path.ways[NETPROBE_TUNNEL].rtt_ms, 1200);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +270,8 @@ int main(void)
         cmocka_unit_test(pings_before_the_first_answer_are_not_packet_loss),
         cmocka_unit_test(the_size_that_gets_through_is_found),
         cmocka_unit_test(a_late_answer_counts_no_more),
+        cmocka_unit_test(a_lossy_link_is_not_a_broken_one),
+        cmocka_unit_test(on_a_slow_link_a_late_answer_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
