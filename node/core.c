@@ -3,7 +3,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "cluster/raft/pace.h"
 #include "node/api/daemon_parts.h"
 #include "node/backup/daemon_parts.h"
 #include "node/common/daemon.h"
@@ -56,8 +59,18 @@ struct daemon *core_new(void)
     return d;
 }
 
+static struct pace_link on_link(void *arg, int64_t id)
+{
+    const struct daemon *d = arg;
+    struct link link = bus_link(d->bus, id);
+    return (struct pace_link){.connected = d->bus && bus_is_connected(d->bus, id),
+                              .rtt_ms = link.rtt_ms,
+                              .slack_ms = link.slack_ms};
+}
+
 void core_start(struct daemon *d)
 {
+    consensus_set_links(d->consensus, on_link, d);
     d->reach->forward = forward_new(d);
     d->member->propose = propose_new(d);
     d->reach->read = read_barrier_new(d);

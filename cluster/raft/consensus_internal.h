@@ -14,6 +14,7 @@
  *     proposal.c     proposals: collected, batched, answered
  *     membership.c  add, assign, remove, transfer
  *     quiesce.c        no timer and no heartbeats while nothing changes
+ *     pace.c        longer timeouts on slow links
  *     read.c        reads: confirmed by a majority, answered once applied
  *
  * libraft is entered from four places: its own disk callbacks and timer, consensus_receive(), and
@@ -27,6 +28,7 @@
 #include "cluster/log/libraft.h"
 #include "cluster/log/log_mirror.h"
 #include "cluster/raft/consensus.h"
+#include "cluster/raft/pace.h"
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -75,9 +77,11 @@ struct peer {
     int64_t id;
     raft_time refused_at;      /* when a message was last refused, 0: not lately */
     raft_index large_end;      /* last index of the large AppendEntries under way, 0: none */
+    raft_index large_prev;     /* the index before its first */
     raft_time large_deadline;  /* when to take it for lost */
     raft_index snapshot_index; /* of the snapshot under way, 0: none */
     raft_time snapshot_deadline;
+    raft_index sent_end;                /* last index that was sent to it */
     raft_index rest;                    /* first entry that was left out of a message, 0: none */
     raft_index matched;                 /* what it has on disk for sure, as it says */
     raft_index told_committed;          /* the commit index that it was sent last */
@@ -164,6 +168,17 @@ struct apply_queue {
     struct backlog_work *work; /* on the first; NULL only when there is none */
 };
 
+/* See pace.h. */
+struct pace {
+    pace_link_cb link; /* NULL: every link is a LAN */
+    void *link_arg;
+    unsigned election_ms; /* libraft's timeout on a LAN */
+    raft_id leader;       /* whom we followed last; 0: we have led since */
+    raft_time led_at;     /* when we last knew a leader */
+    raft_time leader_due; /* when its silence begins */
+    raft_time elected_at; /* when we began to lead */
+};
+
 /* The state of one consensus. */
 struct consensus {
     struct consensus_config config; /* its id is our raft id */
@@ -223,6 +238,8 @@ struct consensus {
     raft_index proven_index;
     raft_time ticked_at;
     int64_t doubted_leader; /* it hung up or missed a beat: we vote for others. 0: none */
+
+    struct pace pace;
 
     /* Rest. */
     bool resting;
@@ -380,6 +397,15 @@ bool quiesce_skips_tick(struct consensus *consensus);
 /* Before libraft gets @message. */
 void quiesce_on_message(struct consensus *consensus, const struct raft_message *message);
 
+/* pace.c */
+
+/* The slack of the link to raft id @id; 0 if it is not connected. */
+raft_time pace_slack(const struct consensus *consensus, raft_id id);
+/* Our leader's silence counts from @at. */
+void pace_expect_leader(struct consensus *consensus, raft_time at);
+/* A tick is due. True: it is not for libraft, which would start an election too early. */
+bool pace_skips_tick(struct consensus *consensus);
+
 /* raft_ids.c */
 
 /* The raft id of a node, and the node of a raft id; negative for the raft id of a lost log. */
@@ -424,6 +450,8 @@ void shim_send_rest(struct consensus *consensus, raft_id id);
 void shim_complete_sends(struct consensus *consensus, int status);
 /* What we know of member @id; made when new. Borrowed until the next call. */
 struct peer *shim_peer(struct consensus *consensus, int64_t id);
+/* What was under way to raft id @id was lost with its connection. */
+void shim_on_reconnect(struct consensus *consensus, int64_t id);
 /* A new term in which we lead: nothing is under way. */
 void shim_reset_peers(struct consensus *consensus);
 
@@ -511,6 +539,8 @@ void membership_give_up(struct consensus *consensus, int code);
 
 /* Begin, repeat or end a round; find what is applied now. */
 void reads_flush(struct consensus *consensus);
+/* True if a round is out for so long that its question may be lost. */
+bool reads_are_late(struct consensus *consensus);
 /* Answer what is done. True when something was. */
 bool reads_deliver(struct consensus *consensus);
 /* Give up all of them with @code. */

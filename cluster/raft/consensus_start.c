@@ -128,7 +128,8 @@ static int init_raft(struct consensus *c, struct err *err)
             raft_uv_close(&c->io);
         return err->code;
     }
-    raft_set_election_timeout(&c->raft, or_default(c->config.election_ms, 300));
+    c->pace.election_ms = or_default(c->config.election_ms, 300);
+    raft_set_election_timeout(&c->raft, c->pace.election_ms);
     raft_set_heartbeat_timeout(&c->raft, or_default(c->config.heartbeat_ms, 60));
     fsm_count_changes(c, 0);
     raft_set_pre_vote(&c->raft, !c->hazards.no_pre_vote);

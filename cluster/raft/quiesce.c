@@ -65,9 +65,12 @@ static raft_time silence_of_leader(struct consensus *c)
     return now - since < most ? now - since : most;
 }
 
-static raft_time patience_ms(const struct raft *r)
+/* The other half of the slack passes awake: see pace.h. */
+static raft_time patience_ms(const struct consensus *c)
 {
-    return CONSENSUS_REST_MS + r->election_timeout - 2 * (raft_time)r->heartbeat_timeout;
+    const struct raft *r = &c->raft;
+    return CONSENSUS_REST_MS + r->election_timeout - 2 * (raft_time)r->heartbeat_timeout +
+           pace_slack(c, r->follower_state.current_leader.id) / 2;
 }
 
 void quiesce_end(struct consensus *c)
@@ -122,7 +125,7 @@ bool quiesce_skips_tick(struct consensus *c)
     }
     if (c->raft.state == RAFT_LEADER)
         return true;
-    raft_time now = now_of(c), until = c->rested_at + patience_ms(&c->raft);
+    raft_time now = now_of(c), until = c->rested_at + patience_ms(c);
     if (now < until) {
         shim_set_timer(c, until - now);
         return true;
@@ -141,6 +144,8 @@ void quiesce_on_message(struct consensus *c, const struct raft_message *m)
         shim_peer(c, (int64_t)m->server_id)->heard_at = now_of(c);
     if (m->type == RAFT_APPEND_ENTRIES)
         c->doubted_leader = 0;
+    if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT)
+        pace_expect_leader(c, now_of(c));
     /* On a slow line the answer to the last heartbeat is still on its way. */
     if (m->type != RAFT_APPEND_ENTRIES_RESULT || result->rejected ||
         result->term != c->raft.current_term)
@@ -155,6 +160,8 @@ void consensus_on_peer(struct consensus *c, int64_t id, bool up)
     bool leads_us = r->state == RAFT_FOLLOWER && id == consensus_leader(c);
     if (leads_us || r->state == RAFT_LEADER)
         quiesce_end(c);
+    if (up && r->state == RAFT_LEADER)
+        shim_on_reconnect(c, ids_raft(c, id));
     if (up && id == c->doubted_leader)
         c->doubted_leader = 0;
     if (up || !leads_us)
@@ -189,7 +196,8 @@ static bool all_agree(struct consensus *c, struct consensus_position ours)
         bool agrees = true;
         if (server->id != c->raft.id) {
             const struct peer *peer = shim_peer(c, (int64_t)server->id);
-            agrees = peer->heard_at != 0 && now - peer->heard_at < HEARD_MS;
+            agrees =
+                peer->heard_at != 0 && now - peer->heard_at < HEARD_MS + pace_slack(c, server->id);
             if (agrees && !is_same(peer->position, ours))
                 return false;
         }
@@ -202,9 +210,7 @@ static bool all_agree(struct consensus *c, struct consensus_position ours)
 /* Something needs libraft's timer, to be repeated or given up. */
 static bool has_work(struct consensus *c)
 {
-    bool read_is_late =
-        c->reads_out.first && now_of(c) - c->read_asked_at >= c->raft.heartbeat_timeout;
-    return c->pending.first || c->changes || c->change || c->raft.transfer || read_is_late;
+    return c->pending.first || c->changes || c->change || c->raft.transfer || reads_are_late(c);
 }
 
 bool consensus_quiesce(struct consensus *c)
@@ -235,7 +241,8 @@ bool consensus_quiesce_follow(struct consensus *c, int64_t from, struct consensu
         return false;
     c->resting = true;
     c->rested_at = now_of(c);
+    pace_expect_leader(c, silence_begins(c));
     c->doubted_leader = 0;
-    shim_set_timer(c, patience_ms(&c->raft));
+    shim_set_timer(c, patience_ms(c));
     return true;
 }

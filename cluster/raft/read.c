@@ -205,6 +205,15 @@ static void look_at_awaited(struct consensus *c)
     }
 }
 
+bool reads_are_late(struct consensus *c)
+{
+    if (!c->reads_out.first)
+        return false;
+    int64_t rtt_ms = consensus_majority_rtt_ms(c);
+    raft_time patience = c->raft.heartbeat_timeout + (rtt_ms > 0 ? 3 * (raft_time)rtt_ms : 0);
+    return c->io.time(&c->io) - c->read_asked_at >= patience;
+}
+
 void reads_flush(struct consensus *c)
 {
     if (!consensus_is_ready(c)) {
@@ -215,8 +224,7 @@ void reads_flush(struct consensus *c)
             finish_all(c, &c->reads_out, ERR_NOTLEADER); /* lost and won again meanwhile */
         if (c->reads_out.first && has_majority(c))
             end_round(c);
-        else if (c->reads_out.first &&
-                 c->io.time(&c->io) - c->read_asked_at >= c->raft.heartbeat_timeout)
+        else if (reads_are_late(c))
             ask(c);
         if (!c->reads_out.first && c->reads_asked.first)
             begin_round(c);

@@ -32,6 +32,8 @@ static void forgive_stall(struct consensus *c)
         r->election_timer_start += now - c->ticked_at - heartbeat;
         if (r->election_timer_start > now)
             r->election_timer_start = now;
+        if (c->pace.leader_due < r->election_timer_start)
+            pace_expect_leader(c, r->election_timer_start);
     }
     c->ticked_at = now;
 }
@@ -70,10 +72,12 @@ void shim_forget_leader(struct raft *r)
 /* libraft's followers without a vote believe in their leader for ever, and who believes in one
  * refuses to vote. In the configuration of others it may have a vote already, by an entry that it
  * does not have yet, and without it there may be no majority. */
-static void doubt_leader(struct raft *r, raft_time now)
+static void doubt_leader(struct consensus *c, raft_time now)
 {
+    struct raft *r = &c->raft;
     if (r->state != RAFT_FOLLOWER || r->follower_state.current_leader.id == 0 || has_vote(r) ||
-        now - r->election_timer_start < 2 * (raft_time)r->election_timeout)
+        now - r->election_timer_start <
+            2 * (raft_time)r->election_timeout + pace_slack(c, r->follower_state.current_leader.id))
         return;
     shim_forget_leader(r);
 }
@@ -90,10 +94,12 @@ static void on_tick(struct raft_io *io)
     if (c->failed || !c->started || c->phase >= STOPPING || quiesce_skips_tick(c))
         return;
     forgive_stall(c);
-    doubt_leader(&c->raft, io->time(io));
+    doubt_leader(c, io->time(io));
     if (raft_state(&c->raft) == RAFT_FOLLOWER && (c->reluctant || !shim_may_stand(c)))
         c->raft.election_timer_start = io->time(io);
     leave_it_to_others(c);
+    if (pace_skips_tick(c))
+        return;
     c->tick(io);
     consensus_after_raft(c);
 }

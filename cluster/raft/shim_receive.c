@@ -180,7 +180,9 @@ static void check_result(struct consensus *c, struct raft_message *m)
     if (r->state != RAFT_LEADER || p->term != r->current_term)
         return;
     struct peer *peer = shim_peer(c, (int64_t)m->server_id);
-    if (p->rejected || p->last_log_index >= peer->large_end)
+    /* On a slow link, refusals of earlier heartbeats keep coming for a round trip. */
+    bool stale = p->rejected > peer->large_prev && pace_slack(c, m->server_id) > 0;
+    if (p->rejected ? !stale : p->last_log_index >= peer->large_end)
         peer->large_end = 0;
     /* While it writes a snapshot it refuses every heartbeat. */
     if (p->rejected == peer->snapshot_index ||

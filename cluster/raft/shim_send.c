@@ -17,9 +17,12 @@
 
 enum {
     LARGE_BYTES = 64 << 10,
+    LARGE_FAR_BYTES = 8 << 10,
     LARGE_WAIT_MS = 2000,       /* then a large message is taken for lost, */
     SNAPSHOT_WAIT_MS = 3000,    /* a snapshot then, */
     SLOWEST_BYTES_PER_MS = 512, /* plus what its bytes take at this speed */
+    SLOWEST_FAR_BYTES_PER_MS =
+        16, /* on a slow link, where a second copy would only be in the way */
     KEEP_MESSAGE_BYTES = 1 << 20,
 };
 
@@ -37,6 +40,21 @@ void shim_reset_peers(struct consensus *c)
 {
     for (size_t i = 0; i < c->peers_n; i++)
         c->peers[i] = (struct peer){.id = c->peers[i].id};
+}
+
+void shim_on_reconnect(struct consensus *c, int64_t id)
+{
+    if (pace_slack(c, (raft_id)id) == 0)
+        return; /* these deadlines are near anyway */
+    struct peer *peer = shim_peer(c, id);
+    peer->large_end = peer->snapshot_index = peer->sent_end = 0;
+}
+
+/* How long @bytes may take to @id. */
+static raft_time transit_ms(const struct consensus *c, raft_id id, size_t bytes)
+{
+    raft_time slack = pace_slack(c, id);
+    return slack + bytes / (slack ? SLOWEST_FAR_BYTES_PER_MS : SLOWEST_BYTES_PER_MS);
 }
 
 /* A follower claims only what is proved. libraft's answers with all it has on disk, also what an
@@ -148,9 +166,15 @@ static int send_append(struct consensus *c, struct raft_io_send *req, const stru
         return lose(c, req, cb);
     peer->told_committed =
         p->leader_commit < p->prev_log_index + n ? p->leader_commit : p->prev_log_index + n;
-    if (bytes > LARGE_BYTES) {
+    /* Many heartbeats fit into a slow link's round trip, and each would repeat small ones too. */
+    bool costly = n > 0 && (p->prev_log_index < peer->sent_end || bytes > LARGE_FAR_BYTES) &&
+                  pace_slack(c, m->server_id) > 0;
+    if (n > 0)
+        peer->sent_end = p->prev_log_index + n;
+    if (bytes > LARGE_BYTES || costly) {
+        peer->large_prev = p->prev_log_index;
         peer->large_end = p->prev_log_index + n;
-        peer->large_deadline = now + LARGE_WAIT_MS + bytes / SLOWEST_BYTES_PER_MS;
+        peer->large_deadline = now + LARGE_WAIT_MS + transit_ms(c, m->server_id, bytes);
     }
     return queue_callback(c, req, cb, n < m->append_entries.n_entries ? RAFT_NOCONNECTION : 0);
 }
@@ -265,7 +289,8 @@ static int send_snapshot(struct consensus *c, struct raft_io_send *req,
     if (transmit(c, m, 0, true) < 0)
         return RAFT_NOCONNECTION;
     peer->snapshot_index = m->install_snapshot.last_index;
-    size_t wait_ms = SNAPSHOT_WAIT_MS + m->install_snapshot.data.len / SLOWEST_BYTES_PER_MS;
+    raft_time wait_ms =
+        SNAPSHOT_WAIT_MS + transit_ms(c, m->server_id, m->install_snapshot.data.len);
     peer->snapshot_deadline = now + wait_ms;
     raft_set_install_snapshot_timeout(&c->raft, (unsigned)wait_ms);
     return queue_callback(c, req, cb, 0);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
@@ -259,7 +260,8 @@ void clocks_on_message(struct clocks *c, int64_t from, const void *data, size_t 
     int64_t now = clock_boot_ms();
     struct other *o = other_of(c, from);
     int64_t offset;
-    if (!o || t.asked_ms > now || t.asked_ms < now - ROUND_TRIP_MS ||
+    int64_t longest_ms = ROUND_TRIP_MS + bus_link(c->daemon->bus, from).rtt_ms;
+    if (!o || t.asked_ms > now || t.asked_ms < now - longest_ms ||
         __builtin_sub_overflow(t.wall_ms, now + c->delta_ms, &offset) || offset > OFFSET_MAX_MS ||
         offset < -OFFSET_MAX_MS)
         return;

@@ -6,6 +6,9 @@
 #define WHERRY_NODE_MEMBER_DAEMON_PARTS_H
 
 #include <stdbool.h>
+#include <stdint.h>
+
+struct daemon;
 
 struct member_parts {
     struct propose *propose;
@@ -17,6 +20,8 @@ struct member_parts {
     struct farewell *farewell; /* while it is drained before it stops, or takes tasks again */
     bool noting_recovery;      /* the state is being told that this member was recovered */
     bool raising_level;        /* a change of the cluster's level is under way */
+    /* True if packets to node @id go through a relay. NULL: none do. */
+    bool (*is_relayed)(struct daemon *d, int64_t id);
 };
 
 #endif

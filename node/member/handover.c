@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/member/members.h"
@@ -50,12 +51,14 @@ static void on_timer(uv_timer_t *timer)
         end(h);
         return;
     }
-    if (now - h->begin_ms >= HANDOVER_MS) {
-        log_warn("raft", "no node took over as leader within %d ms", HANDOVER_MS);
+    int64_t slack_ms = bus_link(d->bus, h->heir).slack_ms;
+    if (now - h->begin_ms >= HANDOVER_MS + slack_ms) {
+        log_warn("raft", "no node took over as leader within %lld ms",
+                 (long long)(HANDOVER_MS + slack_ms));
         end(h);
         return;
     }
-    if (h->heir && now - h->asked_ms < ATTEMPT_MS)
+    if (h->heir && now - h->asked_ms < ATTEMPT_MS + slack_ms)
         return;
     h->heir = next_heir(d, h->heir);
     h->asked_ms = now;

@@ -8,7 +8,7 @@
 struct daemon;
 
 enum {
-    HANDOVER_MS = 1000, /* at most */
+    HANDOVER_MS = 1000, /* at most, plus the slack of the link to the heir */
 };
 
 /* If we lead and there is another member that can, hand leadership to it: one that is up before

@@ -6,9 +6,11 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
+#include "node/member/leader_seat.h"
 #include "node/member/propose.h"
 #include "node/member/space.h"
 #include "node/peers/addresses.h"
@@ -37,6 +39,7 @@ struct beat {
     size_t full_n;
     int64_t term, index; /* the sender's position; in answers only while it rests */
     bool stopping;
+    int64_t offer; /* 1 + the distance at which the sender would lead; 0: it would not */
 };
 static const struct field beat_fields[] = {
     FIELD_BOOL(struct beat, answer),
@@ -47,6 +50,7 @@ static const struct field beat_fields[] = {
     FIELD_INT(struct beat, term),
     FIELD_INT(struct beat, index),
     FIELD_BOOL(struct beat, stopping),
+    FIELD_INT(struct beat, offer),
 };
 static const struct record_type beat_type = RECORD_TYPE("beat", struct beat, beat_fields);
 
@@ -58,6 +62,7 @@ struct seen {
     bool reporting; /* a change of its status is under way */
     bool is_short;
     int64_t free_bytes;
+    int64_t offer; /* as in its last beat */
 };
 
 /* A node has said that its daemon is stopping. */
@@ -102,6 +107,11 @@ enum {
     NOTICE_MS = 30000,      /* only the leader hears that a daemon is back, so notices expire */
     BOOT_MS = 30000,        /* the first leaders after a daemon's start may follow a power cut */
 };
+
+static int64_t ttl_ms(const struct heartbeat *h, int64_t id)
+{
+    return HEARTBEAT_TTL_MS + bus_link(h->daemon->bus, id).slack_ms;
+}
 
 static struct seen *seen_of(struct heartbeat *h, int64_t id)
 {
@@ -173,6 +183,8 @@ static void send_beat(struct heartbeat *h, int64_t to, bool answer)
     cleanup_buf struct buf message = BUF_INIT;
     if (answer)
         list_full(h, &beat);
+    else if (!h->stopping)
+        beat.offer = 1 + leader_seat_offer_ms(h->daemon);
     if (!answer || consensus_is_quiesced(h->daemon->consensus)) {
         struct consensus_position position = consensus_position(h->daemon->consensus);
         beat.term = position.term;
@@ -230,7 +242,7 @@ static void judge(struct heartbeat *h, const struct node *node, int64_t now)
     struct seen *seen = seen_of(h, node->id);
     if (node->id == h->daemon->id)
         seen->last_ms = now;
-    bool up = now - seen->last_ms < HEARTBEAT_TTL_MS;
+    bool up = now - seen->last_ms < ttl_ms(h, node->id);
     if (seen->reporting || up == (node->status == NODE_UP))
         return;
     /* Only a beat that came after we took over proves that it is back. */
@@ -254,7 +266,7 @@ static void judge_later(struct heartbeat *h, int64_t now)
     /* In step with tick_next(), but never longer than followers expect. */
     int64_t wait = JUDGE_MS - (int64_t)(uv_now(&h->daemon->loop) % JUDGE_MS);
     for (size_t i = 0; i < h->seen_n; i++) {
-        int64_t left = h->seen[i].last_ms + HEARTBEAT_TTL_MS - now;
+        int64_t left = h->seen[i].last_ms + ttl_ms(h, h->seen[i].id) - now;
         if (left > 0 && left < wait)
             wait = left;
     }
@@ -288,7 +300,7 @@ static void on_judge_check(uv_check_t *check)
     if (!consensus_quiesce(h->daemon->consensus))
         return;
     for (size_t i = 0; i < h->seen_n; i++)
-        if (h->seen[i].heard && now - h->seen[i].last_ms < HEARTBEAT_TTL_MS)
+        if (h->seen[i].heard && now - h->seen[i].last_ms < ttl_ms(h, h->seen[i].id))
             send_beat(h, h->seen[i].id, true);
 }
 
@@ -405,6 +417,7 @@ void heartbeat_on_message(struct heartbeat *h, int64_t from, const void *data, s
         seen->heard = true;
         seen->is_short = beat.is_short;
         seen->free_bytes = beat.free_bytes;
+        seen->offer = beat.offer;
         consensus_quiesce_heard(h->daemon->consensus, from, position);
         if (!consensus_is_quiesced(h->daemon->consensus)) /* else our next beat is the answer */
             send_beat(h, from, true);
@@ -447,6 +460,17 @@ bool heartbeat_has_room(const struct heartbeat *h, int64_t id)
     return false;
 }
 
+int64_t heartbeat_offer_ms(const struct heartbeat *h, int64_t id)
+{
+    for (size_t i = 0; i < h->seen_n; i++) {
+        const struct seen *seen = &h->seen[i];
+        if (seen->id == id && seen->offer > 0 && clock_boot_ms() - seen->last_ms < ttl_ms(h, id) &&
+            bus_is_connected(h->daemon->bus, id))
+            return seen->offer - 1;
+    }
+    return -1;
+}
+
 int64_t heartbeat_free_bytes(const struct heartbeat *h, int64_t id)
 {
     for (size_t i = 0; h->ready && i < h->seen_n; i++)
@@ -463,7 +487,7 @@ bool heartbeat_is_synced(const struct heartbeat *h)
     if (h->ready)
         return true;
     return h->leader_commit > 0 && consensus_leader(h->daemon->consensus) != 0 &&
-           clock_boot_ms() - h->answered_ms < HEARTBEAT_TTL_MS &&
+           clock_boot_ms() - h->answered_ms < ttl_ms(h, h->answered_by) &&
            store_index(h->daemon->store) >= h->leader_commit;
 }
 

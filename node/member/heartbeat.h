@@ -25,7 +25,7 @@ struct heartbeat;
 
 enum {
     HEARTBEAT_MS = 500,
-    HEARTBEAT_TTL_MS = 2500,
+    HEARTBEAT_TTL_MS = 2500, /* plus the slack of the link (link.h) */
 };
 
 /* Begin: everything happens on the loop of the daemon. */
@@ -63,6 +63,9 @@ int64_t heartbeat_free_bytes(const struct heartbeat *h, int64_t id);
 
 /* While we lead: @id has told us, since we do, that its disk is not full. */
 bool heartbeat_has_room(const struct heartbeat *h, int64_t id);
+
+/* While we lead: the distance that @id has just offered to lead at (leader_seat.h), or -1. */
+int64_t heartbeat_offer_ms(const struct heartbeat *h, int64_t id);
 
 /* Milliseconds since a leader last answered us; 0 while we lead. */
 int64_t heartbeat_out_of_contact_ms(const struct heartbeat *h);

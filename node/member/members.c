@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/tick.h"
@@ -15,6 +16,8 @@
 #include "node/member/feature_level.h"
 #include "node/member/heartbeat.h"
 #include "node/member/introduce.h"
+#include "node/member/leader_seat.h"
+#include "node/member/nearness.h"
 #include "node/member/propose.h"
 #include "node/member/recovered.h"
 #include "node/peers/addresses.h"
@@ -36,6 +39,9 @@ enum {
     DESCRIBE_RETRY_MS = 2000,
     LEAVE_MS = 2000, /* at most, in which a leader that was removed hands on */
     MEMBERS_MAX = 256,
+    /* The round trips from which a node counts as far. They differ, so that votes do not flap. */
+    FAR_VOTER_MS = 30,
+    FAR_STANDBY_MS = 15,
 };
 
 struct members {
@@ -63,6 +69,7 @@ struct members {
     struct removal_check *expelled;
     int64_t handing;  /* the leader that was removed last */
     int64_t leave_ms; /* boot time at which it is cut off at the latest; 0: there is none */
+    struct nearness nearness;
 };
 
 void standings_read(struct daemon *d, struct standings *ret)
@@ -95,6 +102,8 @@ void standings_read(struct daemon *d, struct standings *ret)
             ret->all[ret->n++] = (struct standing){.id = raft[i].id};
         ret->all[k].in_raft = true;
         ret->all[k].role = raft[i].role;
+        ret->all[k].far = bus_link(d->bus, raft[i].id).rtt_ms >=
+                          (raft[i].role == ROLE_VOTER ? FAR_VOTER_MS : FAR_STANDBY_MS);
     }
     if (known)
         record_release(&cluster_type, &cluster);
@@ -267,6 +276,8 @@ static void on_timer(uv_timer_t *timer)
     bool at_rest = consensus_is_quiesced(m->daemon->consensus) && m->described && !m->changing &&
                    !m->leave_ms && !m->daemon->leave;
     m->steady &= at_rest;
+    if (!m->changing && leader_seat_step(m->daemon, &m->nearness, now))
+        m->steady = false;
     if (consensus_is_ready(m->daemon->consensus) && !m->steady && recovered_step(m->daemon) &&
         !m->changing && now >= m->steer_ms)
         steer(m);

@@ -61,16 +61,18 @@ static bool is_led(const struct set *set)
     return 2 * witnesses <= set->n;
 }
 
-/* Pairs of voters in one place, then witnesses: smaller is better. */
+/* Pairs of voters in one place, then witnesses, then far ones in a majority: smaller is better. */
 static size_t cost(const struct set *set)
 {
-    size_t pairs = 0, witnesses = 0;
+    size_t pairs = 0, witnesses = 0, near = 0, quorum = set->n / 2 + 1;
     for (size_t i = 0; i < set->n; i++) {
+        near += !set->voters[i]->far;
         witnesses += set->voters[i]->witness;
         for (size_t k = i + 1; k < set->n; k++)
             pairs += same_place(set->voters[i], set->voters[k]);
     }
-    return pairs * (SET_MAX + 1) + witnesses;
+    return (pairs * (SET_MAX + 1) + witnesses) * (SET_MAX + 1) +
+           (near < quorum ? quorum - near : 0);
 }
 
 /* --- counting ----------------------------------------------------------------------------------

@@ -10,8 +10,9 @@
  * the rest are standbys, which hold the whole state. A standby takes over for a voter that is down.
  * Witnesses vote only together with more full members than there are of them: a majority always
  * has one that can lead for good. Of the sets of voters that do, the one that is spread best over
- * the values of the label chosen for it, then the one with the fewest witnesses. A better set is
- * reached one voter at a time: the new one votes before the old one stops to.
+ * the values of the label chosen for it, then the one with the fewest witnesses, then one with a
+ * majority near the leader. A better set is reached one voter at a time: the new one votes before
+ * the old one stops to.
  *
  * A witness that leads hands leadership on before it does anything else. A member that is going
  * gives up its vote first if there is no majority without it: once it is removed, nobody talks to
@@ -38,6 +39,7 @@ struct standing {
     bool witness;      /* likewise */
     bool sulks;        /* could not get a role a while ago: not to be promoted now */
     bool going;        /* it is about to be removed */
+    bool far;          /* the link between it and the leader is slow */
     const char *place; /* its value of the label that voters are spread over, "" or NULL: none */
     bool in_raft;
     enum consensus_role role; /* when @in_raft */

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/peers/node_label.h"
 #include "node/peers/unresponsive.h"
@@ -105,7 +106,8 @@ static void look_for_silence(struct forward *f, int64_t now)
     for (struct pending *p = f->pending; p; p = p->next) {
         if (!p->patient || p->failed.code != 0)
             continue;
-        enum silence_verdict verdict = unresponsive_poll(&f->silence, p->to, now);
+        enum silence_verdict verdict =
+            unresponsive_poll(&f->silence, p->to, now, bus_link(f->daemon->bus, p->to).slack_ms);
         if (verdict == SILENCE_ASK)
             ask_whether_there(f, p->to);
         if (verdict != SILENCE_LONG)
@@ -178,7 +180,7 @@ int64_t forward_call(struct forward *f, int64_t to, const struct call *call, int
     struct pending *p = mem_alloc(1, sizeof(*p));
     p->id = ++f->last_id;
     p->to = to;
-    p->deadline_ms = clock_boot_ms() + timeout_ms;
+    p->deadline_ms = clock_boot_ms() + timeout_ms + bus_link(f->daemon->bus, to).slack_ms;
     p->patient = timeout_ms > SILENCE_MS;
     p->cb = cb;
     p->arg = arg;

@@ -15,7 +15,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/reason.h"
+#include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
+#include "cluster/raft/pace.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -24,6 +26,7 @@ enum {
     TICK_MS = 20,
     RETRY_MS = 20,
     ATTEMPT_MS = 2000,
+    MAJORITY_RTTS = 6, /* a round, with a few retransmissions */
 };
 
 struct waiter {
@@ -265,12 +268,21 @@ void read_barrier_free(struct read_barrier *b)
     uv_close((uv_handle_t *)&b->timer, on_closed);
 }
 
+/* A read crosses the link to the leader, and the leader's links to a majority. */
+static int64_t slack_ms(const struct daemon *d)
+{
+    int64_t majority_ms = consensus_majority_rtt_ms(d->consensus);
+    return bus_link(d->bus, consensus_leader(d->consensus)).slack_ms +
+           (majority_ms > 0 ? MAJORITY_RTTS * majority_ms : 0);
+}
+
 int read_barrier_wait(struct read_barrier *b, int64_t timeout_ms, read_barrier_cb cb, void *arg)
 {
     check(!b->stopping);
     if (b->waiting >= READ_WAITING_MAX)
         return ERR_BUSY;
     struct waiter *w = mem_alloc(1, sizeof(*w));
+    timeout_ms += slack_ms(b->daemon);
     *w = (struct waiter){.deadline_ms = clock_boot_ms() + timeout_ms, .cb = cb, .arg = arg};
     w->next = b->queue;
     b->queue = w;

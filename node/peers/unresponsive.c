@@ -40,11 +40,12 @@ void unresponsive_heard(struct unresponsive *s, int64_t id, int64_t now_ms)
     m->silent = false;
 }
 
-enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms)
+enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms,
+                                       int64_t slack_ms)
 {
     struct silent_member *m = find(s, id);
     check(m);
-    if (now_ms - m->since_ms >= SILENCE_MS) {
+    if (now_ms - m->since_ms >= SILENCE_MS + slack_ms) {
         m->silent = true;
         return SILENCE_LONG;
     }

@@ -45,8 +45,9 @@ void unresponsive_end(struct unresponsive *s, int64_t id);
 /* Something came from it. */
 void unresponsive_heard(struct unresponsive *s, int64_t id, int64_t now_ms);
 
-/* What to do about it, whom a call waits for. */
-enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms);
+/* What to do about it, whom a call waits for. Its link may hold answers up for @slack_ms. */
+enum silence_verdict unresponsive_poll(struct unresponsive *s, int64_t id, int64_t now_ms,
+                                       int64_t slack_ms);
 
 /* For @ms nobody could hear: our own loop stood still. */
 void unresponsive_skip(struct unresponsive *s, int64_t ms);

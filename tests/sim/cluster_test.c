@@ -7,7 +7,8 @@
  *     cluster_test --days N [--from M]   N days from seed M on
  *     cluster_test --without P …         the same without a precaution, by its name below
  *     cluster_test --staged NAME [SEED]  a staged day: new-leader, strangers, only-voter, rest,
- *                                        minority, plans
+ *                                        minority, plans, weak, weak-lan, weak-apart, weak-votes,
+ *                                        weak-return
  *
  * SIM_CLUSTER_DAYS=n makes the test run of so many days.
  */
@@ -19,6 +20,7 @@
 #include <cmocka.h>
 
 #include "cluster/sim.h"
+#include "cluster/weak.h"
 
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
@@ -34,12 +36,14 @@ enum {
     DAYS = 2,
     FAULTS_WANTED = 100,
     PLAN_DAYS = 2,
+    WEAK_DAYS = 1,
 };
 #else
 enum {
     DAYS = 124,
     FAULTS_WANTED = 10000,
     PLAN_DAYS = 20,
+    WEAK_DAYS = 10,
 };
 #endif
 
@@ -63,12 +67,17 @@ static struct sim_options day_of(uint64_t seed)
     if (seed % 8 == 7)
         return (struct sim_options){
             .seed = seed, .ms = 3 * DAY_MS, .fault_ms = 10 * FAULT_MS, .lazy = true};
+    if (seed % 16 == 3)
+        return (struct sim_options){
+            .seed = seed, .ms = 2 * DAY_MS, .fault_ms = 4 * FAULT_MS, .weak = true};
     return (struct sim_options){.seed = seed, .ms = DAY_MS, .fault_ms = FAULT_MS};
 }
 
 static struct sim_stats live(const struct sim_options *options)
 {
     struct sim *s = sim_new(options, 3 + (int)(options->seed % 5));
+    if (options->weak)
+        weak_spread(s);
     raft_time end = s->now + options->ms;
     while (s->now < end)
         sim_step(s);
@@ -529,6 +538,64 @@ static void an_idle_cluster_rests_and_fails_over_as_quickly(void **state)
     assert_in_range(silent_ms, 1, 620);
 }
 
+/* The means of @days runs. SIM_WEAK_DAYS=n multiplies their number. */
+static struct sim_stats live_weak(struct sim_stats (*day)(const struct sim_options *options),
+                                  uint64_t days)
+{
+    struct sim_stats sum = {0};
+    const char *factor = getenv("SIM_WEAK_DAYS");
+    int failed = 0;
+    days *= factor ? strtoull(factor, NULL, 10) : 1;
+    for (uint64_t seed = 1; seed <= days; seed++) {
+        struct sim_options options = day_of(seed);
+        struct sim_stats stats = {0};
+        failed += live_apart(day, &options, &stats) != 0;
+        add(&sum, &stats);
+    }
+    assert_int_equal(failed, 0);
+    for (size_t i = 0; i < ARRAY_SIZE(sum.leaderless_ms) && days > 0; i++)
+        sum.leaderless_ms[i] /= days;
+    if (sum.leaderless_ms[0])
+        printf("without a leader: %" PRIu64 " ms when it is killed, %" PRIu64
+               " ms when it is silent\n",
+               sum.leaderless_ms[0], sum.leaderless_ms[1]);
+    return sum;
+}
+
+static void a_weak_link_causes_no_election_and_no_failover(void **state)
+{
+    (void)state;
+    live_weak(weak_stays_calm, 3);
+}
+
+static void a_weak_link_does_not_slow_down_a_failover_on_the_lan(void **state)
+{
+    (void)state;
+    struct sim_stats mean = live_weak(weak_fails_over_on_the_lan, WEAK_DAYS);
+    if (WEAK_DAYS < 10)
+        return;
+    assert_in_range(mean.leaderless_ms[0], 1, 500);
+    assert_in_range(mean.leaderless_ms[1], 1, 700);
+}
+
+static void nodes_on_weak_links_elect_a_leader(void **state)
+{
+    (void)state;
+    live_weak(weak_fails_over_apart, (WEAK_DAYS + 1) / 2);
+}
+
+static void votes_move_from_behind_weak_links(void **state)
+{
+    (void)state;
+    live_weak(weak_moves_votes, 1);
+}
+
+static void a_site_behind_a_weak_link_returns_without_a_flood(void **state)
+{
+    (void)state;
+    live_weak(weak_returns, (WEAK_DAYS + 2) / 3);
+}
+
 static void a_seed_means_the_same_every_time(void **state)
 {
     (void)state;
@@ -622,6 +689,16 @@ static bool live_staged(const char *name, const struct sim_options *options)
         trouble_a_minority(options);
     else if (strcmp(name, "plans") == 0)
         deploy_for_a_day(options);
+    else if (strcmp(name, "weak") == 0)
+        weak_stays_calm(options);
+    else if (strcmp(name, "weak-lan") == 0)
+        weak_fails_over_on_the_lan(options);
+    else if (strcmp(name, "weak-apart") == 0)
+        weak_fails_over_apart(options);
+    else if (strcmp(name, "weak-votes") == 0)
+        weak_moves_votes(options);
+    else if (strcmp(name, "weak-return") == 0)
+        weak_returns(options);
     else
         return false;
     return true;
@@ -676,6 +753,11 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_removal_never_takes_a_vote_that_the_majority_needs),
         cmocka_unit_test(an_idle_cluster_rests_and_fails_over_as_quickly),
         cmocka_unit_test(a_minority_never_unseats_a_resting_leader),
+        cmocka_unit_test(a_weak_link_causes_no_election_and_no_failover),
+        cmocka_unit_test(a_weak_link_does_not_slow_down_a_failover_on_the_lan),
+        cmocka_unit_test(nodes_on_weak_links_elect_a_leader),
+        cmocka_unit_test(votes_move_from_behind_weak_links),
+        cmocka_unit_test(a_site_behind_a_weak_link_returns_without_a_flood),
         cmocka_unit_test(a_plan_is_what_the_deploy_does),
         cmocka_unit_test(a_cluster_keeps_its_promises_through_random_days),
     };

@@ -6,6 +6,7 @@
 #include "sim.h"
 
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link_meter.h"
 #include "cluster/rpc/wire.h"
 #include "node/core.h"
 #include "node/member/clocks.h"
@@ -25,6 +26,8 @@ enum {
     PARCEL_TOLD,
     DIAL_MS = 500,    /* between two attempts, at most */
     SILENT_MS = 5000, /* then a connection is given up */
+    RTO_MARGIN_MS = 200,
+    HEARTBEAT_BYTES = 128,
 };
 
 static bool has_bit(uint64_t bits, int64_t id)
@@ -37,11 +40,35 @@ static uint64_t bit(int64_t id)
     return UINT64_C(1) << id;
 }
 
+static unsigned delay_ms(const struct sim *s, int64_t a, int64_t b)
+{
+    return s->members[a].site == s->members[b].site ? 0 : s->wan_delay_ms;
+}
+
+struct link bus_link(const struct bus *bus, int64_t id)
+{
+    const struct member *m = bus->member;
+    struct link_meter meter = {0};
+    int64_t rtt_ms = id > 0 && id <= IDS_MAX ? 2 * (int64_t)delay_ms(m->sim, m->id, id) : 0;
+    link_meter_sample(&meter, &(struct link_sample){.min_ms = rtt_ms, .smoothed_ms = rtt_ms});
+    return meter.link;
+}
+
+/* TCP loses nothing, but repeats late, and all that follows waits. This is a connection with too
+ * little traffic for fast retransmissions: a tail loss probe, and then timeouts that double. */
+static raft_time transit_ms(struct sim *s, int64_t from, int64_t to)
+{
+    raft_time delay = delay_ms(s, from, to), total = delay, rto = 2 * delay + RTO_MARGIN_MS;
+    for (int lost = 0; delay > 0 && sim_chance(s, s->wan_loss_percent); lost++)
+        total += lost < 2 ? rto : (rto *= 2);
+    return total;
+}
+
 static void enqueue(struct sim *s, struct parcel *p)
 {
     struct parcel **at = &s->parcels;
     raft_time *last = &s->last_due[p->from][p->to][p->lane];
-    p->due = s->now + 1 + sim_below(s, s->latency_ms);
+    p->due = s->now + 1 + sim_below(s, s->latency_ms) + transit_ms(s, p->from, p->to);
     if (p->due < *last)
         p->due = *last;
     *last = p->due;
@@ -62,6 +89,8 @@ static void post(struct member *from, int64_t to, int kind, bool bulk, const voi
         return;
     }
     s->stats.doubled += doubled;
+    if (kind == BUS_RAFT && len > HEARTBEAT_BYTES)
+        s->members[to].payload_bytes += len;
     for (int i = 0; i <= doubled; i++) {
         struct parcel *p = mem_alloc(1, sizeof(*p) + len);
         p->from = from->id;
@@ -337,7 +366,9 @@ void bus_reset(struct sim *s, int64_t a, int64_t b)
 
 static bool is_silent(const struct sim *s, int64_t a, int64_t b)
 {
-    return s->links[a][b] == LINK_SILENT && s->now - s->link_since[a][b] > SILENT_MS;
+    return s->links[a][b] == LINK_SILENT &&
+           s->now - s->link_since[a][b] >
+               SILENT_MS + 2 * (raft_time)bus_link(&s->members[a].bus, b).slack_ms;
 }
 
 /* @from dials @to, which may have no key for it. If it gets to know it now, the next attempt will

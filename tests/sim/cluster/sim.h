@@ -14,6 +14,7 @@
  *   clients.c  people: they deploy, scale, remove, let machines join; ask again with the same
  *              request id, at any member
  *   faults.c   what goes wrong
+ *   weak.c     staged runs on slow and lossy links
  *   foretold.c whether plans come true
  *   checks.c   what must hold, after each entry that any member applies and after each step
  *
@@ -94,9 +95,11 @@ struct member {
     struct parcel *inbox, **inbox_end;
     raft_time active_until;
     raft_time paused_until;
-    raft_time start_at;   /* when it comes back, 0: not by itself */
-    raft_time disk_until; /* its disk is slow or full until then */
-    int64_t skew_ms;      /* of its wall clock */
+    raft_time start_at;     /* when it comes back, 0: not by itself */
+    raft_time disk_until;   /* its disk is slow or full until then */
+    uint64_t payload_bytes; /* of the Raft messages to it that were more than heartbeats */
+    int site;               /* links between different sites are weak */
+    int64_t skew_ms;        /* of its wall clock */
 };
 
 enum fault {
@@ -126,6 +129,7 @@ struct sim_options {
     uint64_t seed;
     unsigned ms;       /* until it is healed */
     unsigned fault_ms; /* between two faults, on average */
+    bool weak;         /* the nodes are spread over sites */
     bool lazy;         /* clients pause for seconds, so that faults meet a cluster at rest */
     struct consensus_hazards hazards;
     bool verbose;
@@ -163,6 +167,7 @@ struct sim {
     raft_time last_due[IDS_MAX + 1][IDS_MAX + 1][2];
     unsigned latency_ms, loss_percent, doubles_percent;
     raft_time latency_until, loss_until, doubles_until;
+    unsigned wan_delay_ms, wan_loss_percent; /* between sites, each way */
     struct parcel *parcels;
     raft_time next_fault;
     struct checks *checks;

@@ -2,6 +2,7 @@
 /* Calls to other members: each ends exactly once, whatever the other side does. The bus is replaced
  * at link time. */
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -25,6 +26,12 @@
 static int send_code;
 static int64_t sent_to;
 static int64_t sent_id;
+
+struct link bus_link(const struct bus *bus, int64_t id)
+{
+    (void)bus, (void)id;
+    return (struct link){0};
+}
 
 int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const void *data,
              size_t len)
@@ -204,25 +211,26 @@ static void who_says_nothing_is_not_waited_for(void **state)
     unresponsive_heard(&s, 2, 10); /* nobody asked it */
     unresponsive_begin(&s, 2, 1000);
     unresponsive_begin(&s, 3, 1000);
-    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS - 1), SILENCE_FINE);
-    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS), SILENCE_ASK);
-    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS + 1), SILENCE_FINE);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS - 1, 0), SILENCE_FINE);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS, 0), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_ASK_MS + 1, 0), SILENCE_FINE);
     /* One says that it is there, and may go on. */
     int64_t now = 1000 + SILENCE_ASK_MS + 10;
     unresponsive_heard(&s, 3, now);
     unresponsive_begin(&s, 2, now); /* does not lengthen it */
-    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_MS), SILENCE_LONG);
-    assert_int_equal(unresponsive_poll(&s, 3, 1000 + SILENCE_MS), SILENCE_ASK);
-    assert_int_equal(unresponsive_poll(&s, 3, now + SILENCE_MS), SILENCE_LONG);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_MS, 1), SILENCE_FINE);
+    assert_int_equal(unresponsive_poll(&s, 2, 1000 + SILENCE_MS, 0), SILENCE_LONG);
+    assert_int_equal(unresponsive_poll(&s, 3, 1000 + SILENCE_MS, 0), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 3, now + SILENCE_MS, 0), SILENCE_LONG);
     unresponsive_end(&s, 2);
     unresponsive_end(&s, 2);
     /* The next call is told sooner, unless the member speaks. */
     unresponsive_begin(&s, 2, 20000);
-    assert_int_equal(unresponsive_poll(&s, 2, 20000), SILENCE_ASK);
-    assert_int_equal(unresponsive_poll(&s, 2, 20000 + SILENCE_AGAIN_MS), SILENCE_LONG);
+    assert_int_equal(unresponsive_poll(&s, 2, 20000, 0), SILENCE_ASK);
+    assert_int_equal(unresponsive_poll(&s, 2, 20000 + SILENCE_AGAIN_MS, 0), SILENCE_LONG);
     unresponsive_heard(&s, 2, 30000);
     unresponsive_skip(&s, 60000);
-    assert_int_equal(unresponsive_poll(&s, 2, 90001), SILENCE_FINE);
+    assert_int_equal(unresponsive_poll(&s, 2, 90001, 0), SILENCE_FINE);
     unresponsive_release(&s);
 }
 

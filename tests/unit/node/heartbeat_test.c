@@ -63,6 +63,24 @@ struct consensus_position consensus_position(const struct consensus *c)
     (void)c;
     return (struct consensus_position){0};
 }
+struct link bus_link(const struct bus *bus, int64_t id)
+{
+    (void)bus, (void)id;
+    return (struct link){0};
+}
+
+bool bus_is_connected(const struct bus *bus, int64_t id)
+{
+    (void)bus, (void)id;
+    return true;
+}
+
+int64_t leader_seat_offer_ms(struct daemon *d)
+{
+    (void)d;
+    return -1;
+}
+
 int bus_send(struct bus *bus, int64_t to, enum bus_kind kind, bool bulk, const void *data,
              size_t len)
 {

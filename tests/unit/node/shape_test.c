@@ -333,6 +333,25 @@ static void a_better_spread_is_reached_by_swaps(void **state)
     assert_int_equal(s.steps, 0);
 }
 
+static void a_majority_is_kept_near_unless_the_spread_suffers(void **state)
+{
+    (void)state;
+    struct shape s = {0};
+    static const char *const places[] = {"a", "b", "c", "a"};
+    for (size_t i = 0; i < 4; i++)
+        member(&s, false, places[i]);
+    found(&s);
+    get(&s, 2)->far = get(&s, 3)->far = true;
+    settle(&s);
+    assert_false(votes(&s, 4));
+    for (size_t i = 0; i < 4; i++)
+        s.all[i].place = NULL;
+    settle(&s);
+    assert_true(voters(&s) == 3 && votes(&s, 4));
+    settle(&s);
+    assert_int_equal(s.steps, 0);
+}
+
 static void a_witness_in_a_place_of_its_own_is_better_spread(void **state)
 {
     (void)state;
@@ -459,6 +478,7 @@ int main(void)
         cmocka_unit_test(when_two_and_a_witness_lose_one_two_remain),
         cmocka_unit_test(voters_are_spread),
         cmocka_unit_test(a_better_spread_is_reached_by_swaps),
+        cmocka_unit_test(a_majority_is_kept_near_unless_the_spread_suffers),
         cmocka_unit_test(a_witness_in_a_place_of_its_own_is_better_spread),
         cmocka_unit_test(nothing_is_swapped_while_a_voter_is_down),
         cmocka_unit_test(what_a_loss_leaves),
