@@ -260,7 +260,7 @@ static const struct command key_rotate = {
     .details = "Replace the key that encrypts secret data in the cluster state, such as the CA\n"
                "key. Do this after you remove a node, or if the key has leaked along with a disk\n"
                "or backup. A majority of the nodes that hold the key must be up. The unlock key\n"
-               "does not change.",
+               "does not change. Each node also replaces its WireGuard key.",
     .examples = "  wherry key rotate\n",
     .run = run_key_rotate,
 };

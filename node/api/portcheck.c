@@ -252,6 +252,17 @@ static void ask(struct check *check, const struct node *node)
     forward_call(check->daemon->reach->forward, node->id, &call, WAIT_MS, on_reply, q);
 }
 
+/* WireGuard's port is kept free also while no pair of nodes uses it yet. */
+static bool takes_mesh_port(const struct check *check)
+{
+    cleanup_of(cluster) struct cluster cluster = {0};
+    for (size_t i = 0; i < check->request.ports_n; i++)
+        if (check->request.ports[i].udp && check->request.ports[i].port == check->daemon->port)
+            return store_get(check->daemon->store, TABLE_CLUSTER, 1, &cluster) == 0 &&
+                   cluster.encryption != ENCRYPTION_UNSET && cluster.encryption != ENCRYPTION_OFF;
+    return false;
+}
+
 static void ask_all(struct check *check)
 {
     struct daemon *d = check->daemon;
@@ -266,6 +277,14 @@ static void ask_all(struct check *check)
     check->here = (struct look){0};
     record_release(&network_ports_request_type, &check->request);
     find_ports(check, check->deploy);
+    if (takes_mesh_port(check)) {
+        err_set_reason(
+            &err, ERR_CONFLICT, REASON_PORT_IN_USE, NULL,
+            "port %d/udp carries the encrypted traffic between nodes: publish a different port",
+            d->port);
+        finish(check, &err);
+        return;
+    }
     struct node *nodes;
     size_t n;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);

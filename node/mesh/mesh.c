@@ -78,7 +78,10 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
     peer->facts.kernels = m->support == TUNNEL_KERNEL && peer->card.support == TUNNEL_KERNEL;
     peer->facts.needed = peer->route.needed;
     peer->facts.handshake = mesh_has_session(peer) && mesh_admits(m, peer);
-    pair_step(&peer->pair, &peer->facts, report_of(peer));
+    /* One stage at a time: within one application the rules change before the routes. */
+    if (before != PAIR_ENCRYPTED ||
+        (peer->live == before && m->applied_generation == m->generation))
+        pair_step(&peer->pair, &peer->facts, report_of(peer));
     keep_pair(&m->file, &peer->pair);
     /* A pair that is born sealed cannot wait for the disk: its routes are about to be added. */
     if (before == PAIR_PLAIN && peer->pair.stage == PAIR_SEALED) {

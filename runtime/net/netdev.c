@@ -255,11 +255,12 @@ int netdev_allow_ipv6(const char *name, struct err *err)
     return rc;
 }
 
-/* The source of VXLAN packets. Inside WireGuard it must be the mesh address, so the route chooses.
+/* The source of VXLAN packets. Inside WireGuard it must be the mesh address, so the route chooses:
+ * from before the first peer's entry leads there until after the last one's does.
  */
 static struct in_addr tunnel_source(const struct netplan *plan)
 {
-    return plan->encrypted ? (struct in_addr){0} : plan->state->underlay;
+    return plan->state->mesh_port ? (struct in_addr){0} : plan->state->underlay;
 }
 
 /* In place, so that no packet is lost. */

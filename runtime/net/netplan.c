@@ -200,10 +200,8 @@ static void plan_peers(struct netplan *plan)
         problem(plan, "%zu peers, but this node has no address to reach them from", kept);
         plan->peers_n = 0;
     }
-    for (size_t i = 0; i < plan->peers_n; i++) {
-        plan->encrypted |= plan->peers[i]->encrypted;
+    for (size_t i = 0; i < plan->peers_n; i++)
         plan->by_hop |= plan->peers[i]->twin || state->underlay.s_addr == 0;
-    }
     if (plan->by_hop)
         plan->source = netname_peer_hop(state->node_id);
 }

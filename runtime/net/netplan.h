@@ -76,7 +76,6 @@ struct netplan {
     struct in6_addr source6; /* … and by IPv6 */
     bool six;                /* there is a network of IPv6 */
     bool tunnelled;          /* there is an underlay to build a VXLAN device on */
-    bool encrypted;          /* some peer is */
     bool by_hop;             /* @source is our hop, because peers could not answer our address */
     struct net_link link;    /* dev "": not known */
     bool linked;             /* there are peers on it */

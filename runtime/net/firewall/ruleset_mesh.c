@@ -212,7 +212,7 @@ static void build_source(struct nft_batch *b, const struct netplan *plan)
     match_source(rule, &match_ip4, match_ip4.ranges, false);
     match_destination(rule, &match_ip4, "members", false);
     rule_end_verdict(b, rule, NF_DROP);
-    if (!plan->encrypted || own.s_addr == 0)
+    if (plan->state->mesh_port == 0 || own.s_addr == 0)
         return;
     /* On a node with several addresses the route may choose one that peers do not know. */
     rule = nft_rule(b, "mesh_source");
