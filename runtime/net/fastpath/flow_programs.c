@@ -12,6 +12,7 @@
 #include <netinet/ip.h>
 #include <netinet/tcp.h>
 #include <sys/mman.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #define IN_SKB(field)     ((int)offsetof(struct __sk_buff, field))
@@ -36,6 +37,7 @@ enum {
     LABEL_DROP,
     LABEL_SIZED,
     LABEL_SEND,
+    LABEL_QUEUE,
     LABEL_RESET
 };
 
@@ -54,6 +56,7 @@ enum {
     AT_TCP_LENGTH = AT_IP + IP_BYTES + 12,
     AT_TCP_FLAGS = AT_IP + IP_BYTES + 13,
     AT_SLOT = -8,
+    AT_IPSEC = -128,
     TCP_CHECKSUM_IN_FRAME = ETH_HLEN + IP_BYTES + 16,
 };
 
@@ -179,6 +182,30 @@ static void rewrite(struct ebpf_code *c)
     ebpf_label(c, LABEL_SEND);
 }
 
+/* Before Linux 6.7, a container's counters missed what bpf_redirect_peer() handed to it. */
+static bool counts_peer_traffic(void)
+{
+    struct utsname name;
+    return uname(&name) == 0 && strverscmp(name.release, "6.7") >= 0;
+}
+
+static void send_on(struct ebpf_code *c)
+{
+    ebpf_load(c, BPF_H, R0, ENTRY, IN_FLOW(tag));
+    ebpf_load(c, BPF_W, R1, ENTRY, IN_FLOW(out_index));
+    ebpf_alu_imm(c, BPF_MOV, R2, 0);
+    if (counts_peer_traffic()) { /* straight into the container, past the veth's queue */
+        ebpf_jump_imm(c, BPF_JNE, R0, FLOW_TAG, LABEL_QUEUE);
+        ebpf_store(c, BPF_W, SKB, IN_SKB(mark), R2);
+        ebpf_call(c, BPF_FUNC_redirect_peer);
+        ebpf_exit(c);
+        ebpf_label(c, LABEL_QUEUE);
+    }
+    ebpf_store(c, BPF_W, SKB, IN_SKB(tc_index), R0);
+    ebpf_call(c, BPF_FUNC_redirect);
+    ebpf_exit(c);
+}
+
 static void build_forward(struct ebpf_code *c, const struct flow_programs *programs)
 {
     ebpf_alu(c, BPF_MOV, SKB, R1);
@@ -195,14 +222,7 @@ static void build_forward(struct ebpf_code *c, const struct flow_programs *progr
     check_arrival(c);
     check_ordinary(c);
     rewrite(c);
-
-    /* Not bpf_redirect_peer(): that would skip the veth's counters, its queue and tcpdump. */
-    ebpf_load(c, BPF_H, R0, ENTRY, IN_FLOW(tag));
-    ebpf_store(c, BPF_W, SKB, IN_SKB(tc_index), R0);
-    ebpf_load(c, BPF_W, R1, ENTRY, IN_FLOW(out_index));
-    ebpf_alu_imm(c, BPF_MOV, R2, 0);
-    ebpf_call(c, BPF_FUNC_redirect);
-    ebpf_exit(c);
+    send_on(c);
 
     /* Both directions leave together: conntrack must see the answers to what it sees. */
     ebpf_label(c, LABEL_LEAVE);
@@ -234,6 +254,18 @@ static void find_counter(struct ebpf_code *c, const struct flow_programs *progra
     ebpf_alu(c, BPF_MOV, ENTRY, R0);
 }
 
+/* The answers to what arrived through IPsec must not leave past its policies. */
+static void skip_ipsec(struct ebpf_code *c)
+{
+    ebpf_alu(c, BPF_MOV, R1, SKB);
+    ebpf_alu_imm(c, BPF_MOV, R2, 0);
+    ebpf_address(c, R3, STACK, AT_IPSEC);
+    ebpf_alu_imm(c, BPF_MOV, R4, sizeof(struct bpf_xfrm_state));
+    ebpf_alu_imm(c, BPF_MOV, R5, 0);
+    ebpf_call(c, BPF_FUNC_skb_get_xfrm_state);
+    ebpf_jump_imm(c, BPF_JEQ, R0, 0, LABEL_PASS);
+}
+
 static void build_watch(struct ebpf_code *c, const struct flow_programs *programs)
 {
     ebpf_alu(c, BPF_MOV, SKB, R1);
@@ -255,6 +287,8 @@ static void build_watch(struct ebpf_code *c, const struct flow_programs *program
     ebpf_store(c, BPF_DW, ENTRY, IN_COUNTER(full_ns), R0);
     ebpf_alu(c, BPF_SUB, R0, R1);
     ebpf_jump_imm(c, BPF_JGT, R0, SECOND_NS, LABEL_PASS);
+    if (access("/proc/sys/net/core/xfrm_acq_expires", F_OK) == 0) /* else the helper is missing */
+        skip_ipsec(c);
     ebpf_load(c, BPF_W, R0, SKB, IN_SKB(ingress_ifindex));
     ebpf_store(c, BPF_W, STACK, AT_KEY + (int)offsetof(struct flow_report, in_index), R0);
     ebpf_map(c, R1, programs->reports);

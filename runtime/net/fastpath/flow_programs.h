@@ -25,7 +25,7 @@ struct flow_report;
 
 enum {
     FLOW_PROGRAMS_FLOWS = 8192, /* two for each connection */
-    FLOW_PROGRAMS_BUSY = 32,    /* packets in a second, after as many before, that make a report */
+    FLOW_PROGRAMS_BUSY = 16,    /* packets in a second, after as many before, that make a report */
 };
 
 struct flow_programs {

@@ -33,6 +33,18 @@ static void is_probe(struct nftnl_rule *rule, const struct netplan *plan)
     match_protocol(rule, IPPROTO_ICMP);
 }
 
+/* Begin a rule for UDP to the tunnel's port. Each packet between nodes is one, so the longer chains
+ * decide about them first. */
+static struct nftnl_rule *vxlan_rule(struct nft_batch *b, const struct netplan *plan,
+                                     const char *chain)
+{
+    struct nftnl_rule *rule = nft_rule(b, chain);
+    match_protocol(rule, IPPROTO_UDP);
+    match_destination_port(rule, plan->state->vxlan_port);
+    match_ipv4(rule);
+    return rule;
+}
+
 /* Begin a rule for packets that came by the machines' link. */
 static struct nftnl_rule *link_rule(struct nft_batch *b, const struct netplan *plan)
 {
@@ -112,6 +124,12 @@ static void build_tunnel_sources(struct nft_batch *b, const struct netplan *plan
 static void build_raw(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "raw", "filter", NF_INET_PRE_ROUTING, PRIORITY_RAW);
+    if (plan->link.dev[0]) { /* the chain "input" checks their source */
+        struct nftnl_rule *rule = vxlan_rule(b, plan, "raw");
+        match_address(rule, match_ip4.destination, NFT_CMP_EQ, plan->state->underlay);
+        match_device(rule, NFT_META_IIFNAME, NFT_CMP_EQ, plan->link.dev);
+        rule_end_verdict(b, rule, NF_ACCEPT);
+    }
     build_container_guard(b, plan);
     build_tunnel_sources(b, plan);
     if (plan->linked)
@@ -121,7 +139,7 @@ static void build_raw(struct nft_batch *b, const struct netplan *plan)
 static void build_mark(struct nft_batch *b, const struct netplan *plan)
 {
     struct nftnl_rule *rule;
-    nft_base_chain(b, "mark", "filter", NF_INET_PRE_ROUTING, PRIORITY_MANGLE);
+    nft_base_chain(b, "mark", "filter", NF_INET_PRE_ROUTING, PRIORITY_BEHIND_DSTNAT);
     /* Each packet, not only the first: a client of UDP may change to another member. */
     for (size_t i = 0; i < families_n(plan); i++) {
         rule = nft_rule(b, "mark");
@@ -294,15 +312,14 @@ static void build_plain(struct nft_batch *b, const struct netplan *plan)
     const uint32_t mark = NETNAME_MARK_PLAIN;
     if (!plan->linked)
         return;
-    nft_base_chain(b, "plain", "filter", NF_INET_PRE_ROUTING, PRIORITY_BEHIND_DSTNAT);
-    struct nftnl_rule *rule = nft_rule(b, "plain");
+    struct nftnl_rule *rule = nft_rule(b, "mark");
     match_from_port(rule);
     match_ipv4(rule);
     match_pair(rule, &match_ip4, match_ip4.pairs, false);
     nft_immediate(rule, NFT_REG_1, &mark, sizeof(mark));
     nft_set_mark(rule, NFT_REG_1);
     nft_rule_end(b, rule);
-    rule = nft_rule(b, "plain");
+    rule = nft_rule(b, "mark");
     match_device(rule, NFT_META_IIFNAME, NFT_CMP_EQ, plan->link.dev);
     is_probe(rule, plan);
     nft_immediate(rule, NFT_REG_1, &mark, sizeof(mark));
@@ -325,10 +342,12 @@ static void build_tunnel_guard(struct nft_batch *b, const struct netplan *plan)
 {
     const uint32_t id = plan->state->vxlan_id;
     const uint8_t network[3] = {(uint8_t)(id >> 16), (uint8_t)(id >> 8), (uint8_t)id};
-    struct nftnl_rule *rule = nft_rule(b, "input");
-    match_ipv4(rule);
-    match_protocol(rule, IPPROTO_UDP);
-    match_destination_port(rule, plan->state->vxlan_port);
+    /* They get no replies, so conntrack never finds them established. */
+    struct nftnl_rule *rule = vxlan_rule(b, plan, "input");
+    match_source(rule, &match_ip4, "members", false);
+    match_device(rule, NFT_META_IIFNAME, NFT_CMP_NEQ, NETNAME_TUNNEL);
+    rule_end_verdict(b, rule, NF_ACCEPT);
+    rule = vxlan_rule(b, plan, "input");
     nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 12, sizeof(network), NFT_REG_1);
     nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, network, sizeof(network));
     match_source(rule, &match_ip4, "members", true);
@@ -489,9 +508,23 @@ static void build_isolation(struct nft_batch *b, const struct netplan *plan,
     rule_end_refuse(b, rule);
 }
 
+/* The outer packet would be routed by the mark too, and loop. */
+static void build_unmark(struct nft_batch *b)
+{
+    const uint32_t zero = 0;
+    struct nftnl_rule *rule = nft_rule(b, "forward");
+    match_to_tunnel(rule);
+    nft_meta(rule, NFT_META_MARK, NFT_REG_1);
+    match_mark(rule);
+    nft_immediate(rule, NFT_REG_1, &zero, sizeof(zero));
+    nft_set_mark(rule, NFT_REG_1);
+    nft_rule_end(b, rule);
+}
+
 static void build_forward(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "forward", "filter", NF_INET_FORWARD, PRIORITY_FILTER);
+    build_unmark(b);
     struct nftnl_rule *rule = nft_rule(b, "forward");
     match_bits(rule, NFT_CT_STATE, STATE_ESTABLISHED | STATE_RELATED);
     rule_end_verdict(b, rule, NF_ACCEPT);
@@ -524,19 +557,6 @@ static void build_forward(struct nft_batch *b, const struct netplan *plan)
         match_destination(rule, families[i], families[i]->ranges, false);
         rule_end_verdict(b, rule, NF_DROP);
     }
-}
-
-static void build_unmark(struct nft_batch *b)
-{
-    const uint32_t zero = 0;
-    nft_base_chain(b, "unmark", "filter", NF_INET_POST_ROUTING, PRIORITY_MANGLE);
-    struct nftnl_rule *rule = nft_rule(b, "unmark");
-    match_to_tunnel(rule);
-    nft_meta(rule, NFT_META_MARK, NFT_REG_1);
-    match_mark(rule);
-    nft_immediate(rule, NFT_REG_1, &zero, sizeof(zero));
-    nft_set_mark(rule, NFT_REG_1);
-    nft_rule_end(b, rule);
 }
 
 /* Who must not be seen as the source, of one family. */
@@ -597,7 +617,6 @@ void ruleset_build(struct nft_batch *b, const struct netplan *plan)
     build_plain(b, plan);
     build_input(b, plan);
     build_forward(b, plan);
-    build_unmark(b);
     nft_base_chain(b, "snat", "nat", NF_INET_POST_ROUTING, PRIORITY_SRCNAT);
     for (size_t i = 0; i < families_n(plan); i++)
         build_sources(b, plan, families[i]);

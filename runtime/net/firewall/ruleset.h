@@ -6,22 +6,23 @@
  *
  *     raw          what comes from a container carries its own address; nothing from outside has
  *                  an address of 127.0.0.0/8 (which these devices may route, for localhost)
- *     mark         a connection that a client made through another member is marked with that
- *                  member; replies from containers take the mark, and a routing rule sends them
- *                  back
  *     dnat, local  service addresses and published ports: to one healthy backend by chance;
  *                  DNS to NETWORK_DNS_PORT; `local` is for processes of this machine
- *     plain        what containers of one network send each other is marked; a routing rule gives
- *                  it plain routes where there are some, else it goes on to the tunnel
+ *     mark         a connection that a client made through another member is marked with that
+ *                  member; replies from containers take the mark, and a routing rule sends them
+ *                  back. What containers of one network send each other is marked too; a routing
+ *                  rule gives it plain routes where there are some, else it goes on to the tunnel
  *     answer       the answer to a probe that came by a plain route takes one
  *     input        tunnel packets from members only; ports without a backend are refused at once;
  *                  containers reach DNS at the gateway address and this machine's own addresses
- *     forward      isolation; what is in the set "internals" goes nowhere else
- *     unmark       the mark is cleared on the tunnel device: the outer packet would be routed by it
- *                  and loop
+ *     forward      isolation; what is in the set "internals" goes nowhere else; the mark is cleared
+ *                  towards the tunnel device
  *     snat         who must not be seen as the source: localhost, a container that reaches itself
  *                  or a foreign network by a published port, members, containers towards the
  *                  outside
+ *
+ * Each chain on a hook costs every packet of the node, even if no rule matches. Busy connections
+ * between containers skip all of them (fastpath.h), but the tunnel's own packets do not.
  */
 #ifndef WHERRY_RUNTIME_NET_FIREWALL_RULESET_H
 #define WHERRY_RUNTIME_NET_FIREWALL_RULESET_H
