@@ -273,6 +273,9 @@ static void take_status(struct network_status_reply *all, struct network_status_
 {
     if (*str_or_empty(one->problem))
         cli_warn("%s: %s", node, one->problem);
+    if (*str_or_empty(one->fast_path_off))
+        cli_warn("%s: the fast path is off, so container traffic takes more CPU time: %s", node,
+                 one->fast_path_off);
     all->ways = mem_resize(all->ways, all->ways_n + one->ways_n + 1, sizeof(*all->ways));
     for (size_t i = 0; i < one->ways_n; i++) {
         all->ways[all->ways_n++] = one->ways[i];

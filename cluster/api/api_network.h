@@ -71,6 +71,7 @@ struct network_way {
     char *relay;          /* the node that relays the tunnel; "": it is direct */
     char *endpoint;       /* where WireGuard packets go; "": there is no tunnel */
     int64_t handshake_ms; /* time of the last one; 0: none */
+    bool fast_path;       /* on @from, busy connections between containers take it */
 } RECORD(network_way);
 
 struct network_status_reply {
@@ -82,6 +83,7 @@ struct network_status_reply {
     char *wireguard_error;      /* why its device does not work; "": it does, or is not needed */
     char *wireguard_firewall; /* the command that lets its packets into the node; "": none is needed
                                */
+    char *fast_path_off;      /* why it has no fast path; "": it has, or needs none yet */
 } RECORD(network_status_reply);
 
 /* What `wherry network encrypt` shows. */

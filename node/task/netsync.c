@@ -328,6 +328,9 @@ void netsync_describe(const struct netsync *n, struct network_status_reply *repl
     reply->problem = str_copy(n->error[0] ? n->error : n->held);
     netpaths_describe(n->paths, reply);
     mesh_describe(n->daemon->mesh, reply);
+    reply->fast_path_off = str_copy(n->slow);
+    for (size_t i = 0; i < reply->ways_n; i++)
+        reply->ways[i].fast_path = n->offload && !n->slow[0];
 }
 
 int64_t netsync_applied_index(const struct netsync *n)

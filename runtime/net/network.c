@@ -609,7 +609,7 @@ int network_clear(struct err *err)
         return rc;
     struct foreign foreign;
     struct err problems[9] = {0};
-    tc_hooks_clear(route, &problems[8]);
+    tc_hooks_clear(route, false, &problems[8]);
     netroute_sync_rules(route, NULL, 0, &problems[0]);
     netroute_sync(route, &devs, NULL, 0, NULL, &problems[1]);
     delete_ports(route, &devs, NULL, &problems[2]);

@@ -29,6 +29,7 @@ trap away EXIT
 load busybox 1 2 >/dev/null
 load nginx 1 2 >/dev/null
 samples_begin network
+w 1 network encrypt off >/dev/null || exit 1
 
 app=$(compose app <<'YAML'
 name: app

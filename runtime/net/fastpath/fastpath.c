@@ -24,6 +24,7 @@ struct fastpath {
     struct netlink *conntrack;      /* NULL before the first report */
     uint32_t idle_s;                /* as flow_conntrack_idle_s() */
     bool taken_over;                /* the programs of an earlier process are detached */
+    bool linked;                    /* there have been peers on the node's link */
     bool disabled;                  /* for the life of this process */
     struct err problem;
 };
@@ -56,18 +57,8 @@ void fastpath_suspend(struct fastpath *fast, struct netlink *nl)
     if (fast->programs)
         flow_programs_flush(fast->programs);
     if (!fast->taken_over)
-        tc_hooks_clear(nl, &ignored);
+        tc_hooks_clear(nl, !fast->disabled, &ignored);
     fast->taken_over = true;
-}
-
-/* True if containers on some peer are reached over the node's link. */
-static bool uses_link(const struct netplan *plan)
-{
-    for (size_t i = 0; i < plan->routes_n; i++)
-        if (plan->routes[i].table == NETNAME_MARK_PLAIN &&
-            netplan_is_ours(plan, &plan->routes[i].prefix.address))
-            return true;
-    return false;
 }
 
 void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct netplan *plan,
@@ -80,7 +71,9 @@ void fastpath_resume(struct fastpath *fast, struct netlink *nl, const struct net
         fast->disabled = true;
         return;
     }
-    const char *link = plan->ports_n && uses_link(plan) ? plan->link.dev : "";
+    /* Once hooked, it stays so, whether plain routes come or go: a change would lose packets. */
+    fast->linked |= plan->linked;
+    const char *link = fast->linked ? plan->link.dev : "";
     if (tc_hooks_sync(nl, devs, link, fast->programs, &hooked, &fast->problem) < 0)
         return;
     fast->idle_s = flow_conntrack_idle_s();

@@ -154,15 +154,16 @@ static int sync_block(struct netlink *nl, uint32_t block, const struct ebpf_prog
     return rc < 0 ? rc : set_filter(nl, block_hook(block), &present, program, err);
 }
 
-/* Take our filter from a device that is not ours, and its qdisc if nothing else is in it. */
-static int unhook_link(struct netlink *nl, uint32_t index, struct err *err)
+/* Take our filter from a device that is not ours, and perhaps its qdisc if nothing else is in it.
+ */
+static int unhook_link(struct netlink *nl, uint32_t index, bool keep_qdisc, struct err *err)
 {
     struct filters in, out;
     int rc = read_filters(nl, device_hook(index, TC_H_MIN_INGRESS), &in, err);
     if (rc < 0 || !in.program_id ||
         (rc = read_filters(nl, device_hook(index, TC_H_MIN_EGRESS), &out, err)) < 0)
         return rc;
-    if (in.others || out.others)
+    if (keep_qdisc || in.others || out.others)
         return set_filter(nl, device_hook(index, TC_H_MIN_INGRESS), &in, NULL, err);
     qdisc_request(nl, RTM_DELQDISC, index);
     return netlink_flush(nl, err);
@@ -170,12 +171,12 @@ static int unhook_link(struct netlink *nl, uint32_t index, struct err *err)
 
 /* The same for all of them but the device @keep. */
 static int unhook_links(struct netlink *nl, const struct qdiscs *qdiscs, uint32_t keep,
-                        struct err *err)
+                        bool keep_qdiscs, struct err *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < qdiscs->n; i++)
         if (qdiscs->list[i].clsact && !qdiscs->list[i].block && qdiscs->list[i].index != keep)
-            rc = unhook_link(nl, qdiscs->list[i].index, err);
+            rc = unhook_link(nl, qdiscs->list[i].index, keep_qdiscs, err);
     return rc;
 }
 
@@ -219,7 +220,7 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
     int linked = 0, rc = read_qdiscs(nl, &qdiscs, err);
     bool ports = false;
     if (rc == 0)
-        rc = unhook_links(nl, &qdiscs, uplink ? uplink->index : 0, err);
+        rc = unhook_links(nl, &qdiscs, uplink ? uplink->index : 0, false, err);
     if (rc == 0 && uplink &&
         (linked = hook_link(nl, &qdiscs, uplink->index, &programs->forward, err)) < 0)
         rc = linked;
@@ -243,7 +244,7 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
     return rc;
 }
 
-int tc_hooks_clear(struct netlink *nl, struct err *err)
+int tc_hooks_clear(struct netlink *nl, bool keep_qdiscs, struct err *err)
 {
     struct qdiscs qdiscs = {0};
     struct err unsupported;
@@ -254,7 +255,7 @@ int tc_hooks_clear(struct netlink *nl, struct err *err)
         if (rc == 0)
             rc = sync_block(nl, BLOCK_WATCH, NULL, err);
         if (rc == 0)
-            rc = unhook_links(nl, &qdiscs, 0, err);
+            rc = unhook_links(nl, &qdiscs, 0, keep_qdiscs, err);
     }
     free(qdiscs.list);
     return rc;

@@ -6,9 +6,14 @@
  * one request. The node's link has a filter of its own, and only if nobody else filters what
  * arrives there. A device that has somebody else's ingress qdisc is left alone. @nl is a route
  * socket.
+ *
+ * A device drops what it sends in the moment when it gains or loses a qdisc. Filters change without
+ * any loss.
  */
 #ifndef WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
 #define WHERRY_RUNTIME_NET_FASTPATH_TC_HOOKS_H
+
+#include <stdbool.h>
 
 struct err;
 struct flow_programs;
@@ -22,7 +27,8 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
                   const struct flow_programs *programs, struct netdevs *ret_hooked,
                   struct err *err);
 
-/* Detach the programs everywhere, also those of another process. */
-int tc_hooks_clear(struct netlink *nl, struct err *err);
+/* Detach the programs everywhere, also those of another process. Unless @keep_qdiscs, the link
+ * loses its qdisc too. */
+int tc_hooks_clear(struct netlink *nl, bool keep_qdiscs, struct err *err);
 
 #endif

@@ -77,7 +77,7 @@ $publishes"
 
 # All that network_clear must bring back.
 snapshot() {
-    in_host "$1" sh -c 'ip -d link; ip addr; ip route show table all; ip rule; ip neigh; nft list ruleset' |
+    in_host "$1" sh -c 'ip -d link; ip addr; ip route show table all; ip rule; ip neigh; nft list ruleset; tc qdisc' |
         grep -vE '^10\.66\.0\.[0-9]+ dev u0 lladdr|^ff00::/8|fe80::|^ +valid_lft' |
         sed -E 's/(promiscuity|allmulti|minmtu|maxmtu) [0-9]+//g'
 }

@@ -30,8 +30,17 @@
 #define SERVICE  "10.192.16.200"
 
 /* The kernel's test runs come from device 1. */
-enum { CLIENT_DEV = 1, NEAR_DEV, FOREIGN_DEV, TUNNEL_DEV, LINK_DEV };
-enum { PEER_MTU = 1370, PAYLOAD_MAX = 1500 };
+enum {
+    CLIENT_DEV = 1,
+    NEAR_DEV,
+    FOREIGN_DEV,
+    TUNNEL_DEV,
+    LINK_DEV
+};
+enum {
+    PEER_MTU = 1370,
+    PAYLOAD_MAX = 1500
+};
 
 static const uint8_t machine_mac[NETNAME_MAC] = {2, 0, 0, 0, 0, 3};
 
@@ -68,7 +77,8 @@ static struct flow_targets targets_with(size_t devs_n)
     struct netdev devs[] = {[3] = {.index = TUNNEL_DEV, .name = NETNAME_TUNNEL, .mtu = 1450},
                             [4] = {.index = LINK_DEV, .name = "eth0", .mtu = 1500}};
     for (uint32_t i = 0; i < 3; i++) {
-        endpoints[i] = (struct network_endpoint){.id = addresses[i], .netns = "x", .addresses_n = 1};
+        endpoints[i] =
+            (struct network_endpoint){.id = addresses[i], .netns = "x", .addresses_n = 1};
         endpoints[i].addresses[0].address = ip(addresses[i]);
         endpoints[i].addresses[0].network = networks[i == 2];
         devs[i] = (struct netdev){.index = CLIENT_DEV + i, .mtu = 1450};
