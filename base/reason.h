@@ -183,6 +183,8 @@ struct err;
     X(PACKET_LOSS, "packet_loss")                                                                  \
     X(TRAFFIC_NOT_ENCRYPTED, "traffic_not_encrypted")                                              \
     X(ENCRYPTION_PENDING, "encryption_pending")                                                    \
+    X(NO_HANDSHAKE, "no_handshake")                                                                \
+    X(TUNNEL_RELAYED, "tunnel_relayed")                                                            \
     X(WIREGUARD_MISSING, "wireguard_missing")                                                      \
     X(WIREGUARD_FAILED, "wireguard_failed")                                                        \
     X(WIREGUARD_USERSPACE, "wireguard_userspace")                                                  \

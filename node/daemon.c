@@ -56,6 +56,7 @@
 #include "node/member/space.h"
 #include "node/member/witness.h"
 #include "node/mesh/mesh.h"
+#include "node/mesh/routing.h"
 #include "node/notify/notify.h"
 #include "node/offsite/offsite.h"
 #include "node/peers/addresses.h"
@@ -233,6 +234,7 @@ static void on_bus_message(void *arg, int64_t from, enum bus_kind kind, const vo
         mesh_on_message(d->mesh, from, data, len);
         break;
     case BUS_ENDPOINTS:
+        routing_on_message(d->mesh, from, data, len);
         break;
     case BUS_CLOCK:
         clocks_on_message(d->member->clocks, from, data, len);

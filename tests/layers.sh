@@ -44,9 +44,9 @@ node/acme            | certificates of sites: ordered, signed and renewed       
 node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
 node/notify          | notifications to chats and mailboxes                      | node/status node/trust node/member node/call node/common
 node/update          | automatic image updates                                   | node/leader node/member node/call node/common
-node/status          | what is wrong on this node and in the cluster             | node/member node/auth
+node/status          | what is wrong on this node and in the cluster             | node/mesh node/member node/auth
 node/backup          | backups, and clusters that start from one                 | node/join node/trust node/member node/common
-node/join            | joining, replacing the raft log, and leaving              | node/task node/trust node/member node/disk node/peers node/common
+node/join            | joining, replacing the raft log, and leaving              | node/mesh node/task node/trust node/member node/disk node/peers node/common
 node/leader          | what only the leader does                                 | node/member node/call node/peers node/common
 node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
 node/volume          | this node's copies of replicated volumes                  | node/task node/mesh node/member node/common

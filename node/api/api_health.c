@@ -28,6 +28,7 @@
 #include "node/member/daemon_parts.h"
 #include "node/member/members.h"
 #include "node/member/space.h"
+#include "node/mesh/routing.h"
 #include "node/notify/notify.h"
 #include "node/peers/daemon_parts.h"
 #include "node/peers/forward.h"
@@ -37,6 +38,7 @@
 #include "node/status/diagnose_encryption.h"
 #include "node/status/diagnose_lost.h"
 #include "node/status/diagnose_offsite.h"
+#include "node/status/diagnose_tunnels.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
 #include "node/task/standalone.h"
@@ -60,18 +62,23 @@ static bool is_scoped(const struct caller *caller)
 
 /* --- this member ------------------------------------------------------------------------------ */
 
-/* True when the member called @name has been up for a while, and can be asked how it is. */
-static bool is_settled(struct daemon *d, const char *name)
+/* True when the node called @name has been up for a while, and if @connected can be asked. */
+static bool has_been_up(struct daemon *d, const char *name, bool connected)
 {
     struct node node;
     if (store_find(d->store, TABLE_NODE, str_or_empty(name), &node) < 0)
         return false;
     int64_t since = node.status_ms ? node.status_ms : node.joined_ms;
     bool settled = node.status == NODE_UP &&
-                   (node.id == d->id || bus_is_connected(d->bus, node.id)) &&
+                   (!connected || node.id == d->id || bus_is_connected(d->bus, node.id)) &&
                    daemon_now_ms(d) - since > DIAGNOSE_SETTLED_MS;
     record_release(&node_type, &node);
     return settled;
+}
+
+static bool is_settled(struct daemon *d, const char *name)
+{
+    return has_been_up(d, name, true);
 }
 
 /* Leaves out the ways to members that are down, or came a moment ago. */
@@ -90,6 +97,26 @@ static void describe_network(struct daemon *d, struct network_status_reply *net,
         else
             record_release(&network_way_type, &net->ways[i]);
     net->ways_n = n;
+}
+
+/* Drops the ways whose failure a finding about their tunnel explains. */
+static void judge_tunnels(struct daemon *d, struct network_status_reply *net,
+                          struct health_reply *reply)
+{
+    size_t n;
+    cleanup_free struct routing_tunnel *tunnels = routing_tunnels(d->mesh, &n);
+    for (size_t i = 0; i < n && has_been_up(d, d->name, false); i++) {
+        size_t kept = 0;
+        if (!has_been_up(d, tunnels[i].name, !tunnels[i].hides_bus) ||
+            !diagnose_tunnel(d->name, &tunnels[i], reply))
+            continue;
+        for (size_t k = 0; k < net->ways_n; k++)
+            if (str_equal(net->ways[k].to, tunnels[i].name))
+                record_release(&network_way_type, &net->ways[k]);
+            else
+                net->ways[kept++] = net->ways[k];
+        net->ways_n = kept;
+    }
 }
 
 /* Why this machine takes no part, if it does not. */
@@ -171,8 +198,10 @@ static void judge_self(struct daemon *d, const struct caller *caller, struct hea
         self.cert_until_ms = chain.until_s * 1000;
     }
     if (d->waiters) {
-        if (!is_scoped(caller))
+        if (!is_scoped(caller)) {
             describe_network(d, &net, reply);
+            judge_tunnels(d, &net, reply);
+        }
         self.key = keys_state(d->trust->keys);
         self.disk_full = space_is_short(d);
         self.images_short = imagecare_is_short(d->images->imagecare);
@@ -464,13 +493,14 @@ static void on_ports(void *arg, const char *const *closed, size_t n)
     on_checked(a);
 }
 
-/* Those among @nodes that we have a connection with, whoever made it, come first. Returns how many
- * they are. */
+/* Those among @nodes that we have a connection with, whoever made it, come first, unless they are
+ * behind NAT. Returns how many they are. */
 static size_t sort_settled(struct daemon *d, struct node *nodes, size_t n)
 {
     size_t settled = 0;
     for (size_t i = 0; i < n; i++)
-        if (nodes[i].id != d->id && is_settled(d, nodes[i].name)) {
+        if (nodes[i].id != d->id && is_settled(d, nodes[i].name) &&
+            !routing_is_hidden(d->mesh, nodes[i].id)) {
             struct node node = nodes[i];
             nodes[i] = nodes[settled];
             nodes[settled++] = node;

@@ -7,6 +7,7 @@
 #include "node/common/daemon.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/propose.h"
+#include "node/mesh/routing.h"
 
 #include <openssl/crypto.h>
 
@@ -53,16 +54,18 @@ static struct token_work *draw(struct api_call *c, const struct token *like, tok
     struct token copy;
     record_copy(&token_type, like, &copy);
     struct token_work *work = mem_alloc(1, sizeof(*work));
-    *work = (struct token_work){.call = c,
-                                .reply = {.token = text,
-                                          .address = str_copy(c->daemon->address),
-                                          .expires_ms = token_end_ms(&copy),
-                                          .name = steal(&copy.name),
-                                          .kind = copy.kind,
-                                          .role = copy.role,
-                                          .stacks = copy.stacks,
-                                          .stacks_n = copy.stacks_n},
-                                .cb = cb};
+    char *address = like->kind == TOKEN_JOIN ? routing_join_address(c->daemon->mesh) : NULL;
+    *work =
+        (struct token_work){.call = c,
+                            .reply = {.token = text,
+                                      .address = address ? address : str_copy(c->daemon->address),
+                                      .expires_ms = token_end_ms(&copy),
+                                      .name = steal(&copy.name),
+                                      .kind = copy.kind,
+                                      .role = copy.role,
+                                      .stacks = copy.stacks,
+                                      .stacks_n = copy.stacks_n},
+                            .cb = cb};
     copy.stacks = NULL;
     copy.stacks_n = 0;
     record_release(&token_type, &copy);

@@ -13,6 +13,7 @@
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
 #include "node/common/waiters.h"
+#include "node/join/address_clash.h"
 #include "node/join/daemon_parts.h"
 #include "node/join/repair.h"
 #include "node/member/clocks.h"
@@ -424,7 +425,13 @@ static bool poll_token(void *arg, bool last)
 {
     struct admitting *a = arg;
     struct daemon *d = a->daemon;
+    struct err err;
     if (!d->stopping && is_known(a)) {
+        if (address_clash_check(d, &a->change.node, bus_stranger_source(a->stranger), &err) < 0) {
+            admission_refuse(a->stranger, &err);
+            admitting_free(a);
+            return true;
+        }
         a->change.token_hash = (struct bytes){a->secret_hash, sizeof(a->secret_hash)};
         propose_change(d->member->propose, CHANGE_NODE_ADD, &a->change, NULL,
                        PROPOSE_TIMEOUT_MS / 2, on_admitted, a);
@@ -432,7 +439,6 @@ static bool poll_token(void *arg, bool last)
     }
     if (!last)
         return false;
-    struct err err;
     err_set_reason(
         &err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
         "the join token is invalid for this cluster or has expired; get a new one with 'wherry "

@@ -256,8 +256,10 @@ void mesh_on_peer(struct mesh *m, int64_t id, bool up)
     struct mesh_peer *peer = mesh_find(m, id);
     if (peer)
         peer->has_told = false;
-    if (m)
-        m->admitted |= up;
+    if (!m)
+        return;
+    m->admitted |= up;
+    routing_on_peer(m->routing, id, up);
     mesh_wake(m);
 }
 
@@ -324,6 +326,7 @@ void mesh_stop(struct mesh *m)
     if (!m)
         return;
     m->stopping = true;
+    routing_stop(m->routing);
     addresses_watch(m->daemon->reach->addresses, NULL, NULL);
     uv_close((uv_handle_t *)&m->timer, NULL);
 }

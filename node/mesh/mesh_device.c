@@ -3,6 +3,7 @@
 #include "node/mesh/mesh_internal.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
@@ -17,6 +18,7 @@ struct device_job {
     bool save, probe;
     bool configure; /* else the device is only read */
     bool create;    /* it may be created */
+    bool forward;   /* a witness relays, but does not forward on its other interfaces */
     struct in6_addr own_address;
     struct wireguard_config config;
     struct in_addr addresses[2];
@@ -81,8 +83,10 @@ static void work(void *arg)
                    WIREGUARD_OVERHEAD6);
     if (job->configure)
         configure(job);
-    if (job->config.peers_n > 0)
+    if (job->config.peers_n > 0 || !job->configure)
         wireguard_read(job->config.run_dir, &job->status, &unread);
+    if (job->forward && job->status.kind != WIREGUARD_NONE && job->err.code == 0)
+        file_write_kernel("/proc/sys/net/ipv4/conf/" NETNAME_MESH "/forwarding", "1", &job->err);
 }
 
 static void take_status(struct mesh *m, const struct wireguard_status *status)
@@ -136,7 +140,7 @@ static void done(void *arg)
     take_status(m, &job->status);
     note_error(m, job->err.code ? &job->err : &job->save_err);
     if (!m->stopping)
-        routing_observe(m->routing, &job->status);
+        routing_observe(m->routing);
     free_job(job);
     mesh_wake(m);
 }
@@ -165,6 +169,7 @@ static struct device_job *new_job(struct mesh *m)
         .probe = m->probe,
         .configure = m->probed, /* before that, who is listed is not known */
         .create = m->admitted,
+        .forward = d->witness,
         .own_address = d->ip.s_addr ? netip_from4(d->ip) : d->ip6,
         .addresses = {netname_mesh_address((uint32_t)d->id),
                       netname_relay_address((uint32_t)d->id)},

@@ -16,6 +16,19 @@
 
 struct err;
 
+/* What path.h has found out about a peer, where NAT is involved. */
+struct saved_path {
+    int64_t peer;
+    bool indirect;
+    bool apart;
+    bool translates;
+    bool behind_nat;
+    bool asked;
+    bool asks;
+    int64_t relay;
+    char *endpoint; /* the last direct one that worked */
+} RECORD(saved_path);
+
 struct mesh_file {
     char *cluster; /* the key belongs to this node of this cluster, and to no later one */
     int64_t node_id;
@@ -25,6 +38,8 @@ struct mesh_file {
     int64_t setting_ms;
     struct pair_state *pairs; /* those that are not plain */
     size_t pairs_n;
+    struct saved_path *paths;
+    size_t paths_n;
 } RECORD(mesh_file);
 
 /* Read it from @data_dir. ERR_NOTFOUND; ERR_CORRUPT. */

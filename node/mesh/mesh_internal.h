@@ -25,6 +25,7 @@ enum {
 /* How a peer is reached. Only routing.h writes it. */
 struct mesh_route {
     bool needed; /* the pair has no direct IPv4 path, so its containers' traffic needs the tunnel */
+    bool through_nat;
     bool listed; /* keep a tunnel even if containers do not use it: for the bus, or for a relay */
     struct wireguard_endpoint endpoint; /* set on the device once, then cleared; port 0: none */
     int64_t relay;                      /* the node that relays for the pair; 0: direct */

@@ -117,7 +117,7 @@ static void read_nodes(struct mesh *m)
         struct mesh_peer *peer = ensure_peer(m, rows[i].id, rows[i].name);
         peer->facts.witness = peer->is_witness = rows[i].witness;
         peer->facts.known = known;
-        peer->facts.same_link = known && share_link(&self, &rows[i]);
+        peer->facts.same_link = known && !peer->route.through_nat && share_link(&self, &rows[i]);
         /* Without the file we cannot know that a pair was still plain. */
         peer->facts.predates = !m->damaged && self.joined_ms < m->file.setting_ms &&
                                rows[i].joined_ms < m->file.setting_ms;

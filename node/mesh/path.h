@@ -139,6 +139,9 @@ const struct wireguard_endpoint *path_ipv4(const struct path *path);
 void path_take_hints(const struct paths *paths, struct path *path, struct hints *hints,
                      bool source_is_own);
 
+/* What a node that is connected to both says about the peer, or NULL. */
+const struct hint *path_seen_by_another(const struct paths *paths, const struct path *path);
+
 /* Draw conclusions from the bus and the hints. */
 void paths_judge(struct paths *paths, int64_t now_ms);
 

@@ -100,8 +100,7 @@ static bool is_checking(const struct path *path)
     return path->check == PATH_CHECK_DUE || path->check == PATH_CHECK_RUNNING;
 }
 
-/* What a node that is connected to both says about @path, or NULL. */
-static const struct hint *seen_by_another(const struct paths *paths, const struct path *path)
+const struct hint *path_seen_by_another(const struct paths *paths, const struct path *path)
 {
     for (size_t i = 0; i < paths->n; i++) {
         const struct hint *seen = hints_find(&paths->all[i].hints, path->id);
@@ -125,7 +124,7 @@ static void judge_connected(const struct paths *paths, struct path *path)
 
 static void judge(const struct paths *paths, struct path *path, int64_t now_ms)
 {
-    const struct hint *seen = seen_by_another(paths, path);
+    const struct hint *seen = path_seen_by_another(paths, path);
     if (path->hints_current)
         path->behind_nat = path->hints.behind_nat;
     else if (seen)

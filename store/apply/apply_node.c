@@ -20,6 +20,7 @@ enum {
     PUBLIC_KEY_BYTES_MAX = 1024,
     VXLAN_ID_MAX = (1 << 24) - 1,
     UUID_DIGITS = 32,
+    SHARED_ADDRESS_LEVEL = 10, /* nodes behind different routers may have the same address */
 };
 
 /* --- one that leaves ----------------------------------------------------------------------- */
@@ -168,7 +169,8 @@ static int node_is_new(struct apply *apply, const struct node *node, struct err 
                                       "join --replace', run 'wherry node rm %s' on a node in the "
                                       "cluster, or choose another name with 'wherry node --name'",
                                       node->name, node->name);
-        else if (nodes[i].status == NODE_UP && str_equal(nodes[i].address, node->address))
+        else if (nodes[i].status == NODE_UP && str_equal(nodes[i].address, node->address) &&
+                 store_level(apply->store) < SHARED_ADDRESS_LEVEL)
             rv = err_set(err, ERR_EXISTS,
                          "node %s already has the address %s; start this node with another "
                          "--address, or run 'wherry node rm' if that node is gone",

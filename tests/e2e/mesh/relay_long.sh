@@ -68,7 +68,7 @@ test_case "once the router allows it, the path becomes direct" await 60 eval 're
 
 block() { in_host 1 nft "add table ip block; add chain ip block in { type filter hook input priority 0; }; $1"; }
 block "add rule ip block in ip saddr $(home_address a) udp dport 7400 drop"
-test_case "the witness also relays for a server that drops one home's packets" await 60 relayed_by 1 2 n4
+test_case "if the server drops one home's packets, the other home relays" await 60 relayed_by 1 2 n3
 block "add rule ip block in udp dport 7400 drop"
 names_the_port() {
     unwell "no WireGuard handshake for [0-9]+ s.*last seen at $PREFIX\.[0-9]+:" 2 && unwell "open 7400/udp on n1" 2
