@@ -59,6 +59,12 @@ bool hostport_parse(const char *text, struct in6_addr *ret_ip, int *ret_port)
     return true;
 }
 
+bool hostport_is_in(const char *text, const struct network_prefix *range)
+{
+    struct in6_addr ip;
+    return hostport_parse(text, &ip, NULL) && netprefix_contains(range, &ip);
+}
+
 static char *join(const char *host, int port)
 {
     return strchr(host, ':') ? str_printf("[%s]:%d", host, port) : str_printf("%s:%d", host, port);

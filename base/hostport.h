@@ -24,6 +24,9 @@ int hostport_port(const char *text);
  * NULL. False for NULL. */
 bool hostport_parse(const char *text, struct in6_addr *ret_ip, int *ret_port);
 
+/* True if the host of @text, which may be NULL, is an address in @range. */
+bool hostport_is_in(const char *text, const struct network_prefix *range);
+
 /* "10.0.0.1:7400" or "[fd00::1]:7400". The caller frees it. */
 char *hostport_format(const struct in6_addr *ip, int port);
 

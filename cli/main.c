@@ -44,6 +44,7 @@ static int run_daemon(const struct daemon_options *options, struct err *err)
                                .cgroup_parent = options->cgroup_parent,
                                .log_json = str_equal(options->log_format, "json"),
                                .witness = options->witness,
+                               .no_discovery = options->no_discovery,
                                .plain_http = options->plain_http.items,
                                .plain_http_n = options->plain_http.n,
                                .drain_ms = options->drain_ms,

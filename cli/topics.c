@@ -137,7 +137,7 @@ const struct topic topics[] = {
      "  time            10m (ago), 2026-11-27, 2026-11-27T10:00, 2026-11-27T10:00:05Z\n"
      "  size            512m, 2g (powers of 1024)\n"
      "  image           nginx, nginx:1.27, registry.example:5000/app@sha256:...\n"
-     "  address         192.0.2.1, 192.0.2.1:7401, host.example\n"
+     "  address         192.0.2.1, 192.0.2.1:7401, [2001:db8::1]:7401, host.example\n"
      "  filter          state=running, node!=n2, label=team=web; any --json field.\n"
      "                  Filters on one field are ORed; different fields are ANDed\n\n"
      "List commands accept --json, -q for names only, and --format '{name} {node}'\n"

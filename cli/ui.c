@@ -3,6 +3,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "base/process.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -100,7 +101,7 @@ static char *ssh_destination(struct cli *cli, const char *name)
                                        ? cluster_access_member(&a, name)
                                        : NULL;
     cleanup_free char *host = node ? cluster_access_host(&a, node) : str_copy(name);
-    bool has_port = strchr(host, ':') && strchr(host, ':') == strrchr(host, ':');
+    bool has_port = hostport_port(strchr(host, '@') ? strrchr(host, '@') + 1 : host) > 0;
     return str_printf("%s%s", has_port ? "ssh://" : "", host);
 }
 

@@ -3,12 +3,13 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/hostport.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/join/daemon_parts.h"
 #include "node/peers/book.h"
 #include "node/peers/peers.h"
-#include "runtime/net/network.h"
+#include "runtime/net/host_address.h"
 
 enum {
     LOOK_MS = 500,
@@ -45,10 +46,22 @@ static bool is_ready(struct await *a, struct err *err)
 {
     struct daemon *d = a->daemon;
     struct in_addr routed;
+    struct in6_addr last = in6addr_any;
+    if (hostport_parse(a->last, &last, NULL) && !netip_is4(&last))
+        d->ip6 = last; /* preferred, if it is still there */
     if (daemon_find_address(d, err) < 0)
         return false;
-    if (d->options.address || !a->last || str_equal(a->last, d->address) ||
-        network_routed_address(&routed) || clock_boot_ms() - a->begin_ms > SETTLE_MS)
+    if (d->options.address || !a->last || str_equal(a->last, d->address))
+        return true;
+    /* At boot IPv6 is often there before DHCP has answered. */
+    if (netip_is4(&last) && !d->ip.s_addr) {
+        err_set(err, ERR_UNAVAILABLE,
+                "it has no IPv4 address, and its last one was %s; to use only IPv6, start the "
+                "daemon with --address ipv6",
+                a->last);
+        return false;
+    }
+    if (!d->ip.s_addr || host_address_routed(&routed) || clock_boot_ms() - a->begin_ms > SETTLE_MS)
         return true;
     err_set(err, ERR_UNAVAILABLE, "no default route yet, and the last address of %s was %s",
             d->name, a->last);

@@ -22,6 +22,7 @@
 #include "cluster/raft/consensus.h"
 #include "cluster/rpc/server.h"
 #include "node/acme/sites.h"
+#include "node/address_watch.h"
 #include "node/again.h"
 #include "node/api/api.h"
 #include "node/api/callers.h"
@@ -36,6 +37,8 @@
 #include "node/common/waiters.h"
 #include "node/core.h"
 #include "node/describe.h"
+#include "node/discovery/announcer.h"
+#include "node/discovery/browse.h"
 #include "node/disk/copy.h"
 #include "node/dns/dns.h"
 #include "node/docker/docker.h"
@@ -59,6 +62,7 @@
 #include "node/mesh/routing.h"
 #include "node/notify/notify.h"
 #include "node/offsite/offsite.h"
+#include "node/own_address.h"
 #include "node/peers/addresses.h"
 #include "node/peers/forward.h"
 #include "node/registry/replication.h"
@@ -90,7 +94,6 @@
 #include "runtime/replica/replica_shutdown.h"
 #include "runtime/runtime.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -123,6 +126,7 @@ static void on_removed(struct daemon *d)
     if (!d->witness)
         reconcile_on_change(d->task->reconcile, 1U << TABLE_TASK);
     ingress_on_change(d->ingress, 0);
+    announcer_refresh(d);
 }
 
 /* --- what happens in the cluster -------------------------------------------------------------- */
@@ -142,6 +146,8 @@ static void on_watch(void *arg, unsigned tables)
         certs_on_change(d->trust->certs);
     }
     sites_on_change(d->trust->sites, tables);
+    if (tables & 1U << TABLE_TOKEN)
+        announcer_refresh(d);
     if (tables & 1U << TABLE_NOTIFIER)
         notify_on_change(d->notify);
     if (tables & 1U << TABLE_SERVICE)
@@ -323,14 +329,10 @@ static void start_machine(struct daemon *d)
 static int start_member(struct daemon *d, bool bootstrap, struct err *err)
 {
     cleanup_free char *raft_dir = str_printf("%s/raft", d->data_dir);
-    cleanup_free char *calls = NULL;
-    char ip[64];
     d->id = identity_node_id(d->identity);
     if (daemon_start_bus(d, err) < 0)
         return err->code;
-    inet_ntop(AF_INET, &d->ip, ip, sizeof(ip));
-    calls = str_printf("%s:%d", ip, d->port + 1);
-    if (!d->serving && server_listen_remote(d->server, calls, d->identity, err) < 0)
+    if (!d->serving && own_address_serve(d, err) < 0)
         return err->code;
     d->serving = true;
     d->join->log_damaged = false;
@@ -389,6 +391,8 @@ static int start_member(struct daemon *d, bool bootstrap, struct err *err)
     log_info("node", "%s is node n%lld of cluster %.8s at %s, state index %lld", d->name,
              (long long)d->id, identity_cluster(d->identity), d->address,
              (long long)store_index(d->store));
+    address_watch_start(d);
+    announcer_refresh(d);
     farewell_resume(d);
     return 0;
 }
@@ -537,6 +541,9 @@ static void stop_daemon(struct daemon *d, int code, const struct err *err)
     farewell_end(d);
     repair_stop(d);
     await_stop(d);
+    address_watch_stop(d);
+    announcer_refresh(d);
+    browse_stop_all();
     d->exit_code = code;
     if (err)
         d->fatal = *err;
@@ -651,6 +658,8 @@ static int open_parts(struct daemon *d, struct err *err)
         restore_clean(d);
         log_info("node", "%s is not part of a cluster yet: run 'wherry init' or 'wherry join'",
                  d->name);
+        address_watch_start(d);
+        announcer_refresh(d);
         return 0;
     }
     return await_address(d, resume_member, err);
@@ -677,6 +686,8 @@ static void release(struct daemon *d)
     free(d->run_dir);
     free(d->address);
     free(d->listen);
+    free(d->address6);
+    free(d->listen6);
 }
 
 /* Containers that start by the dozen must not hold up raft and heartbeats. Of this thread alone:
@@ -696,7 +707,7 @@ static void raise_loop(void)
 
 static const struct daemon_ops ops = {.start_member = start_member,
                                       .start_bus = start_bus,
-                                      .find_address = describe_address,
+                                      .find_address = own_address_find,
                                       .describe = describe_node,
                                       .stop = stop_daemon,
                                       .on_removed = on_removed};

@@ -9,100 +9,20 @@
 #include "base/container/vm_options.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
+#include "node/own_address.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/device_watch.h"
 #include "runtime/container/oci.h"
 #include "runtime/image/format/compat32.h"
 #include "runtime/net/host_routes.h"
-#include "runtime/net/network.h"
 #include "runtime/replica/drbd.h"
 #include "scheduler/filter.h"
 #include "store/level.h"
 #include "store/replication.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <sys/socket.h>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 #include <unistd.h>
-
-enum {
-    BUS_PORT = 7400,
-};
-
-/* "IP" or "IP:PORT", as option @option was given. */
-static int parse_endpoint(const char *option, const char *text, struct in_addr *ret_ip,
-                          int *ret_port, struct err *err)
-{
-    char ip[64];
-    const char *colon = strrchr(text, ':');
-    size_t len = colon ? (size_t)(colon - text) : strlen(text);
-    char *end = NULL;
-    long port = colon ? strtol(colon + 1, &end, 10) : BUS_PORT;
-    if (len >= sizeof(ip) || (colon && (*end || port < 1 || port > 65534)))
-        return err_set(err, ERR_INVALID, "invalid %s '%s': expected IP or IP:PORT", option, text);
-    memcpy(ip, text, len);
-    ip[len] = '\0';
-    if (inet_pton(AF_INET, ip, ret_ip) != 1 || ret_ip->s_addr == 0)
-        return err_set(err, ERR_INVALID,
-                       "invalid %s '%s': expected an IPv4 address that other nodes can reach",
-                       option, text);
-    *ret_port = (int)port;
-    return 0;
-}
-
-static char *endpoint(struct in_addr address, int port)
-{
-    char ip[INET_ADDRSTRLEN];
-    inet_ntop(AF_INET, &address, ip, sizeof(ip));
-    return str_printf("%s:%d", ip, port);
-}
-
-/* Whether the options make sense; the machine may not have its address yet. */
-static int check_address(struct daemon *d, struct err *err)
-{
-    struct in_addr there;
-    int port, rv = 0;
-    d->port = BUS_PORT;
-    if (d->options.address)
-        rv = parse_endpoint("--address", d->options.address, &d->ip, &d->port, err);
-    if (rv == 0 && d->options.advertise)
-        rv = parse_endpoint("--advertise", d->options.advertise, &there, &port, err);
-    return rv;
-}
-
-/* Whether this machine can listen there. */
-static bool is_here(struct in_addr address)
-{
-    cleanup_close int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr = address};
-    return fd < 0 || bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0 ||
-           errno != EADDRNOTAVAIL;
-}
-
-int describe_address(struct daemon *d, struct err *err)
-{
-    char text[INET_ADDRSTRLEN];
-    if (d->bus)
-        return 0; /* it listens */
-    if (!d->options.address && network_default_address(&d->ip, err) < 0)
-        return err->code;
-    if (d->options.address && !is_here(d->ip))
-        return err_set(err, ERR_UNAVAILABLE,
-                       "no network interface on this node has the address %s (--address)",
-                       inet_ntop(AF_INET, &d->ip, text, sizeof(text)));
-    struct in_addr there = d->ip;
-    d->advertised_port = d->port;
-    if (d->options.advertise &&
-        parse_endpoint("--advertise", d->options.advertise, &there, &d->advertised_port, err) < 0)
-        return err->code;
-    free(d->listen);
-    free(d->address);
-    d->listen = endpoint(d->ip, d->port);
-    d->address = endpoint(there, d->advertised_port);
-    return 0;
-}
 
 static int compare_pairs(const void *a, const void *b)
 {
@@ -177,7 +97,7 @@ int daemon_parse_options(struct daemon *d, struct err *err)
         rv = parse_labels(d, err);
     if (rv == 0)
         rv = parse_resources(d, err);
-    return rv < 0 ? rv : check_address(d, err);
+    return rv < 0 ? rv : own_address_check(d, err);
 }
 
 static void put_label(struct node *node, const char *key, const char *value)
@@ -241,6 +161,7 @@ void describe_node(const struct daemon *d, struct node *ret_node)
     struct node node = {
         .name = str_copy(d->name),
         .address = str_copy(d->address),
+        .address6 = str_copy(d->address6),
         .lan = host_routes_lan(d->ip),
         .call_port = d->advertised_port + 1,
         .witness = d->witness,

@@ -12,9 +12,6 @@ struct node;
 /* Take name, address and labels from the options; what is not given comes from the machine. */
 int daemon_parse_options(struct daemon *d, struct err *err);
 
-/* The real daemon's daemon_find_address(). */
-int describe_address(struct daemon *d, struct err *err);
-
 /* The real daemon's daemon_describe(). */
 void describe_node(const struct daemon *d, struct node *ret_node);
 

@@ -46,7 +46,8 @@ node/notify          | notifications to chats and mailboxes                     
 node/update          | automatic image updates                                   | node/leader node/member node/call node/common
 node/status          | what is wrong on this node and in the cluster             | node/mesh node/member node/auth
 node/backup          | backups, and clusters that start from one                 | node/join node/trust node/member node/common
-node/join            | joining, replacing the raft log, and leaving              | node/mesh node/task node/trust node/member node/disk node/peers node/common
+node/join            | joining, replacing the raft log, and leaving              | node/discovery node/mesh node/task node/trust node/member node/disk node/peers node/common
+node/discovery       | multicast DNS: finding nodes, and machines that wait      | node/common
 node/leader          | what only the leader does                                 | node/member node/call node/peers node/common
 node/session         | exec, attach and port forwarding                          | node/task node/call node/peers node/auth node/common
 node/volume          | this node's copies of replicated volumes                  | node/task node/mesh node/member node/common
@@ -66,8 +67,8 @@ scheduler            | what should run next, and where                          
 cluster/api          | the API methods, with their requests and replies          | cluster
 cluster/raft         | consensus: the wrapper around libraft                     | cluster/log
 cluster/log          | raft's log on disk, and its messages                      |
-cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/listener cluster/source
-cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/listener cluster/source
+cluster/bus          | connections between nodes                                 | cluster/pki cluster/address cluster/listen_set cluster/source
+cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/listen_set cluster/source
 cluster/pki          | certificates, tokens and keys                             |
 cluster              | backup files and node addresses                           | cluster store base
 runtime              | containers, images, volumes and networks of one node      | runtime base

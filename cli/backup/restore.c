@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "cli/backup/cluster_restore.h"
 #include "cli/cluster/backup_file.h"
+#include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/common/image_transfer.h"
@@ -79,7 +80,7 @@ static void print_result(const struct restore_reply *r, bool dry_run, bool has_s
            "Created cluster %s with its first node at %s.\n\n",
            r->cluster, r->address);
     printf("To add a node, install Wherry on it and run this there within 24 hours:\n\n");
-    printf("  wherry join %s --token %s\n", r->address, r->join_token);
+    join_text_print(r->address, NULL, r->join_token);
 }
 
 static int restore_file(struct cli *cli, const struct restore_options *o, char **words,
@@ -120,11 +121,12 @@ static int restore_file(struct cli *cli, const struct restore_options *o, char *
 
 static void print_next_steps(const struct cluster_restore_info *info)
 {
-    if (*str_or_empty(info->join_token))
+    if (*str_or_empty(info->join_token)) {
         printf("\nCreated cluster %s with its first node at %s.\n\n"
-               "To add a node, install Wherry on it and run this there within 24 hours:\n\n"
-               "  wherry join %s --token %s\n",
-               info->cluster, info->address, info->address, info->join_token);
+               "To add a node, install Wherry on it and run this there within 24 hours:\n\n",
+               info->cluster, info->address);
+        join_text_print(info->address, NULL, info->join_token);
+    }
     if (*str_or_empty(info->cluster) && info->held)
         printf("\nNothing runs yet. Once all nodes have joined, restore the data and start the\n"
                "services with:\n\n"

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* init and join: machines become members. */
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/reason.h"
+#include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/secret_input.h"
@@ -14,6 +16,7 @@ enum {
     JOIN_MS = 150000,
     STATE_MS = 10000, /* for a new member to have the state, mostly below a second */
     STATE_POLL_MS = 50,
+    TOKEN_LEN_MIN = 24, /* a host may be called wherry1-a; a token that was cut is longer */
 };
 
 /* --- init --------------------------------------------------------------------------------------
@@ -37,8 +40,8 @@ static int run_init(struct cli *cli, const void *options, int words_n, char **wo
         return err->code;
     printf("Created cluster %s with its first node at %s.\n\n", reply.cluster, reply.address);
     printf("To add a node, install Wherry on it and run this there within 24 hours:\n\n");
-    printf("  wherry join %s --token %s\n\n", reply.address, reply.join_token);
-    printf("Run 'wherry token' to create another join token.\n");
+    join_text_print(reply.address, reply.address6, reply.join_token);
+    printf("\nRun 'wherry token' to create another join token.\n");
     record_release(&init_reply_type, &reply);
     return 0;
 }
@@ -75,14 +78,18 @@ struct join_options {
 static int explain_join(const char *address, struct err *err)
 {
     struct err was = *err;
-    const char *port = strrchr(address, ':');
-    bool other = port && port == strchr(address, ':') && strcmp(port, ":7400") != 0;
-    if (port && strcmp(port, ":7401") == 0)
+    struct in6_addr ip;
+    const int port = hostport_port(address);
+    const bool other = port > 0 && port != 7400;
+    const bool six = hostport_parse(address, &ip, NULL) && !netip_is4(&ip);
+    if (port == 7401)
         err_set_from(err, &was, was.code,
                      "%.150s (port 7401 is for the CLI; nodes join on port 7400)", was.msg);
-    else if (was.reason == REASON_CONNECTION_REFUSED)
+    else if (*address && was.reason == REASON_CONNECTION_REFUSED)
         err_set_from(err, &was, was.code, "%.150s; is 'wherry node' running there%s?", was.msg,
-                     other ? " on that port (the default is 7400)" : "");
+                     other ? " on that port (the default is 7400)"
+                     : six ? ", in version 0.10.0 or newer and with IPv6"
+                           : "");
     return err->code;
 }
 
@@ -115,29 +122,47 @@ static void print_joined(struct cli *cli, const struct join_reply *reply)
     record_release(&status_reply_type, &s);
 }
 
+static bool is_token(const char *word)
+{
+    return str_starts(word, "wherry1-") && !strpbrk(word, ".:") && strlen(word) > TOKEN_LEN_MIN;
+}
+
+/* *@ret_address is "" if the node is to be found. */
+static int read_words(const struct join_options *o, int words_n, char **words,
+                      const char **ret_address, const char **ret_token, struct err *err)
+{
+    const bool alone =
+        words_n == 1 && !o->token && (is_token(words[0]) || str_equal(words[0], "-"));
+    *ret_address = alone || words_n == 0 ? "" : words[0];
+    *ret_token = alone ? words[0] : str_or_empty(o->token);
+    if (words_n > 1)
+        return err_set(err, ERR_INVALID,
+                       "unexpected argument '%.20s': pass the token with --token, as in wherry "
+                       "join %.60s --token TOKEN",
+                       words[1], is_token(words[0]) ? "ADDRESS" : words[0]);
+    if (!**ret_token)
+        return err_set(err, ERR_INVALID,
+                       "a join token is required: run 'wherry token' on any node, then wherry join "
+                       "%.60s%sTOKEN",
+                       *ret_address, **ret_address ? " --token " : "");
+    return 0;
+}
+
 static int run_join(struct cli *cli, const void *options, int words_n, char **words,
                     struct err *err)
 {
     const struct join_options *o = options;
     cleanup_free char *line = NULL;
+    const char *address, *token;
     struct join_reply reply;
-    if (words_n > 1)
-        return err_set(err, ERR_INVALID,
-                       "unexpected argument '%.20s': pass the token with --token, as in wherry "
-                       "join %.60s --token TOKEN",
-                       words[1], words[0]);
-    if (!o->token || !*o->token)
-        return err_set(err, ERR_INVALID,
-                       "a join token is required: run 'wherry token' on any node, then wherry join "
-                       "%.60s --token TOKEN",
-                       words[0]);
-    if (str_equal(o->token, "-") && token_read(&line, err) < 0)
+    if (read_words(o, words_n, words, &address, &token, err) < 0 ||
+        (str_equal(token, "-") && token_read(&line, err) < 0))
         return err->code;
-    struct join_request request = {.address = words[0],
-                                   .token = line ? line : (char *)(uintptr_t)o->token,
+    struct join_request request = {.address = (char *)(uintptr_t)address,
+                                   .token = line ? line : (char *)(uintptr_t)token,
                                    .replace = o->replace};
     if (cli_call_within(cli, "cluster.join", &request, &reply, JOIN_MS, err) < 0)
-        return explain_join(words[0], err);
+        return explain_join(address, err);
     print_joined(cli, &reply);
     record_release(&join_reply_type, &reply);
     return 0;
@@ -145,12 +170,14 @@ static int run_join(struct cli *cli, const void *options, int words_n, char **wo
 
 const struct command command_join = {
     .name = "join",
-    .usage = "ADDRESS --token TOKEN [--replace]",
+    .usage = "[ADDRESS --token] TOKEN [--replace]",
     .summary = "join this machine to a cluster",
     .details = "Join the daemon's machine to a cluster. ADDRESS[:PORT] is the address of any\n"
-               "node in it. Run 'wherry token' on a node to print the full command. With --token\n"
-               "-, the token is read from standard input.",
-    .examples = "  wherry join 10.0.0.1:7400 --token wherry1-j-…\n"
+               "node in it. Without one, a node on the same link is found by multicast DNS. Run\n"
+               "'wherry token' on a node to print the full command. If TOKEN is -, it is read\n"
+               "from standard input.",
+    .examples = "  wherry join wherry1-j-…\n"
+                "  wherry join 10.0.0.1:7400 --token wherry1-j-…\n"
                 "  wherry join --replace 10.0.0.1 --token - < token\n",
     .options =
         (const struct arg_option[]){
@@ -161,7 +188,6 @@ const struct command command_join = {
             ARG_END,
         },
     .options_size = sizeof(struct join_options),
-    .words_min = 1,
     .words_max = 2,
     .run = run_join,
 };

@@ -2,6 +2,7 @@
 /* login, logout, context: clusters that this user calls from here. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/hostport.h"
 #include "base/reason.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -52,8 +53,10 @@ static int edit_login(struct contexts *contexts, void *arg, struct err *err)
 /* What a context is called when no name is given: the address without its port. */
 static char *name_of(const char *address)
 {
-    size_t len = strcspn(address, ":");
-    char *name = str_printf("%.*s", (int)(len < 63 ? len : 63), address);
+    char host[HOSTPORT_HOST_MAX];
+    char *name = str_printf("%.63s", hostport_host(address, host));
+    for (char *colon = name; (colon = strchr(colon, ':'));)
+        *colon = '-';
     if (node_name_is_valid(name) && strcmp(name, CONTEXT_LOCAL) != 0)
         return name;
     free(name);
@@ -65,7 +68,7 @@ static char *name_of(const char *address)
 static void take_addresses(struct context *c, const char *address, const struct session_reply *s)
 {
     cleanup_free char *full =
-        strchr(address, ':') ? str_copy(address) : str_printf("%s:7401", address);
+        hostport_port(address) != 0 ? str_copy(address) : hostport_with_port(address, 7401);
     c->addresses = mem_alloc(s->addresses_n + 1, sizeof(char *));
     c->addresses[c->addresses_n++] = str_copy(full);
     for (size_t i = 0; i < s->addresses_n && c->addresses_n < CONTEXT_ADDRESSES_MAX; i++)

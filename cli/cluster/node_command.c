@@ -2,6 +2,7 @@
 /* node: the daemon, and commands about members. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "cli/cluster/node_discover.h"
 #include "cli/cluster/node_set.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
@@ -170,10 +171,14 @@ const struct command command_node = {
             ARG_OPTION(struct daemon_options, ARG_TEXT, run_dir, 0, "run", "DIR",
                        "directory for runtime state and the socket (default /run/wherry)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, address, 0, "address", "IP[:PORT]",
-                       "address to listen on for other nodes (default: that of the default route, "
-                       "port 7400)"),
+                       "address to listen on for other nodes, or an IPv4 and an IPv6 one separated "
+                       "by a comma; 'ipv4' or 'ipv6' finds one (default: those of the default "
+                       "routes, port 7400)"),
             ARG_OPTION(struct daemon_options, ARG_TEXT, advertise, 0, "advertise", "IP[:PORT]",
-                       "address to advertise to other nodes, if different (behind NAT)"),
+                       "address to advertise to other nodes, if different (behind NAT); one for "
+                       "each family"),
+            ARG_OPTION(struct daemon_options, ARG_FLAG, no_discovery, 0, "no-discovery", NULL,
+                       "do not use multicast DNS to find nodes or to be found"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, labels, 0, "label", "KEY=VALUE",
                        "set a node label for placement constraints (repeatable)"),
             ARG_OPTION(struct daemon_options, ARG_TEXTS, resources, 0, "resource", "NAME=COUNT",
@@ -217,7 +222,7 @@ const struct command command_node = {
     .options_size = sizeof(struct daemon_options),
     .local = true,
     .run = run_node,
-    .subcommands =
-        (const struct command *const[]){&node_ls, &node_inspect, &node_label_command, &node_drain,
-                                        &node_pause, &node_activate, &node_rm, &node_repair, NULL},
+    .subcommands = (const struct command *const[]){&node_ls, &node_inspect, &node_label_command,
+                                                   &node_drain, &node_pause, &node_activate,
+                                                   &node_rm, &node_repair, &node_discover, NULL},
 };

@@ -2,12 +2,15 @@
 /* token: what lets machines join, and command lines elsewhere call. */
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/hostport.h"
+#include "cli/cluster/join_text.h"
 #include "cli/common/cli.h"
 #include "cli/common/commands.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
 enum {
+    CALL_PORT = 7401,
     CALL_PORT_STEP = 1, /* calls come in one port above the bus */
 };
 
@@ -33,17 +36,16 @@ static void print_join(const struct token_reply *reply)
     char left[UNITS_TEXT];
     printf("To add a node, install Wherry on it and run this there within %s:\n\n",
            valid_for(reply, left));
-    printf("  wherry join %s --token %s\n", reply->address, reply->token);
+    join_text_print(reply->address, reply->address6, reply->token);
 }
 
 /* Where a member takes calls, from where its bus is. */
 static char *call_address(const char *bus)
 {
-    const char *colon = strrchr(bus, ':');
-    if (!colon)
+    if (hostport_port(bus) <= 0)
         return str_copy(bus);
-    return str_printf("%.*s:%ld", (int)(colon - bus), bus,
-                      strtol(colon + 1, NULL, 10) + CALL_PORT_STEP);
+    cleanup_free char *address = hostport_with_port(bus, hostport_port(bus) + CALL_PORT_STEP);
+    return join_text_address(address, CALL_PORT);
 }
 
 static const char *what_it_allows(enum token_role role)

@@ -40,6 +40,7 @@ struct daemon_options {
     const char *cgroup_parent;
     const char *log_format;
     bool witness;
+    bool no_discovery;
     struct arg_texts plain_http;
     int64_t drain_ms;
     int64_t certificate_ms;             /* for tests: how long certificates last */

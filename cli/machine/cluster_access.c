@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "cli/common/context.h"
 #include "cli/machine/script.h"
 #include "cli/machine/ssh.h"
@@ -96,9 +97,8 @@ static void hang_up(struct cluster_access *a)
 static char *call_address(const struct buf *result)
 {
     cleanup_free char *address = script_value(result, "address");
-    const char *port = strchr(address, ':');
-    return str_printf("%.*s:%ld", (int)strcspn(address, ":"), address,
-                      port ? strtol(port + 1, NULL, 10) % UINT16_MAX + 1 : 0);
+    const int port = hostport_port(address);
+    return hostport_with_port(address, port > 0 ? port % UINT16_MAX + 1 : 0);
 }
 
 static int dig(struct machine *m, void *arg, struct err *err)
@@ -242,8 +242,9 @@ int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct er
     /* A cloud's machine is reached at another address than the one it has. */
     cleanup_free char *inner = call_address(&out);
     cleanup_free char *direct = ssh_direct_name(m);
+    /* A node listens on one IPv6 address, which need not be the one that ssh uses. */
     cleanup_free char *outer = direct && !strchr(direct, ':')
-                                   ? str_printf("%s%s", direct, str_or_empty(strchr(inner, ':')))
+                                   ? hostport_with_port(direct, hostport_port(inner))
                                    : str_copy(inner);
     a->cluster = str_copy(m->facts.cluster);
     a->token = script_value(&out, "token");
@@ -292,8 +293,8 @@ const struct node_info *cluster_access_member(const struct cluster_access *a, co
 char *cluster_access_host(const struct cluster_access *a, const struct node_info *member)
 {
     const char *host = pair_get(a->notebook.hosts, a->notebook.hosts_n, member->name);
-    const char *address = str_or_empty(member->address);
-    return host ? str_copy(host) : str_printf("%.*s", (int)strcspn(address, ":"), address);
+    char address[HOSTPORT_HOST_MAX];
+    return str_copy(host ? host : hostport_host(member->address, address));
 }
 
 void cluster_access_add_members(const struct cluster_access *a, struct fleet *fleet)

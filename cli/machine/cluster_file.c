@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/cron.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "cli/compose/compose_reader.h"
 #include "cli/compose/yaml/yaml.h"
 #include "cli/machine/cluster_access.h"
@@ -11,7 +12,6 @@
 #include "cli/machine/ssh.h"
 #include "cli/text/registry_name.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 
 enum {
@@ -62,8 +62,7 @@ static int read_choice(const char *key, const struct yaml *node, const char *con
 
 static int check_text(const char *key, const char *text, struct err *err)
 {
-    cleanup_free char *ip = str_printf("%.*s", (int)strcspn(text, ":"), text);
-    struct in_addr address;
+    struct hostport_choice four, six;
     struct cron cron;
     int64_t ms;
     if (strlen(text) > TEXT_MAX)
@@ -77,9 +76,11 @@ static int check_text(const char *key, const char *text, struct err *err)
                        "'%.63s' is not a valid %s: use up to 63 letters, digits, '-', '_' and '.'",
                        text, key);
     if (find_word(key, LIST("address", "advertise")) &&
-        (inet_pton(AF_INET, ip, &address) != 1 || ssh_check_host(text, err) < 0))
+        hostport_parse_choices(key, text, &four, &six, err) < 0)
         return err_set(err, ERR_INVALID,
-                       "%s must be an IPv4 address with an optional port, not '%.60s'", key, text);
+                       "%s must be an IP address with an optional port, or an IPv4 and an IPv6 "
+                       "address separated by a comma, not '%.60s'",
+                       key, text);
     if (str_equal(key, "after") && !compose_duration(text, &ms))
         return err_set(err, ERR_INVALID, "after must be a duration such as 5m, not '%.40s'", text);
     if (str_equal(key, "ca") && !strstr(text, "-----BEGIN CERTIFICATE-----"))

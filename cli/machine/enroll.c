@@ -10,8 +10,6 @@
 #include "cli/machine/restart_safety.h"
 #include "cli/machine/ssh.h"
 
-#include <arpa/inet.h>
-
 enum {
     TOKEN_MS = 600000,
     POOL_BITS_MIN = 8,
@@ -127,14 +125,16 @@ static int choose_options(struct machine *m, const char *checks, struct err *err
 {
     cleanup_free char *usual = str_printf("ok=address: %s\n", m->address);
     struct machine_spec spec = *m->spec;
-    struct in_addr ip;
+    struct in6_addr ip;
     spec.name = str_equal(m->name, m->facts.name) ? NULL : m->name;
     if (!spec.address && !strstr(m->facts.options, "--address") && !strstr(checks, usual)) {
-        if (inet_pton(AF_INET, m->address, &ip) == 1 && !str_starts(m->address, "127."))
+        /* ssh prefers IPv6, which says nothing about what the other nodes have. */
+        if (netip_parse(m->address, &ip) && netip_is4(&ip) && !str_starts(m->address, "127."))
             spec.address = m->address;
         else if (!strstr(checks, "ok=address: "))
             return err_set(err, ERR_UNSUPPORTED,
-                           "the machine has no default route: specify it by its IPv4 address");
+                           "the machine has no default route: specify it by its IPv4 address, or "
+                           "assign it an IPv6 address");
     }
     /* A definition, which has the host, says everything. A command line only adds. */
     return node_flags_change(m->facts.options, &spec, !spec.host, &m->options, NULL, err);
@@ -303,6 +303,9 @@ static int join(struct machine *m, struct cli *cli, struct err *err)
     if (cli_call(cli, "token.create", &request, &token, err) < 0)
         return err->code;
     int rv = ssh_step(m, LIST("join", token.address, token.token), err);
+    /* A machine that we reach by IPv6 may have nothing else. */
+    if (rv < 0 && *str_or_empty(token.address6) && strchr(m->address, ':'))
+        rv = ssh_step(m, LIST("join", token.address6, token.token), err);
     cleanup_free char *id = str_printf("%" PRId64, token.id);
     cli_call(cli, "token.remove", &(struct name_request){id}, &(struct empty){0}, &ignored);
     return rv;

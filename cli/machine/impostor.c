@@ -2,6 +2,7 @@
 #include "cli/machine/impostor.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "cli/machine/ssh.h"
 
 #include <unistd.h>
@@ -22,10 +23,14 @@ const struct node_info *impostor_claimed_node(const struct machine *m,
 
 static bool has_address(const struct machine *m, const struct node_info *node)
 {
-    const char *address = str_or_empty(node->address);
-    cleanup_free char *wanted = str_printf(" %.*s ", (int)strcspn(address, ":"), address);
-    cleanup_free char *all = str_printf(" %s ", m->facts.addresses);
-    return strstr(all, wanted);
+    struct in6_addr wanted, ip;
+    cleanup_free char *all = str_copy(m->facts.addresses);
+    if (!hostport_parse(node->address, &wanted, NULL))
+        return false;
+    for (char *rest = all; rest;)
+        if (hostport_parse(strsep(&rest, " ,"), &ip, NULL) && netip_equal(&ip, &wanted))
+            return true;
+    return false;
 }
 
 /* The cluster talks to one holder of an identity only, so a daemon that has a leader is the node.

@@ -184,7 +184,8 @@ step_probe() {
     echo "id=$(sed -n 's/^node //p' "$data/identity/member" 2>/dev/null)"
     [ ! -e "$data/identity/copy" ] || echo copy=yes
     advertised=$(option --advertise '')
-    echo "addresses=$(awk '/32 host/ && !seen[last]++ {printf "%s ", last} {last = $2}' /proc/net/fib_trie)${advertised%:*}"
+    six=$(sed 's/ .*//; s/..../&:/g; s/:$//' /proc/net/if_inet6 2>/dev/null | tr '\n' ' ')
+    echo "addresses=$(awk '/32 host/ && !seen[last]++ {printf "%s ", last} {last = $2}' /proc/net/fib_trie)$six$advertised"
     echo "pid=$(daemon_pid)"
     echo "apt=$(! has apt-get || debian_suffix | grep . || echo other)"
     echo "free=$({ free_mb "$data"; free_mb $state; free_mb $prefix/lib; } | sort -n | head -n 1)"

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "cli/machine/script.h"
 #include "cli/text/secret_input.h"
 
@@ -21,25 +22,24 @@ enum {
     PASSWORD_TRIES = 3,
 };
 
-/* The colon before the port, or NULL. An IPv6 address has several. */
-static const char *port_of(const char *host)
+/* What follows the user in [USER@]HOST[:PORT]. */
+static const char *without_user(const char *host)
 {
-    const char *colon = strchr(host, ':');
-    return colon == strrchr(host, ':') ? colon : NULL;
+    const char *at = strrchr(host, '@');
+    return at ? at + 1 : host;
 }
 
 int ssh_check_host(const char *host, struct err *err)
 {
-    const char *at = strrchr(host, '@'), *name = at ? at + 1 : host, *port = port_of(host);
-    bool good = *name && *name != '-' && *host != '-' && *host != '@' && name != port &&
-                strlen(host) <= HOST_MAX;
-    for (const char *c = host; *c; c++)
-        good &= isalnum((unsigned char)*c) || strchr("@.-_:", *c);
-    if (port) {
-        char *end;
-        long number = strtol(port + 1, &end, 10);
-        good &= !*end && number > 0 && number <= UINT16_MAX;
-    }
+    char name[HOSTPORT_HOST_MAX];
+    const char *rest = without_user(host);
+    hostport_host(rest, name);
+    bool good = *name && *name != '-' && *host != '-' && *host != '@' && strlen(host) <= HOST_MAX &&
+                hostport_port(rest) >= 0;
+    for (const char *c = host; c < rest; c++)
+        good &= isalnum((unsigned char)*c) || strchr("@.-_", *c);
+    for (const char *c = name; *c; c++)
+        good &= isalnum((unsigned char)*c) || strchr(".-_:", *c);
     return good ? 0
                 : err_set(
                       err, ERR_INVALID,
@@ -79,8 +79,12 @@ static int run(struct machine *m, const char *const *first, const char *command,
                struct subprocess *child, struct err *err)
 {
     const struct fleet_options *o = &m->fleet->options;
-    const char *argv[ARGUMENTS_MAX] = {"ssh"}, *port = port_of(m->host);
-    cleanup_free char *host = str_printf("%.*s", port ? (int)(port - m->host) : HOST_MAX, m->host);
+    const char *argv[ARGUMENTS_MAX] = {"ssh"}, *rest = without_user(m->host);
+    char name[HOSTPORT_HOST_MAX];
+    cleanup_free char *host =
+        str_printf("%.*s%s", (int)(rest - m->host), m->host, hostport_host(rest, name));
+    cleanup_free char *port =
+        hostport_port(rest) > 0 ? str_printf("%d", hostport_port(rest)) : NULL;
     if (ssh_check_host(m->host, err) < 0)
         return err->code;
     append(argv, first);
@@ -93,7 +97,7 @@ static int run(struct machine *m, const char *const *first, const char *command,
     if (o->identity)
         append(argv, LIST("-i", o->identity));
     if (port)
-        append(argv, LIST("-p", port + 1));
+        append(argv, LIST("-p", port));
     append(argv, LIST("--", host, command));
     child->argv = argv;
     int rv = subprocess_run(child, err);

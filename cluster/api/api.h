@@ -16,6 +16,7 @@
 #include "cluster/api/api_build.h"
 #include "cluster/api/api_container.h"
 #include "cluster/api/api_content.h"
+#include "cluster/api/api_discover.h"
 #include "cluster/api/api_docker.h"
 #include "cluster/api/api_event.h"
 #include "cluster/api/api_exec.h"

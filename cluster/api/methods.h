@@ -57,6 +57,7 @@ enum verb_flags {
     X("node.inspect", name_request, node_info, api_node_inspect, VERB_READ | VERB_SEE)             \
     X("node.set", node_set_request, node_change_reply, api_node_set, VERB_FRESH)                   \
     X("node.label", node_label_request, node_label_reply, api_node_label, VERB_FRESH)              \
+    X("node.discover", empty, discover_reply, api_node_discover, VERB_MEMBERS)                     \
     X("node.repair", empty, empty, api_node_repair, VERB_ANYTIME | VERB_LOCAL | VERB_CATCH_UP)     \
     X("node.remove", node_remove_request, node_change_reply, api_node_remove, VERB_FRESH)          \
     X("stack.deploy", deploy_request, deploy_reply, api_deploy, VERB_FRESH | VERB_DEPLOY)          \

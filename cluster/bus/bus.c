@@ -145,7 +145,7 @@ static void on_own_closed(uv_handle_t *handle)
 static void open_handles(struct bus *bus)
 {
     uv_loop_t *loop = bus->config.loop;
-    bus->listeners = (struct listeners){
+    bus->listeners = (struct listen_set){
         .loop = loop, .on_connection = bus_on_accept, .owner = bus, .backlog = BACKLOG};
     check(uv_timer_init(loop, &bus->timer) == 0);
     check(uv_idle_init(loop, &bus->idle) == 0);
@@ -156,7 +156,7 @@ static void open_handles(struct bus *bus)
 
 static int listen_on(struct bus *bus, struct err *err)
 {
-    int rv = listeners_add(&bus->listeners, bus->config.listen, false, err);
+    int rv = listen_set_add(&bus->listeners, bus->config.listen, false, err);
     if (rv == ERR_BUSY)
         return err_set(err, ERR_BUSY, "address %s is already in use; choose another with --address",
                        bus->config.listen);
@@ -187,18 +187,18 @@ int bus_start(const struct bus_config *config, struct bus **ret_bus, struct err 
 
 int bus_port(const struct bus *bus)
 {
-    return listeners_port(&bus->listeners);
+    return listen_set_port(&bus->listeners);
 }
 
 int bus_listen(struct bus *bus, const char *address, struct err *err)
 {
-    return listeners_add(&bus->listeners, address, true, err);
+    return listen_set_add(&bus->listeners, address, true, err);
 }
 
 void bus_unlisten(struct bus *bus, const char *address)
 {
     check(address);
-    listeners_remove(&bus->listeners, address);
+    listen_set_remove(&bus->listeners, address);
 }
 
 void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
@@ -220,7 +220,7 @@ void bus_stop(struct bus *bus, void (*on_stopped)(void *arg), void *arg)
         bus->removed = p;
     }
     peer_free_removed(bus, false);
-    listeners_remove(&bus->listeners, NULL);
+    listen_set_remove(&bus->listeners, NULL);
     uv_close((uv_handle_t *)&bus->timer, on_own_closed);
     uv_close((uv_handle_t *)&bus->idle, on_own_closed);
 }

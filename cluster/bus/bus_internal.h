@@ -35,7 +35,7 @@
 #include "cluster/bus/link_meter.h"
 
 #include "base/buf.h"
-#include "cluster/listener.h"
+#include "cluster/listen_set.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"
 
@@ -219,7 +219,7 @@ struct bus {
     struct bus_config config;
     int64_t self_id;
     uint64_t incarnation;
-    struct listeners listeners;
+    struct listen_set listeners;
     uv_timer_t timer;
     uv_idle_t idle; /* runs once when something is dirty */
     int handles;    /* not closed yet */

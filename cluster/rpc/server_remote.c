@@ -18,7 +18,7 @@
 
 #include "base/base.h"
 #include "base/log.h"
-#include "cluster/listener.h"
+#include "cluster/listen_set.h"
 #include "cluster/pki/identity.h"
 #include "cluster/pki/tls.h"
 #include "cluster/source.h"
@@ -78,7 +78,7 @@ struct remote_slot {
 
 struct remote {
     struct server *server;
-    struct listeners listeners;
+    struct listen_set listeners;
     uv_timer_t timer;
     const struct identity *identity;
     struct tls_context *tls;
@@ -584,7 +584,7 @@ void remote_stop(struct remote *remote)
 {
     while (remote->callers)
         caller_close(remote->callers);
-    listeners_remove(&remote->listeners, NULL);
+    listen_set_remove(&remote->listeners, NULL);
     uv_close((uv_handle_t *)&remote->timer, on_own_closed);
 }
 
@@ -592,14 +592,14 @@ void server_unlisten_remote(struct server *server, const char *listen)
 {
     check(listen);
     if (server->remote)
-        listeners_remove(&server->remote->listeners, listen);
+        listen_set_remove(&server->remote->listeners, listen);
 }
 
 int server_listen_remote(struct server *server, const char *listen, const struct identity *identity,
                          struct err *err)
 {
     if (server->remote)
-        return listeners_add(&server->remote->listeners, listen, true, err);
+        return listen_set_add(&server->remote->listeners, listen, true, err);
     struct tls_context *tls;
     int rv = tls_context_new_calls(identity, &tls, err);
     if (rv < 0)
@@ -609,16 +609,16 @@ int server_listen_remote(struct server *server, const char *listen, const struct
     remote->tls = tls;
     remote->identity = identity;
     remote->tls_version = identity_version(identity);
-    remote->listeners = (struct listeners){.loop = server->config.loop,
-                                           .on_connection = on_connection,
-                                           .owner = remote,
-                                           .backlog = BACKLOG};
+    remote->listeners = (struct listen_set){.loop = server->config.loop,
+                                            .on_connection = on_connection,
+                                            .owner = remote,
+                                            .backlog = BACKLOG};
     check(uv_timer_init(server->config.loop, &remote->timer) == 0);
     uv_timer_start(&remote->timer, on_timer, TICK_MS, TICK_MS);
     remote->timer.data = remote;
     remote->handles = 1;
     server->handles++;
-    rv = listeners_add(&remote->listeners, listen, false, err);
+    rv = listen_set_add(&remote->listeners, listen, false, err);
     if (rv < 0) {
         remote_stop(remote);
         return rv;

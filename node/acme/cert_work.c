@@ -2,6 +2,7 @@
 #include "node/acme/cert_work.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/log.h"
 #include "cluster/pki/identity.h"
 #include "node/acme/sites.h"
@@ -23,10 +24,10 @@ void cert_work_prepare(struct daemon *d, const char *host, struct order *order)
     order->boot_ms = daemon_now_ms(d) - clock_boot_ms();
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && members->n < LOOKUP_MAX; i++) {
-        const char *address = str_or_empty(nodes[i].address);
+        char address[HOSTPORT_HOST_MAX];
         if (nodes[i].status == NODE_UP && !nodes[i].witness)
-            snprintf(members->values[members->n++], sizeof(members->values[0]), "%.*s",
-                     (int)strcspn(address, ":"), address);
+            str_fill(members->values[members->n++], sizeof(members->values[0]),
+                     hostport_host(nodes[i].address, address));
     }
     record_free_list(&node_type, nodes, n);
 }

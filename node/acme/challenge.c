@@ -97,8 +97,8 @@ static int check_addresses(struct order *o, const struct lookup *addresses, stru
     if (addresses->n == 0)
         return err_set(
             err, ERR_UNAVAILABLE,
-            "no DNS record for %.100s: add an A record that points to a node, such as %s",
-            o->row.host, o->members.values[0]);
+            "no DNS record for %.100s: add an %s record that points to a node, such as %s",
+            o->row.host, strchr(o->members.values[0], ':') ? "AAAA" : "A", o->members.values[0]);
     if (!has_public(addresses) && !o->keys.issuer.acme.url)
         return err_set(
             err, ERR_UNAVAILABLE,

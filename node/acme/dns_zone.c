@@ -197,7 +197,7 @@ void acme_zone_on_change(struct acme_zone *zone)
     if (store_get(zone->daemon->store, TABLE_ISSUER, 1, &issuer) < 0 || !issuer.acme.zone)
         return;
     zone->apex = str_copy(issuer.acme.zone);
-    int rv = listen_at(zone, netip_from4(zone->daemon->ip));
+    int rv = listen_at(zone, daemon_ip(zone->daemon));
     listen_at_others(zone, &issuer);
     if (rv < 0) {
         zone->problem =

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs about the cluster as a whole: init, join, status, wait, who calls. */
 #include "base/base.h"
+#include "base/hostport.h"
 #include "cluster/pki/identity.h"
 #include "cluster/raft/consensus.h"
 #include "node/api/api.h"
@@ -33,6 +34,7 @@ static void on_first_token(struct api_call *c, const struct err *err,
     struct daemon *d = c->daemon;
     struct init_reply reply = {.cluster = (char *)(uintptr_t)identity_cluster(d->identity),
                                .address = d->address,
+                               .address6 = d->address6,
                                .join_token = token->token};
     if (err->code != 0)
         api_fail(c, err);
@@ -70,12 +72,10 @@ static void on_joined(void *arg, const struct err *err)
 void api_join(struct api_call *c, const void *request)
 {
     const struct join_request *r = request;
-    if (!strchr(str_or_empty(r->address), ':')) {
-        cleanup_free char *address = str_printf("%s:7400", str_or_empty(r->address));
-        join_cluster(c->daemon, address, str_or_empty(r->token), r->replace, on_joined, c);
-        return;
-    }
-    join_cluster(c->daemon, r->address, str_or_empty(r->token), r->replace, on_joined, c);
+    const char *given = str_or_empty(r->address);
+    cleanup_free char *address =
+        *given && hostport_port(given) == 0 ? hostport_with_port(given, 7400) : str_copy(given);
+    join_cluster(c->daemon, address, str_or_empty(r->token), r->replace, on_joined, c);
 }
 
 /* --- status ----------------------------------------------------------------------------------- */

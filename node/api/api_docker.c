@@ -45,10 +45,6 @@ void api_docker_inspect(struct api_call *c, const void *request)
     cleanup_of(docker_access) struct docker_access reply = {
         .ca = str_copy(identity_ca_cert(d->identity))};
     (void)request;
-    if (str_starts(listen, "0.0.0.0:") || str_starts(listen, "[::]:"))
-        reply.address =
-            str_printf("%.*s%s", (int)strcspn(d->address, ":"), d->address, strrchr(listen, ':'));
-    else
-        reply.address = str_copy(listen);
+    reply.address = daemon_address_for(d, listen);
     api_reply(c, &reply);
 }

@@ -67,6 +67,7 @@ void api_node_describe(struct daemon *d, struct node *node, struct node_info *in
         .id = node->id,
         .name = str_copy(node->name),
         .address = str_copy(node->address),
+        .address6 = str_copy(node->address6),
         .status = str_copy(node_status_names[node->status]),
         .availability = str_copy(availability_names[node->availability]),
         .role = str_copy(role),

@@ -7,6 +7,7 @@
 #include "node/api/bind_homes.h"
 #include "node/api/compose_conflict.h"
 #include "node/api/default_network.h"
+#include "node/api/ipv6_note.h"
 #include "node/api/network_container.h"
 #include "node/api/path_survey.h"
 #include "node/api/portcheck.h"
@@ -173,6 +174,7 @@ static void warn_of_access(struct deploying *w)
 {
     struct api_call *c = w->call;
     socket_access_warn(&w->request, &w->reply);
+    ipv6_note_warn(c->daemon->store, &w->request, &w->reply);
     if (c->caller.token.stacks_n == 0) /* the warnings name other stacks */
         shared_access_warn(c->daemon->store, &w->request, &w->reply.warnings, &w->reply.warnings_n);
 }

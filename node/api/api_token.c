@@ -59,6 +59,7 @@ static struct token_work *draw(struct api_call *c, const struct token *like, tok
         (struct token_work){.call = c,
                             .reply = {.token = text,
                                       .address = address ? address : str_copy(c->daemon->address),
+                                      .address6 = address ? NULL : str_copy(c->daemon->address6),
                                       .expires_ms = token_end_ms(&copy),
                                       .name = steal(&copy.name),
                                       .kind = copy.kind,

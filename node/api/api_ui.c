@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Verbs that exist for the web page. */
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/reason.h"
 #include "node/api/api.h"
 #include "node/call/elsewhere.h"
@@ -16,12 +17,12 @@
 static char *page_url(const struct daemon *d)
 {
     const char *listen = d->page->listen, *scheme = d->page->tls ? "https" : "http";
-    if (d->options.http_names_n > 0 && !d->page->loopback && *d->options.http_names[0] != '*')
-        return str_printf("%s://%s%s/", scheme, d->options.http_names[0], strrchr(listen, ':'));
-    if (!str_starts(listen, "0.0.0.0:") && !str_starts(listen, "[::]:"))
-        return str_printf("%s://%s/", scheme, listen);
-    return str_printf("%s://%.*s%s/", scheme, (int)strcspn(d->address, ":"), d->address,
-                      strrchr(listen, ':'));
+    const bool named =
+        d->options.http_names_n > 0 && !d->page->loopback && *d->options.http_names[0] != '*';
+    cleanup_free char *address =
+        named ? hostport_with_port(d->options.http_names[0], hostport_port(listen))
+              : daemon_address_for(d, listen);
+    return str_printf("%s://%s/", scheme, address);
 }
 
 static int check_link(struct daemon *d, const char *token, struct err *err)

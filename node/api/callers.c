@@ -9,6 +9,7 @@
 
 #include "base/base.h"
 #include "base/clock.h"
+#include "base/hostport.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/rpc/server.h"
@@ -98,8 +99,8 @@ static int check_contact(const struct callers *callers, struct err *err)
     int64_t away = heartbeat_unsynced_ms(callers->daemon->member->heartbeat);
     if (away <= CALLERS_STALE_MS)
         return 0;
-    const char *address = str_or_empty(callers->daemon->address);
-    cleanup_free char *host = str_printf("%.*s", (int)strcspn(address, ":"), address);
+    char host[HOSTPORT_HOST_MAX];
+    hostport_host(callers->daemon->address, host);
     if (space_is_short(callers->daemon))
         return err_set_reason(err, ERR_UNAVAILABLE, REASON_DISK_FULL, callers->daemon->name,
                               "the disk on %s is full, so it cannot check tokens and serves only "
@@ -171,7 +172,7 @@ void callers_addresses(struct daemon *d, char ***ret_addresses, size_t *ret_n)
     size_t n;
     size_t kept = 0;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
-    char **addresses = mem_alloc(n, sizeof(*addresses));
+    char **addresses = mem_alloc(2 * n, sizeof(*addresses));
     for (size_t i = 0; i < n; i++) {
         const char *address = str_or_empty(nodes[i].address);
         const char *colon = strrchr(address, ':');
@@ -179,6 +180,10 @@ void callers_addresses(struct daemon *d, char ***ret_addresses, size_t *ret_n)
             addresses[kept++] = str_printf("%.*s:%lld", (int)(colon - address), address,
                                            (long long)nodes[i].call_port);
     }
+    for (size_t i = 0; i < n; i++)
+        if (hostport_port(nodes[i].address6) > 0)
+            addresses[kept++] =
+                hostport_with_port(nodes[i].address6, hostport_port(nodes[i].address6) + 1);
     record_free_list(&node_type, nodes, n);
     *ret_addresses = addresses;
     *ret_n = kept;

@@ -2,6 +2,7 @@
 #include "node/api/subnet_check.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/netip.h"
 #include "base/reason.h"
 #include "cluster/api/api.h"
@@ -20,11 +21,7 @@ static int check_nodes(struct store *store, const struct network_prefix *range, 
     int rv = 0;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
-        char host[INET6_ADDRSTRLEN];
-        struct in6_addr address;
-        str_fill(host, sizeof(host), str_or_empty(nodes[i].address));
-        host[strcspn(host, ":")] = '\0';
-        if (netip_parse(host, &address) && netprefix_contains(range, &address))
+        if (hostport_is_in(nodes[i].address, range) || hostport_is_in(nodes[i].address6, range))
             rv = err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
                                 "subnet %s contains the address of node %s; " REMEDY, subnet,
                                 nodes[i].name);

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/digest.h"
+#include "base/hostport.h"
 
 #include <unistd.h>
 
@@ -24,6 +25,23 @@ int daemon_find_address(struct daemon *d, struct err *err)
 void daemon_describe(const struct daemon *d, struct node *ret_node)
 {
     d->ops->describe(d, ret_node);
+}
+
+bool daemon_has_only_ipv6(const struct daemon *d)
+{
+    return !d->ip.s_addr && !netip_is_none(&d->ip6);
+}
+
+struct in6_addr daemon_ip(const struct daemon *d)
+{
+    return daemon_has_only_ipv6(d) ? d->ip6 : netip_from4(d->ip);
+}
+
+char *daemon_address_for(const struct daemon *d, const char *listen)
+{
+    if (str_starts(listen, "0.0.0.0:") || str_starts(listen, "[::]:"))
+        return hostport_with_port(d->address, hostport_port(listen));
+    return str_copy(listen);
 }
 
 void daemon_stop(struct daemon *d, int code, const struct err *err)

@@ -140,6 +140,15 @@ int daemon_start_bus(struct daemon *d, struct err *err);
  */
 int daemon_find_address(struct daemon *d, struct err *err);
 
+/* True if this node has IPv6 and no IPv4. */
+bool daemon_has_only_ipv6(const struct daemon *d);
+
+/* The address of d->listen: IPv4 if the node has it, else IPv6. */
+struct in6_addr daemon_ip(const struct daemon *d);
+
+/* Where others reach a server of ours that listens on @listen, "ADDRESS:PORT". Free it. */
+char *daemon_address_for(const struct daemon *d, const char *listen);
+
 /* What the node says of itself: name, address, key, labels, capacity. Release with record_release.
  */
 void daemon_describe(const struct daemon *d, struct node *ret_node);

@@ -59,7 +59,7 @@ static ldns_rdf *dname(const char *name)
 static void push_addresses(ldns_pkt *answer, ldns_pkt_section section, const ldns_rdf *owner,
                            ldns_rr_type type, const struct name_item *item)
 {
-    if (type != LDNS_RR_TYPE_AAAA) {
+    if (type != LDNS_RR_TYPE_AAAA && item->address.s_addr != 0) {
         ldns_rr *rr = record(ldns_rdf_clone(owner), LDNS_RR_TYPE_A, DNS_TTL_S);
         ldns_rr_push_rdf(
             rr, ldns_rdf_new_frm_data(LDNS_RDF_TYPE_A, sizeof(item->address), &item->address));

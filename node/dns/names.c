@@ -370,12 +370,19 @@ static const struct named_node *named_node(const struct names *names, const char
                           : NULL;
 }
 
+static bool has_address(const struct named_node *node, const struct in6_addr *address)
+{
+    if (netip_is4(address))
+        return node->address.s_addr && node->address.s_addr == netip_to4(address).s_addr;
+    return !netip_is_none(address) && netip_equal(&node->address6, address);
+}
+
 static bool find_node(const struct names *names, const char *whole, struct name_answer *ret)
 {
     const struct named_node *node = named_node(names, whole);
     if (!node)
         return false;
-    ret->items[0] = (struct name_item){.address = node->address};
+    ret->items[0] = (struct name_item){.address = node->address, .address6 = node->address6};
     str_fill(ret->items[0].target, sizeof(ret->items[0].target), node->name);
     ret->n = 1;
     return true;
@@ -598,7 +605,7 @@ bool names_of(struct names *names, struct in_addr from, const struct in6_addr *a
         return true;
     }
     for (size_t i = 0; i < names->nodes_n; i++)
-        if (netip_is4(address) && names->nodes[i].address.s_addr == netip_to4(address).s_addr) {
+        if (has_address(&names->nodes[i], address)) {
             str_fill(out, NAME_BYTES, names->nodes[i].name);
             return true;
         }

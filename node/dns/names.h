@@ -35,7 +35,7 @@ enum {
 
 /* One thing that a name stands for. */
 struct name_item {
-    struct in_addr address;
+    struct in_addr address;   /* 0.0.0.0: a node that has only IPv6 */
     struct in6_addr address6; /* "::": it has none */
     uint16_t port;            /* names_services(): where it serves */
     char target[NAME_BYTES];  /* its own name, "web.2.app" */

@@ -2,6 +2,7 @@
 #include "node/dns/names_index.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -363,11 +364,14 @@ static void read_nodes(struct names *names)
     names->nodes = mem_alloc(n, sizeof(*names->nodes));
     for (size_t i = 0; i < n; i++) {
         struct named_node *to = &names->nodes[names->nodes_n];
-        char ip[64];
-        str_fill(ip, sizeof(ip), str_or_empty(rows[i].address));
-        ip[strcspn(ip, ":")] = '\0';
-        if (inet_pton(AF_INET, ip, &to->address) != 1)
+        struct in6_addr first;
+        if (!hostport_parse(rows[i].address, &first, NULL))
             continue;
+        if (netip_is4(&first))
+            to->address = netip_to4(&first);
+        else
+            to->address6 = first;
+        hostport_parse(rows[i].address6, &to->address6, NULL);
         to->id = rows[i].id;
         to->name = lower(rows[i].name);
         to->reachability = names->reaches(names->arg, &rows[i]);

@@ -58,7 +58,8 @@ struct named_owner {
 struct named_node {
     int64_t id;
     char *name;
-    struct in_addr address;
+    struct in_addr address;   /* 0.0.0.0: it has none */
+    struct in6_addr address6; /* "::": it has none */
     enum reachability reachability;
 };
 

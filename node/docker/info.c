@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This member and its cluster: `docker info`, `docker swarm`. */
+#include "base/netip.h"
 #include "node/docker/common/find.h"
 #include "node/docker/common/routes.h"
 #include "node/docker/common/swarm_id.h"
@@ -8,7 +9,6 @@
 #include "runtime/runtime.h"
 #include "scheduler/filter.h"
 
-#include <arpa/inet.h>
 #include <sys/utsname.h>
 
 enum {
@@ -33,7 +33,8 @@ static json_t *cluster_json(struct daemon *d)
 static json_t *swarm_json(struct daemon *d)
 {
     json_t *managers = json_array();
-    char address[INET_ADDRSTRLEN];
+    const struct in6_addr ip = daemon_ip(d);
+    char address[INET6_ADDRSTRLEN];
     struct node *nodes;
     size_t n;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
@@ -43,10 +44,9 @@ static json_t *swarm_json(struct daemon *d)
                                                   nodes[i].address));
     record_free_list(&node_type, nodes, n);
     return json_pack("{ss ss ss sb ss so si si so}", "NodeID", swarm_id(d, TABLE_NODE, d->id).text,
-                     "NodeAddr", inet_ntop(AF_INET, &d->ip, address, sizeof(address)),
-                     "LocalNodeState", "active", "ControlAvailable", true, "Error", "",
-                     "RemoteManagers", managers, "Nodes", (int)n, "Managers", (int)n, "Cluster",
-                     cluster_json(d));
+                     "NodeAddr", netip_text(&ip, address), "LocalNodeState", "active",
+                     "ControlAvailable", true, "Error", "", "RemoteManagers", managers, "Nodes",
+                     (int)n, "Managers", (int)n, "Cluster", cluster_json(d));
 }
 
 static json_t *machine_json(struct daemon *d)

@@ -3,9 +3,10 @@
 #include "node/ingress/haproxy_sync.h"
 
 #include "base/base.h"
+#include "base/netip.h"
+#include "cluster/address.h"
 #include "node/ingress/haproxy_relay.h"
 
-#include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
 #include <sys/syscall.h>
@@ -103,6 +104,18 @@ static bool is_lost(const struct routes *routes, const struct present *server)
     return false;
 }
 
+static bool is_connected_to(int fd, const char *address)
+{
+    union socket_address peer = {0};
+    socklen_t len = sizeof(peer);
+    struct in6_addr ip;
+    if (getpeername(fd, &peer.any, &len) < 0 || !netip_parse(address, &ip))
+        return false;
+    if (peer.any.sa_family == AF_INET)
+        return netip_is4(&ip) && peer.v4.sin_addr.s_addr == netip_to4(&ip).s_addr;
+    return peer.any.sa_family == AF_INET6 && netip_equal(&peer.v6.sin6_addr, &ip);
+}
+
 /* A dead machine closes no connection, so requests would wait for their time-out. HAProxy's own
  * "shutdown sessions" fails them. When we shut its sockets instead, it sees a server that hung up,
  * and repeats the safe requests on another task. False: the kernel does not let us. */
@@ -114,11 +127,8 @@ static bool hang_up(pid_t pid, const char *address)
     bool allowed = false;
     for (struct dirent *e; dir && (e = readdir(dir));) {
         cleanup_close int fd = (int)syscall(SYS_pidfd_getfd, pid_fd, atoi(e->d_name), 0);
-        struct sockaddr_in peer = {0};
-        socklen_t len = sizeof(peer);
         allowed |= fd >= 0;
-        if (fd >= 0 && getpeername(fd, (struct sockaddr *)&peer, &len) == 0 &&
-            peer.sin_family == AF_INET && peer.sin_addr.s_addr == inet_addr(address))
+        if (fd >= 0 && is_connected_to(fd, address))
             shutdown(fd, SHUT_RDWR);
     }
     if (dir)

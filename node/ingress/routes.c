@@ -2,6 +2,7 @@
 #include "node/ingress/routes.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/text_decode.h"
 #include "node/common/daemon.h"
 #include "node/task/daemon_parts.h"
@@ -9,8 +10,6 @@
 #include "node/task/own_site.h"
 #include "node/trust/contents.h"
 #include "store/route.h"
-
-#include <arpa/inet.h>
 
 /* --- weights --------------------------------------------------------------------------------- */
 
@@ -162,12 +161,23 @@ static const char *routed_address(struct store *store, const struct task *task)
     return "";
 }
 
+/* Where we reach @node itself: by IPv4 if both have that. "" if they have no family in common. */
+static const char *node_address(const struct daemon *d, const struct node *node)
+{
+    const char *first = str_or_empty(node->address);
+    if (node->id == d->id)
+        return str_or_empty(d->listen);
+    if (*first != '[')
+        return daemon_has_only_ipv6(d) ? str_or_empty(node->address6) : first;
+    return netip_is_none(&d->ip6) ? "" : first;
+}
+
 static void add_task(struct daemon *d, const struct task *task, struct route_share *share)
 {
     cleanup_of(node) struct node node = {0};
     cleanup_of(task) struct task holder = {0};
     struct route_task *to = &share->tasks[share->tasks_n];
-    struct in_addr parsed;
+    struct in6_addr parsed;
     if (task->desired != DESIRED_RUN || task->state != TASK_RUNNING ||
         store_get(d->store, TABLE_NODE, task->node_id, &node) < 0 ||
         reachability(d, &node) == PEER_LOST ||
@@ -175,14 +185,15 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
         return;
     const char *address = routed_address(d->store, task->network_task ? &holder : task);
     if (!*address && share->service->spec.options.network_host)
-        address = str_or_empty(node.id == d->id ? d->listen : node.address);
+        address = node_address(d, &node);
+    if (!hostport_parse(address, &parsed, NULL))
+        return;
     *to = (struct route_task){.id = task->id,
                               .slot = task->slot,
                               .node_id = node.id,
                               .silent = reachability(d, &node) == PEER_SILENT};
-    str_fill(to->address, sizeof(to->address), address);
-    to->address[strcspn(to->address, ":")] = '\0';
-    share->tasks_n += inet_pton(AF_INET, to->address, &parsed) == 1;
+    netip_text(&parsed, to->address);
+    share->tasks_n++;
 }
 
 static void add_shares(struct routes *routes, struct daemon *d, const struct own_site *site,

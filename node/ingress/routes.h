@@ -23,10 +23,10 @@ enum {
 /* A healthy task that this member reaches. */
 struct route_task {
     int64_t id, slot, node_id;
-    char address[INET_ADDRSTRLEN];
-    bool silent; /* its node does not answer pings */
-    bool near;   /* its service prefers our site, and it is there */
-    int weight;  /* among all tasks of the route; 0: it gets no new requests */
+    char address[INET6_ADDRSTRLEN]; /* IPv6 only for a task in its node's own network */
+    bool silent;                    /* its node does not answer pings */
+    bool near;                      /* its service prefers our site, and it is there */
+    int weight;                     /* among all tasks of the route; 0: it gets no new requests */
     bool backup; /* it has weight 0 only because other tasks of its service are near */
 };
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
@@ -15,6 +16,7 @@
 #include "node/common/waiters.h"
 #include "node/join/address_clash.h"
 #include "node/join/daemon_parts.h"
+#include "node/join/join_nearby.h"
 #include "node/join/repair.h"
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
@@ -31,7 +33,6 @@
 #include "store/encryption.h"
 #include "store/level.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <unistd.h>
 
@@ -252,11 +253,10 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
     free(j);
 }
 
-/* Is @address, perhaps without its port, where others reach this machine? */
+/* Is @address where others reach this machine? */
 static bool is_own(const struct daemon *d, const char *address)
 {
-    cleanup_free char *whole = str_printf("%s:7400", address);
-    return str_equal(d->address, address) || str_equal(d->address, whole);
+    return str_equal(d->address, address) || str_equal(d->address6, address);
 }
 
 static int check_may_join(struct daemon *d, const char *address, const char *token,
@@ -308,7 +308,10 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
     struct joining *j = mem_alloc(1, sizeof(*j));
     *j = (struct joining){.daemon = d, .cb = cb, .arg = arg};
     d->join->joining = true;
-    bus_join(d->bus, address, ca_hash, message.data, message.len, on_answer, j);
+    if (*address)
+        bus_join(d->bus, address, ca_hash, message.data, message.len, on_answer, j);
+    else
+        join_nearby(d, ca_hash, message.data, message.len, on_answer, j);
 }
 
 /* --- joining: the member that is asked ------------------------------------------------------- */
@@ -317,7 +320,12 @@ enum {
     TOKEN_WAIT_MS = 1000,
     TOKEN_SLACK_MS = 60000,
     REFUSED_LOG_MS = 1000,
+    LEVEL_IPV6 = 10,
 };
+
+static const char needs_upgrade[] =
+    "this node has only IPv6, which requires Wherry 0.10.0 on all nodes: upgrade the cluster "
+    "first, or give this node an IPv4 address";
 
 struct admitting {
     struct daemon *daemon;
@@ -452,24 +460,22 @@ static bool poll_token(void *arg, bool last)
 /* A machine inside the range of the cluster's networks could not be told from a container. */
 static int check_address(struct daemon *d, const struct node *node, struct err *err)
 {
-    struct cluster cluster;
-    struct in_addr ip;
-    char text[INET_ADDRSTRLEN + 1];
-    str_fill(text, sizeof(text), str_or_empty(node->address));
-    text[strcspn(text, ":")] = '\0';
+    cleanup_of(cluster) struct cluster cluster = {0};
+    struct in6_addr ip;
+    char text[INET6_ADDRSTRLEN];
     if (store_get(d->store, TABLE_CLUSTER, 1, &cluster) < 0)
         return err_set(err, ERR_UNAVAILABLE,
                        "the contacted node has no cluster state yet: try again");
-    int rv = 0;
-    if (inet_pton(AF_INET, text, &ip) != 1)
-        rv = err_set(err, ERR_INVALID, "invalid IPv4 address '%.40s'", text);
-    else if (pool_contains(cluster.pool, ip))
-        rv = err_set(
+    if (!hostport_parse(node->address, &ip, NULL))
+        return err_set(err, ERR_INVALID, "invalid address '%.60s'", str_or_empty(node->address));
+    if (!netip_is4(&ip) && store_level(d->store) < LEVEL_IPV6)
+        return err_set(err, ERR_UNSUPPORTED, "%s", needs_upgrade);
+    if (netip_is4(&ip) && pool_contains(cluster.pool, netip_to4(&ip)))
+        return err_set(
             err, ERR_CONFLICT,
-            "this node's address %s is inside %s, the address pool of the cluster's networks", text,
-            cluster.pool);
-    record_release(&cluster_type, &cluster);
-    return rv;
+            "this node's address %s is inside %s, the address pool of the cluster's networks",
+            netip_text(&ip, text), cluster.pool);
+    return 0;
 }
 
 static int check_encryption(struct daemon *d, const struct admission *a, struct err *err)

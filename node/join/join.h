@@ -25,8 +25,8 @@ typedef void (*join_cb)(void *arg, const struct err *err);
 void join_found(struct daemon *d, const char *pool, enum encryption encryption, join_cb cb,
                 void *arg);
 
-/* Join the cluster of the member at @address; @replace: in the place of a member of our name that
- * is down. */
+/* Join the cluster of the member at @address, or with "" of one on our link; @replace: in the place
+ * of a member of our name that is down. */
 void join_cluster(struct daemon *d, const char *address, const char *token, bool replace,
                   join_cb cb, void *arg);
 

@@ -18,6 +18,7 @@
 #include "node/member/heartbeat.h"
 #include "node/member/propose.h"
 #include "node/peers/admission.h"
+#include "node/peers/book.h"
 #include "node/peers/node_label.h"
 #include "node/peers/peers.h"
 
@@ -132,7 +133,8 @@ static void on_timer(uv_timer_t *timer)
     cleanup_buf struct buf message = BUF_INIT;
     record_encode(&admission_type, &question, &message);
     r->asking++;
-    bus_join(d->bus, str_or_empty(peer->address), ca_hash, message.data, message.len, on_answer, d);
+    cleanup_free char *address = book_best_address(peer, daemon_has_only_ipv6(d));
+    bus_join(d->bus, str_or_empty(address), ca_hash, message.data, message.len, on_answer, d);
 }
 
 int repair_begin(struct daemon *d, struct err *err)

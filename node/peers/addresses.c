@@ -222,13 +222,8 @@ size_t addresses_ids(const struct addresses *a, int64_t *ids, size_t max)
 char *addresses_of(const struct addresses *a, int64_t id, const char *fallback)
 {
     const struct known_peer *p = peers_find(&a->peers, id);
-    char *all[BOOK_ADDRESSES_MAX + 1];
-    size_t n = 0;
-    if (p)
-        book_addresses(p, all, &n);
-    for (size_t i = 1; i < n; i++)
-        free(all[i]);
-    return n ? all[0] : str_copy(str_or_empty(fallback));
+    char *best = p ? book_best_address(p, daemon_has_only_ipv6(a->daemon)) : NULL;
+    return best ? best : str_copy(str_or_empty(fallback));
 }
 
 /* --- what members send each other ------------------------------------------------------------- */

@@ -132,4 +132,19 @@ void book_addresses(const struct known_peer *peer, char *ret[BOOK_ADDRESSES_MAX 
         record_release(&whereabouts_type, &w);
     }
     add(peer->address, ret, ret_n);
+    if (*ret_n <= BOOK_ADDRESSES_MAX)
+        add(peer->address6, ret, ret_n);
+}
+
+char *book_best_address(const struct known_peer *peer, bool only_ipv6)
+{
+    char *all[BOOK_ADDRESSES_MAX + 1], *best = NULL;
+    size_t n;
+    book_addresses(peer, all, &n);
+    for (size_t i = 0; i < n; i++)
+        if (!best && (!only_ipv6 || *all[i] == '['))
+            best = all[i];
+        else
+            free(all[i]);
+    return best;
 }

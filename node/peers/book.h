@@ -84,4 +84,7 @@ int book_offer(struct known_peer *peer, const char *cluster, const struct signed
 void book_addresses(const struct known_peer *peer, char *ret[BOOK_ADDRESSES_MAX + 1],
                     size_t *ret_n);
 
+/* The first of those, or with @only_ipv6 the first of that family. NULL: none. Free it. */
+char *book_best_address(const struct known_peer *peer, bool only_ipv6);
+
 #endif

@@ -23,6 +23,7 @@ void peers_from_nodes(const struct node *nodes, size_t n, int64_t self_id, struc
         p->id = nodes[i].id;
         p->name = str_copy(str_or_empty(nodes[i].name));
         p->address = str_copy(str_or_empty(nodes[i].address));
+        p->address6 = *str_or_empty(nodes[i].address6) ? str_copy(nodes[i].address6) : NULL;
         bytes_set(&p->public_key, nodes[i].public_key.data, nodes[i].public_key.len);
     }
 }

@@ -32,6 +32,7 @@ struct known_peer {
     struct bytes public_key;
     struct bytes record; /* the newest it signed (book.h); empty: none was seen */
     struct bytes signature;
+    char *address6; /* as the table of nodes has it */
 } RECORD(known_peer);
 
 struct peers {

@@ -2,6 +2,8 @@
 #include "node/peers/portcheck.h"
 
 #include "base/base.h"
+#include "base/netip.h"
+#include "cluster/address.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 
@@ -89,17 +91,19 @@ void portcheck_stop(struct daemon *d)
         give_up(d->reach->portchecks);
 }
 
-/* False: it has no address that says where. */
-static bool try(struct attempt *a, const char *address)
+/* False: it has no address of a family that we have. Such nodes meet through a third one. */
+static bool try(struct attempt *a, const struct daemon *d, const struct node *node)
 {
-    cleanup_free char *host = str_copy(str_or_empty(address));
-    char *colon = strrchr(host, ':');
-    struct sockaddr_in to;
-    if (!colon)
+    struct address split;
+    union socket_address to;
+    struct err ignored;
+    const bool only6 = daemon_has_only_ipv6(d);
+    const char *address = only6 && *str_or_empty(node->address6) ? node->address6 : node->address;
+    if (address_split(str_or_empty(address), NULL, &split, &ignored) < 0 ||
+        address_numeric(&split, &to, &ignored) < 0 ||
+        (to.any.sa_family == AF_INET ? only6 : netip_is_none(&d->ip6)))
         return false;
-    *colon = '\0';
-    return uv_ip4_addr(host, atoi(colon + 1), &to) == 0 &&
-           uv_tcp_connect(&a->request, &a->tcp, (const struct sockaddr *)&to, on_connected) == 0;
+    return uv_tcp_connect(&a->request, &a->tcp, &to.any, on_connected) == 0;
 }
 
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb, void *arg)
@@ -123,7 +127,7 @@ void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portche
         uv_tcp_init(&d->loop, &a->tcp);
         a->tcp.data = p;
         a->request.data = a;
-        if (!try(a, nodes[i].address)) {
+        if (!try(a, d, &nodes[i])) {
             a->open = true;
             end(a);
         }

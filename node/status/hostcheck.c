@@ -11,6 +11,7 @@
 #include "runtime/common/tool_version.h"
 #include "runtime/net/firewall/iptables_legacy.h"
 #include "runtime/net/firewall/other_firewalls.h"
+#include "runtime/net/host_address.h"
 #include "runtime/net/host_routes.h"
 #include "runtime/net/listeners.h"
 #include "runtime/net/netlink.h"
@@ -313,18 +314,29 @@ static void check_name(struct host_checks *checks)
             "'%.100s' is not a valid node name: use 'wherry node --name NAME'", name);
 }
 
+static void check_own_address(struct host_checks *checks)
+{
+    struct in_addr four = {0};
+    struct in6_addr six = in6addr_any;
+    char text[INET6_ADDRSTRLEN];
+    struct err err;
+    host_address_find4(&four, &err);
+    host_address_find6(four, &in6addr_any, &six, &err);
+    const struct in6_addr first = four.s_addr ? netip_from4(four) : six;
+    if (netip_is_none(&first))
+        say(checks, "address", failed, REASON_NO_DEFAULT_ADDRESS, "%s", HOST_ADDRESS_NONE);
+    else
+        say(checks, "address", ok, REASON_OK, "%s", netip_text(&first, text));
+    if (four.s_addr && !netip_is_none(&six))
+        say(checks, "address6", ok, REASON_OK, "%s", netip_text(&six, text));
+}
+
 static void check_address(struct host_checks *checks)
 {
-    struct in_addr address;
     struct network_prefix pool;
     struct ifaddrs *list = NULL;
     char text[INET_ADDRSTRLEN];
-    struct err err;
-    if (network_default_address(&address, &err) < 0)
-        say(checks, "address", failed, REASON_NO_DEFAULT_ADDRESS, "%s", err.msg);
-    else
-        say(checks, "address", ok, REASON_OK, "%s",
-            inet_ntop(AF_INET, &address, text, sizeof(text)));
+    check_own_address(checks);
     check(netprefix_parse(POOL, &pool));
     if (getifaddrs(&list) < 0)
         return;

@@ -2,6 +2,7 @@
 #include "node/status/task_condition.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/legacy_errors.h"
 #include "base/netip.h"
 #include "base/plural.h"
@@ -22,14 +23,9 @@ static const struct node *node_inside(const struct view *view, const struct netw
     struct network_prefix subnet;
     if (!network->own_range || !netprefix_parse(str_or_empty(network->prefix), &subnet))
         return NULL;
-    for (size_t i = 0; i < view->nodes_n; i++) {
-        char text[INET6_ADDRSTRLEN];
-        struct in6_addr address;
-        str_fill(text, sizeof(text), str_or_empty(view->nodes[i].address));
-        text[strcspn(text, ":")] = '\0';
-        if (netip_parse(text, &address) && netprefix_contains(&subnet, &address))
+    for (size_t i = 0; i < view->nodes_n; i++)
+        if (hostport_is_in(view->nodes[i].address, &subnet))
             return &view->nodes[i];
-    }
     return NULL;
 }
 

@@ -25,6 +25,7 @@
 #include "runtime/container/mount_probe.h"
 #include "runtime/container/update.h"
 #include "runtime/image/image.h"
+#include "runtime/net/netname.h"
 #include "runtime/net/network.h"
 #include "runtime/volume/files_copy.h"
 #include "runtime/volume/volume.h"
@@ -176,7 +177,10 @@ static struct agent_job *new_job(struct agent *a, void (*done)(struct agent_job 
         if (task->addresses_n > 0)
             job->address = str_copy(task->addresses[0].address);
         char ip[INET_ADDRSTRLEN];
-        inet_ntop(AF_INET, &a->daemon->ip, ip, sizeof(ip));
+        /* Every container has IPv4, also on a node that has none. */
+        const struct in_addr node =
+            a->daemon->ip.s_addr ? a->daemon->ip : netname_peer_hop((uint32_t)a->daemon->id);
+        inet_ntop(AF_INET, &node, ip, sizeof(ip));
         job->node_address = str_copy(ip);
     }
     a->busy = true;

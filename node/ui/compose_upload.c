@@ -4,13 +4,13 @@
 #include "base/base.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/hostport.h"
 #include "base/process.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/common/waiters.h"
 #include "node/ui/daemon_parts.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -119,10 +119,9 @@ static void done_start(void *arg)
 
 static void make_files(struct compose_upload *p, const struct pasted_request *request)
 {
-    char ip[INET_ADDRSTRLEN] = "";
+    const struct in6_addr ip = daemon_ip(p->daemon);
     cleanup_buf struct buf order = BUF_INIT;
-    inet_ntop(AF_INET, &p->daemon->ip, ip, sizeof(ip));
-    cleanup_free char *host = str_printf("%s:%d", ip, p->daemon->port + 1);
+    cleanup_free char *host = hostport_format(&ip, p->daemon->port + 1);
     record_encode(&pasted_order_type,
                   &(struct pasted_order){host, p->call->caller.secret, *request}, &order);
     for (size_t i = 0; i < FILES; i++) {

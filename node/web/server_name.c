@@ -68,7 +68,7 @@ static bool add_name(struct site *site, const char *name)
 static void add_address(struct site *site, const char *with_port)
 {
     cleanup_free char *host = http_host_of(str_or_empty(with_port));
-    if (!str_equal(host, "0.0.0.0"))
+    if (!str_equal(host, "0.0.0.0") && !str_equal(host, "::"))
         add_name(site, host);
 }
 
@@ -102,6 +102,8 @@ static char *list_names(struct site *site)
     add_address(site, site->listen);
     add_address(site, site->daemon->listen);
     add_address(site, site->daemon->address);
+    add_address(site, site->daemon->listen6);
+    add_address(site, site->daemon->address6);
     buf_printf(&list, "DNS:wherry,DNS:n%" PRId64, identity_node_id(site->daemon->identity));
     for (size_t i = 0; i < site->names_n; i++) {
         const char *name = site->names[i];

@@ -51,14 +51,14 @@ static bool is_ours(uint8_t family, const void *address, bool *ret_six)
     *ret_six = false;
     if (family == AF_INET) {
         memcpy(&four, address, sizeof(four));
-        return four.s_addr != netname_gateway().s_addr;
+        return four.s_addr != netname_gateway().s_addr && !IN_MULTICAST(ntohl(four.s_addr));
     }
     memcpy(&six, address, sizeof(six));
     if (IN6_IS_ADDR_UNSPECIFIED(&six))
         return true;
     *ret_six = !IN6_IS_ADDR_V4MAPPED(&six);
     if (*ret_six)
-        return !IN6_IS_ADDR_LOOPBACK(&six);
+        return !IN6_IS_ADDR_LOOPBACK(&six) && !IN6_IS_ADDR_MULTICAST(&six);
     memcpy(&four, &six.s6_addr[12], sizeof(four));
     return IN6_IS_ADDR_V4MAPPED(&six) && four.s_addr != netname_gateway().s_addr;
 }

@@ -5,7 +5,8 @@
  *
  * A port is held by a TCP socket that listens, and by a UDP socket that is bound to one outside of
  * the range that the kernel gives out by itself (net.ipv4.ip_local_port_range), on whatever address
- * of IPv4, 127.0.0.1 too, or on all of IPv6; not by those on the gateway address of containers.
+ * of IPv4, 127.0.0.1 too, or on all of IPv6; not by those on the gateway address of containers
+ * or on a multicast address.
  */
 #ifndef WHERRY_RUNTIME_NET_LISTENERS_H
 #define WHERRY_RUNTIME_NET_LISTENERS_H

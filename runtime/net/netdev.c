@@ -136,8 +136,10 @@ static void on_address(const struct nlmsghdr *msg, void *arg)
         return;
     const struct nlattr *attrs[IFA_LOCAL + 1];
     netlink_attributes(msg, sizeof(*info), attrs, IFA_LOCAL);
-    struct netaddress a = {
-        .index = info->ifa_index, .length = info->ifa_prefixlen, .scope = info->ifa_scope};
+    struct netaddress a = {.index = info->ifa_index,
+                           .length = info->ifa_prefixlen,
+                           .scope = info->ifa_scope,
+                           .flags = info->ifa_flags};
     if (!netlink_address(attrs[attrs[IFA_LOCAL] ? IFA_LOCAL : IFA_ADDRESS], &a.address))
         return;
     if (netip_is4(&a.address))

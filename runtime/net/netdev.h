@@ -43,6 +43,7 @@ struct netaddress {
     struct in6_addr address;
     uint8_t length; /* as in struct network_prefix */
     uint8_t scope;
+    uint8_t flags; /* IFA_F_TEMPORARY and so on */
 };
 
 struct netaddresses {

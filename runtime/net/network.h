@@ -203,12 +203,4 @@ int network_netns_create(const char *path, struct err *err);
  * fine. */
 int network_netns_remove(const char *path, struct err *err);
 
-/* The address that packets by the default route have; false: there is no such route. Nothing is
- * sent. */
-bool network_routed_address(struct in_addr *ret);
-
-/* The IPv4 address that others reach this machine by: that of the default route, else the first of
- * a link that leads out of this machine. Never that of a bridge for containers. ERR_NOTFOUND. */
-int network_default_address(struct in_addr *ret_address, struct err *err);
-
 #endif

@@ -321,6 +321,7 @@ static void set_self(struct node *node, const struct node *given)
         copy.field = before;                                                                       \
     } while (0)
     TAKE(address);
+    TAKE(address6);
     TAKE(lan);
     TAKE(version);
     TAKE(os);

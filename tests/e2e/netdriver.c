@@ -4,7 +4,7 @@
  *
  *     netdriver apply HOST [N] < STATE     network_apply in namespace HOST, N times; says how long
  *     netdriver clear HOST
- *     netdriver address HOST               network_default_address
+ *     netdriver address HOST               host_address_find4
  *     netdriver create|remove PATH         a namespace
  *     netdriver serve NETNS NAME PORT [ADDRESS]
  *                                          answer TCP and UDP with "NAME address-of-the-client"
@@ -29,6 +29,7 @@
 #include "base/err.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "runtime/net/host_address.h"
 #include "runtime/net/network.h"
 
 #include <arpa/inet.h>
@@ -379,7 +380,7 @@ static int print_address(const char *host)
     struct in_addr a;
     char text[INET_ADDRSTRLEN];
     enter(host);
-    int rc = network_default_address(&a, &err);
+    int rc = host_address_find4(&a, &err);
     if (rc == 0)
         puts(inet_ntop(AF_INET, &a, text, sizeof(text)));
     return finish(rc, &err);

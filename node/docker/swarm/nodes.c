@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Members as Swarm's nodes. Each of them takes every call, so each is a manager. */
+#include "base/hostport.h"
 #include "cluster/raft/consensus.h"
 #include "node/docker/common/filters.h"
 #include "node/docker/common/routes.h"
@@ -9,7 +10,7 @@
 static json_t *describe(struct daemon *d, const struct node *n)
 {
     const bool up = n->status == NODE_UP;
-    const char *port = strrchr(n->address, ':');
+    char host[HOSTPORT_HOST_MAX];
     const char *arch = str_equal(n->arch, "amd64")   ? "x86_64"
                        : str_equal(n->arch, "arm64") ? "aarch64"
                                                      : n->arch;
@@ -30,8 +31,8 @@ static json_t *describe(struct daemon *d, const struct node *n)
                         swarm_resources(n->resources, n->resources_n), "Engine", "EngineVersion",
                         docker_text(n->version), "Labels", own, "Plugins"));
     swarm_put(json, "Status",
-              json_pack("{ss ss%}", "State", up ? "ready" : "down", "Addr", n->address,
-                        port ? (size_t)(port - n->address) : strlen(n->address)));
+              json_pack("{ss ss}", "State", up ? "ready" : "down", "Addr",
+                        hostport_host(n->address, host)));
     swarm_put(json, "ManagerStatus",
               json_pack("{sb ss ss}", "Leader", consensus_leader(d->consensus) == n->id,
                         "Reachability", up ? "reachable" : "unreachable", "Addr", n->address));

@@ -2,6 +2,8 @@
 /* Buckets of handshakes by source. */
 #include "cluster/source.h"
 
+#include "base/netip.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -66,6 +68,23 @@ static void the_oldest_are_forgotten(void **state)
     assert_int_equal(admitted("10.0.0.1", 1, 1001), 1);
 }
 
+static const char *source_of(const char *from, const char *local)
+{
+    static char name[SOURCE_TEXT];
+    struct in6_addr there, here;
+    assert_true(netip_parse(from, &there) && netip_parse(local, &here));
+    sources_name_of(&there, &here, name);
+    return name;
+}
+
+static void a_foreign_ipv6_subnet_is_one_source(void **state)
+{
+    (void)state;
+    assert_string_equal(source_of("2001:db8:1:2::7", "2001:db8:1:3::1"), "2001:db8:1:2::/64");
+    assert_string_equal(source_of("2001:db8:1:2::7", "2001:db8:1:2::1"), "2001:db8:1:2::7");
+    assert_string_equal(source_of("10.0.0.7", "192.0.2.1"), "10.0.0.7");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -73,6 +92,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_burst_then_a_rate),
         TEST(sources_do_not_share),
+        TEST(a_foreign_ipv6_subnet_is_one_source),
         TEST(the_oldest_are_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,6 +79,7 @@ static const struct {
     {"token.rotate", "nnnn"},
     {"node.list", "yyyy"},
     {"node.inspect", "yyyy"},
+    {"node.discover", "nnnn"},
     {"node.remove", "nnnn"},
     {"node.label", "nnnn"},
     {"stack.deploy", "yynn"},

@@ -100,7 +100,7 @@ function OneNode({ node, tab }) {
       <Facts
         of={{
           Role: roleOf(node),
-          Address: node.address,
+          Address: [node.address, node.address6].filter(Boolean).join(", "),
           Hardware: `${node.arch}, ${count(node.cpu_milli / 1000, "core")}, ${bytes(node.memory_bytes)}`,
           Reserved: `${count(node.cpu_reserved_milli / 1000, "core")}, ${bytes(node.memory_reserved_bytes)}`,
           Version: node.version,

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster/listener.h"
+#include "cluster/listen_set.h"
 
 #include "base/base.h"
 #include "cluster/address.h"
 
-struct listener {
+struct listen_socket {
     uv_tcp_t tcp; /* first: a handle leads to its listener */
-    struct listener *next;
+    struct listen_socket *next;
     char *address;
 };
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct listener *listener = (struct listener *)handle;
+    struct listen_socket *listener = (struct listen_socket *)handle;
     free(listener->address);
     free(listener);
 }
 
-static int start(const struct listeners *all, uv_tcp_t *tcp, const union socket_address *at,
+static int start(const struct listen_set *all, uv_tcp_t *tcp, const union socket_address *at,
                  bool absent_ok)
 {
     uv_os_fd_t fd;
@@ -27,17 +27,17 @@ static int start(const struct listeners *all, uv_tcp_t *tcp, const union socket_
     return rv < 0 ? rv : uv_listen((uv_stream_t *)tcp, all->backlog, all->on_connection);
 }
 
-int listeners_add(struct listeners *all, const char *address, bool absent_ok, struct err *err)
+int listen_set_add(struct listen_set *all, const char *address, bool absent_ok, struct err *err)
 {
     struct address split;
     union socket_address at;
-    struct listener **link = &all->first;
+    struct listen_socket **link = &all->first;
     for (; *link; link = &(*link)->next)
         if (str_equal((*link)->address, address))
             return 0;
     if (address_split(address, NULL, &split, err) < 0 || address_numeric(&split, &at, err) < 0)
         return err->code;
-    struct listener *listener = mem_alloc(1, sizeof(*listener));
+    struct listen_socket *listener = mem_alloc(1, sizeof(*listener));
     int rv = uv_tcp_init_ex(all->loop, &listener->tcp, at.any.sa_family);
     if (rv < 0)
         free(listener);
@@ -53,10 +53,10 @@ int listeners_add(struct listeners *all, const char *address, bool absent_ok, st
     return 0;
 }
 
-void listeners_remove(struct listeners *all, const char *address)
+void listen_set_remove(struct listen_set *all, const char *address)
 {
-    for (struct listener **link = &all->first; *link;) {
-        struct listener *listener = *link;
+    for (struct listen_socket **link = &all->first; *link;) {
+        struct listen_socket *listener = *link;
         if (address && !str_equal(listener->address, address)) {
             link = &listener->next;
             continue;
@@ -66,7 +66,7 @@ void listeners_remove(struct listeners *all, const char *address)
     }
 }
 
-int listeners_port(const struct listeners *all)
+int listen_set_port(const struct listen_set *all)
 {
     union socket_address at;
     int len = sizeof(at);

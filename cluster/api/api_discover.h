@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * api_discover - node.discover: the machines on the links of the cluster's nodes that wait to join.
+ *
+ * Anybody on a link can claim to be one, with any name.
+ */
+#ifndef WHERRY_CLUSTER_API_API_DISCOVER_H
+#define WHERRY_CLUSTER_API_API_DISCOVER_H
+
+#include "base/record/record.h"
+
+struct waiting_machine {
+    char *name;
+    char *address;  /* "10.0.0.4" or, if it has only IPv6, "fd00::4" */
+    char *address6; /* its IPv6 address, if it has both families */
+    char *version;
+    char *arch;
+    char **seen_by; /* names of nodes */
+    size_t seen_by_n;
+} RECORD(waiting_machine);
+
+struct discover_reply {
+    struct waiting_machine *machines; /* sorted by name */
+    size_t machines_n;
+    char **problems; /* "n2: REASON" for each node that could not search */
+    size_t problems_n;
+} RECORD(discover_reply);
+
+#endif
