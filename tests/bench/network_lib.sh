@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # network.sh sets these variables
 #
 # How network.sh measures: the same servers and clients for every row, and ratios of pairs. Sourced.
 pairs=${NETWORK_PAIRS:-3}

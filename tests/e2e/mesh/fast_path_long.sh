@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Connections on the fast path through encryption, restarts, disconnects and other users of tc.
+# shellcheck disable=SC2016 # awk and eval expand these
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 begin fastlong 2
@@ -69,8 +70,8 @@ plain_text() {
     ip netns exec "$LAB-lan" tcpdump -Z root --immediate-mode -U -i p1 -w "$LAB_RUN/capture" 2>"$LAB_RUN/tcpdump" &
     pid=$!
     wait_for 20 tcpdump grep listening "$LAB_RUN/tcpdump" && answers service "200 1000 60" ok 2>/dev/null || echo failed
-    kill $pid
-    wait $pid
+    kill "$pid"
+    wait "$pid"
     rm "$LAB_RUN/tcpdump"
     grep -ac "plain text" "$LAB_RUN/capture"
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Busy connections between containers take the fast path, and no check is lost there.
+# shellcheck disable=SC2016 # awk and eval expand these
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 begin fastpath 2
@@ -41,14 +42,18 @@ forge() { nsenter --net="$1" "$talk_py" forge "$client_ip" "$(port_of far)" "$fa
 no_forgery() { # no_forgery NETNS
     local before
     before=$(bad_segments "$far")
-    gets_fast far 1 2 && forge "$1" && answers far "1 100 60" ok && [ "$(bad_segments "$far")" = "$before" ]
+    for _ in 1 2 3; do # a flow may expire before the segments are sent
+        gets_fast far 1 2 && forge "$1" && answers far "1 100 60" ok || return 1
+    done
+    [ "$(bad_segments "$far")" = "$before" ]
 }
+own_arrive() { takes fast far 1 && takes fast far 2 && forge "$client" && [ "$(bad_segments "$far")" -gt 0 ]; }
 client_ip=$(address_of client.1) far_ip=$(address_of far.1)
 host_net 3
 in_host 3 ip route add "$far_ip" via "$PREFIX.2"
 test_case "another container cannot send as part of the connection" no_forgery "$near"
 test_case "a machine on the link cannot either" no_forgery "/run/netns/$LAB-3"
-test_case "the same segments from the client itself do arrive" not no_forgery "$client"
+test_case "the same segments from the client itself do arrive" wait_for 30 "the segments" own_arrive
 
 connect blocked "$(address_of near.1)"
 blocks() {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016,SC2154
 #
 # What the tests of the fast path share: containers on two nodes, and long connections between them.
 # Source it after begin.
