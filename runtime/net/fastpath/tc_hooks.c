@@ -229,7 +229,7 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
         const struct netdev *dev = &devs->list[i];
         const bool port = netname_is_port_name(dev->name) && str_equal(dev->kind, "veth");
         const bool own = port || str_equal(dev->name, NETNAME_TUNNEL);
-        if (own ? !hook_own(nl, &qdiscs, dev) : dev != uplink || !linked)
+        if (own ? !hook_own(nl, &qdiscs, dev) : !linked || !str_equal(dev->name, link))
             continue;
         ret_hooked->list[ret_hooked->n++] = *dev;
         ports |= port;
