@@ -26,7 +26,7 @@ void diagnose_encryption_node(const char *name, const struct network_status_repl
     if (*str_or_empty(net->wireguard_firewall)) {
         cleanup_free char *how =
             str_printf("run on that node, and add to its firewall: %s", net->wireguard_firewall);
-        diagnose_add(to, REASON_FIREWALL_BLOCKS_CONTAINERS, FINDING_NOTE, "network", name, how,
+        diagnose_add(to, REASON_FIREWALL_BLOCKS_CONTAINERS, FINDING_NOTE, "member", name, how,
                      "its firewall has no rule for encrypted traffic");
     }
     if (plain && net->encryption == ENCRYPTION_UNSET)

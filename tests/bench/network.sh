@@ -17,7 +17,7 @@
 . "$(dirname "$0")/swarm_lib.sh"
 . "$(dirname "$0")/network_lib.sh"
 length=${NETWORK_SECONDS:-1}
-begin bench-network 2
+LAB_ENCRYPT=off begin bench-network 2
 pids=()
 swarm=
 away() {
@@ -84,7 +84,7 @@ swarm_down() {
 }
 swarm_ns() { echo "/proc/$(engine "$1" inspect -f '{{.State.Pid}}' "$2")/ns/net"; }
 swarm_ip() { engine "$1" inspect -f '{{.NetworkSettings.Networks.bench.IPAddress}}' "$2"; }
-if [ -x /usr/sbin/dockerd ]; then
+if [ -x /usr/sbin/dockerd ] && [ "$rounds" -gt 0 ]; then
     swarm=yes
     say "two dockerd"
     if swarm_up >"$LAB_RUN/swarm.log" 2>&1; then
@@ -183,3 +183,4 @@ tunnel_new|tunnel, a connection for each request: Wherry / Swarm|
 plain_tcp|plain routes, bytes: Wherry / no rules|0.97
 plain_http|plain routes, requests: Wherry / no rules|0.97
 ROWS
+. "$top/tests/bench/network_encrypted.sh"

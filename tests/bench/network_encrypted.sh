@@ -36,6 +36,9 @@ implementation=wireguard-go
 ! ip -n "$LAB-1" -d link show wherry1 | grep -qw wireguard || implementation=kernel
 bare_wireguard_up || exit 1
 serve "/run/netns/$LAB-8"
+for n in ${NETWORK_CGROUP:+1 2 7 8}; do
+    for pid in $(pids_of "/run/netns/$LAB-$n" wireguard-go); do echo "$pid" >"$NETWORK_CGROUP/cgroup.procs"; done
+done
 for _ in $(seq "${ENCRYPTED_ROUNDS:-3}"); do
     compare mbits encrypted_tcp "$client" "$far_ip" wireguard_tcp "/run/netns/$LAB-7" 172.30.97.8
     compare requests encrypted_http "$client" "http://$far_ip:81/" wireguard_http "/run/netns/$LAB-7" http://172.30.97.8:81/

@@ -30,12 +30,17 @@ captured() { tcpdump -Z root -nr "$LAB_RUN/capture" "$1" | grep .; }
 no_plain_text() { ! grep -qa "$marker" "$LAB_RUN/capture" && ! captured 'udp port 4789 or net 10.192.0.0/10 or net 240.0.0.0/8'; }
 only_wireguard() { capture "$2" reads "$1" "$2" && captured 'udp port 7400' >/dev/null && no_plain_text; }
 
-# The switch drops WireGuard's packets from and to host N, as a cloud's firewall would.
+# WireGuard's packets from and to n3 are lost, as behind a cloud's firewall. The guest's kernel cannot
+# filter on a bridge, so the other hosts drop them.
 close_port() {
-    in_host lan nft "add table bridge cloud; add chain bridge cloud pass { type filter hook forward priority 0; };
-        add rule bridge cloud pass iifname p$1 udp dport 7400 drop; add rule bridge cloud pass oifname p$1 udp dport 7400 drop"
+    local n
+    for n in 1 2; do
+        in_host $n nft "add table ip cloud; add chain ip cloud in { type filter hook prerouting priority -400; };
+            add chain ip cloud out { type filter hook postrouting priority 400; };
+            add rule ip cloud in ip saddr $PREFIX.3 udp dport 7400 drop; add rule ip cloud out ip daddr $PREFIX.3 udp dport 7400 drop"
+    done
 }
-open_port() { in_host lan nft delete table bridge cloud; }
+open_port() { in_host 1 nft delete table ip cloud && in_host 2 nft delete table ip cloud; }
 reboot_host() { host_kill "$1" && host_boot "$1"; }
 pages_run() { note_pages "$@" && [ "$(cat "$LAB_RUN"/page?.pid | wc -l)" -ge $# ]; }
 
@@ -45,7 +50,7 @@ test_case "check-host finds the kernel's WireGuard, and no clash with its own ro
     eval 'in_host 1 "$WHERRY" check-host --data "$LAB_DATA/1" --json |
         jq -e "map(select(.what == \"encryption\" or .what == \"ports\")) | all(.result == \"ok\") and any(.text | test(\"kernel has WireGuard\"))"'
 
-close_port 3
+close_port
 host_up 3
 test_case "a node joins with 7400/udp closed" eval 'join_server 3 && await 30 survives_a_loss'
 test_case "tasks run on all nodes" eval 'deploy_pages 1 2 3 && await 30 pages_run 1 2 3'
@@ -68,7 +73,7 @@ in_host 3 nft insert rule inet own in iifname wherry1 accept
 test_case "with the rule, it is encrypted" await 60 eval 'pair_uses 1 3 kernel && pair_uses 2 3 kernel'
 test_case "now the link carries no plain text" await 20 only_wireguard 1 3
 
-close_port 3
+close_port
 test_case "a blocked port stops the traffic, and nothing falls back" eval 'capture 3 not page_of 1 3 8 && no_plain_text'
 test_case "nor after a reboot of that node" eval \
     'capture 1 eval "reboot_host 3 && await 60 pages_run 3 && await 30 members_up 1 3 && not page_of 3 1 8" && no_plain_text'
@@ -82,7 +87,7 @@ reboot_host 2
 test_case "it returns to the kernel's with the module" await 60 eval 'pair_uses 1 2 kernel && pages_run 1 2 && reads 1 2'
 
 has_device() { ip -n "$LAB-$1" link show wherry1 || ip -n "$LAB-$1" route | grep '240\.8'; }
-test_case "a node that leaves removes its device" eval 'has_device 3 && w 3 node leave --yes --force && await 30 not has_device 3'
+test_case "a node that leaves removes its device" eval 'has_device 3 && w 3 node leave --yes && await 30 not has_device 3'
 daemon_stop 2
 test_case "so does uninstall" eval \
     'has_device 2 && in_host 2 "$WHERRY" uninstall --data "$LAB_DATA/2" --run "$LAB_RUN/2" --yes && not has_device 2'
