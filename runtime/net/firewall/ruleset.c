@@ -124,6 +124,7 @@ static void build_tunnel_sources(struct nft_batch *b, const struct netplan *plan
 static void build_raw(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "raw", "filter", NF_INET_PRE_ROUTING, PRIORITY_RAW);
+    ruleset_accept_mesh(b, plan, "raw");
     if (plan->link.dev[0]) { /* the chain "input" checks their source */
         struct nftnl_rule *rule = vxlan_rule(b, plan, "raw");
         match_address(rule, match_ip4.destination, NFT_CMP_EQ, plan->state->underlay);
@@ -140,6 +141,7 @@ static void build_mark(struct nft_batch *b, const struct netplan *plan)
 {
     struct nftnl_rule *rule;
     nft_base_chain(b, "mark", "filter", NF_INET_PRE_ROUTING, PRIORITY_BEHIND_DSTNAT);
+    ruleset_accept_mesh(b, plan, "mark");
     /* Each packet, not only the first: a client of UDP may change to another member. */
     for (size_t i = 0; i < families_n(plan); i++) {
         rule = nft_rule(b, "mark");

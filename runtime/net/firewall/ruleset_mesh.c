@@ -95,10 +95,30 @@ static void drop_off_device(struct nft_batch *b, const char *chain, uint32_t key
     }
 }
 
+void ruleset_accept_mesh(struct nft_batch *b, const struct netplan *plan, const char *chain)
+{
+    if (plan->state->mesh_port == 0)
+        return;
+    struct nftnl_rule *rule;
+    if (plan->link.dev[0]) {
+        rule = nft_rule(b, chain);
+        match_protocol(rule, IPPROTO_UDP);
+        match_destination_port(rule, plan->state->mesh_port);
+        match_ipv4(rule);
+        match_address(rule, match_ip4.destination, NFT_CMP_EQ, plan->state->underlay);
+        match_device(rule, NFT_META_IIFNAME, NFT_CMP_EQ, plan->link.dev);
+        rule_end_verdict(b, rule, NF_ACCEPT);
+    }
+    rule = nft_rule(b, chain);
+    match_device(rule, NFT_META_IIFNAME, NFT_CMP_EQ, NETNAME_MESH);
+    rule_end_verdict(b, rule, NF_ACCEPT);
+}
+
 /* Before the translation of published ports, which would answer at a mesh address too. */
 static void build_raw(struct nft_batch *b, const struct netplan *plan)
 {
     nft_base_chain(b, "mesh_raw", "filter", NF_INET_PRE_ROUTING, PRIORITY_RAW);
+    ruleset_accept_mesh(b, plan, "mesh_raw");
     drop_off_device(b, "mesh_raw", NFT_META_IIFNAME, match_ip4.destination);
     drop_off_device(b, "mesh_raw", NFT_META_IIFNAME, match_ip4.source);
     if (!plan->linked)
@@ -179,6 +199,15 @@ static void build_output(struct nft_batch *b, const struct netplan *plan)
     const struct match_family *const families[] = {&match_ip4, &match_ip6};
     struct nftnl_rule *rule;
     nft_base_chain(b, "mesh_out", "filter", NF_INET_POST_ROUTING, PRIORITY_SRCNAT + 10);
+    /* WireGuard's own packets are the most frequent, and need none of the checks. */
+    const uint16_t ports[2] = {htons(plan->state->mesh_port), htons(plan->state->mesh_port)};
+    rule = nft_rule(b, "mesh_out");
+    match_protocol(rule, IPPROTO_UDP);
+    nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof(ports), NFT_REG_1);
+    nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, ports, sizeof(ports));
+    match_ipv4(rule);
+    match_address(rule, match_ip4.source, NFT_CMP_EQ, plan->state->underlay);
+    rule_end_verdict(b, rule, NF_ACCEPT);
     for (size_t i = 0; i < ARRAY_SIZE(ours); i++) {
         rule = nft_rule(b, "mesh_out");
         match_device(rule, NFT_META_OIFNAME, NFT_CMP_EQ, ours[i]);

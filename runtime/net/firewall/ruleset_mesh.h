@@ -20,4 +20,9 @@ struct nft_batch;
 /* Add them, after the sets of ruleset_sets.h. Without a mesh there is only mesh_source. Pure. */
 void ruleset_build_mesh(struct nft_batch *b, const struct netplan *plan);
 
+/* Add rules to the prerouting @chain that accept WireGuard's packets from the link, and all that
+ * comes out of the device. For the top of chains that have no other rule for them: each encrypted
+ * packet passes this hook in both forms. Pure. */
+void ruleset_accept_mesh(struct nft_batch *b, const struct netplan *plan, const char *chain);
+
 #endif

@@ -87,7 +87,7 @@ reboot_host 2
 test_case "it returns to the kernel's with the module" await 60 eval 'pair_uses 1 2 kernel && pages_run 1 2 && reads 1 2'
 
 has_device() { ip -n "$LAB-$1" link show wherry1 || ip -n "$LAB-$1" route | grep '240\.8'; }
-test_case "a node that leaves removes its device" eval 'has_device 3 && w 3 node leave --yes && await 30 not has_device 3'
+test_case "a node that leaves removes its device" eval 'has_device 3 && w 3 leave --yes && await 30 not has_device 3'
 daemon_stop 2
 test_case "so does uninstall" eval \
     'has_device 2 && in_host 2 "$WHERRY" uninstall --data "$LAB_DATA/2" --run "$LAB_RUN/2" --yes && not has_device 2'
