@@ -30,6 +30,7 @@ enum {
     MTU_DEFAULT = 1500, /* of machines whose link is not known */
     MTU_MIN = 576 + NETWORK_VXLAN_OVERHEAD,
     MTU6_MIN = 1280,
+    SCANS_MAX = 4,        /* of other firewalls in one go */
     HALF_CLOSED_S = 3600, /* that a half-closed connection may be silent */
 };
 
@@ -294,8 +295,11 @@ static int look_at_foreign(struct apply *apply, struct err *err)
     int rc = nft_generation(apply->filter, &generation, err);
     if (rc < 0)
         return rc;
-    if (!memory->looked || memory->looked_generation != generation ||
-        memory->looked_six != apply->plan.six || memory->looked_mesh_port != mesh_port) {
+    bool due = !memory->looked || memory->looked_generation != generation ||
+               memory->looked_six != apply->plan.six || memory->looked_mesh_port != mesh_port;
+    /* Our own changes cannot be told from those that others make meanwhile, so scan again until
+     * there are none. */
+    for (int scans = 0; due && scans < SCANS_MAX; scans++) {
         memory->looked = false;
         if ((rc = other_firewalls_scan(apply->filter, apply->plan.six, &foreign, err)) < 0)
             return rc;
@@ -310,6 +314,8 @@ static int look_at_foreign(struct apply *apply, struct err *err)
         memory->looked_mesh_port = mesh_port;
         if ((rc = nft_generation(apply->filter, &memory->looked_generation, err)) < 0)
             return rc;
+        due = memory->looked_generation != generation;
+        generation = memory->looked_generation;
     }
     /* These tables have no generation. */
     if (iptables_legacy_open(memory->legacy, apply->plan.six, mesh_port, &why) < 0)

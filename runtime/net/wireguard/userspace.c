@@ -157,7 +157,7 @@ static int spawn(const char *dir, const char *cgroup_parent, int output, int ali
 {
     static const char *const argv[] = {"/wireguard-go", NETNAME_MESH, NULL};
     static const char *const environment[] = {"WG_PROCESS_FOREGROUND=1", NULL};
-    int join_fds[CGROUP_MOUNTS_MAX];
+    int join_fds[CGROUP_MOUNTS_MAX] = {0};
     cleanup_close int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     if (null < 0)
         return err_errno(err, errno, "open /dev/null");

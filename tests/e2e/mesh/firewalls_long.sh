@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The WireGuard device beside other firewalls, and the life of wireguard-go.
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/network/homes.sh"
 

@@ -256,7 +256,7 @@ static void test_a_pair_connects_and_keeps_its_session(void **state)
     const struct wireguard_endpoint learned = endpoint("10.0.2.2");
     assert_true(netip_equal(&before.endpoint.address, &learned.address));
     assert_int_equal(before.endpoint.port, PORT);
-    assert_in_range(before.handshake_ms, clock_wall_ms() - 2 * PATIENCE_MS, clock_wall_ms());
+    assert_in_range(before.handshake_ms, clock_wall_ms() - 2L * PATIENCE_MS, clock_wall_ms());
     assert_true(before.received_bytes > 1200 && before.sent_bytes > 0);
 
     nodes[1].config.mtu = 1400;

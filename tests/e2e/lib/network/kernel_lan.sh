@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016
 #
 # A new cluster on kernels that have WireGuard. tests/vm/wireguard.sh runs this in a guest.
 #
@@ -24,7 +24,7 @@ capture() {
     status=$?
     kill "$pid"
     wait "$pid"
-    return $status
+    return "$status"
 }
 captured() { tcpdump -Z root -nr "$LAB_RUN/capture" "$1" | grep .; }
 no_plain_text() { ! grep -qa "$marker" "$LAB_RUN/capture" && ! captured 'udp port 4789 or net 10.192.0.0/10 or net 240.0.0.0/8'; }
