@@ -242,10 +242,12 @@ int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct er
     /* A cloud's machine is reached at another address than the one it has. */
     cleanup_free char *inner = call_address(&out);
     cleanup_free char *direct = ssh_direct_name(m);
-    /* A node listens on one IPv6 address, which need not be the one that ssh uses. */
-    cleanup_free char *outer = direct && !strchr(direct, ':')
-                                   ? hostport_with_port(direct, hostport_port(inner))
-                                   : str_copy(inner);
+    const bool by_ipv6 = direct && strchr(direct, ':');
+    cleanup_free char *by_ssh =
+        direct ? hostport_with_port(direct, hostport_port(inner)) : str_copy(inner);
+    /* A node need not listen on the IPv6 address that ssh uses, so that one is tried second. */
+    cleanup_free char *outer = str_copy(by_ipv6 ? inner : by_ssh);
+    char *second = by_ipv6 ? by_ssh : inner;
     a->cluster = str_copy(m->facts.cluster);
     a->token = script_value(&out, "token");
     hang_up(a);
@@ -257,8 +259,8 @@ int cluster_access_log_in(struct cluster_access *a, struct machine *m, struct er
     }
     struct context c = {.name = a->context,
                         .cluster = a->cluster,
-                        .addresses = (char *[]){outer, inner},
-                        .addresses_n = str_equal(outer, inner) ? 1 : 2,
+                        .addresses = (char *[]){outer, second},
+                        .addresses_n = str_equal(outer, second) ? 1 : 2,
                         .token = a->token};
     int rv = contexts_change(keep_context, &c, err);
     a->cli->context = a->context = c.name;

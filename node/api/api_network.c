@@ -46,7 +46,8 @@ void api_network_create(struct api_call *c, const void *request)
                                                        .labels_n = r->labels_n},
                                            .ipv6 = r->ipv6};
     struct err err = {0};
-    if (!r->lan.on && subnet_check(c->daemon, r->name, r->subnet, &err) < 0) {
+    if (!r->lan.on && (subnet_check(c->daemon, r->name, r->subnet, &err) < 0 ||
+                       subnet_check(c->daemon, r->name, r->subnet6, &err) < 0)) {
         api_fail(c, &err);
         return;
     }

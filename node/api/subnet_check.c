@@ -21,7 +21,8 @@ static int check_nodes(struct store *store, const struct network_prefix *range, 
     int rv = 0;
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && rv == 0; i++) {
-        if (hostport_is_in(nodes[i].address, range) || hostport_is_in(nodes[i].address6, range))
+        /* Not address6: many hosts give the rest of their own /64 to containers. */
+        if (hostport_is_in(nodes[i].address, range))
             rv = err_set_reason(err, ERR_INVALID, REASON_SUBNET_OVERLAP, network,
                                 "subnet %s contains the address of node %s; " REMEDY, subnet,
                                 nodes[i].name);
@@ -77,7 +78,8 @@ int subnet_check_deploy(struct daemon *d, const struct deploy_request *request, 
     for (size_t i = 0; i < request->own_networks_n; i++) {
         const struct deploy_network *network = &request->own_networks[i];
         cleanup_free char *name = address_rights_network_name(request->name, network);
-        if (!network->lan.on && subnet_check(d, name, network->prefix, err) < 0)
+        if (!network->lan.on && (subnet_check(d, name, network->prefix, err) < 0 ||
+                                 subnet_check(d, name, network->prefix6, err) < 0))
             return err->code;
     }
     return 0;

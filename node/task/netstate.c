@@ -2,6 +2,7 @@
 #include "node/task/netstate.h"
 
 #include "base/base.h"
+#include "base/hostport.h"
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/mesh/mesh.h"
@@ -23,31 +24,32 @@ enum {
 /* Where the state has @node; false: nowhere that we could send to. */
 static bool read_underlay(const struct node *node, struct in_addr *ret)
 {
-    char ip[64];
-    str_fill(ip, sizeof(ip), str_or_empty(node->address));
-    ip[strcspn(ip, ":")] = '\0';
-    return inet_pton(AF_INET, ip, ret) == 1;
+    struct in6_addr ip;
+    if (!hostport_parse(node->address, &ip, NULL) || !netip_is4(&ip))
+        return false;
+    *ret = netip_to4(&ip);
+    return true;
 }
 
 /* Routing such a range would cut the nodes off from each other, and then nobody could remove it. */
-static bool skip_if_node_inside(struct netstate *net, const struct network *row,
+static bool skip_if_node_inside(struct netstate *net, const struct network *row, bool six,
                                 const struct node *nodes, size_t nodes_n)
 {
     struct network_prefix *range = &net->skipped[net->skipped_n];
-    if (!row->own_range || !netprefix_parse(str_or_empty(row->prefix), range))
+    const char *prefix = str_or_empty(six ? row->prefix6 : row->prefix);
+    if (!(six ? row->own_range6 : row->own_range) || !netprefix_parse(prefix, range))
         return false;
+    const struct in6_addr own = netip_from4(net->state.underlay);
     for (size_t i = 0; i < nodes_n; i++) {
-        struct in_addr underlay = net->state.underlay;
-        if (nodes[i].id != net->state.node_id && !read_underlay(&nodes[i], &underlay))
-            continue;
-        const struct in6_addr address = netip_from4(underlay);
-        if (!netprefix_contains(range, &address))
+        /* A node with both families does not depend on its IPv6 address. */
+        if (nodes[i].id == net->state.node_id && !six ? !netprefix_contains(range, &own)
+                                                      : !hostport_is_in(nodes[i].address, range))
             continue;
         if (net->skipped_n++ == 0)
             snprintf(net->conflict, sizeof(net->conflict),
-                     "network %.60s is disabled: its subnet %.18s contains the address of node "
+                     "%snetwork %.45s is disabled: its subnet %.30s contains the address of node "
                      "%.40s; remove it, or its stack, and choose another subnet",
-                     row->name, row->prefix, nodes[i].name);
+                     six ? "IPv6 in " : "", row->name, prefix, nodes[i].name);
         return true;
     }
     return false;
@@ -97,7 +99,7 @@ static void add_networks(struct netstate *net, struct store *store)
     size_t n, nodes_n;
     store_list(store, TABLE_NETWORK, BY_NONE, 0, &rows, &n);
     store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &nodes_n);
-    net->skipped = mem_alloc(n, sizeof(*net->skipped));
+    net->skipped = mem_alloc(2 * n, sizeof(*net->skipped));
     net->networks = mem_alloc(2 * n, sizeof(*net->networks));
     net->network_ids = mem_alloc(2 * n, sizeof(*net->network_ids));
     net->internals = mem_alloc(2 * n, sizeof(*net->internals));
@@ -109,9 +111,9 @@ static void add_networks(struct netstate *net, struct store *store)
             add_lan(net, &rows[i]);
             continue;
         }
-        if (!skip_if_node_inside(net, &rows[i], nodes, nodes_n))
+        if (!skip_if_node_inside(net, &rows[i], false, nodes, nodes_n))
             add_range(net, &rows[i], rows[i].prefix);
-        if (net->ipv6)
+        if (net->ipv6 && !skip_if_node_inside(net, &rows[i], true, nodes, nodes_n))
             add_range(net, &rows[i], rows[i].prefix6);
     }
     net->state.networks = net->networks;

@@ -1,7 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Joining without an address, by IPv4 and IPv6, on a link with two clusters and a machine that lies.
+# shellcheck disable=SC2016 # programs for awk and for containers
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin discovery 0
 mdns=$top/tests/e2e/lib/network/mdns.py

@@ -1,9 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Nodes with IPv4, IPv6 and both in one cluster, which starts out on the previous release.
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin families 0
+# shellcheck source=tests/release/previous.sh
 . "$top/tests/release/previous.sh"
 shows() { "${@:2}" 2>&1 | tee /dev/stderr | grep -cE -- "$1" >/dev/null; }
 soon() { wait_for 30 "$*" "$@" || "$@"; }

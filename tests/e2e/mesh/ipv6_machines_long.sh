@@ -1,8 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # 'wherry machine' and cluster.yaml with IPv6 hosts, from a laptop that has only IPv6.
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/machines/lib.sh
 . "$top/tests/e2e/lib/machines/lib.sh"
+# shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin ipv6machines 0
 echo 6 | tee "$LAB_RUN"/{2,3,9}.families >/dev/null

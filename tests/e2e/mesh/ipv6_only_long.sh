@@ -1,7 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # A cluster whose machines have no IPv4 address, and a client that has none either.
+# shellcheck disable=SC2016 # programs for awk and for containers
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/network/families.sh
 . "$top/tests/e2e/lib/network/families.sh"
 begin ipv6only 0
 family_net 9 6
@@ -100,11 +103,11 @@ outgoing() {
 test_case "a task reaches the outside by IPv6" outgoing
 test_case "all is well" soon w 1 status
 test_case "a subnet with a node in it is refused" says "contains the address of node n1" \
-    w 1 network create --ipv6 --subnet "$PREFIX6::/64" lan
+    w 1 network create --ipv6 --subnet6 "$PREFIX6::/64" lan
 
 admin=$(w 1 token create -q admin)
 laptop() { client env -u WHERRY_HOST HOME="$LAB_RUN/home" XDG_CONFIG_HOME="$LAB_RUN/home" "$WHERRY" "$@"; }
-w 1 ca cert >"$LAB_RUN/ca.pem" 2>/dev/null || cp "$LAB_DATA/1/identity/ca.crt" "$LAB_RUN/ca.pem"
+cp "$LAB_DATA/1/identity/ca.crt" "$LAB_RUN/ca.pem"
 test_case "login by a bare address" laptop login "$PREFIX6::1" --token "$admin"
 test_case "the web UI's link has brackets" shows "https://\[$PREFIX6::1\]:7480/" w 1 ui
 test_case "the HTTP API's certificate names the address" client curl -gfsS --noproxy '*' --cacert "$LAB_RUN/ca.pem" \
