@@ -177,6 +177,11 @@ static void nonsense_is_refused(void **state)
     w.sequence = INT64_MAX; /* nothing could follow it */
     assert_int_equal(offer_fields(&p, &w), ERR_CORRUPT);
     w.sequence = 9;
+    w.tunnel = (struct tunnel_card){.public_key = {(unsigned char *)good, 5}};
+    assert_int_equal(offer_fields(&p, &w), ERR_CORRUPT);
+    w.tunnel = (struct tunnel_card){.endpoints = (char *[]){"box:7400"}, .endpoints_n = 1};
+    assert_int_equal(offer_fields(&p, &w), ERR_CORRUPT);
+    w.tunnel = (struct tunnel_card){0};
     static const char *const bad[] = {"", "10.0.0.9", "box:7400", "10.0.0.9:70000", ":7400"};
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         addresses[0] = (char *)(uintptr_t)bad[i];

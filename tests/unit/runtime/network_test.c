@@ -223,6 +223,42 @@ static struct net_route plain_route_to(const struct netplan *plan, struct in6_ad
     return found ? *found : (struct net_route){0};
 }
 
+static void encrypted_peers_need_no_address_and_get_no_plain_route(void **state)
+{
+    (void)state;
+    struct network_peer peers[] = {
+        {.id = 2, .underlay = ip4("10.66.0.2"), .plain = true, .encrypted = true, .mtu = 1370},
+        {.id = 3, .encrypted = true},
+        {.id = 4, .encrypted = true}};
+    const struct network_remote remote = {.address = ip("10.192.16.9"), .peer = 2};
+    const struct net_link link = {.dev = "eth0", .prefix = net("10.66.0.0", 24)};
+    struct network_state s = machine();
+    struct netplan plan;
+    struct err err;
+    s.mesh_port = 7400;
+    s.peers = peers;
+    s.peers_n = ARRAY_SIZE(peers);
+    s.remotes = &remote;
+    s.remotes_n = 1;
+    /* With an address of its own, with one that a peer has too, and with none. */
+    for (int round = 0; round < 3; round++) {
+        peers[1].twin = round == 1;
+        if (round == 2)
+            s.underlay.s_addr = 0;
+        assert_int_equal(netplan_init(&plan, &s, &link, &err), 0);
+        assert_int_equal(plan.problem.code, 0);
+        assert_int_equal(plan.tunnels_n, 3);
+        for (uint32_t i = 0; i < 3; i++)
+            assert_int_equal(plan.tunnels[i].underlay.s_addr, netname_mesh_address(i + 2).s_addr);
+        for (size_t i = 0; i < plan.routes_n; i++)
+            assert_string_not_equal(plan.routes[i].dev, "eth0");
+        const struct net_route route = route_to(&plan, "10.192.16.9");
+        assert_int_equal(route.mtu, 1370);
+        assert_true(is(route.source, netip_from4(round ? netname_peer_hop(1) : s.underlay)));
+        netplan_release(&plan);
+    }
+}
+
 static void plain_routes_lead_where_the_tunnel_would(void **state)
 {
     (void)state;
@@ -427,6 +463,7 @@ int main(void)
         cmocka_unit_test(senseless_states_are_refused),
         cmocka_unit_test(bad_rows_are_left_out_and_told),
         cmocka_unit_test(of_two_places_of_an_address_one_counts),
+        cmocka_unit_test(encrypted_peers_need_no_address_and_get_no_plain_route),
         cmocka_unit_test(plain_routes_lead_where_the_tunnel_would),
         cmocka_unit_test(a_gateway_is_local_unless_a_container_has_its_address),
         cmocka_unit_test(a_lone_machine_needs_no_tunnel),

@@ -128,6 +128,7 @@ static void security_settings_survive_a_restore(void **state)
     make_app(w);
     must(w, CHANGE_CLUSTER_SET,
          &(struct change_cluster_set){.docker = DOCKER_ROLE_VIEWER,
+                                      .encryption = ENCRYPTION_WAN,
                                       .set_isolate = true,
                                       .isolate = (char *[]){"token:deployer"},
                                       .isolate_n = 1});
@@ -139,6 +140,7 @@ static void security_settings_survive_a_restore(void **state)
     assert_int_equal(store_refound(store, &refound, &result, &err), 0);
     assert_int_equal(store_get(store, TABLE_CLUSTER, 1, &cluster), 0);
     assert_true(cluster.docker_viewer);
+    assert_int_equal(cluster.encryption, ENCRYPTION_WAN);
     assert_int_equal(cluster.isolate_n, 1);
     assert_string_equal(cluster.isolate[0], "token:deployer");
     store_free(store);
