@@ -139,6 +139,11 @@ static int64_t rotate_key(struct mesh *m)
             if (m->peers[i].listed && m->peers[i].card.key_generation < m->key_generation &&
                 bus_is_connected(m->daemon->bus, m->peers[i].id))
                 return ROTATE_GAP_MS;
+        /* If two handshakes cross, the pair waits 5 s for the next one. */
+        for (size_t i = 0; i < m->peers_n; i++)
+            if (m->peers[i].listed && !mesh_has_session(&m->peers[i]) &&
+                clock_boot_ms() - m->peers[i].listed_ms < FAST_FOR_MS)
+                return ROTATE_GAP_MS;
         const int64_t wait_ms = m->changed_ms + ROTATE_GAP_MS - clock_boot_ms();
         if (wait_ms > 0)
             return wait_ms;

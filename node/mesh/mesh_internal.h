@@ -84,7 +84,7 @@ struct mesh {
     int64_t generation, announced_generation, applied_generation;
     bool active;   /* see mesh_is_active() */
     bool stale;    /* the book or the state has changed since the peers were refreshed */
-    bool damaged;  /* the file could not be read at the start */
+    bool damaged;  /* the file could not be read, and the peers are not listed yet */
     bool probe;    /* the next job finds out what this machine offers */
     bool probed;   /* a job has */
     bool admitted; /* another node has accepted our connection, so we are not a cloned disk */

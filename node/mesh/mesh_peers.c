@@ -118,9 +118,8 @@ static void read_nodes(struct mesh *m)
         peer->facts.witness = peer->is_witness = rows[i].witness;
         peer->facts.known = known;
         peer->facts.same_link = known && !peer->route.through_nat && share_link(&self, &rows[i]);
-        /* Without the file we cannot know that a pair was still plain. */
-        peer->facts.predates = !m->damaged && self.joined_ms < m->file.setting_ms &&
-                               rows[i].joined_ms < m->file.setting_ms;
+        peer->facts.predates =
+            self.joined_ms < m->file.setting_ms && rows[i].joined_ms < m->file.setting_ms;
     }
     record_free_list(&node_type, rows, n);
 }
@@ -152,6 +151,15 @@ static void drop_absent(struct mesh *m)
     m->file.pairs_n = kept;
 }
 
+/* Without the file, a pair counts as encrypted until the peer reports otherwise. */
+static void assume_encrypted(struct mesh *m)
+{
+    for (size_t i = 0; i < m->peers_n; i++)
+        if (m->peers[i].card.support != TUNNEL_NONE && !m->peers[i].facts.witness)
+            m->peers[i].live = m->peers[i].pair.stage = PAIR_ENCRYPTED;
+    m->generation++;
+}
+
 void mesh_peers_refresh(struct mesh *m)
 {
     const struct daemon *d = m->daemon;
@@ -173,6 +181,9 @@ void mesh_peers_refresh(struct mesh *m)
         facts->setting_ms = m->file.setting_ms;
         facts->witness |= d->witness;
     }
+    if (m->damaged)
+        assume_encrypted(m);
+    m->damaged = false;
 }
 
 static void add_endpoint(struct tunnel_card *card, const char *endpoint)

@@ -301,7 +301,11 @@ static void add_peers(struct netstate *net, const struct daemon *d, const struct
     store_list(store, TABLE_NODE, BY_NONE, 0, &rows, &n);
     net->peers = mem_alloc(n, sizeof(*net->peers));
     net->reached = mem_alloc(n, sizeof(*net->reached));
-    for (size_t i = 0; i < n; i++) {
+    /* A new node replays the past, in which the cluster may not have been encrypted yet. */
+    bool joined = net->state.endpoints_n > 0;
+    for (size_t i = 0; i < n; i++)
+        joined |= rows[i].id == d->id;
+    for (size_t i = 0; i < n && joined; i++) {
         struct network_peer *p = &net->peers[net->state.peers_n];
         const struct mesh_view view = mesh_view(d->mesh, rows[i].id);
         const bool direct = net->state.underlay.s_addr != 0 &&

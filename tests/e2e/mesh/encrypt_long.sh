@@ -25,7 +25,7 @@ recovers() { wait_for 60 "the app" app_answers; }
 pairs() { w 1 network encrypt --json | jq -r '.[0].pairs | map(select(.encrypted) | "\(.from)-\(.to)") | sort | join(" ")'; }
 
 # forged_arrives COMMAND...: a VXLAN packet that COMMAND's namespace sends to n2 comes out of its device
-vxlan_id=$(w 1 cluster inspect | jq '.vxlan_id // .[0].vxlan_id' 2>/dev/null || w 1 cluster inspect | jq '.[0].vxlan_id')
+vxlan_id=$(w 1 cluster inspect | jq '.[0].vxlan_id')
 forged_arrives() {
     local pid mac
     mac=$(ip -n "$LAB-2" -j link show wherry0 | jq -r '.[0].address')
@@ -70,10 +70,8 @@ WHERRY_WIREGUARD=none host_up 4
 join_4() { w 4 join "$PREFIX.1" --token "$(w 1 token -q)"; }
 test_case "a machine without WireGuard cannot join" says "no WireGuard: install wireguard-go" join_4
 daemon_stop 4 && daemon_start 4
-joins_without_vxlan() {
-    captured eval 'join_4 && wait_for 30 "its tunnel" way_is 4 2 .up true' &&
-        ! tcpdump -Z root -nr "$LAB_RUN/capture" udp port 4789 | grep .
-}
+has_no_vxlan() { ! tcpdump -Z root -nr "$LAB_RUN/capture" udp port 4789 | grep .; }
+joins_without_vxlan() { captured eval 'join_4 && wait_for 30 "its tunnel" way_is 4 2 .up true' && has_no_vxlan; }
 test_case "one with it joins, and never sends plain VXLAN" joins_without_vxlan
 test_case "a node that leaves removes its device" eval 'w 4 leave --yes && wait_for 30 "no device" not ip -n "$LAB-4" link show wherry1'
 daemon_stop 4
@@ -119,7 +117,8 @@ without_wireguard() {
 test_case "nor does one into a system without WireGuard" is_unreadable without_wireguard
 daemon_stop 1
 echo damaged >"$LAB_DATA/1/identity/mesh"
-test_case "nor a damaged key file" is_unreadable eval 'daemon_start 1 && recovers'
+restarts_without_vxlan() { captured eval 'daemon_start 1 && recovers' && has_no_vxlan; }
+test_case "nor a damaged key file" restarts_without_vxlan
 
 # --- wan ------------------------------------------------------------------------------------------
 test_case "wan loses no packet" loses_nothing w 1 network encrypt wan
