@@ -39,7 +39,7 @@ node/api             | the API methods, one file for each noun                  
 node/registry        | pushed images: replicated, listed and found               | node/images node/member node/call node/peers node/common
 node/restore         | restores from off-site backups                            | node/offsite node/backup node/task node/images node/trust node/member node/call node/common
 node/offsite         | off-site backups: due, claimed, captured and saved        | node/backup node/task node/images node/trust node/member node/call node/common
-node/ingress         | sites: routes, and the HAProxy that serves them           | node/acme node/status node/task node/trust node/auth node/common
+node/ingress         | sites: routes, and the HAProxy that serves them           | node/mesh node/acme node/status node/task node/trust node/auth node/common
 node/acme            | certificates of sites: ordered, signed and renewed        | node/status node/dns node/trust node/member node/peers node/auth node/common
 node/ui              | the web UI (app/), its samples, login links and uploads   | node/call node/auth node/common
 node/notify          | notifications to chats and mailboxes                      | node/status node/trust node/member node/call node/common

@@ -5,10 +5,13 @@
 #include "base/hostport.h"
 #include "base/text_decode.h"
 #include "node/common/daemon.h"
+#include "node/mesh/mesh.h"
+#include "node/mesh/routing.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
 #include "node/task/own_site.h"
 #include "node/trust/contents.h"
+#include "runtime/net/netname.h"
 #include "store/route.h"
 
 /* --- weights --------------------------------------------------------------------------------- */
@@ -172,6 +175,15 @@ static const char *node_address(const struct daemon *d, const struct node *node)
     return netip_is_none(&d->ip6) ? "" : first;
 }
 
+/* Where we reach a service on the network of @node: inside the tunnel if there is no other path. */
+static bool host_address(const struct daemon *d, const struct node *node, struct in6_addr *ret)
+{
+    if (!routing_is_hidden(d->mesh, node->id) && hostport_parse(node_address(d, node), ret, NULL))
+        return true;
+    *ret = netip_from4(netname_mesh_address((uint32_t)node->id));
+    return mesh_view(d->mesh, node->id).encrypted;
+}
+
 static void add_task(struct daemon *d, const struct task *task, struct route_share *share)
 {
     cleanup_of(node) struct node node = {0};
@@ -184,9 +196,8 @@ static void add_task(struct daemon *d, const struct task *task, struct route_sha
         (task->network_task && store_get(d->store, TABLE_TASK, task->network_task, &holder) < 0))
         return;
     const char *address = routed_address(d->store, task->network_task ? &holder : task);
-    if (!*address && share->service->spec.options.network_host)
-        address = node_address(d, &node);
-    if (!hostport_parse(address, &parsed, NULL))
+    const bool on_host = !*address && share->service->spec.options.network_host;
+    if (!(on_host ? host_address(d, &node, &parsed) : hostport_parse(address, &parsed, NULL)))
         return;
     *to = (struct route_task){.id = task->id,
                               .slot = task->slot,

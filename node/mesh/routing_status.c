@@ -66,7 +66,7 @@ struct routing_tunnel *routing_tunnels(const struct mesh *m, size_t *ret_n)
         const struct mesh_peer *peer = &m->peers[i];
         const struct path *path = path_to(m, peer->id);
         if (path && path->known &&
-            (peer->route.needed || peer->live != PAIR_PLAIN || pair_is_required(&peer->facts) ||
+            (peer->route.needed || peer->live != PAIR_PLAIN ||
              (path->apart && path->bus != PATH_BUS_OUTSIDE)))
             describe(m, peer, path, &all[n++]);
     }

@@ -13,8 +13,6 @@
 #define PLAIN_MACS  "plain_macs"
 
 enum {
-    DRBD_PORT_FIRST = 17400,
-    DRBD_PORT_LAST = 17655,
     TCP_FLAGS_OFFSET = 13,
     TCP_FLAG_SYN = 0x02,
 };
@@ -54,14 +52,6 @@ static void match_vxlan(struct nftnl_rule *rule, const struct netplan *plan)
     match_ipv4(rule);
     nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 12, sizeof(network), NFT_REG_1);
     nft_compare(rule, NFT_CMP_EQ, NFT_REG_1, network, sizeof(network));
-}
-
-static void match_port_range(struct nftnl_rule *rule, uint16_t first, uint16_t last)
-{
-    const uint16_t low = htons(first), high = htons(last);
-    nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, NFT_REG_1);
-    nft_compare(rule, NFT_CMP_GTE, NFT_REG_1, &low, sizeof(low));
-    nft_compare(rule, NFT_CMP_LTE, NFT_REG_1, &high, sizeof(high));
 }
 
 /* Begin a rule for IPv4 packets from the device to an address in the /16 of @base. */
@@ -157,13 +147,9 @@ static void build_input(struct nft_batch *b, const struct netplan *plan)
     rule = nft_rule(b, "mesh_in");
     match_protocol(rule, IPPROTO_ICMP);
     rule_end_verdict(b, rule, NF_ACCEPT);
+    /* The bus, DRBD, and the ingress's requests to services on this node's own network. */
     rule = from_mesh(b, "mesh_in", mesh);
     match_protocol(rule, IPPROTO_TCP);
-    match_destination_port(rule, port);
-    rule_end_verdict(b, rule, NF_ACCEPT);
-    rule = from_mesh(b, "mesh_in", mesh);
-    match_protocol(rule, IPPROTO_TCP);
-    match_port_range(rule, DRBD_PORT_FIRST, DRBD_PORT_LAST);
     rule_end_verdict(b, rule, NF_ACCEPT);
     drop_from_mesh(b, "mesh_in");
 }

@@ -6,7 +6,10 @@
 #   n1 server      n2 home a, 192.168.1.10      n3 home b, 192.168.1.10      n4 home a, 192.168.1.11
 #
 # Host 9 is a visitor on the internet, and the certificate authority.
+# shellcheck disable=SC2016 # conditions for eval
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib/acme/lib.sh"
+# shellcheck source=tests/e2e/lib/network/homes.sh
 . "$top/tests/e2e/lib/network/homes.sh"
 
 begin homes 0
@@ -43,7 +46,7 @@ forwards() {
     await 10 has_text "$marker" in_host 2 curl -sS -m 5 http://127.0.0.1:9080/
     status=$?
     kill "$pid"
-    return $status
+    return "$status"
 }
 test_case "port-forward crosses the homes" forwards
 

@@ -4,7 +4,10 @@
 # Two homes that cannot reach each other, because one router picks random ports.
 #
 #   n1 server      n2 home a      n3 home b, random ports      n4 witness on a second server
+# shellcheck disable=SC2016 # conditions for eval
+# shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/lib/network/homes.sh
 . "$top/tests/e2e/lib/network/homes.sh"
 
 begin relay 0
@@ -34,7 +37,7 @@ capture() {
     local status=$?
     kill "$pid"
     wait "$pid"
-    return $status
+    return "$status"
 }
 test_case "a capture at one end of the tunnel shows the text" eval 'capture 2 && grep -qa "$marker" "$LAB_RUN/capture2"'
 test_case "a capture on the relay does not" eval 'capture 1 && ! grep -qa "$marker" "$LAB_RUN/capture1"'

@@ -3,6 +3,7 @@
 #
 # What the tests of nodes behind NAT share. Source it after tests/e2e/lib.sh. Host 1 is a server.
 
+# shellcheck source=tests/e2e/lib/network/wan.sh
 . "$(dirname "${BASH_SOURCE[0]}")/wan.sh"
 
 # await SECONDS COMMAND...: like wait_for, but cheaper, and shows the last output if it fails
