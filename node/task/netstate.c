@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/common/daemon.h"
 #include "node/mesh/mesh.h"
+#include "node/mesh/routing.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netpath.h"
 #include "node/task/netpaths.h"
@@ -277,18 +278,27 @@ static void add_endpoints(struct netstate *net, const struct agent *agents)
     net->state.endpoints = net->endpoints;
 }
 
-/* A machine that is lost may leave its address to another one, long before its row is removed: of
- * members with one address it is with the one that is up, else with the newest. Ours is with us. */
-static bool has_left(const struct netstate *net, const struct node *rows, size_t n,
-                     const struct node *row, struct in_addr underlay)
+/* Which of two nodes with one address do we find there? Not one behind another router. And a
+ * machine that is lost may leave its address to a new one, long before its row is removed. */
+static bool displaces(const struct mesh *mesh, const struct node *a, const struct node *b)
+{
+    if (routing_is_hidden(mesh, a->id) != routing_is_hidden(mesh, b->id))
+        return routing_is_hidden(mesh, b->id);
+    if ((a->status == NODE_UP) != (b->status == NODE_UP))
+        return a->status == NODE_UP;
+    return a->id > b->id;
+}
+
+/* True if we find another node at @underlay, the address of @row. Ours is with us. */
+static bool has_left(const struct netstate *net, const struct mesh *mesh, const struct node *rows,
+                     size_t n, const struct node *row, struct in_addr underlay)
 {
     struct in_addr other;
     if (underlay.s_addr == net->state.underlay.s_addr)
         return true;
     for (size_t i = 0; i < n; i++)
         if (&rows[i] != row && read_underlay(&rows[i], &other) && other.s_addr == underlay.s_addr &&
-            ((rows[i].status == NODE_UP) != (row->status == NODE_UP) ? rows[i].status == NODE_UP
-                                                                     : rows[i].id > row->id))
+            displaces(mesh, &rows[i], row))
             return true;
     return false;
 }
@@ -310,7 +320,7 @@ static void add_peers(struct netstate *net, const struct daemon *d, const struct
         const struct mesh_view view = mesh_view(d->mesh, rows[i].id);
         const bool direct = net->state.underlay.s_addr != 0 &&
                             read_underlay(&rows[i], &p->underlay) &&
-                            !has_left(net, rows, n, &rows[i], p->underlay);
+                            !has_left(net, d->mesh, rows, n, &rows[i], p->underlay);
         if (rows[i].id == net->state.node_id || (!direct && !view.encrypted))
             continue;
         if (!direct)
