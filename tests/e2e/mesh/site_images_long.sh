@@ -60,8 +60,9 @@ load busybox 1 2 3 4 5
 fresh unused:1
 test_case "mounted files cross once" crosses in 130 mounted
 w 1 rm --yes files >/dev/null 2>&1
-fresh shop:1 && w 1 push -f image.tar shop:1 >/dev/null && echo shop:1 >bound
-test_case "a pushed image crosses once" crosses in 130 together 3 4 5
+fresh shop:1 && echo shop:1 >bound
+pushed() { w 1 push -f image.tar shop:1 && together 3 4 5; } # the push's second copy may go there too
+test_case "a pushed image crosses once" crosses in 130 pushed
 
 trap 'registry_stop; finish' EXIT
 registry_start "$registry"
