@@ -7,6 +7,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/labels.h"
 #include "cli/container/container.h"
+#include "cli/resource/network_check.h"
 #include "cli/resource/network_encrypt.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
@@ -381,5 +382,6 @@ const struct command command_network = {
                 "  wherry network status\n",
     .subcommands =
         (const struct command *const[]){&network_ls, &network_inspect, &network_create, &network_rm,
-                                        &network_status, &command_network_encrypt, NULL},
+                                        &network_status, &command_network_check,
+                                        &command_network_encrypt, NULL},
 };

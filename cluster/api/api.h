@@ -26,6 +26,7 @@
 #include "cluster/api/api_image.h"
 #include "cluster/api/api_ingress.h"
 #include "cluster/api/api_network.h"
+#include "cluster/api/api_network_check.h"
 #include "cluster/api/api_notify.h"
 #include "cluster/api/api_path.h"
 #include "cluster/api/api_port.h"

@@ -172,6 +172,7 @@ enum verb_flags {
       VERB_FRESH | VERB_DEPLOYER)                                                                  \
     X("content.list", content_request, content_list_reply, api_content_list, VERB_READ | VERB_SEE) \
     X("content.remove", content_request, empty, api_content_remove, VERB_FRESH | VERB_DEPLOYER)    \
+    X("network.check", network_check_request, network_check, api_network_check, VERB_MEMBERS)      \
     X("network.create", network_create_request, empty, api_network_create, VERB_DEPLOYER)          \
     X("network.list", name_request, network_list_reply, api_network_list, VERB_READ | VERB_SEE)    \
     X("network.remove", name_request, empty, api_network_remove, VERB_DEPLOYER)                    \

@@ -73,8 +73,8 @@ static void measure(struct conn *c)
     bool wants_ping = link_meter_sample(&p->meter, &sample);
     c->sampled_ms = now;
     if (was_far != (p->meter.link.slack_ms > 0))
-        log_info("bus", "the round trip to n%" PRId64 " is %" PRId64 " ms: using %s timeouts", p->id,
-                 p->meter.link.rtt_ms, was_far ? "LAN" : "longer");
+        log_info("bus", "the round trip to n%" PRId64 " is %" PRId64 " ms: using %s timeouts",
+                 p->id, p->meter.link.rtt_ms, was_far ? "LAN" : "longer");
     for (size_t i = 0; i < CHANNEL_MAX; i++)
         set_user_timeout(p->channels[i].conn, p->meter.link.slack_ms);
     if (!wants_ping || c->awaits_pong || now - c->pinged_ms < PING_MS)
@@ -92,7 +92,8 @@ void link_on_frame(struct conn *c, unsigned kind)
     bool answered = kind == FRAME_PONG && c->awaits_pong;
     if (answered) {
         c->awaits_pong = false;
-        link_meter_pong(&c->peer->meter, now - c->pinged_ms);
+        if (link_meter_pong(&c->peer->meter, now - c->pinged_ms))
+            c->pinged_ms = now - PING_MS;
     }
     if (answered || now - c->sampled_ms >= SAMPLE_MS)
         measure(c);

@@ -7,8 +7,8 @@
  *     deadline_ms = now_ms + TIMEOUT_MS + bus_link(bus, id).slack_ms;
  *
  * The numbers come from the control connection, and change only when something arrives on it. So
- * they cost no timer, and the silence of a dead node does not lengthen the wait for it. They outlive
- * the connection. link_meter.h says how they are measured. Loop thread.
+ * they cost no timer, and the silence of a dead node does not lengthen the wait for it. They
+ * outlive the connection. link_meter.h says how they are measured. Loop thread.
  */
 #ifndef WHERRY_CLUSTER_BUS_LINK_H
 #define WHERRY_CLUSTER_BUS_LINK_H

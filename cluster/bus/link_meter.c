@@ -6,8 +6,8 @@
 enum {
     DELAYED_ACK_MS = 60, /* Linux waits 40 ms, rounded up to its timer's tick */
     RTO_MARGIN_MS = 200, /* the least that Linux adds to the round trip */
-    /* It repeats a segment after one timeout (a tail loss probe, RFC 8985), then after one more, and
-     * then after two more (RFC 6298). */
+    /* It repeats a segment after one timeout (a tail loss probe, RFC 8985), then after one more,
+     * and then after two more (RFC 6298). */
     STALL_RTOS = 4,
 };
 
@@ -17,6 +17,12 @@ static int64_t quickest_ping(const struct link_meter *meter)
     for (size_t i = 1; i < meter->pings_n && i < LINK_PINGS; i++)
         best_ms = MIN(best_ms, meter->pings_ms[i]);
     return best_ms;
+}
+
+/* Up to here, a longer round trip is no news. */
+static int64_t with_tolerance(int64_t rtt_ms)
+{
+    return rtt_ms + MAX(DELAYED_ACK_MS, rtt_ms / 2);
 }
 
 static int64_t slack_of(int64_t rtt_ms, const struct link_sample *sample)
@@ -30,7 +36,7 @@ static int64_t slack_of(int64_t rtt_ms, const struct link_sample *sample)
 
 bool link_meter_sample(struct link_meter *meter, const struct link_sample *sample)
 {
-    int64_t plausible_ms = sample->min_ms + MAX(DELAYED_ACK_MS, sample->min_ms / 2);
+    int64_t plausible_ms = with_tolerance(sample->min_ms);
     bool in_doubt = sample->smoothed_ms > plausible_ms;
     if (!in_doubt)
         meter->pings_n = 0;
@@ -40,7 +46,8 @@ bool link_meter_sample(struct link_meter *meter, const struct link_sample *sampl
     return in_doubt;
 }
 
-void link_meter_pong(struct link_meter *meter, int64_t rtt_ms)
+bool link_meter_pong(struct link_meter *meter, int64_t rtt_ms)
 {
     meter->pings_ms[meter->pings_n++ % LINK_PINGS] = rtt_ms;
+    return rtt_ms > with_tolerance(quickest_ping(meter));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * cluster.health: how the cluster is, by the member that is asked and by what the others say of
- * themselves within ANSWER_MS. It needs no leader. What is good and what is not is judged in
+ * themselves in time. It needs no leader. What is good and what is not is judged in
  * diagnose.h.
  */
 #include "base/base.h"
@@ -49,7 +49,7 @@
 #include "runtime/net/network.h"
 
 enum {
-    ANSWER_MS = PORTCHECK_MS + 500,
+    ANSWER_MS = 500,      /* after their own check of ports */
     HUNG_MOUNT_MS = 5000, /* a NAS may just be spinning up its disks */
     HUNG_MOUNTS_MAX = 16,
 };
@@ -456,6 +456,7 @@ static void on_answer(void *arg, const struct err *failed, const struct reply *r
 
 static void ask_others(struct asking *a, const struct node *nodes, size_t n)
 {
+    const int64_t wait_ms = portcheck_time_ms(a->call->daemon, nodes, n) + ANSWER_MS;
     struct api_call *c = a->call;
     for (size_t i = 0; i < n; i++)
         if (nodes[i].id != c->daemon->id)
@@ -463,7 +464,7 @@ static void ask_others(struct asking *a, const struct node *nodes, size_t n)
     a->waiting += a->n - 1;
     for (size_t i = 1; i < a->n; i++) {
         struct call call = {.verb = (char *)(uintptr_t)c->verb->name, .token = c->caller.secret};
-        forward_call(c->daemon->reach->forward, a->answers[i].id, &call, ANSWER_MS, on_answer,
+        forward_call(c->daemon->reach->forward, a->answers[i].id, &call, wait_ms, on_answer,
                      &a->answers[i]);
     }
 }

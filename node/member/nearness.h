@@ -18,7 +18,7 @@
 enum {
     NEARNESS_RELAY_MS = 50, /* what a relayed node adds to the distance */
     NEARNESS_GAIN_MS = 15,  /* the least that is worth a handover, and a third of the distance */
-    NEARNESS_STEADY_MS = 10000,
+    NEARNESS_STEADY_MS = 30000, /* two followers exchange a message only every ten seconds */
     NEARNESS_PAUSE_MS = 60000,
     NEARNESS_PAUSE_MAX_MS = 3600000,
 };

@@ -8,6 +8,7 @@
 #include "cluster/bus/bus.h"
 #include "cluster/pki/identity.h"
 #include "node/common/daemon.h"
+#include "node/member/daemon_parts.h"
 #include "node/mesh/routing.h"
 #include "node/peers/addresses.h"
 #include "node/peers/daemon_parts.h"
@@ -306,11 +307,23 @@ void mesh_on_firewall(struct mesh *m, const char *command)
     mesh_wake(m);
 }
 
+int64_t mesh_relay_of(const struct mesh *m, int64_t id)
+{
+    const struct mesh_peer *peer = m ? mesh_find(m, id) : NULL;
+    return peer ? peer->route.relay : 0;
+}
+
+static bool is_relayed(struct daemon *d, int64_t id)
+{
+    return mesh_relay_of(d->mesh, id) != 0;
+}
+
 /* --- life ------------------------------------------------------------------------------------- */
 
 struct mesh *mesh_new(struct daemon *d, void (*on_change)(struct daemon *d))
 {
     struct mesh *m = mem_alloc(1, sizeof(*m));
+    d->member->is_relayed = is_relayed;
     *m = (struct mesh){.daemon = d,
                        .on_change = on_change,
                        .mtu = MESH_LINK_MTU - WIREGUARD_OVERHEAD6,

@@ -66,6 +66,9 @@ void mesh_on_applied(struct mesh *m, int64_t generation);
  * Meanwhile a plain pair stays plain, unless it has no other path. */
 void mesh_on_firewall(struct mesh *m, const char *command);
 
+/* The node that relays our packets to node @id; 0: none. */
+int64_t mesh_relay_of(const struct mesh *m, int64_t id);
+
 /* Append the names of the nodes that cannot run WireGuard, witnesses apart, to the empty @names. */
 void mesh_list_unable(const struct mesh *m, struct buf *names);
 

@@ -4,6 +4,7 @@
 #include "base/base.h"
 #include "base/netip.h"
 #include "cluster/address.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/peers/daemon_parts.h"
 
@@ -106,6 +107,17 @@ static bool try(struct attempt *a, const struct daemon *d, const struct node *no
     return uv_tcp_connect(&a->request, &a->tcp, &to.any, on_connected) == 0;
 }
 
+int64_t portcheck_time_ms(const struct daemon *d, const struct node *nodes, size_t n)
+{
+    int64_t slack_ms = 0;
+    for (size_t i = 0; i < n; i++) {
+        struct link link = bus_link(d->bus, nodes[i].id);
+        if (nodes[i].status == NODE_UP && link.slack_ms > slack_ms)
+            slack_ms = link.slack_ms;
+    }
+    return PORTCHECK_MS + slack_ms;
+}
+
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb, void *arg)
 {
     struct portcheck *p = mem_alloc(1, sizeof(*p));
@@ -120,7 +132,7 @@ void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portche
     d->reach->portchecks = p;
     uv_timer_init(&d->loop, &p->timer);
     p->timer.data = p;
-    uv_timer_start(&p->timer, on_timeout, PORTCHECK_MS, 0);
+    uv_timer_start(&p->timer, on_timeout, (uint64_t)portcheck_time_ms(d, nodes, n), 0);
     for (size_t i = 0; i < n; i++) {
         struct attempt *a = &p->attempts[i];
         *a = (struct attempt){.of = p, .name = str_copy(nodes[i].name)};

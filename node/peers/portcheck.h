@@ -10,6 +10,7 @@
 #define WHERRY_NODE_PEERS_PORTCHECK_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 struct daemon;
 struct node;
@@ -22,11 +23,14 @@ enum {
 typedef void (*portcheck_cb)(void *arg, const char *const *closed, size_t n);
 
 /* Try all @nodes, of which one whose address is none counts as open. @cb comes once, within
- * PORTCHECK_MS, and at once when there is none to try. */
+ * portcheck_time_ms(), and at once when there is none to try. */
 void portcheck_run(struct daemon *d, const struct node *nodes, size_t n, portcheck_cb cb,
                    void *arg);
 
 /* The daemon stops: those that run end at once. */
 void portcheck_stop(struct daemon *d);
+
+/* How long a check of @nodes takes at most: PORTCHECK_MS, and longer with a slow link. */
+int64_t portcheck_time_ms(const struct daemon *d, const struct node *nodes, size_t n);
 
 #endif

@@ -28,6 +28,7 @@ struct task_parts {
     struct volume_hold *holds;           /* a list */
     struct restore_waits *restore_waits; /* restore_gate.h's */
     bool has_read_restores;
+    bool checks_network;               /* a network check is running */
     struct restores *restores;         /* of node/restore; NULL while there are none */
     struct backup_download *downloads; /* likewise; a list */
     struct jobs *volume_jobs;          /* NULL until the first */

@@ -346,6 +346,11 @@ enum reachability netsync_reachability(const struct netsync *n, const struct nod
     return path && path->silent ? PEER_SILENT : PEER_REACHABLE;
 }
 
+const struct netpath *netsync_path(const struct netsync *n, int64_t id)
+{
+    return netpaths_find(n->paths, (uint32_t)id);
+}
+
 const char *netsync_error(const struct netsync *n)
 {
     return n->error;

@@ -47,6 +47,9 @@ int64_t netsync_applied_index(const struct netsync *n);
 /* Whether what runs on @node can be reached from here. */
 enum reachability netsync_reachability(const struct netsync *n, const struct node *node);
 
+/* What is known of the path to node @id, or NULL. Borrowed until the loop turns. */
+const struct netpath *netsync_path(const struct netsync *n, int64_t id);
+
 /* Why the last attempt failed, "" if it did not. Borrowed. */
 const char *netsync_error(const struct netsync *n);
 

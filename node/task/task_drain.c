@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/reason.h"
 #include "cluster/bus/bus.h"
+#include "cluster/bus/link.h"
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/task/daemon_parts.h"
@@ -192,7 +193,8 @@ void task_drain_begin(struct agent *a)
     drain->blind = a->spec.options.network_host || options_have_vm(&a->spec.options);
     store_list(a->daemon->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n; i++) {
-        const int64_t patience = nodes[i].level >= LEVEL_ANSWERS ? ANSWER_MS : DRAIN_BLIND_MS;
+        const int64_t patience = (nodes[i].level >= LEVEL_ANSWERS ? ANSWER_MS : DRAIN_BLIND_MS) +
+                                 bus_link(a->daemon->bus, nodes[i].id).slack_ms;
         if (!nodes[i].witness && nodes[i].status == NODE_UP)
             LIST_ADD(drain->senders) =
                 (struct sender){.id = nodes[i].id, .until_ms = drain->began_ms + patience};

@@ -6,6 +6,7 @@
 #include "runtime/net/netname.h"
 
 #include <errno.h>
+#include <linux/filter.h>
 #include <linux/icmp.h>
 #include <netinet/in.h>
 #include <netinet/ip.h>
@@ -47,6 +48,22 @@ static int open_socket(struct in_addr from, uint32_t mark, uint32_t icmp_types, 
     return 0;
 }
 
+/* A raw socket gets every echo reply, and the flood of a network check would crowd ours out. */
+static int take_only(int fd, uint16_t id, struct err *err)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0), /* the length of the IP header */
+        BPF_STMT(BPF_LD | BPF_H | BPF_IND, offsetof(struct icmphdr, un.echo.id)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, id, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, PACKET_MAX),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog program = {.len = ARRAY_SIZE(code), .filter = code};
+    if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) < 0)
+        return err_errno(err, errno, "filter the socket that pings other nodes");
+    return 0;
+}
+
 int netprobe_open(uint32_t node_id, struct netprobe **ret, struct err *err)
 {
     struct netprobe *probe = mem_alloc(1, sizeof(*probe));
@@ -55,6 +72,8 @@ int netprobe_open(uint32_t node_id, struct netprobe **ret, struct err *err)
     random_bytes(&probe->id, sizeof(probe->id));
     struct in_addr from = netname_peer_hop(node_id);
     int rc = open_socket(from, 0, 1U << ICMP_ECHOREPLY, &probe->tunnel, err);
+    if (rc == 0)
+        rc = take_only(probe->tunnel, probe->id, err);
     if (rc == 0)
         rc = open_socket(from, NETNAME_MARK_PLAIN, 0, &probe->plain, err);
     if (rc < 0) {

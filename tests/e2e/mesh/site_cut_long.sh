@@ -49,7 +49,7 @@ main_leads() { [ "$(leader 1)" -le 3 ]; }
 at_edge() {
     w 1 ps "app.$1" --json | jq -c '[.[] | select(.desired == "run" and (.node == "n4" or .node == "n5")) | .id] | sort'
 }
-placed() { w 1 ps app --json | jq -c '[.[] | select(.desired == "run") | .id] | sort'; }
+placed() { w 1 ps app --json | jq -c '[.[] | select(.desired == "run" and .id != 0) | .id] | sort'; }
 edge_is() { [ "$(w 1 node ls --json | jq -r '[.[] | select(.name > "n3") | .status] | unique | join(" ")')" = "$1" ]; }
 sleeper() { # the process of n4's task of 'pinned'
     local pid
@@ -114,6 +114,6 @@ for round in 1 2; do
     weak_link_heal edge
     test_case "flap $round: up" wait_for 60 "up" edge_is up
 done
-test_case "no task has moved since the first return" [ "$(placed)" = "$tasks_before" ]
+test_case "no task has moved since the first return" diff <(echo "$tasks_before") <(placed)
 test_case "there was no election" [ "$(elections)" = "$terms" ]
 finish

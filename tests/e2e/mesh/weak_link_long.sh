@@ -88,9 +88,9 @@ roles 1 2 3
 first=$l terms=$(elections) before=$(troubles)
 weaken "$first"
 moved() { [ "$(leader 1)" != "$first" ]; }
-test_case "a far leader hands over" wait_for 30 "another leader" moved
+test_case "a far leader hands over" wait_for 60 "another leader" moved
 test_case "on purpose" grep 'nearer to the other voters' "$LAB_RUN/$first.log"
-test_case "and only once" eval 'sleep 15; [ "$(elections) $(troubles)" = "$((terms + 1)) $before" ]'
+test_case "and only once" eval 'sleep 35; [ "$(elections) $(troubles)" = "$((terms + 1)) $before" ]'
 
 for n in 1 2 3; do weaken "$n" 75 1; done
 roles 1 2 3

@@ -230,6 +230,7 @@ rows method <<ROWS
 looking at a host path requires admin        | path.check     | {"paths": ["$host_dir"]}
 choosing a host path's node requires admin   | path.home      | {"path": "$host_dir", "node": "n1"}
 asking for a node's routes requires admin    | network.routes | {"subnets": ["192.168.77.0/24"]}
+loading a link requires admin                | network.check  | {"to": "n1"}
 locating a volume requires admin             | volume.locate  | {"volume": "shop_data"}
 surveying a node's disk requires admin       | storage.survey | {"volumes": ["shop_data"]}
 setting the default copies requires admin    | cluster.set    | {"copies": 1}

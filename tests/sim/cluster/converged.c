@@ -2,6 +2,8 @@
 /* What a healthy cluster comes to when it is left alone. */
 #include "sim.h"
 
+#include "cluster/bus/link.h"
+
 #include "node/leader/leader.h"
 #include "scheduler/scheduler.h"
 
@@ -102,6 +104,11 @@ static bool nothing_is_planned(struct member *leader, char *why, size_t size)
     struct view view;
     struct plan plan = {0};
     view_read(leader->d->store, daemon_now_ms(leader->d) + QUIET_MS, &view);
+    int64_t far_nodes[IDS_MAX]; /* as the leader's loop tells them */
+    view.far_nodes = far_nodes;
+    for (size_t i = 0; i < view.nodes_n; i++)
+        if (bus_link(&leader->bus, view.nodes[i].id).slack_ms > 0)
+            far_nodes[view.far_nodes_n++] = view.nodes[i].id;
     scheduler_plan(&view, &plan);
     size_t n = plan.steps_n;
     snprintf(why, size, "%zu steps are planned", n);

@@ -59,8 +59,8 @@ static void one_quick_ping_ends_the_slack_of_a_busy_lan(void **state)
         link_meter_pong(&meter, 200);
     sample(&meter, 0, 150);
     assert_true(meter.link.slack_ms > 0);
-    link_meter_pong(&meter, 30);
-    link_meter_pong(&meter, 200);
+    assert_false(link_meter_pong(&meter, 30));
+    assert_true(link_meter_pong(&meter, 200));
     sample(&meter, 0, 150);
     assert_int_equal(meter.link.slack_ms, 0);
 }

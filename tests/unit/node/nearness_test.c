@@ -37,18 +37,18 @@ static void the_gain_must_last(void **state)
     (void)state;
     struct nearness nearness = {0};
     for (int i = 0; i < 10; i++) {
-        assert_int_equal(judge_for(&nearness, 9, 300, 0, 0), 0);
+        assert_int_equal(judge_for(&nearness, 29, 300, 0, 0), 0);
         assert_int_equal(judge_for(&nearness, 1, 0, 0, 0), 0);
     }
-    assert_int_equal(judge_for(&nearness, 11, 300, 0, 0), 2);
+    assert_int_equal(judge_for(&nearness, 31, 300, 0, 0), 2);
 }
 
 static void two_equals_do_not_restart_the_wait(void **state)
 {
     (void)state;
     struct nearness nearness = {0};
-    assert_int_equal(judge_for(&nearness, 6, 300, 20, 21), 0);
-    assert_int_equal(judge_for(&nearness, 6, 300, 21, 20), 2);
+    assert_int_equal(judge_for(&nearness, 16, 300, 20, 21), 0);
+    assert_int_equal(judge_for(&nearness, 16, 300, 21, 20), 2);
 }
 
 static void handovers_that_keep_coming_get_rarer(void **state)
@@ -60,7 +60,7 @@ static void handovers_that_keep_coming_get_rarer(void **state)
         handovers += judge_for(&nearness, 1, 300, 0, 0) != 0;
     assert_int_equal(handovers, 6);
     judge_for(&nearness, 3 * 3600, 0, 0, 0);
-    assert_int_equal(judge_for(&nearness, 11, 300, 0, 0), 2);
+    assert_int_equal(judge_for(&nearness, 31, 300, 0, 0), 2);
     assert_int_equal(judge_for(&nearness, 61, 300, 0, 0), 2);
 }
 

@@ -178,6 +178,7 @@ static const struct {
     {"content.set", "ynnn"},
     {"content.list", "yyyy"},
     {"content.remove", "ynnn"},
+    {"network.check", "nnnn"},
     {"network.create", "ynnn"},
     {"network.list", "yyyy"},
     {"network.remove", "ynnn"},

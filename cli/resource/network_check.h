@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * network_check - the command 'wherry network check'.
+ */
+#ifndef WHERRY_CLI_RESOURCE_NETWORK_CHECK_H
+#define WHERRY_CLI_RESOURCE_NETWORK_CHECK_H
+
+#include "cli/common/cli.h"
+
+extern const struct command command_network_check;
+
+#endif
