@@ -27,7 +27,9 @@ home_up() {
     ip link add eth0 netns "$LAB-$router" type veth peer name "p$router" netns "$LAB-lan"
     ip -n "$LAB-lan" link set "p$router" master br0 up
     ip -n "$LAB-$router" link set eth0 up
-    ip -n "$LAB-$router" link add lan type bridge
+    # Otherwise the bridge takes its lowest port's MAC, which changes when a host boots. Frames for
+    # the old one are flooded, and br_netfilter then tracks their flows for good without NAT.
+    ip -n "$LAB-$router" link add lan address 02:00:00:00:00:fe type bridge
     ip -n "$LAB-$router" addr add "$HOME_PREFIX.254/24" dev lan
     ip -n "$LAB-$router" link set lan up
     in_host "$router" sysctl -qw net.ipv4.ip_forward=1
