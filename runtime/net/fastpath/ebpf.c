@@ -26,6 +26,11 @@ void ebpf_alu_imm(struct ebpf_code *c, uint8_t op, uint8_t dst, int32_t imm)
     emit(c, BPF_ALU64 | BPF_K | op, dst, 0, 0, imm);
 }
 
+void ebpf_to_network16(struct ebpf_code *c, uint8_t dst)
+{
+    emit(c, BPF_ALU | BPF_END | BPF_TO_BE, dst, 0, 0, 16);
+}
+
 void ebpf_load(struct ebpf_code *c, uint8_t size, uint8_t dst, uint8_t base, int offset)
 {
     emit(c, BPF_LDX | BPF_MEM | size, dst, base, offset, 0);

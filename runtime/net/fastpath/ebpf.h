@@ -23,7 +23,7 @@
 struct err;
 
 enum {
-    EBPF_CODE_MAX = 192, /* instructions */
+    EBPF_CODE_MAX = 256, /* instructions */
 };
 
 struct ebpf_code {
@@ -40,6 +40,9 @@ struct ebpf_program {
 /* dst = dst OP src, or dst OP imm. @op is BPF_MOV, BPF_ADD, BPF_AND and so on. */
 void ebpf_alu(struct ebpf_code *c, uint8_t op, uint8_t dst, uint8_t src);
 void ebpf_alu_imm(struct ebpf_code *c, uint8_t op, uint8_t dst, int32_t imm);
+
+/* dst = htons(dst). */
+void ebpf_to_network16(struct ebpf_code *c, uint8_t dst);
 
 /* dst = *(base + offset), and *(base + offset) = src. @size is BPF_B, BPF_H, BPF_W or BPF_DW. */
 void ebpf_load(struct ebpf_code *c, uint8_t size, uint8_t dst, uint8_t base, int offset);

@@ -8,6 +8,10 @@
 #include <arpa/inet.h>
 #include <linux/rtnetlink.h>
 
+enum {
+    VXLAN_HAS_ID = 0x08000000, /* RFC 7348 */
+};
+
 static int compare_targets(const void *a, const void *b)
 {
     const struct flow_target *x = a, *y = b;
@@ -39,6 +43,14 @@ static const struct net_neighbor *find_neighbor(const struct net_neighbor *sorte
     return n ? bsearch(&key, sorted, n, sizeof(key), netplan_compare_neighbors) : NULL;
 }
 
+static bool is_encrypted(const struct netplan *plan, uint32_t id)
+{
+    for (size_t i = 0; i < plan->peers_n; i++)
+        if (plan->peers[i]->id == id)
+            return plan->peers[i]->encrypted;
+    return false;
+}
+
 /* False unless @route is a service address, or leads to a container over one of @devs. */
 static bool target_of(const struct netplan *plan, const struct netdevs *devs,
                       const struct net_neighbor *neighbors, const struct net_route *route,
@@ -66,6 +78,8 @@ static bool target_of(const struct netplan *plan, const struct netdevs *devs,
     ret->index = dev->index;
     ret->mtu = route->mtu && route->mtu < dev->mtu ? route->mtu : dev->mtu;
     ret->local = netname_is_port_name(dev->name);
+    if (str_equal(dev->name, NETNAME_TUNNEL) && is_encrypted(plan, route->peer))
+        ret->mesh_address = netname_mesh_address(route->peer).s_addr;
     memcpy(ret->macs, hop->mac, NETNAME_MAC);
     memcpy(ret->macs + NETNAME_MAC, dev->mac, NETNAME_MAC);
     return true;
@@ -78,7 +92,13 @@ void flow_targets_init(struct flow_targets *targets, const struct netplan *plan,
         mem_alloc(plan->neighbors_n + 1, sizeof(*neighbors));
     memcpy(neighbors, plan->neighbors, plan->neighbors_n * sizeof(*neighbors));
     qsort(neighbors, plan->neighbors_n, sizeof(*neighbors), netplan_compare_neighbors);
-    *targets = (struct flow_targets){.list = mem_alloc(plan->routes_n + 1, sizeof(*targets->list))};
+    const struct netdev *mesh = netdevs_by_name(devs, NETNAME_MESH);
+    *targets =
+        (struct flow_targets){.list = mem_alloc(plan->routes_n + 1, sizeof(*targets->list)),
+                              .mesh_index = mesh ? mesh->index : 0,
+                              .mesh_address = netname_mesh_address(plan->state->node_id).s_addr,
+                              .vxlan_id = plan->state->vxlan_id,
+                              .vxlan_port = plan->state->vxlan_port};
     for (size_t i = 0; i < plan->routes_n; i++)
         targets->n +=
             target_of(plan, devs, neighbors, &plan->routes[i], &targets->list[targets->n]);
@@ -125,8 +145,31 @@ static uint16_t fold(uint64_t sum)
     return (uint16_t)sum;
 }
 
-static struct flow flow_between(const struct flow_target *from, const struct flow_target *to,
-                                const struct flow_key *key, const struct flow_key *reverse)
+static struct flow_outer outer_of(const struct flow_targets *targets, uint32_t source,
+                                  uint32_t destination)
+{
+    struct flow_outer outer = {.ip = {.version = IPVERSION,
+                                      .ihl = sizeof(outer.ip) / 4,
+                                      .frag_off = htons(IP_DF),
+                                      .ttl = IPDEFTTL,
+                                      .protocol = IPPROTO_UDP,
+                                      .saddr = source,
+                                      .daddr = destination},
+                               .vxlan_flags = htonl(VXLAN_HAS_ID),
+                               .vxlan_id = htonl(targets->vxlan_id << 8)};
+    uint32_t words[sizeof(outer.ip) / 4];
+    uint64_t sum = 0;
+    memcpy(words, &outer.ip, sizeof(words));
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+        sum += words[i];
+    outer.ip.check = (uint16_t)~fold(sum);
+    outer.udp.source = outer.udp.dest = htons(targets->vxlan_port);
+    return outer;
+}
+
+static struct flow flow_between(const struct flow_targets *targets, const struct flow_target *from,
+                                const struct flow_target *to, const struct flow_key *key,
+                                const struct flow_key *reverse)
 {
     struct flow flow = {.reverse = *reverse,
                         .in_index = from->index,
@@ -142,6 +185,13 @@ static struct flow flow_between(const struct flow_target *from, const struct flo
     flow.ip_sum = fold((uint64_t)(uint16_t)~flow.tcp_sum + htons(0x0100));
     memcpy(flow.in_mac, from->macs, NETNAME_MAC);
     memcpy(flow.out_macs, to->macs, sizeof(flow.out_macs));
+    if (from->mesh_address) {
+        flow.mesh_in_index = targets->mesh_index;
+        flow.outer = outer_of(targets, from->mesh_address, targets->mesh_address);
+    } else if (to->mesh_address) {
+        flow.mesh_out_index = targets->mesh_index;
+        flow.outer = outer_of(targets, targets->mesh_address, to->mesh_address);
+    }
     return flow;
 }
 
@@ -155,8 +205,8 @@ bool flow_pair(const struct flow_targets *targets, const struct flow_report *rep
         keys[1].destination != keys[0].source || keys[1].destination_port != keys[0].source_port ||
         keys[1].source_port != keys[0].destination_port)
         return false;
-    ret[0] = flow_between(client, server, &keys[0], &keys[1]);
-    ret[1] = flow_between(server, client, &keys[1], &keys[0]);
+    ret[0] = flow_between(targets, client, server, &keys[0], &keys[1]);
+    ret[1] = flow_between(targets, server, client, &keys[1], &keys[0]);
     ret[0].expires_ns = ret[1].expires_ns = expires_ns;
     return true;
 }

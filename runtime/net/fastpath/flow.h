@@ -10,6 +10,8 @@
 
 #include "runtime/net/netname.h"
 
+#include <netinet/ip.h>
+#include <netinet/udp.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +29,13 @@ struct flow_key {
     uint16_t source_port, destination_port;
 };
 
+/* The headers in front of a frame in a VXLAN packet. */
+struct flow_outer {
+    struct iphdr ip;
+    struct udphdr udp;
+    uint32_t vxlan_flags, vxlan_id;
+};
+
 /* What is done with packets that arrive with a key. */
 struct flow {
     uint64_t expires_ns; /* CLOCK_MONOTONIC */
@@ -40,6 +49,11 @@ struct flow {
     uint16_t tag;                      /* FLOW_TAG or 0 */
     uint8_t in_mac[NETNAME_MAC];       /* … and from this MAC */
     uint8_t out_macs[2 * NETNAME_MAC]; /* destination and source */
+
+    /* If they come from, or go to, an encrypted peer: the WireGuard device; else 0. */
+    uint32_t mesh_in_index, mesh_out_index;
+    struct flow_outer outer; /* their headers there, with lengths of 0 */
+    uint32_t segmented;      /* set by the programs: the flow keeps to the VXLAN device */
 };
 
 /* A packet of a busy connection, which has passed all firewalls on its way to a container. */
@@ -56,11 +70,15 @@ struct flow_target {
     uint32_t mtu;
     uint8_t macs[2 * NETNAME_MAC]; /* the next hop's, and the device's */
     bool local;
+    uint32_t mesh_address; /* of its node, if that is reached over the WireGuard device; else 0 */
 };
 
 struct flow_targets {
     struct flow_target *list; /* sorted by address */
     size_t n;
+    uint32_t mesh_index, mesh_address; /* the WireGuard device, and this node's address on it */
+    uint32_t vxlan_id;
+    uint16_t vxlan_port;
 };
 
 /* The containers that @plan routes over one of @devs, which are the devices with the fast path,

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * flow_programs - the two BPF programs of the fast path, and their maps.
+ * flow_programs - the BPF programs of the fast path, and their maps.
  *
  * "forward" runs where packets enter the node. It sends a packet that has a flow straight to the
  * flow's device, translated and with its TTL lowered. A packet that it cannot handle ends both
  * flows of the connection and takes the normal path: SYN, FIN or RST, too large, TTL used up, flow
  * expired, or arrived from another device or MAC. The program drops no packet by policy.
+ *
+ * Between nodes that encrypt, each packet would pass the firewalls once more as a VXLAN packet. So
+ * "forward" adds the VXLAN headers itself, and "decapsulate" removes them on the WireGuard device
+ * and then acts like "forward". What they cannot handle goes through the VXLAN device.
  *
  * "watch" runs where packets leave for a container, behind all firewalls. It reports connections
  * that are busy on the normal path.
@@ -29,7 +33,7 @@ enum {
 };
 
 struct flow_programs {
-    struct ebpf_program forward, watch;
+    struct ebpf_program forward, decapsulate, watch;
     int flows;    /* struct flow by struct flow_key */
     int counters; /* of "watch" */
     int reports;  /* a ring buffer; readable while it is not empty */

@@ -17,6 +17,7 @@ enum {
     PRIORITY = NETNAME_RULE_PRIORITY,
     BLOCK_FORWARD = NETNAME_MARK + 1,
     BLOCK_WATCH = NETNAME_MARK + 2,
+    BLOCK_DECAPSULATE = NETNAME_MARK + 3,
 };
 
 /* The qdisc at a device's ingress. */
@@ -199,17 +200,26 @@ static int hook_link(struct netlink *nl, const struct qdiscs *qdiscs, uint32_t i
     return rc < 0 ? rc : !present.others;
 }
 
-/* Ask for the shared blocks on a veth or the tunnel. False if the device cannot have them. */
+static uint32_t ingress_block(const struct netdev *dev)
+{
+    return str_equal(dev->name, NETNAME_MESH) ? BLOCK_DECAPSULATE : BLOCK_FORWARD;
+}
+
+void tc_hooks_prepare(struct netlink *nl, const struct netdev *dev)
+{
+    struct nlmsghdr *msg = qdisc_request(nl, RTM_NEWQDISC, dev->index);
+    mnl_attr_put_u32(msg, TCA_INGRESS_BLOCK, ingress_block(dev));
+    if (netname_is_port_name(dev->name))
+        mnl_attr_put_u32(msg, TCA_EGRESS_BLOCK, BLOCK_WATCH);
+}
+
+/* Ask for the shared blocks on one of our devices. False if it cannot have them. */
 static bool hook_own(struct netlink *nl, const struct qdiscs *qdiscs, const struct netdev *dev)
 {
     const struct qdisc *qdisc = find_qdisc(qdiscs, dev->index);
-    if (qdisc)
-        return qdisc->block == BLOCK_FORWARD;
-    struct nlmsghdr *msg = qdisc_request(nl, RTM_NEWQDISC, dev->index);
-    mnl_attr_put_u32(msg, TCA_INGRESS_BLOCK, BLOCK_FORWARD);
-    if (netname_is_port_name(dev->name))
-        mnl_attr_put_u32(msg, TCA_EGRESS_BLOCK, BLOCK_WATCH);
-    return true;
+    if (!qdisc)
+        tc_hooks_prepare(nl, dev);
+    return !qdisc || qdisc->block == ingress_block(dev);
 }
 
 int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *link,
@@ -228,7 +238,8 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
     for (size_t i = 0; rc == 0 && i < devs->n; i++) {
         const struct netdev *dev = &devs->list[i];
         const bool port = netname_is_port_name(dev->name) && str_equal(dev->kind, "veth");
-        const bool own = port || str_equal(dev->name, NETNAME_TUNNEL);
+        const bool own =
+            port || str_equal(dev->name, NETNAME_TUNNEL) || str_equal(dev->name, NETNAME_MESH);
         if (own ? !hook_own(nl, &qdiscs, dev) : !linked || !str_equal(dev->name, link))
             continue;
         ret_hooked->list[ret_hooked->n++] = *dev;
@@ -241,6 +252,8 @@ int tc_hooks_sync(struct netlink *nl, const struct netdevs *devs, const char *li
         rc = sync_block(nl, BLOCK_FORWARD, &programs->forward, err);
     if (rc == 0 && ports)
         rc = sync_block(nl, BLOCK_WATCH, &programs->watch, err);
+    if (rc == 0 && netdevs_by_name(ret_hooked, NETNAME_MESH))
+        rc = sync_block(nl, BLOCK_DECAPSULATE, &programs->decapsulate, err);
     return rc;
 }
 
@@ -254,6 +267,8 @@ int tc_hooks_clear(struct netlink *nl, bool keep_qdiscs, struct err *err)
         rc = sync_block(nl, BLOCK_FORWARD, NULL, err);
         if (rc == 0)
             rc = sync_block(nl, BLOCK_WATCH, NULL, err);
+        if (rc == 0)
+            rc = sync_block(nl, BLOCK_DECAPSULATE, NULL, err);
         if (rc == 0)
             rc = unhook_links(nl, &qdiscs, 0, keep_qdiscs, err);
     }

@@ -2,8 +2,8 @@
 /*
  * tc_hooks - attach the programs of the fast path to devices, as tc filters of priority 8700.
  *
- * The veths and the tunnel have a clsact qdisc with shared filter blocks, so a new container takes
- * one request. The node's link has a filter of its own, and only if nobody else filters what
+ * The veths and both tunnels have a clsact qdisc with shared filter blocks, so a new container
+ * takes one request. The node's link has a filter of its own, and only if nobody else filters what
  * arrives there. A device that has somebody else's ingress qdisc is left alone. @nl is a route
  * socket.
  *
@@ -17,8 +17,12 @@
 
 struct err;
 struct flow_programs;
+struct netdev;
 struct netdevs;
 struct netlink;
+
+/* Ask for the qdisc of our device @dev, which tc_hooks_sync() would add later. */
+void tc_hooks_prepare(struct netlink *nl, const struct netdev *dev);
 
 /* Attach @programs where they are missing: to our devices among @devs, and to the device @link,
  * which may be "". Other devices lose them. @ret_hooked is empty at first and gets the devices that

@@ -2,6 +2,7 @@
 #include "runtime/net/wireguard/link.h"
 
 #include "base/base.h"
+#include "runtime/net/fastpath/tc_hooks.h"
 #include "runtime/net/netdev.h"
 #include "runtime/net/netlink.h"
 #include "runtime/net/netroute.h"
@@ -47,8 +48,11 @@ static int sync_addresses(struct netlink *nl, const struct netdev *dev,
     int rc = netaddresses_read(nl, &present, err);
     if (rc < 0)
         return rc;
-    if (!dev->up)
+    if (!dev->up) {
         netdev_no_ipv6(nl, NETNAME_MESH);
+        tc_hooks_prepare(nl, dev); /* later it would lose packets */
+        netlink_optional(nl);
+    }
     if (!dev->up || dev->mtu != config->mtu)
         netdev_up(nl, NETNAME_MESH, config->mtu);
     for (size_t i = 0; i < config->addresses_n; i++) {

@@ -21,7 +21,7 @@ fcntl.ioctl(socket.socket(), 0x8946, struct.pack("16sP16x", b"eth0", value.buffe
 no_checksum_offload 1 && no_checksum_offload 2 || exit 1
 intact() {
     gets_fast service 1 2 && answers service "20 50000 60" ok &&
-        for ns in "$client" "$far"; do nsenter --net="$ns" awk '/^Tcp: [0-9]/ {exit $NF != 0}' /proc/net/snmp || return 1; done
+        has_no_checksum_errors "$client" && has_no_checksum_errors "$far"
 }
 test_case "translated packets have valid checksums on the wire" intact
 
@@ -82,5 +82,11 @@ test_case "the pair is encrypted under a busy connection" wait_for 60 "encryptio
 wait $!
 test_case "the connection shows no plain text from then on" is 0 plain_text
 test_case "nor when it is on the fast path again" eval 'gets_fast service 1 2 && is 0 plain_text'
+for n in 1 2; do
+    test_case "n$n handles the VXLAN headers without the device" wait_for 20 "the fast path" skips_vxlan service $n
+done
+test_case "large and small packets stay intact" intact
+in_host 2 nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in iifname wherry1 drop'
+test_case "a new rule for the WireGuard device stops the connection" wait_for 20 "the rule" not answers service "100 1000 2" ok
 kill "${helpers[@]}" 2>/dev/null
 finish

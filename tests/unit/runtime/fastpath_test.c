@@ -26,6 +26,7 @@
 #define NEAR     "10.192.16.2"
 #define FOREIGN  "10.192.32.1" /* here too, in another network */
 #define TUNNELED "10.192.16.11"
+#define SEALED   "10.192.16.31" /* on a node that encrypts */
 #define PLAIN    "10.192.16.21"
 #define SERVICE  "10.192.16.200"
 
@@ -35,7 +36,8 @@ enum {
     NEAR_DEV,
     FOREIGN_DEV,
     TUNNEL_DEV,
-    LINK_DEV
+    LINK_DEV,
+    MESH_DEV
 };
 enum {
     PEER_MTU = 1370,
@@ -63,19 +65,22 @@ static struct in_addr ip4(const char *text)
     return (struct in_addr){inet_addr(text)};
 }
 
-/* A node with three containers and two peers. The first @devs_n devices have the fast path. */
+/* A node with three containers and three peers. The first @devs_n devices have the fast path. */
 static struct flow_targets targets_with(size_t devs_n)
 {
     const struct network_prefix networks[] = {prefix("10.192.16.0/20"), prefix("10.192.32.0/20")};
     const char *const addresses[] = {CLIENT, NEAR, FOREIGN};
     const struct network_peer peers[] = {{.id = 2, .underlay = ip4("10.66.0.2"), .mtu = PEER_MTU},
-                                         {.id = 3, .underlay = ip4("10.66.0.3"), .plain = true}};
+                                         {.id = 3, .underlay = ip4("10.66.0.3"), .plain = true},
+                                         {.id = 4, .encrypted = true, .mtu = PEER_MTU}};
     const struct network_remote remotes[] = {{.address = ip(TUNNELED), .peer = 2},
-                                             {.address = ip(PLAIN), .peer = 3}};
+                                             {.address = ip(PLAIN), .peer = 3},
+                                             {.address = ip(SEALED), .peer = 4}};
     const struct network_service service = {.address = ip(SERVICE)};
     struct network_endpoint endpoints[3] = {0};
     struct netdev devs[] = {[3] = {.index = TUNNEL_DEV, .name = NETNAME_TUNNEL, .mtu = 1450},
-                            [4] = {.index = LINK_DEV, .name = "eth0", .mtu = 1500}};
+                            [4] = {.index = LINK_DEV, .name = "eth0", .mtu = 1500},
+                            [5] = {.index = MESH_DEV, .name = NETNAME_MESH, .mtu = 1420}};
     for (uint32_t i = 0; i < 3; i++) {
         endpoints[i] =
             (struct network_endpoint){.id = addresses[i], .netns = "x", .addresses_n = 1};
@@ -89,14 +94,15 @@ static struct flow_targets targets_with(size_t devs_n)
                                         .pool = prefix("10.192.0.0/12"),
                                         .vxlan_port = 4789,
                                         .vxlan_id = 7400,
+                                        .mesh_port = 7400,
                                         .networks = networks,
                                         .networks_n = 2,
                                         .endpoints = endpoints,
                                         .endpoints_n = 3,
                                         .peers = peers,
-                                        .peers_n = 2,
+                                        .peers_n = 3,
                                         .remotes = remotes,
-                                        .remotes_n = 2,
+                                        .remotes_n = 3,
                                         .services = &service,
                                         .services_n = 1};
     struct net_neighbor machine = {.dev = "eth0", .address = ip("10.66.0.3")};
@@ -253,7 +259,8 @@ static int run(const struct ebpf_program *program, struct packet *p, struct __sk
     memset(&attr, 0, sizeof(attr));
     attr.test.prog_fd = (uint32_t)program->fd;
     attr.test.data_in = attr.test.data_out = (uintptr_t)p + offsetof(struct packet, eth);
-    attr.test.data_size_in = attr.test.data_size_out = ETH_HLEN + (uint32_t)ntohs(p->ip.tot_len);
+    attr.test.data_size_in = ETH_HLEN + (uint32_t)ntohs(p->ip.tot_len);
+    attr.test.data_size_out = sizeof(*p) - offsetof(struct packet, eth);
     attr.test.ctx_in = (uintptr_t)&context;
     attr.test.ctx_size_in = sizeof(context);
     assert_int_equal(syscall(SYS_bpf, BPF_PROG_TEST_RUN, &attr, sizeof(attr)), 0);
@@ -374,6 +381,66 @@ static void the_mtu_of_the_route_holds(void **state)
     flow_programs_free(programs);
 }
 
+static void only_encrypted_peers_are_reached_over_the_mesh_device(void **state)
+{
+    (void)state;
+    struct connection c = connection(CLIENT, SERVICE, SEALED, TUNNEL_DEV);
+    assert_true(qualifies_with(MESH_DEV, &c));
+    assert_int_equal(c.flows[0].mesh_out_index, MESH_DEV);
+    assert_int_equal(c.flows[0].mesh_in_index, 0);
+    assert_int_equal(c.flows[1].mesh_out_index, 0);
+    assert_int_equal(c.flows[1].mesh_in_index, MESH_DEV);
+    assert_int_equal(c.flows[1].outer.ip.saddr, netname_mesh_address(4).s_addr);
+    assert_int_equal(c.flows[1].outer.ip.daddr, netname_mesh_address(1).s_addr);
+
+    assert_true(qualifies_with(LINK_DEV, &c)); /* the device is missing */
+    assert_int_equal(c.flows[0].mesh_out_index | c.flows[1].mesh_in_index, 0);
+    assert_int_equal(c.flows[0].out_index, TUNNEL_DEV);
+
+    c = connection(CLIENT, SERVICE, TUNNELED, TUNNEL_DEV);
+    assert_true(qualifies_with(MESH_DEV, &c));
+    assert_int_equal(c.flows[0].mesh_out_index | c.flows[1].mesh_in_index, 0);
+}
+
+static void packets_for_an_encrypted_peer_get_vxlan_headers(void **state)
+{
+    static const uint8_t vxlan[8] = {0x08, 0, 0, 0, 0, 7400 >> 8, 7400 & 0xff, 0};
+    struct connection c;
+    struct flow_programs *programs = load(&c);
+    (void)state;
+    c = connection(CLIENT, SERVICE, SEALED, TUNNEL_DEV);
+    assert_true(qualifies_with(MESH_DEV, &c));
+    put(programs, &c);
+    for (uint16_t bytes = 40; bytes <= PEER_MTU; bytes += 2) {
+        struct packet p = packet_of(&c, bytes, 1), inner = {0};
+        struct flow_outer outer;
+        assert_int_equal(run(&programs->forward, &p, (struct __sk_buff){0}), TC_ACT_REDIRECT);
+        const char *at = (const char *)&p + offsetof(struct packet, ip);
+        memcpy(&outer, at, sizeof(outer));
+        memcpy((char *)&inner + offsetof(struct packet, eth), at + sizeof(outer),
+               ETH_HLEN + (size_t)bytes);
+        assert_int_equal(outer.ip.saddr, netname_mesh_address(1).s_addr);
+        assert_int_equal(outer.ip.daddr, netname_mesh_address(4).s_addr);
+        assert_int_equal(ntohs(outer.ip.tot_len), bytes + 50);
+        assert_int_equal(checksum(&outer.ip, sizeof(outer.ip), 0), 0);
+        assert_int_equal(ntohs(outer.udp.len), bytes + 30);
+        assert_int_equal(ntohs(outer.udp.dest), 4789);
+        assert_memory_equal(at + offsetof(struct flow_outer, vxlan_flags), vxlan, sizeof(vxlan));
+        assert_memory_equal(&inner.eth, c.flows[0].out_macs, sizeof(c.flows[0].out_macs));
+        assert_int_equal(inner.ip.daddr, inet_addr(SEALED));
+        assert_int_equal(tcp_checksum(&inner), 0);
+    }
+
+    /* The VXLAN device gets a packet of several segments, and those that could overtake it. */
+    for (int i = 0; i < 2; i++) {
+        struct packet p = packet_of(&c, 1000, 1);
+        assert_int_equal(run(&programs->forward, &p, (struct __sk_buff){.gso_size = i ? 0 : 500}),
+                         TC_ACT_REDIRECT);
+        assert_int_equal(p.ip.daddr, inet_addr(SEALED));
+    }
+    flow_programs_free(programs);
+}
+
 static void only_busy_connections_are_reported(void **state)
 {
     const struct __sk_buff forwarded = {.ingress_ifindex = TUNNEL_DEV};
@@ -423,6 +490,8 @@ int main(void)
         cmocka_unit_test(packets_are_translated_with_valid_checksums),
         cmocka_unit_test(unusual_packets_take_the_normal_path),
         cmocka_unit_test(the_mtu_of_the_route_holds),
+        cmocka_unit_test(only_encrypted_peers_are_reached_over_the_mesh_device),
+        cmocka_unit_test(packets_for_an_encrypted_peer_get_vxlan_headers),
         cmocka_unit_test(only_busy_connections_are_reported),
         cmocka_unit_test(a_flush_deletes_all_flows),
     };

@@ -76,6 +76,17 @@ gets_fast() { # gets_fast NAME NODE...
     for n in "${@:2}"; do wait_for 15 "the fast path on n$n" takes fast "$1" "$n" || return 1; done
 }
 
+vxlan_packets() { ip -n "$LAB-$1" -j -s link show wherry0 | jq '.[0].stats64 | .rx.packets + .tx.packets'; }
+
+# skips_vxlan NAME NODE: 200 exchanges pass, but the VXLAN device sees little more than the nodes' pings
+skips_vxlan() {
+    local before
+    before=$(vxlan_packets "$2")
+    answers "$1" "200 1000 60" ok && [ $(($(vxlan_packets "$2") - before)) -lt 50 ]
+}
+
+has_no_checksum_errors() { nsenter --net="$1" awk '/^Tcp: [0-9]/ {exit $NF != 0}' /proc/net/snmp; }
+
 stays_normal() { takes normal "$@" && takes normal "$@" && takes normal "$@"; }
 
 # The line of a connection in the connection tracking table of a node.

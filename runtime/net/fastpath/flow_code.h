@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * flow_code - the instructions of the programs that flow_programs.h describes.
+ */
+#ifndef WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
+#define WHERRY_RUNTIME_NET_FASTPATH_FLOW_CODE_H
+
+#include <stdint.h>
+
+struct ebpf_code;
+struct flow_programs;
+
+enum {
+    FLOW_COUNTER_BITS = 10, /* of an index into the counters */
+};
+
+/* Connections whose keys have the same hash share one, which only makes reports less exact. */
+struct flow_counter {
+    uint64_t packets;
+    uint64_t full_ns; /* when they last reached FLOW_PROGRAMS_BUSY */
+};
+
+/* Each assembles one program into the empty @c. The maps of @programs must exist. */
+void flow_code_forward(struct ebpf_code *c, const struct flow_programs *programs);
+void flow_code_decapsulate(struct ebpf_code *c, const struct flow_programs *programs);
+void flow_code_watch(struct ebpf_code *c, const struct flow_programs *programs);
+
+#endif
