@@ -90,6 +90,11 @@ static int explain_join(const char *address, struct err *err)
                      other ? " on that port (the default is 7400)"
                      : six ? ", in version 0.10.0 or newer and with IPv6"
                            : "");
+    else if (*address && was.code == ERR_TIMEOUT)
+        err_set_from(err, &was, was.code,
+                     "%.100s: open %d/tcp there; if that node is behind NAT, join through one with "
+                     "a public address, or create the cluster on that one",
+                     was.msg, other ? port : 7400);
     return err->code;
 }
 
@@ -108,8 +113,18 @@ static bool wait_for_state(struct cli *cli, struct status_reply *ret)
     }
 }
 
+/* From now on this node dials the addresses that the nodes advertise, not the one that it used. */
+static void warn_of_silence(const char *address)
+{
+    cli_warn("this node has no contact with the leader yet: see 'wherry status'");
+    if (*address)
+        cli_warn("if %s leads through NAT, restart the daemon of that node with '--advertise' and "
+                 "its public IP address, and then run 'wherry connect %s' here",
+                 address, address);
+}
+
 /* Ids are given out anew, names are not: n4 may be the id of this machine and another's name. */
-static void print_joined(struct cli *cli, const struct join_reply *reply)
+static void print_joined(struct cli *cli, const char *address, const struct join_reply *reply)
 {
     char id[32];
     struct status_reply s = {0};
@@ -119,6 +134,9 @@ static void print_joined(struct cli *cli, const struct join_reply *reply)
         printf("This machine is now node %s (ID %s) in cluster %s.\n", s.node, id, reply->cluster);
     else
         printf("This machine is now node %s in cluster %s.\n", id, reply->cluster);
+    fflush(stdout);
+    if (!*str_or_empty(s.leader))
+        warn_of_silence(address);
     record_release(&status_reply_type, &s);
 }
 
@@ -163,7 +181,7 @@ static int run_join(struct cli *cli, const void *options, int words_n, char **wo
                                    .replace = o->replace};
     if (cli_call_within(cli, "cluster.join", &request, &reply, JOIN_MS, err) < 0)
         return explain_join(address, err);
-    print_joined(cli, &reply);
+    print_joined(cli, address, &reply);
     record_release(&join_reply_type, &reply);
     return 0;
 }

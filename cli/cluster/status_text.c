@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/plural.h"
+#include "base/reason.h"
 #include "cli/text/table.h"
 #include "cli/text/units.h"
 
@@ -206,6 +207,15 @@ static void add_source(const struct status_reply *s, struct table *table)
     buf_release(&text);
 }
 
+/* Relayed nodes cannot vote for each other without a relay, however many of them are up. */
+static bool has_relayed_nodes(const struct health_reply *h)
+{
+    for (size_t i = 0; i < h->findings_n; i++)
+        if (str_equal(h->findings[i].reason, reason_name(REASON_TUNNEL_RELAYED)))
+            return true;
+    return false;
+}
+
 static void put_facts(const struct status_reply *s, const struct health_reply *h, int64_t now_ms,
                       struct buf *out)
 {
@@ -218,6 +228,8 @@ static void put_facts(const struct status_reply *s, const struct health_reply *h
     }
     if (s->nodes > 0) {
         status_text_voters(s, &voters);
+        if (*str_or_empty(s->leader) && s->losable > 0 && has_relayed_nodes(h))
+            buf_puts(&voters, ", as long as a relay remains");
         table_add(&table, "leader");
         table_add(&table, *str_or_empty(s->leader) ? s->leader : "none");
         table_add(&table, "voters");

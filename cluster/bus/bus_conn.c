@@ -3,10 +3,13 @@
 
 #include "base/base.h"
 
+#include <netinet/tcp.h>
 #include <stdarg.h>
+#include <unistd.h>
 
 enum {
     KEEPALIVE_S = 10,
+    SEGMENT_BYTES = 1200,  /* fits an MTU of 1280, and a relayed tunnel over a link of 1400 */
     OUTGOING_COST = 64,    /* bytes a queued message costs beside its own */
     SMALL_ROOM = 256,      /* a long message does not begin in less */
     KEEP_BYTES = 64 << 10, /* a buffer larger than that is freed when it is empty */
@@ -247,8 +250,21 @@ static void on_connected(uv_connect_t *request, int status)
         conn_pump(c);
 }
 
+/* Some links drop large packets silently, as PPPoE and VPNs do behind a careless firewall. The
+ * first large message would stall the connection there. The size in the SYN binds both ends. */
+static void limit_segments(struct conn *c, int family)
+{
+    int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return; /* uv_tcp_connect() reports why */
+    setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &(int){SEGMENT_BYTES}, sizeof(int));
+    if (uv_tcp_open(&c->tcp, fd) < 0)
+        close(fd);
+}
+
 void conn_dial(struct conn *c, const union socket_address *to)
 {
+    limit_segments(c, to->any.sa_family);
     c->connect.data = c;
     int rv = uv_tcp_connect(&c->connect, &c->tcp, &to->any, on_connected);
     if (rv < 0)

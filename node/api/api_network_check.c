@@ -9,6 +9,7 @@
 #include "node/common/daemon.h"
 #include "node/common/job.h"
 #include "node/mesh/mesh.h"
+#include "node/mesh/routing.h"
 #include "node/peers/node_label.h"
 #include "node/task/daemon_parts.h"
 #include "node/task/netsync.h"
@@ -51,9 +52,20 @@ static void on_measured(void *arg)
     free(job);
 }
 
+/* Such a pair has no other path, even if its tunnel has not had a handshake yet. */
+static bool needs_wireguard(const struct daemon *d, int64_t peer)
+{
+    size_t n;
+    cleanup_free struct routing_tunnel *tunnels = routing_tunnels(d->mesh, &n);
+    for (size_t i = 0; i < n; i++)
+        if (tunnels[i].id == peer)
+            return true;
+    return false;
+}
+
 static void name_path(struct daemon *d, const struct netpath *path, struct network_check *reply)
 {
-    bool encrypted = mesh_view(d->mesh, path->peer).encrypted;
+    bool encrypted = mesh_view(d->mesh, path->peer).encrypted || needs_wireguard(d, path->peer);
     int64_t relay = encrypted ? mesh_relay_of(d->mesh, path->peer) : 0;
     reply->path = str_copy(relay         ? "relayed"
                            : encrypted   ? "encrypted"

@@ -47,6 +47,35 @@ static void find_misplaced(struct store *store, const struct node *before, const
     record_free_list(&task_type, tasks, n);
 }
 
+static bool differs_in_case(const char *a, const char *b)
+{
+    return a && b && strcasecmp(a, b) == 0 && strcmp(a, b) != 0;
+}
+
+/* A slip in the case of a site has no other symptom than traffic that takes the long way. */
+static void find_case_slips(struct store *store, int64_t node_id, const struct pair *label,
+                            struct node_label_reply *reply)
+{
+    struct node *nodes;
+    size_t n;
+    if (differs_in_case(label->key, NODE_LABEL_SITE))
+        LIST_ADD(reply->warnings) = str_printf(
+            "labels are case-sensitive: only 'site' sets a node's site, not '%s'", label->key);
+    if (!str_equal(label->key, NODE_LABEL_SITE))
+        return;
+    store_list(store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    for (size_t i = 0; i < n; i++) {
+        const char *site = node_site(&nodes[i]);
+        if (nodes[i].id == node_id || !differs_in_case(site, label->value))
+            continue;
+        LIST_ADD(reply->warnings) =
+            str_printf("labels are case-sensitive: '%s' is not the site of %s, which is '%s'",
+                       label->value, nodes[i].name, site);
+        break;
+    }
+    record_free_list(&node_type, nodes, n);
+}
+
 static void on_labeled(void *arg, const struct change_result *result)
 {
     struct labeling *labeling = arg;
@@ -90,6 +119,8 @@ void api_node_label(struct api_call *c, const void *request)
     struct labeling *labeling = mem_alloc(1, sizeof(*labeling));
     labeling->call = c;
     find_misplaced(store, &before, &after, &labeling->reply);
+    for (size_t i = 0; i < r->add_n; i++)
+        find_case_slips(store, before.id, &r->add[i], &labeling->reply);
     propose_request(c->daemon->member->propose, &c->caller, CHANGE_NODE_UPDATE, &change,
                     c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
                     on_labeled, labeling);

@@ -127,6 +127,18 @@ static void test_voters(void **state)
     assert_voters(3, 1, "", "3 (quorum is 2)");
 }
 
+static void test_voters_behind_a_relay(void **state)
+{
+    struct status_reply status = well();
+    struct health_finding note = {
+        .level = "note", .about = "n2, n3", .text = "relayed", .reason = "tunnel_relayed"};
+    struct health_reply health = {.health = "well", .findings = &note, .findings_n = 1};
+    cleanup_buf struct buf out = BUF_INIT;
+    (void)state;
+    status_text(&status, &health, NOW, 0, &out);
+    assert_non_null(strstr(out.data, "the loss of any one, as long as a relay remains\n"));
+}
+
 static void test_elsewhere(void **state)
 {
     struct status_reply none = {.node = "a", .version = "0.8.0"};
@@ -160,9 +172,8 @@ static void test_elsewhere(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_well),
-        cmocka_unit_test(test_findings),
-        cmocka_unit_test(test_voters),
+        cmocka_unit_test(test_well),      cmocka_unit_test(test_findings),
+        cmocka_unit_test(test_voters),    cmocka_unit_test(test_voters_behind_a_relay),
         cmocka_unit_test(test_elsewhere),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
