@@ -57,6 +57,9 @@ static int parse(const char *word, struct cluster_set_request *request, struct e
                    : err_set(err, ERR_INVALID, "invalid copies value '%.40s': expected 1 or 2",
                              equals + 1);
     }
+    if (is_setting(word, len, "encryption") || is_setting(word, len, "encrypt"))
+        return err_set(err, ERR_INVALID,
+                       "to set the encryption, run 'wherry network encrypt %.10s'", equals + 1);
     if (!is_setting(word, len, "rebalance"))
         return err_set(err, ERR_INVALID,
                        "unknown setting '%.*s': expected spread, rebalance, copies or docker",

@@ -41,7 +41,9 @@ static void add_way(struct encryption_info *info, const struct network_way *way,
             .from = str_copy(str_or_empty(a)), .to = str_copy(str_or_empty(b)), .encrypted = true};
     }
     pair->encrypted &= way->encrypted;
-    pair->switching |= behind || way->switching || (way->required && !way->encrypted);
+    /* A node that joins under a strict mode counts as encrypted before its tunnels work. */
+    pair->switching |= behind || way->switching ||
+                       (way->encrypted ? way->handshake_ms == 0 && !way->up : way->required);
 }
 
 static bool is_asked(const struct node_list_reply *nodes, const char *name)
@@ -60,8 +62,11 @@ static void add_node(struct cli *cli, const struct node_list_reply *nodes, char 
     cleanup_of(network_status_reply) struct network_status_reply net = {0};
     struct err failed;
     if (cli_call(cli, "network.status", &(struct network_status_request){.node = name}, &net,
-                 &failed) < 0)
+                 &failed) < 0) {
+        if (failed.code == ERR_DENIED) /* a token that is limited to stacks sees only the mode */
+            return;
         net = (struct network_status_reply){0};
+    }
     for (size_t i = 0; i < nodes->nodes_n; i++) {
         char *other = nodes->nodes[i].name;
         const struct network_way unknown = {.from = name, .to = other, .switching = true};
@@ -182,6 +187,8 @@ static int run_encrypt(struct cli *cli, const void *options, int words_n, char *
     else
         print_info(&info);
     name_pairs(&info, true, &late);
+    if (words_n == 0 && late.len > 0 && !cli->json)
+        printf("Not ready: %s. See 'wherry status'.\n", late.data);
     if (!wait || late.len == 0)
         return 0;
     return err_set_reason(err, ERR_TIMEOUT, REASON_ENCRYPTION_PENDING, NULL,

@@ -21,6 +21,7 @@
 #include "node/member/clocks.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/expelled.h"
+#include "node/member/heartbeat.h"
 #include "node/member/pool.h"
 #include "node/member/propose.h"
 #include "node/member/witness.h"
@@ -209,6 +210,7 @@ void join_resume_founding(struct daemon *d)
 
 struct joining {
     struct daemon *daemon;
+    const char *lacks; /* the family of the given address, if this machine has only the other */
     join_cb cb;
     void *arg;
 };
@@ -244,6 +246,11 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
     struct err err = *failed;
     struct welcome w = {0};
     j->daemon->join->joining = false;
+    if (err.code == ERR_UNAVAILABLE && j->lacks && err.reason != REASON_CONNECTION_REFUSED)
+        err_set_from(&err, failed, failed->code,
+                     "%.120s; this machine has no %s, so use an address of the other family, which "
+                     "'wherry token' prints",
+                     failed->msg, j->lacks);
     if (err.code == 0 && j->daemon->stopping)
         err_set(&err, ERR_CANCELED, "the daemon is shutting down");
     if (err.code == 0 && record_decode(&welcome_type, data, len, false, &w, &err) == 0)
@@ -257,6 +264,16 @@ static void on_answer(void *arg, const struct err *failed, const void *data, siz
 static bool is_own(const struct daemon *d, const char *address)
 {
     return str_equal(d->address, address) || str_equal(d->address6, address);
+}
+
+static const char *missing_family(const struct daemon *d, const char *address)
+{
+    struct in6_addr ip;
+    if (!hostport_parse(address, &ip, NULL))
+        return NULL;
+    if (netip_is4(&ip))
+        return daemon_has_only_ipv6(d) ? "IPv4" : NULL;
+    return netip_is_none(&d->ip6) ? "IPv6" : NULL;
 }
 
 static int check_may_join(struct daemon *d, const char *address, const char *token,
@@ -306,7 +323,7 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
     record_encode(&admission_type, &a, &message);
     record_release(&node_type, &a.node);
     struct joining *j = mem_alloc(1, sizeof(*j));
-    *j = (struct joining){.daemon = d, .cb = cb, .arg = arg};
+    *j = (struct joining){.daemon = d, .lacks = missing_family(d, address), .cb = cb, .arg = arg};
     d->join->joining = true;
     if (*address)
         bus_join(d->bus, address, ca_hash, message.data, message.len, on_answer, j);
@@ -319,6 +336,7 @@ void join_cluster(struct daemon *d, const char *address, const char *token, bool
 enum {
     TOKEN_WAIT_MS = 1000,
     TOKEN_SLACK_MS = 60000,
+    CUT_OFF_MS = 3000, /* without a leader for so long, a node may lack a new token */
     REFUSED_LOG_MS = 1000,
     LEVEL_IPV6 = 10,
 };
@@ -447,11 +465,18 @@ static bool poll_token(void *arg, bool last)
     }
     if (!last)
         return false;
-    err_set_reason(
-        &err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
-        "the join token is invalid for this cluster or has expired; get a new one with 'wherry "
-        "token'");
-    log_refused(a->stranger);
+    if (!d->stopping && d->member->heartbeat &&
+        heartbeat_out_of_contact_ms(d->member->heartbeat) >= CUT_OFF_MS) {
+        err_set(
+            &err, ERR_UNAVAILABLE,
+            "the contacted node cannot check the token, because it has no contact with a leader: "
+            "join through another node");
+    } else {
+        err_set_reason(&err, ERR_DENIED, REASON_INVALID_TOKEN, NULL,
+                       "the join token is invalid for this cluster or has expired; get a new one "
+                       "with 'wherry token'");
+        log_refused(a->stranger);
+    }
     admission_refuse(a->stranger, &err);
     admitting_free(a);
     return true;

@@ -6,9 +6,11 @@
 #include "base/digest.h"
 #include "base/hostport.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "node/common/daemon.h"
 #include "node/discovery/browse.h"
 #include "node/discovery/mdns_socket.h"
+#include "node/peers/admission.h"
 
 enum {
     BROWSE_MS = 5000,
@@ -74,16 +76,24 @@ static bool try_next(struct search *s)
     return true;
 }
 
+/* A refusal by the cluster is final, but a node that is cut off speaks only for itself. */
+static bool is_unavailable(const void *data, size_t len, struct err *ret_why)
+{
+    cleanup_of(welcome) struct welcome w = {0};
+    return record_decode(&welcome_type, data, len, false, &w, ret_why) == 0 && w.code != 0 &&
+           err_from_peer(ret_why, w.code, w.message, w.reason, w.object) == ERR_UNAVAILABLE;
+}
+
 static void on_reply(void *arg, const struct err *err, const void *data, size_t len)
 {
     struct search *s = arg;
     s->trying = false;
-    if (err->code == 0) { /* from the cluster itself, so a refusal is final too */
+    s->error = *err;
+    if (err->code == 0 && !is_unavailable(data, len, &s->error)) {
         finish(s, err, data, len);
         return;
     }
-    log_info("discovery", "skipping an answer: %s", err->msg);
-    s->error = *err;
+    log_info("discovery", "skipping an answer: %s", s->error.msg);
     if (!try_next(s) && !s->browse)
         give_up(s);
 }

@@ -5,6 +5,7 @@
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/member/members.h"
+#include "node/peers/families.h"
 #include "store/replication.h"
 #include "store/written_file.h"
 
@@ -75,6 +76,19 @@ static void say_slots(struct daemon *d, const struct node *node, struct buf *out
     record_free_list(&slot_data_type, rows, n);
 }
 
+static void say_families(struct daemon *d, const struct node *node, struct buf *out)
+{
+    struct node *nodes;
+    size_t n;
+    store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
+    if (families_is_last_bridge(nodes, n, node))
+        buf_printf(out,
+                   "%s is the only node with both IPv4 and IPv6: without it, the nodes with only "
+                   "IPv4 and those with only IPv6 cannot reach each other.\n",
+                   node->name);
+    record_free_list(&node_type, nodes, n);
+}
+
 static bool is_up(struct store *store, int64_t node_id)
 {
     cleanup_of(node) struct node node = {0};
@@ -129,6 +143,7 @@ void impact_of_loss(struct daemon *d, const struct node *node, struct buf *out)
                    "Without %s the cluster has %zu voter%s, of which %zu must be up: one more "
                    "failure would block all changes (it can currently lose %zu).\n",
                    node->name, then.voters, plural(then.voters), then.quorum, now.losable);
+    say_families(d, node, out);
     struct volume *volumes;
     size_t n;
     store_list(d->store, TABLE_VOLUME, BY_NONE, 0, &volumes, &n);

@@ -6,8 +6,8 @@
  * member that comes back knows no key for it, refuses it, and so never gets the entries that would
  * tell of it. Out of contact with a leader for a while, it therefore asks the members it is
  * connected to, one after the other, who the others are (verb "member.introduce"). Who is in touch
- * with the leader answers. What we learn counts for the bus alone, and only until the table of
- * nodes has arrived; members that our table has are never changed by it.
+ * with the leader answers. What we learn counts for the bus and its tunnels alone, and only until
+ * the table of nodes has arrived; members that our table has are never changed by it.
  *
  * That a member may introduce others gives it nothing it had not: it proved a key that our table
  * has, and could send us entries as a leader.

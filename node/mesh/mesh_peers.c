@@ -77,6 +77,20 @@ static void read_card(struct mesh *m, struct mesh_peer *peer, const struct bytes
     w.tunnel = (struct tunnel_card){0};
 }
 
+/* The only relay to the leader may be a node that joined while this one was cut off. */
+static void read_introduced(struct mesh *m, const struct peers *book)
+{
+    const struct peers *introduced = addresses_introduced(m->daemon->reach->addresses);
+    for (size_t i = 0; i < introduced->members_n; i++) {
+        const struct known_peer *known = &introduced->members[i];
+        if (known->record.len == 0 || peers_find(book, known->id))
+            continue;
+        cleanup_free char *id = str_printf("n%" PRId64, known->id);
+        read_card(m, ensure_peer(m, known->id, *str_or_empty(known->name) ? known->name : id),
+                  &known->record);
+    }
+}
+
 static bool is_on(const struct network_prefix *lan, const struct node *node)
 {
     struct in6_addr ip;
@@ -173,6 +187,7 @@ void mesh_peers_refresh(struct mesh *m)
         const struct known_peer *known = &book->members[i];
         read_card(m, ensure_peer(m, known->id, known->name), &known->record);
     }
+    read_introduced(m, book);
     read_nodes(m);
     drop_absent(m);
     for (size_t i = 0; i < m->peers_n; i++) {

@@ -89,6 +89,11 @@ const struct peers *addresses_peers(const struct addresses *a)
     return &a->peers;
 }
 
+const struct peers *addresses_introduced(const struct addresses *a)
+{
+    return &a->introduced;
+}
+
 void addresses_watch(struct addresses *a, void (*on_change)(void *arg), void *arg)
 {
     a->on_change = on_change;
@@ -197,17 +202,23 @@ size_t addresses_introduce(struct addresses *a, const struct peers *members)
     size_t before = a->introduced.members_n;
     int64_t highest = highest_id(&a->dialled, a->daemon->id);
     introduced.members = mem_alloc(n, sizeof(*introduced.members));
-    for (size_t i = 0; i < n; i++)
-        if (members->members[i].id > highest && members->members[i].public_key.len > 0)
-            record_copy(&known_peer_type, &members->members[i],
-                        &introduced.members[introduced.members_n++]);
+    for (size_t i = 0; i < n; i++) {
+        struct known_peer peer = members->members[i];
+        peer.record = peer.signature = (struct bytes){0}; /* only offer() checks those */
+        if (peer.id > highest && peer.public_key.len > 0)
+            record_copy(&known_peer_type, &peer, &introduced.members[introduced.members_n++]);
+    }
+    keep_records(&a->introduced, &introduced);
     if (introduced.members_n == 0)
         free(steal(&introduced.members));
     bool same = record_equal(&peers_type, &a->introduced, &introduced);
     record_release(&peers_type, &a->introduced);
     a->introduced = introduced;
-    if (!same)
+    if (!same) {
+        offer_early(a);
         give_to_bus(a, &a->dialled);
+        changed(a);
+    }
     return introduced.members_n > before ? introduced.members_n - before : 0;
 }
 
@@ -361,7 +372,8 @@ static int offer(struct addresses *a, const struct signed_record *offered, struc
     if (id > highest_id(&a->peers, 0) && a->early.records_n < EARLY_MAX &&
         offered->signature.len <= BOOK_RECORD_MAX)
         record_copy(&signed_record_type, offered, &LIST_ADD(a->early.records));
-    return 0;
+    p = peers_find(&a->introduced, id);
+    return p ? book_offer(p, identity_cluster(a->daemon->identity), offered, err) : 0;
 }
 
 static void offer_early(struct addresses *a)

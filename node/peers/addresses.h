@@ -38,7 +38,10 @@ void addresses_set_card(struct addresses *a, const struct tunnel_card *card);
 /* The other nodes and their records. Borrowed until the loop runs again. */
 const struct peers *addresses_peers(const struct addresses *a);
 
-/* Call @on_change whenever addresses_peers() or our own record changes. NULL: no longer. */
+/* The same for the nodes of addresses_introduce(). */
+const struct peers *addresses_introduced(const struct addresses *a);
+
+/* Call @on_change whenever one of these lists or our own record changes. NULL: no longer. */
 void addresses_watch(struct addresses *a, void (*on_change)(void *arg), void *arg);
 
 /* The members the bus is to know, ourselves or not. */

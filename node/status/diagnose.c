@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/member/clocks.h"
+#include "node/peers/families.h"
 #include "node/status/diagnose_encryption.h"
 #include "store/replication.h"
 
@@ -238,8 +239,13 @@ static void judge_down(const struct diagnose_cluster *c, size_t i, struct health
 {
     const struct health_member *m = &c->members[i];
     cleanup_buf struct buf text = BUF_INIT;
-    cleanup_free char *advice = str_printf(
-        "start its daemon, or run 'wherry node rm %s' if it is permanently lost", m->name);
+    const char *only = families_stranded(c->nodes, c->members_n, &c->nodes[i]);
+    cleanup_free char *advice =
+        only ? str_printf("it has only %s, which no running node has: start or add a node with "
+                          "both IPv4 and IPv6",
+                          only)
+             : str_printf("start its daemon, or run 'wherry node rm %s' if it is permanently lost",
+                          m->name);
     buf_puts(&text, "down for ");
     put_duration(c->now_ms > m->since_ms ? c->now_ms - m->since_ms : 0, &text);
     put_volumes(c, c->nodes[i].id, &text);

@@ -100,8 +100,42 @@ static void merge_from(struct health_reply *to, size_t first)
         free(names[i]);
 }
 
+static bool pair_has(const char *pair, const char *name)
+{
+    const char *comma = strstr(pair, ", ");
+    return comma && (str_equal(comma + 2, name) ||
+                     ((size_t)(comma - pair) == strlen(name) && str_starts(pair, name)));
+}
+
+/* No port would help a pair of which one node has no working device. */
+static bool is_explained(const struct health_reply *to, const struct health_finding *f)
+{
+    if (reason_parse(f->reason) != REASON_NO_HANDSHAKE)
+        return false;
+    for (size_t i = 0; i < to->findings_n; i++) {
+        const struct health_finding *cause = &to->findings[i];
+        if (reason_parse(cause->reason) == REASON_WIREGUARD_FAILED &&
+            str_equal(cause->level, FINDING_BROKEN) &&
+            pair_has(str_or_empty(f->about), str_or_empty(cause->about)))
+            return true;
+    }
+    return false;
+}
+
+static void drop_explained(struct health_reply *to)
+{
+    for (size_t i = to->findings_n; i-- > 0;) {
+        struct health_finding *f = &to->findings[i];
+        if (!is_explained(to, f))
+            continue;
+        record_release(&health_finding_type, f);
+        memmove(f, f + 1, (--to->findings_n - i) * sizeof(*f));
+    }
+}
+
 void diagnose_encryption_merge(struct health_reply *to)
 {
+    drop_explained(to);
     for (size_t i = 0; i < to->findings_n; i++)
         if (is_node_note(&to->findings[i]))
             merge_from(to, i);

@@ -19,7 +19,8 @@ void diagnose_encryption_node(const char *name, const struct network_status_repl
 void diagnose_encryption_way(const struct network_way *way, const char *pair,
                              struct health_reply *to);
 
-/* Turn the notes that several nodes added about themselves into one that names them all. */
+/* Turn the notes that several nodes added about themselves into one that names them all.
+ * Drop the missing handshakes of a node whose WireGuard is reported as broken. */
 void diagnose_encryption_merge(struct health_reply *to);
 
 #endif

@@ -252,6 +252,11 @@ int netdev_allow_ipv6(const char *name, struct err *err)
     cleanup_buf struct buf text = BUF_INIT;
     cleanup_free char *path = str_printf("/proc/sys/net/ipv6/conf/%s/disable_ipv6", name);
     int rc = file_read(path, 64, &text, err);
+    /* The kernel takes IPv6 away from a device whose MTU is below 1280. */
+    if (rc == ERR_NOTFOUND && file_exists("/proc/sys/net/ipv6"))
+        return err_set(err, rc,
+                       "networks with IPv6 need an MTU of at least 1330 on the node's link: raise "
+                       "it, or remove enable_ipv6");
     if (rc == 0 && text.len && text.data[0] != '0')
         rc = file_write_kernel(path, "0", err);
     return rc;

@@ -363,7 +363,11 @@ static void settle_lan(struct reader *r, const struct yaml *at, struct compose_n
         }
         return;
     }
-    if (def->options_at)
+    if (def->options_at && yaml_get(def->options_at, "encrypted"))
+        compose_warn(r, def->options_at,
+                     "'driver_opts' is ignored: encryption is a setting of the cluster, see "
+                     "'wherry network encrypt'");
+    else if (def->options_at)
         compose_warn(r, def->options_at,
                      "'driver_opts' is ignored: these options only apply to Docker's drivers");
     settle_gateway(r, def->gateway_at, network);

@@ -72,8 +72,9 @@ static void read_options(json_t *body, struct network_create_request *r, json_t 
         const char *key = options[i].key, *value = options[i].value;
         cleanup_free char *note = str_printf(NOTE_PREFIX "option.%s", key);
         if (str_equal(key, "encrypted") && !str_equal(value, "false"))
-            swarm_refuse(err, "encrypted networks are not supported: connect the nodes over "
-                              "WireGuard, and omit 'encrypted'");
+            swarm_refuse(err,
+                         "encrypted networks are not supported: run 'wherry network encrypt on' "
+                         "to encrypt all networks, and omit 'encrypted'");
         if (str_ends(key, ".enable_icc") && str_equal(value, "false"))
             swarm_refuse(
                 err, "enable_icc=false is not supported: put the containers in separate networks");

@@ -105,6 +105,7 @@ static void what_has_no_meaning_here_is_a_warning(void **state)
         {"deploy: {placement: {constraints: [node.role==worker]}}",
          "nodes have no manager or worker role"},
         {"networks: [x]\nnetworks: {x: {driver_opts: {a: b}}}", "'driver_opts' is ignored"},
+        {"networks: [x]\nnetworks: {x: {driver_opts: {encrypted: ''}}}", "wherry network encrypt"},
     };
     check_warnings(rows, ARRAY_SIZE(rows));
 }

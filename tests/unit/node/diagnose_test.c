@@ -5,7 +5,9 @@
 #include "base/buf.h"
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/reason.h"
 #include "cluster/api/api.h"
+#include "node/status/diagnose_encryption.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -604,12 +606,50 @@ static void a_dependency_that_will_never_be_met_is_reported(void **state)
     }
 }
 
+static void a_node_whose_family_no_running_node_has_is_not_to_be_removed(void **state)
+{
+    struct cluster_facts f;
+    struct health_reply reply = {0};
+    (void)state;
+    make_cluster(&f);
+    f.nodes[0] = (struct node){.id = 1, .status = NODE_UP, .address = "10.0.0.1:7400"};
+    f.nodes[1] = (struct node){.id = 2, .status = NODE_UP, .address = "10.0.0.2:7400"};
+    f.nodes[2] = (struct node){.id = 3, .status = NODE_DOWN, .address = "[fd00::3]:7400"};
+    f.members[2].status = "down";
+    f.members[2].since_ms = NOW - 12 * MINUTE;
+    diagnose_cluster(&f.c, &reply);
+    assert_found(&reply, "warning",
+                 "warning member n3: down for 12 minutes -> it has only IPv6, which no running "
+                 "node has: start or add a node with both IPv4 and IPv6\n");
+
+    f.nodes[1].address6 = "[fd00::2]:7400";
+    diagnose_cluster(&f.c, &reply);
+    assert_found(&reply, "warning",
+                 "warning member n3: down for 12 minutes -> start its daemon, or run 'wherry node "
+                 "rm n3' if it is permanently lost\n");
+}
+
+static void a_broken_wireguard_device_explains_its_missing_handshakes(void **state)
+{
+    static const char *const pairs[] = {"a, n1", "n1, n2", "n10, n2"};
+    struct health_reply reply = {0};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
+        diagnose_add(&reply, REASON_NO_HANDSHAKE, FINDING_BROKEN, "network", pairs[i], "",
+                     "silent");
+    diagnose_add(&reply, REASON_WIREGUARD_FAILED, FINDING_BROKEN, "network", "n1", "", "failed");
+    diagnose_encryption_merge(&reply);
+    assert_found(&reply, "broken", "broken network n1: failed\nbroken network n10, n2: silent\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_member),
         cmocka_unit_test(test_ways),
         cmocka_unit_test(test_cluster),
+        cmocka_unit_test(a_node_whose_family_no_running_node_has_is_not_to_be_removed),
+        cmocka_unit_test(a_broken_wireguard_device_explains_its_missing_handshakes),
         cmocka_unit_test(test_no_leader),
         cmocka_unit_test(test_credentials),
         cmocka_unit_test(test_services),
