@@ -23,7 +23,8 @@ static struct parts split(const char *text)
     if (colon && colon == strrchr(text, ':'))
         return (struct parts){
             .host = text, .host_len = (size_t)(colon - text), .port = colon + 1, .is_valid = true};
-    return (struct parts){.host = text, .host_len = strlen(text), .is_valid = *text != '['};
+    return (struct parts){
+        .host = text, .host_len = strlen(text), .is_valid = *text != '[' && !strchr(text, '/')};
 }
 
 const char *hostport_host(const char *text, char out[HOSTPORT_HOST_MAX])

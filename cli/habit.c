@@ -148,12 +148,11 @@ static const struct habit {
     {"gc", "use 'wherry image prune', 'wherry container prune' or 'wherry volume prune'"},
     {"get", "use 'wherry ls' for services, 'wherry ps' for tasks or 'wherry node ls' for nodes"},
     {"image build", "use 'wherry build' to build the services in a Compose file"},
-    {"label", "node labels are daemon options: 'wherry node --label KEY=VALUE'"},
+    {"label", "use 'wherry node label NODE KEY=VALUE'"},
     {"migrate", "use 'wherry move' to move a task to another node, or 'wherry volume move' to move "
                 "its volume"},
     {"node demote", "voters are chosen automatically, based on the number of nodes"},
     {"node join", "run 'wherry join' on the machine that should join"},
-    {"node label", "node labels are daemon options: 'wherry node --label KEY=VALUE'"},
     {"node leave", "run 'wherry leave' on the node that should leave"},
     {"node promote", "voters are chosen automatically, based on the number of nodes"},
     {"node update", "use 'wherry node drain', 'pause' or 'activate'"},

@@ -36,7 +36,7 @@ const struct topic topics[] = {
      "'wherry network create proxy' and add this to each Compose file:\n\n"
      "  networks:\n"
      "    proxy: {external: true}\n\n"
-     "Open 7400/tcp, 7400/udp and 4789/udp between nodes, and 7401/tcp for remote CLI access.\n"
+     "Open 7400/tcp, 7400/udp and 4789/udp between nodes, and 7401/tcp for the CLI.\n"
      "Volumes with two copies also need 17400-17655/tcp between their nodes.\n"
      "'wherry network status' shows the connectivity between nodes.\n",
      "guides/networks.md"},

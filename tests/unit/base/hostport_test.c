@@ -24,6 +24,7 @@ static void host_and_port_are_told_apart(void **state)
         {"[fd00::1]:65536", "fd00::1", -1},
         {"[fd00::1]7400", "fd00::1", -1},
         {"[fd00::1", "[fd00::1", -1},
+        {"http://10.0.0.1:7400", "http://10.0.0.1:7400", -1},
         {"box:", "box", -1},
         {"box:0", "box", -1},
         {"box:+1", "box", -1},

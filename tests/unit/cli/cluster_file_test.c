@@ -45,7 +45,7 @@ static void mistakes_have_a_place_and_a_cause(void **state)
         {"machines: {a: {pool: p}}", "f:1:12: pool 'p' of a is not defined"},
         {"machines: {a: {role: boss}}", "f:1:22: role must be member or witness"},
         {"machines: {a: {labels: {k: $HOME}}}", "f:1:25: 'k=$HOME' must be"},
-        {"machines: {a: {address: 10.0.0.1:1 x}}", "f:1:25: address must be an IPv4"},
+        {"machines: {a: {address: 10.0.0.1:1 x}}", "f:1:25: address must be an IP address"},
         {"registries: {r.example: {password: x}}", "f:1:26: secrets are not allowed"},
         {"settings: {backup: {keep: few}}", "f:1:27: keep must be a positive integer"},
     };

@@ -71,7 +71,7 @@ static void words_of_other_tools_are_known(void **state)
         {"leader", "'wherry node ls'"},
         {"discover", "'wherry join ADDRESS"},
         {"migrate", "'wherry move'"},
-        {"node label", "--label KEY=VALUE"},
+        {"label", "wherry node label"},
         {"node promote", "based on the number of nodes"},
         {"health", "'wherry status'"},
         {"snapshot", "'wherry backup'"},
