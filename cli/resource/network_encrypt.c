@@ -120,7 +120,7 @@ static int await_pairs(struct cli *cli, struct encryption_info *info, struct err
         }
         if (n == 0 || now_ms - progress_ms > WAIT_MS)
             return 0;
-        if (n != shown && now_ms - progress_ms > 8 * POLL_MS && !cli->json) {
+        if (n != shown && now_ms - progress_ms > 8L * POLL_MS && !cli->json) {
             shown = n;
             fprintf(stderr, "Waiting for %zu of %zu pairs of nodes...\n", n, info->pairs_n);
         }

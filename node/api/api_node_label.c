@@ -52,8 +52,8 @@ static bool differs_in_case(const char *a, const char *b)
     return a && b && strcasecmp(a, b) == 0 && strcmp(a, b) != 0;
 }
 
-/* A slip in the case of a site has no other symptom than traffic that takes the long way. */
-static void find_case_slips(struct store *store, int64_t node_id, const struct pair *label,
+/* The wrong case in a site has no other symptom than traffic that takes the long way. */
+static void warn_about_case(struct store *store, int64_t node_id, const struct pair *label,
                             struct node_label_reply *reply)
 {
     struct node *nodes;
@@ -120,7 +120,7 @@ void api_node_label(struct api_call *c, const void *request)
     labeling->call = c;
     find_misplaced(store, &before, &after, &labeling->reply);
     for (size_t i = 0; i < r->add_n; i++)
-        find_case_slips(store, before.id, &r->add[i], &labeling->reply);
+        warn_about_case(store, before.id, &r->add[i], &labeling->reply);
     propose_request(c->daemon->member->propose, &c->caller, CHANGE_NODE_UPDATE, &change,
                     c->has_request_id ? c->request_id : NULL, c->begin, PROPOSE_TIMEOUT_MS,
                     on_labeled, labeling);

@@ -196,8 +196,8 @@ static struct device_job *new_job(struct mesh *m)
 /* All that lasts of a configuration, but for the key, which is in the file. */
 static void fingerprint(const struct device_job *job, struct buf *out)
 {
-    buf_putc(out, job->configure);
-    buf_putc(out, job->create && job->config.peers_n > 0);
+    buf_put_u32(out, job->configure);
+    buf_put_u32(out, job->create && job->config.peers_n > 0);
     for (size_t i = 0; i < job->config.peers_n; i++) {
         const struct wireguard_peer *peer = &job->peers[i];
         buf_append(out, peer->public_key.bytes, WIREGUARD_KEY_BYTES);

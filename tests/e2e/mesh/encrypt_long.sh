@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # An encrypted pair never falls back, whatever breaks; also the checks before 'on', new keys and 'wan'.
-# shellcheck disable=SC2317
+# shellcheck disable=SC2016,SC2317 # conditions for eval
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/e2e/lib/network/encryption.sh
@@ -38,7 +38,7 @@ import socket, sys
 header = b"\x08\0\0\0" + (int(sys.argv[2]) << 8).to_bytes(4, "big")
 frame = bytes.fromhex(sys.argv[3].replace(":", "")) + b"\x02\0\0\0\0\x09\x88\xb5" + b"forged-frame" * 5
 socket.socket(type=socket.SOCK_DGRAM).sendto(header + frame, (sys.argv[1], 4789))' "$PREFIX.2" "$vxlan_id" "$mac"
-    fetch "$web" in_host 1 && wait_for 10 "a later packet" grep -qa $MARKER "$LAB_RUN/inner"
+    fetch "$web" in_host 1 && wait_for 10 "a later packet" grep -qa "$MARKER" "$LAB_RUN/inner"
     kill "$pid"
     wait "$pid"
     grep -qa forged-frame "$LAB_RUN/inner"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A site of two nodes behind a weak link is cut off. It keeps serving, and returns without a flood,
 # also when the link flaps.
+# shellcheck disable=SC2016 # conditions for eval
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/network/weak_link.sh"
 . "$top/tests/e2e/lib/ingress/lib.sh"
@@ -53,7 +54,7 @@ placed() { w 1 ps app --json | jq -c '[.[] | select(.desired == "run" and .id !=
 edge_is() { [ "$(w 1 node ls --json | jq -r '[.[] | select(.name > "n3") | .status] | unique | join(" ")')" = "$1" ]; }
 sleeper() { # the process of n4's task of 'pinned'
     local pid
-    for pid in $(cat /sys/fs/cgroup/*/"$(host_cgroup 4)"/container/*/cgroup.procs | sort -un); do
+    sort -un /sys/fs/cgroup/*/"$(host_cgroup 4)"/container/*/cgroup.procs | while read -r pid; do
         [ "$(tr '\0' ' ' <"/proc/$pid/cmdline")" != "sleep 100000 " ] || echo "$pid"
     done | grep .
 }

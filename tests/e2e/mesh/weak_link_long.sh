@@ -3,6 +3,7 @@
 # Links with a delay of 150 ms and 2 % loss each way cause no election and no failover: with a follower
 # behind one, with the leader behind one, and with all three nodes apart.
 # $QUIET: the seconds of each idle phase.
+# shellcheck disable=SC2016,SC2034 # conditions for eval
 . "$(dirname "$0")/../lib.sh"
 . "$top/tests/e2e/lib/network/weak_link.sh"
 . "$top/tests/e2e/lib/ingress/lib.sh"
@@ -23,7 +24,7 @@ runs() { w 1 ps app --json | jq -c '[.[] | [.id, .run, .state]] | sort'; }
 
 writes() { # writes SECONDS: through every node in turn
     local end=$((SECONDS + $1)) i=0
-    while [ $SECONDS -lt $end ]; do
+    while ((SECONDS < end)); do
         i=$((i + 1))
         w $((i % 3 + 1)) dns add "w$i.$BASHPID.test" A 192.0.2.1 >/dev/null || return 1
     done
@@ -31,7 +32,7 @@ writes() { # writes SECONDS: through every node in turn
 
 requests() { # requests SECONDS: to the ingress of every node in turn
     local end=$((SECONDS + $1)) i=0
-    while [ $SECONDS -lt $end ]; do
+    while ((SECONDS < end)); do
         i=$((i + 1))
         ask $((i % 3 + 1)) http://web.test/ -fL -o /dev/null || return 1
     done

@@ -226,11 +226,13 @@ test_case "an admin cannot point a deployer's mount at the host by accident" as 
 
 method() { only_admin "requires the admin role" http "v1/$1" -d "$2"; } # method NAME BODY
 task=$(tasks 1 shop.plain | jq 'map(select(.desired == "run"))[0].id')
+check_link() { as "$1" "$2" http v1/network.check -d '{"to": "n1"}'; }
+test_case "loading a link requires admin" check_link "deployer scoped" "requires the admin role"
+test_case "… who gets past that check" check_link admin "two different nodes"
 rows method <<ROWS
 looking at a host path requires admin        | path.check     | {"paths": ["$host_dir"]}
 choosing a host path's node requires admin   | path.home      | {"path": "$host_dir", "node": "n1"}
 asking for a node's routes requires admin    | network.routes | {"subnets": ["192.168.77.0/24"]}
-loading a link requires admin                | network.check  | {"to": "n1"}
 locating a volume requires admin             | volume.locate  | {"volume": "shop_data"}
 surveying a node's disk requires admin       | storage.survey | {"volumes": ["shop_data"]}
 setting the default copies requires admin    | cluster.set    | {"copies": 1}

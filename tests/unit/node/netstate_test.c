@@ -60,11 +60,18 @@ static void set_status(struct world *w, int64_t node_id, enum node_status status
     must(w, CHANGE_NODE_STATUS, &change);
 }
 
+static struct daemon daemon_of(struct world *w, int64_t id, struct task_parts *parts)
+{
+    struct daemon d = {.id = id, .store = w->store, .task = parts};
+    d.ip.s_addr = htonl(0x0a000100 + (uint32_t)id); /* 10.0.1.ID, as in the table of nodes */
+    return d;
+}
+
 /* How many tasks member @id hands connections to. */
 static size_t serving(struct world *w, int64_t id)
 {
     struct task_parts parts = {0};
-    struct daemon d = {.id = id, .store = w->store, .task = &parts};
+    struct daemon d = daemon_of(w, id, &parts);
     struct netstate net;
     assert_true(netstate_init(&net, &d, NULL));
     assert_int_equal(net.state.publishes_n, 1); /* without a task it refuses */
@@ -126,7 +133,7 @@ static void without_a_living_member_it_refuses(void **state)
 static size_t remotes(struct world *w, int64_t id, size_t *ret_peers)
 {
     struct task_parts parts = {0};
-    struct daemon d = {.id = id, .store = w->store, .task = &parts};
+    struct daemon d = daemon_of(w, id, &parts);
     struct netstate net;
     assert_true(netstate_init(&net, &d, NULL));
     size_t n = net.state.remotes_n;
@@ -146,7 +153,7 @@ static void a_machine_has_the_address_of_one_that_is_lost(void **state)
     set_status(w, 3, NODE_DOWN);
     int64_t id = must(w, CHANGE_NODE_ADD, &add);
     struct task_parts parts = {0};
-    struct daemon d = {.id = 1, .store = w->store, .task = &parts};
+    struct daemon d = daemon_of(w, 1, &parts);
     struct netstate net;
     assert_true(netstate_init(&net, &d, NULL));
     assert_int_equal(net.state.peers_n, 3);
@@ -154,7 +161,7 @@ static void a_machine_has_the_address_of_one_that_is_lost(void **state)
         assert_int_not_equal(net.peers[i].id, 3);
     netstate_release(&net);
     /* For itself that one is no other machine. */
-    d = (struct daemon){.id = id, .store = w->store, .task = &parts};
+    d = daemon_of(w, id, &parts);
     assert_int_equal(inet_pton(AF_INET, "10.0.1.3", &d.ip), 1);
     assert_true(netstate_init(&net, &d, NULL));
     assert_int_equal(net.state.peers_n, 3);
@@ -164,7 +171,7 @@ static void a_machine_has_the_address_of_one_that_is_lost(void **state)
     /* It goes, the other comes back. */
     set_status(w, 3, NODE_UP);
     set_status(w, id, NODE_DOWN);
-    d = (struct daemon){.id = 1, .store = w->store, .task = &parts};
+    d = daemon_of(w, 1, &parts);
     assert_true(netstate_init(&net, &d, NULL));
     assert_int_equal(net.state.peers_n, 3);
     for (size_t i = 0; i < net.state.peers_n; i++)
@@ -197,7 +204,7 @@ static void a_subnet_that_contains_a_node_is_disabled(void **state)
 {
     struct world *w = *state;
     struct task_parts parts = {0};
-    struct daemon d = {.id = 1, .store = w->store, .task = &parts};
+    struct daemon d = daemon_of(w, 1, &parts);
     struct change_network_create lan = {
         .network = {.name = "lan", .prefix = "10.0.1.0/28", .internal = true}};
     struct change_network_create other = {.network = {.name = "other", .prefix = "10.0.2.0/24"}};

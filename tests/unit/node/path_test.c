@@ -15,7 +15,14 @@
 #include "runtime/net/netname.h"
 
 /* This node is at home. Its twin has the same address in another home. */
-enum { SERVER = 1, SELF, TWIN, SPARE, NEIGHBOR, NODES };
+enum {
+    SERVER = 1,
+    SELF,
+    TWIN,
+    SPARE,
+    NEIGHBOR,
+    NODES
+};
 
 #define TWIN_PUBLIC "198.51.100.3:7400"
 
@@ -110,15 +117,15 @@ static void hear(int64_t from, struct hint *nodes, size_t n, bool behind_nat, bo
 static void server_is_up(int64_t id)
 {
     struct hint seen[] = {{.node_id = SELF,
-                               .connected = true,
-                               .bus_source = "198.51.100.2",
-                               .address = "198.51.100.2",
-                               .port = 7400},
-                              {.node_id = TWIN,
-                               .connected = true,
-                               .behind_nat = true,
-                               .address = "198.51.100.3",
-                               .port = 7400}};
+                           .connected = true,
+                           .bus_source = "198.51.100.2",
+                           .address = "198.51.100.2",
+                           .port = 7400},
+                          {.node_id = TWIN,
+                           .connected = true,
+                           .behind_nat = true,
+                           .address = "198.51.100.3",
+                           .port = 7400}};
     connect_from(id, announced[id]);
     hear(id, seen, ARRAY_SIZE(seen), false, false);
     w.device[id].endpoint = at(announced[id]);

@@ -141,7 +141,8 @@ static void connections_are_looked_at_when_something_goes(void **state)
         skip();
     struct network_memory *memory = network_memory_new();
     assert_int_equal(netlink_open(NETLINK_NETFILTER, &nl, &err), 0);
-    assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
+    for (int i = 0; i < 2; i++) /* the first brings up lo, which then counts as the link */
+        assert_int_equal(network_apply_each(memory, &network, &connected, &err), 0);
     assert_true(add_connection(nl, CLIENT_PORT, GONE));
     assert_true(add_connection(nl, CLIENT_PORT + 1, "10.192.0.7")); /* any look takes it away */
     network.publishes_n = 2;
