@@ -85,8 +85,9 @@ static void step_pair(struct mesh *m, struct mesh_peer *peer)
         pair_step(&peer->pair, &peer->facts, report_of(peer));
     keep_pair(&m->file, &peer->pair);
     /* A pair that is born sealed cannot wait for the disk: its routes are about to be added. */
-    if (before == PAIR_PLAIN && peer->pair.stage == PAIR_SEALED) {
-        peer->live = PAIR_SEALED;
+    if (peer->live == PAIR_PLAIN && peer->pair.stage != PAIR_PLAIN &&
+        pair_starts_sealed(&peer->facts)) {
+        peer->live = peer->pair.stage;
         m->generation++;
     }
     /* The tunnel goes only after the container network has stopped using it. */
@@ -229,7 +230,10 @@ static void step(struct mesh *m)
     update_views(m, !m->running);
     if (m->running)
         return;
-    mesh_publish_card(m);
+    if (now_ms >= m->publish_ms)
+        mesh_publish_card(m);
+    else
+        wait_ms = sooner(wait_ms, m->publish_ms - now_ms);
     mesh_send_reports(m);
     schedule(m, routing_ms, wait_ms);
 }

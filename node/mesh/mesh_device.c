@@ -11,6 +11,12 @@
 #include "runtime/net/host_routes.h"
 #include "runtime/net/netname.h"
 
+enum {
+    /* After a new key, a busy tunnel starts a handshake at once, and so does the peer when it
+     * learns the key. If the two cross, both wait 5 s. The delay lets ours fail first. */
+    PUBLISH_DELAY_MS = 100,
+};
+
 struct device_job {
     struct mesh *mesh;
     const char *data_dir; /* the daemon's, which outlives its jobs */
@@ -134,6 +140,8 @@ static void done(void *arg)
     }
     if (job->probe)
         m->support = mesh_support_of(job->support);
+    if (m->probed && memcmp(&m->public_key, &job->public_key, sizeof(m->public_key)) != 0)
+        m->publish_ms = clock_boot_ms() + PUBLISH_DELAY_MS;
     m->probed = true;
     m->public_key = job->public_key;
     m->mtu = job->config.mtu;

@@ -79,8 +79,9 @@ struct mesh {
     int64_t key_generation; /* the cluster's */
     uv_timer_t timer;
     int64_t started_ms,
-        changed_ms;  /* boot times; the latter of a peer's key, or of who is listed */
-    int64_t poll_ms; /* boot time at which the device is read again; 0: never */
+        changed_ms;     /* boot times; the latter of a peer's key, or of who is listed */
+    int64_t poll_ms;    /* boot time at which the device is read again; 0: never */
+    int64_t publish_ms; /* boot time before which a new key is not published */
     int64_t generation, announced_generation, applied_generation;
     bool active;   /* see mesh_is_active() */
     bool stale;    /* the book or the state has changed since the peers were refreshed */

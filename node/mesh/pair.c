@@ -13,6 +13,11 @@ bool pair_is_required(const struct pair_facts *facts)
             (facts->setting == ENCRYPTION_WAN && facts->known && !facts->same_link));
 }
 
+bool pair_starts_sealed(const struct pair_facts *facts)
+{
+    return pair_is_required(facts) && facts->known && !facts->predates;
+}
+
 bool pair_wants(const struct pair_state *pair, const struct pair_facts *facts)
 {
     return !facts->witness && (pair->locked || facts->needed || pair_is_required(facts) ||
@@ -34,7 +39,7 @@ static enum pair_stage next_stage(enum pair_stage stage, bool wanted,
 {
     switch (stage) {
     case PAIR_PLAIN:
-        if (pair_is_required(facts) && facts->known && !facts->predates)
+        if (pair_starts_sealed(facts))
             return PAIR_SEALED;
         /* A peer that has moved needs no handshake as proof: it may refuse plain text already. */
         if (wanted && report &&
