@@ -160,17 +160,16 @@ static void print_info(const struct encryption_info *info)
 static int set_mode(struct cli *cli, const char *word, struct err *err)
 {
     struct cluster_set_request request = {0};
-    cleanup_of(cluster_info) struct cluster_info now = {0};
+    cleanup_of(status_reply) struct status_reply status = {0};
     struct empty reply;
     if (encryption_parse(word, &request.encryption, err) < 0 ||
-        cli_call(cli, "cluster.set", &request, &reply, err) < 0 ||
-        cli_call(cli, "cluster.inspect", &(struct empty){0}, &now, err) < 0)
+        cli_call(cli, "cluster.status", &(struct empty){0}, &status, err) < 0)
         return err->code;
-    /* An older node skips the fields that it does not know, and reports success. */
-    return now.encryption != ENCRYPTION_UNSET
-               ? 0
-               : err_set(err, ERR_UNSUPPORTED,
-                         "this cluster is too old for encryption: upgrade all nodes");
+    /* An older node would only complain about an unknown field. */
+    if (status.level > 0 && status.level < ENCRYPTION_LEVEL)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "this cluster is too old for encryption: upgrade all nodes");
+    return cli_call(cli, "cluster.set", &request, &reply, err);
 }
 
 static int run_encrypt(struct cli *cli, const void *options, int words_n, char **words,

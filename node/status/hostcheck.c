@@ -405,6 +405,7 @@ static void check_ports(struct host_checks *checks)
         /* The kernel or wireguard-go holds the port of one of our devices. */
         bool tunnel = ports[i].protocol == IPPROTO_UDP &&
                       if_nametoindex(ports[i].port == 4789 ? NETNAME_TUNNEL : NETNAME_MESH) > 0;
+        tunnel &= str_equal(holder, "a process") || str_starts(holder, "wireguard-go");
         if (!held || tunnel || strstr(holder, "wherry"))
             free_n++;
         else
