@@ -5,7 +5,7 @@
 #include "node/common/daemon.h"
 #include "node/leader/leader.h"
 #include "node/member/members.h"
-#include "node/peers/families.h"
+#include "store/families.h"
 #include "store/replication.h"
 #include "store/written_file.h"
 

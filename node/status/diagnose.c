@@ -6,8 +6,8 @@
 #include "base/reason.h"
 #include "cluster/api/api.h"
 #include "node/member/clocks.h"
-#include "node/peers/families.h"
 #include "node/status/diagnose_encryption.h"
+#include "store/families.h"
 #include "store/replication.h"
 
 #include <stdarg.h>

@@ -5,8 +5,8 @@
  * A node with only one family reaches a node with only the other through one that has both.
  * Pure functions.
  */
-#ifndef WHERRY_NODE_PEERS_FAMILIES_H
-#define WHERRY_NODE_PEERS_FAMILIES_H
+#ifndef WHERRY_STORE_FAMILIES_H
+#define WHERRY_STORE_FAMILIES_H
 
 #include <stdbool.h>
 #include <stddef.h>

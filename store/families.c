@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/peers/families.h"
+#include "store/families.h"
 
 #include "base/base.h"
 #include "base/hostport.h"
