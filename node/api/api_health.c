@@ -107,7 +107,9 @@ static void judge_tunnels(struct daemon *d, struct network_status_reply *net,
     cleanup_free struct routing_tunnel *tunnels = routing_tunnels(d->mesh, &n);
     for (size_t i = 0; i < n && has_been_up(d, d->name, false); i++) {
         size_t kept = 0;
-        if (!has_been_up(d, tunnels[i].name, !tunnels[i].hides_bus) ||
+        /* A node that cannot reach the leader for lack of a tunnel counts as down, but runs. */
+        const bool stranded = tunnels[i].peer_unable && bus_is_connected(d->bus, tunnels[i].id);
+        if (!(stranded || has_been_up(d, tunnels[i].name, !tunnels[i].hides_bus)) ||
             !diagnose_tunnel(d->name, &tunnels[i], reply))
             continue;
         for (size_t k = 0; k < net->ways_n; k++)
