@@ -109,7 +109,7 @@ admin=$(w 1 token create -q admin)
 laptop() { client env -u WHERRY_HOST HOME="$LAB_RUN/home" XDG_CONFIG_HOME="$LAB_RUN/home" "$WHERRY" "$@"; }
 cp "$LAB_DATA/1/identity/ca.crt" "$LAB_RUN/ca.pem"
 test_case "login by a bare address" laptop login "$PREFIX6::1" --token "$admin"
-test_case "the web UI's link has brackets" shows "https://\[$PREFIX6::1\]:7480/" w 1 ui
+test_case "the web UI's link has brackets" soon shows "https://\[$PREFIX6::1\]:7480/" w 1 ui
 test_case "the HTTP API's certificate names the address" client curl -gfsS --noproxy '*' --cacert "$LAB_RUN/ca.pem" \
     -H "Authorization: Bearer $admin" -d '{}' "https://[$PREFIX6::1]:7480/v1/node.list"
 docker_info() { curl -fsS --unix-socket "$LAB_RUN/2/docker.sock" http://docker/info | jq -e ".Swarm.NodeAddr == \"$PREFIX6::2\""; }

@@ -29,7 +29,7 @@ test_case "status names the relay, and all is well" await 30 eval 'has_text "n1 
 # capture N: what crosses that node's WireGuard device while n2 fetches the marker from n3
 capture() {
     local pid file=$LAB_RUN/capture$1
-    nsenter --net="/run/netns/$LAB-$1" tcpdump -Z root --immediate-mode -U -i wherry1 -w "$file" 2>"$file.err" &
+    nsenter --net="/run/netns/$LAB-$1" tcpdump -Z root --immediate-mode -B 131072 -U -i wherry1 -w "$file" 2>"$file.err" &
     pid=$!
     wait_for 10 "tcpdump" grep -q listening "$file.err" &&
         has_text "$marker" nsenter -t "$(cat "$LAB_RUN/page2.pid")" -n curl -sS -m 5 --noproxy '*' "http://$(cat "$LAB_RUN/page3.address")/" &&

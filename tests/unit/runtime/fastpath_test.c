@@ -411,7 +411,7 @@ static void packets_for_an_encrypted_peer_get_vxlan_headers(void **state)
     c = connection(CLIENT, SERVICE, SEALED, TUNNEL_DEV);
     assert_true(qualifies_with(MESH_DEV, &c));
     put(programs, &c);
-    for (uint16_t bytes = 40; bytes <= PEER_MTU; bytes += 2) {
+    for (uint16_t bytes = 40; bytes <= (uint16_t)PEER_MTU; bytes += 2) {
         struct packet p = packet_of(&c, bytes, 1), inner = {0};
         struct flow_outer outer;
         assert_int_equal(run(&programs->forward, &p, (struct __sk_buff){0}), TC_ACT_REDIRECT);
