@@ -38,7 +38,7 @@ networks() {
     d network create --label a=b --subnet 172.29.5.0/24 --gateway 172.29.5.1 one && d network create two &&
         is 'bridge {"a":"b"} 172.29.5.1' d network inspect one -f '{{.Driver}} {{json .Labels}} {{(index .IPAM.Config 0).Gateway}}' &&
         shows 'one .*172.29.5.0/24' w 1 network ls && is one d network ls -f label=a=b --format '{{.Name}}' &&
-        says 'already exists' d network create one && says network encrypt on d network create -o encrypted three &&
+        says 'already exists' d network create one && says 'network encrypt on' d network create -o encrypted three &&
         says pre-defined d network rm host && is '' d network prune -f --filter until=1h &&
         d network prune -f --filter 'label!=a' && is one d network ls -f type=custom --format '{{.Name}}' &&
         d network rm one && is "bridge host none" d network ls --format '{{.Name}}'
