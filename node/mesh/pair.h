@@ -59,7 +59,7 @@ struct pair_facts {
 /* True if the setting forbids plain text between these nodes. */
 bool pair_is_required(const struct pair_facts *facts);
 
-/* True if one of the nodes joined under such a setting, so the pair must never send plain text. */
+/* True if one of the nodes joined when the setting already forbade plain text between them. */
 bool pair_starts_sealed(const struct pair_facts *facts);
 
 /* True if this node has a reason of its own to encrypt. */

@@ -20,9 +20,13 @@ struct flow_counter {
     uint64_t full_ns; /* when they last reached FLOW_PROGRAMS_BUSY */
 };
 
-/* Each assembles one program into the empty @c. The maps of @programs must exist. */
+/* Assemble the program "forward" into the empty @c. The maps of @programs must exist. */
 void flow_code_forward(struct ebpf_code *c, const struct flow_programs *programs);
+
+/* The same for "decapsulate". */
 void flow_code_decapsulate(struct ebpf_code *c, const struct flow_programs *programs);
+
+/* The same for "watch". */
 void flow_code_watch(struct ebpf_code *c, const struct flow_programs *programs);
 
 #endif
