@@ -17,13 +17,20 @@
 #define GENERATED_KEY "WHRK" GROUP GROUP GROUP GROUP GROUP
 
 enum {
-    SCRYPT_N = 1024,
     SCRYPT_R = 8,
-    SCRYPT_P = 1,
+    SCRYPT_MEMORY_MAX = 64 << 20,
     SALT_BYTES = 64,
 };
 
-static bool make_key_file(const struct restic *r, struct buf *ret)
+struct cost {
+    unsigned n, p;
+};
+
+static const struct cost generated_cost = {.n = 1024, .p = 1};
+/* 32 MiB, three times over: about what restic picks on an idle server. */
+static const struct cost password_cost = {.n = 32768, .p = 3};
+
+static bool make_key_file(const struct restic *r, struct cost cost, struct buf *ret)
 {
     const char *password = r->access->recovery_key;
     cleanup_restic_run struct restic_run master;
@@ -36,8 +43,8 @@ static bool make_key_file(const struct restic *r, struct buf *ret)
     restic_run_init(&master, r, RESTIC_READS | RESTIC_BRIEF, "cat", "masterkey", NULL);
     if (restic_run(&master, &ignored) < 0 || !restic_key_parse(str_or_empty(master.out.data), &key))
         return false;
-    check(EVP_PBE_scrypt(password, strlen(password), salt, sizeof(salt), SCRYPT_N, SCRYPT_R,
-                         SCRYPT_P, 0, (unsigned char *)&key, sizeof(key)) == 1);
+    check(EVP_PBE_scrypt(password, strlen(password), salt, sizeof(salt), cost.n, SCRYPT_R, cost.p,
+                         SCRYPT_MEMORY_MAX, (unsigned char *)&key, sizeof(key)) == 1);
     restic_seal(&key, &master.out, &sealed);
     explicit_bzero(&key, sizeof(key));
     cleanup_free char *salt_text = base64_encode(salt, sizeof(salt));
@@ -46,8 +53,8 @@ static bool make_key_file(const struct restic *r, struct buf *ret)
     buf_printf(
         ret,
         "{\"created\":\"%s\",\"username\":\"root\",\"hostname\":\"wherry\",\"kdf\":\"scrypt\","
-        "\"N\":%d,\"r\":%d,\"p\":%d,\"salt\":\"%s\",\"data\":\"%s\"}",
-        now, SCRYPT_N, SCRYPT_R, SCRYPT_P, salt_text, data_text);
+        "\"N\":%u,\"r\":%d,\"p\":%u,\"salt\":\"%s\",\"data\":\"%s\"}",
+        now, cost.n, SCRYPT_R, cost.p, salt_text, data_text);
     return true;
 }
 
@@ -71,12 +78,13 @@ static void remove_other_key(const struct restic *r, const char *id)
     }
 }
 
-void restic_key_file_speed_up(const struct restic *r)
+void restic_key_file_set_cost(const struct restic *r)
 {
     cleanup_buf struct buf file = BUF_INIT;
     char id[RESTIC_ID_SIZE];
     struct err ignored;
-    if (fnmatch(GENERATED_KEY, r->access->recovery_key, 0) != 0 || !make_key_file(r, &file))
+    const bool generated = fnmatch(GENERATED_KEY, r->access->recovery_key, 0) == 0;
+    if (!make_key_file(r, generated ? generated_cost : password_cost, &file))
         return;
     restic_file_id(&file, id);
     cleanup_free char *name = str_printf("keys/%s", id);

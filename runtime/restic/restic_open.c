@@ -32,7 +32,7 @@ static int create(const struct restic *r, struct err *err)
     restic_run_init(&run, r, RESTIC_CREATES, "init", "--repository-version=2", NULL);
     int rv = restic_run(&run, err);
     if (rv == 0)
-        restic_key_file_speed_up(r);
+        restic_key_file_set_cost(r);
     return rv;
 }
 
