@@ -154,10 +154,11 @@ static bool is_internal(const struct netstate *net, int64_t id)
     return false;
 }
 
-/* A task without networks has a namespace of its own and nothing in it. */
+/* A task without networks has a namespace of its own and nothing in it. One that is being removed
+ * may lose its namespace at any moment. */
 static bool is_endpoint(const struct agent *a)
 {
-    return a->has_netns && a->task.addresses_n > 0;
+    return a->has_netns && a->task.addresses_n > 0 && a->phase != AGENT_REMOVE;
 }
 
 /* Of tasks here with one address, which its service asks for by number, the one that is to run has
@@ -607,6 +608,20 @@ bool netstate_init(struct netstate *net, struct daemon *d, const struct netpaths
     free(serving.tasks);
     record_free_list(&task_type, tasks, tasks_n);
     return true;
+}
+
+bool netstate_is_outdated(const struct netstate *net, const struct daemon *d)
+{
+    for (size_t i = 0; i < net->state.endpoints_n; i++) {
+        if (net->connected[i])
+            continue;
+        const struct agent *a = reconcile_agents(d->task->reconcile);
+        while (a && !str_equal(a->id, net->endpoints[i].id))
+            a = a->next;
+        if (!a || !is_endpoint(a))
+            return true;
+    }
+    return false;
 }
 
 void netstate_release(struct netstate *net)

@@ -160,7 +160,11 @@ static void done(void *arg)
     n->running = false;
     if (!n->stopping) {
         n->applied_index = job->index;
-        note_error(n, &job->err);
+        const bool outdated = job->err.code != 0 && netstate_is_outdated(&job->net, n->daemon);
+        if (outdated)
+            n->dirty = true;
+        else
+            note_error(n, &job->err);
         note_held(n, job->net.conflict[0] ? job->net.conflict
                      : job->net.held[0]   ? job->net.held
                                           : network_warning(n->memory));
@@ -171,8 +175,9 @@ static void done(void *arg)
         watch_paths(n, &job->err);
         watch_fast_path(n);
         for (size_t i = 0; i < job->net.state.endpoints_n; i++)
-            reconcile_on_network(n->daemon->task->reconcile, job->net.endpoints[i].id,
-                                 job->generation, job->net.connected[i]);
+            if (job->net.connected[i] || !outdated)
+                reconcile_on_network(n->daemon->task->reconcile, job->net.endpoints[i].id,
+                                     job->generation, job->net.connected[i]);
         /* They may get ready all the same. */
         for (size_t i = 0; i < job->net.waiting_n; i++)
             reconcile_on_network(n->daemon->task->reconcile, job->net.waiting[i], job->generation,

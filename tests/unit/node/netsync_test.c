@@ -3,6 +3,8 @@
  * replaced: the file is part of this program, so that its timer fires when the test says so. */
 #include "../store/world.h"
 
+#include "node/task/agent.h"
+
 #include <uv.h>
 
 static uint64_t turn_ms; /* that the turn of the loop has taken so far */
@@ -16,6 +18,18 @@ static struct task_parts task_parts;
 static struct netsync *netsync;
 static struct net_job *running;
 static int reads; /* of the state */
+static const struct agent *agents;
+
+const struct agent *reconcile_agents(const struct reconcile *r)
+{
+    (void)r;
+    return agents;
+}
+
+void reconcile_on_network(struct reconcile *r, const char *id, int64_t generation, bool connected)
+{
+    (void)r, (void)id, (void)generation, (void)connected;
+}
 
 bool reconcile_has_read(const struct reconcile *r)
 {
@@ -134,6 +148,38 @@ static void a_long_turn_leaves_the_job_to_the_next(void **state)
     run_next_job();
 }
 
+/* A job runs, and cannot connect the container t1. */
+static void fail_to_connect(void)
+{
+    netsync_request(netsync);
+    on_timer(&netsync->timer);
+    check(running);
+    struct netstate *net = &running->net;
+    net->endpoints = mem_alloc(1, sizeof(*net->endpoints));
+    net->endpoints[0].id = str_copy("t1");
+    net->connected = mem_alloc(1, sizeof(*net->connected));
+    net->state.endpoints_n = 1;
+    err_set(&running->err, ERR_NOTFOUND, "no namespace");
+    done(steal(&running));
+}
+
+static void a_container_removed_during_the_job_is_no_network_error(void **state)
+{
+    (void)state;
+    struct agent agent = {.id = "t1", .phase = AGENT_REMOVE, .has_netns = true};
+    agent.task.addresses_n = 1;
+    fail_to_connect();
+    assert_string_equal(netsync_error(netsync), "");
+    assert_int_equal(due_in(), GATHER_MS);
+    agents = &agent;
+    fail_to_connect();
+    assert_string_equal(netsync_error(netsync), "");
+    agent.phase = AGENT_RUN;
+    fail_to_connect();
+    assert_string_equal(netsync_error(netsync), "no namespace");
+    agents = NULL;
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -142,6 +188,7 @@ int main(void)
         TEST(a_burst_of_changes_of_services_shares_a_later_job),
         TEST(an_idle_member_reads_the_state_once),
         TEST(a_long_turn_leaves_the_job_to_the_next),
+        TEST(a_container_removed_during_the_job_is_no_network_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
