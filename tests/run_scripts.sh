@@ -5,7 +5,8 @@
 # processor). What a script wrote is shown when it has ended. Each appends its count to $WHERRY_COUNTS;
 # one that ends without is a failure. LONG=10 has the scripts of tests/fault do ten times as much.
 # Each script's wall time and CPU time follow its output. The most expensive scripts are listed at the
-# end, unless the caller collects the times in $WHERRY_TIMES.
+# end, unless the caller collects the times in $WHERRY_TIMES. The failed cases are repeated there too,
+# unless the caller collects them in $WHERRY_FAILURES.
 dir=$(mktemp -d) || exit 2
 trap 'rm -rf "$dir"' EXIT
 processors=$(nproc)
@@ -13,6 +14,7 @@ most=${CHECK_JOBS:-$((processors * 3))}
 failed=() running=()
 cpu_time=$(dirname "$0")/cpu_time.py
 export WHERRY_TIMES=${WHERRY_TIMES:-$dir/times}
+WHERRY_FAILURES=${WHERRY_FAILURES:-$dir/failures}
 
 file() { echo "$dir/${1//\//_}"; }
 
@@ -20,6 +22,11 @@ run() { # run SCRIPT: with its own count and output
     WHERRY_COUNTS=$(file "$1").counts "$cpu_time" "$1" timeout $((1800 * ${LONG:-1})) bash "$1" \
         >"$(file "$1").log" 2>&1 </dev/null
     echo $? >"$(file "$1").status"
+}
+
+excerpt() { # excerpt SCRIPT: its failed cases with their output, or else its last lines
+    echo "== $1"
+    { grep -E '^(FAIL|     \|)' "$(file "$1").log" || tail -15 "$(file "$1").log"; } | head -30 | cut -c1-600
 }
 
 reap() { # show and count those that have ended
@@ -33,7 +40,9 @@ reap() { # show and count those that have ended
         cat "$(file "$script").log"
         [ -s "$(file "$script").counts" ] || echo "0 1 0" >"$(file "$script").counts"
         [ -z "$WHERRY_COUNTS" ] || cat "$(file "$script").counts" >>"$WHERRY_COUNTS"
-        [ "$(cat "$(file "$script").status")" = 0 ] && ! grep -q '^0 1 0$' "$(file "$script").counts" || failed+=("$script")
+        [ "$(cat "$(file "$script").status")" = 0 ] && ! grep -q '^0 1 0$' "$(file "$script").counts" && continue
+        failed+=("$script")
+        excerpt "$script" >>"$WHERRY_FAILURES"
     done
     running=("${still[@]}")
 }
@@ -61,4 +70,5 @@ while [ ${#running[@]} -gt 0 ]; do
     reap
 done
 [ ! -e "$dir/times" ] || "$cpu_time" --top
+[ ! -e "$dir/failures" ] || cat "$dir/failures"
 [ ${#failed[@]} -eq 0 ] || { echo "failed: ${failed[*]}"; exit 1; }

@@ -66,6 +66,7 @@ include tests/docs/docs.mk
 
 COUNTS = $(CURDIR)/build/counts
 TIMES = $(CURDIR)/build/times
+FAILURES = $(CURDIR)/build/failures
 # In check-long alone.
 ONLY_LONG = tests/e2e/builds/build_long.sh tests/e2e/machines/download.sh tests/e2e/machines/machine_long.sh tests/e2e/cluster/twenty.sh
 ONLY_LONG += $(wildcard tests/e2e/vm/vm_*.sh) tests/e2e/volumes/storage_random.sh tests/e2e/cluster/churn.sh
@@ -85,10 +86,10 @@ LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e
 
 # The web UI and the images wait for downloads, so they start first, while the compilers run.
 check: deps-test
-	@mkdir -p build && rm -f $(COUNTS) $(TIMES)
+	@mkdir -p build && rm -f $(COUNTS) $(TIMES) $(FAILURES)
 	WHERRY_TIMES=$(TIMES) tests/cpu_time.py build $(MAKE) -j$$(($$(nproc) + 1)) build/page/assets.c test-images all $(DRIVERS)
-	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) tests/both.sh || status=1; \
-	tests/cpu_time.py --top; \
+	@export WHERRY_TIMES=$(TIMES); status=0; WHERRY_COUNTS=$(COUNTS) WHERRY_FAILURES=$(FAILURES) tests/both.sh || status=1; \
+	tests/cpu_time.py --top; [ ! -e $(FAILURES) ] || cat $(FAILURES); \
 	awk -v status=$$status '{p += $$1; f += $$2; s += $$3} END {if (status && !f) f = 1; \
 	  printf "%d passed, %d failed, %d skipped\n", p, f, s}' $(COUNTS); \
 	exit $$status
@@ -143,9 +144,10 @@ check-unsanitized: $(UNSANITIZED)
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
-$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1
+$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1 -fno-sanitize-address-outline-instrumentation
+# Calls instead of inline address checks compile a fifth faster.
 check-san:
-	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only' \
+	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only -fsanitize-address-outline-instrumentation' \
 	  check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
