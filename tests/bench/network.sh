@@ -132,7 +132,7 @@ for round in $(seq "$rounds"); do
     compare mbits plain_tcp "$client" "$far_ip" routes_tcp "$routes_client" "$routes_far_ip"
     compare requests plain_http "$client" "http://$far_ip:81/" routes_http "$routes_client" "http://$routes_far_ip:81/"
     mbits service_tcp "$client" "$service_ip"
-    requests service_http "$client" "http://$service_ip:81/"
+    compare requests service_http "$client" "http://$service_ip:81/" plain_http "$client" "http://$far_ip:81/"
     requests port_http /proc/self/ns/net "http://$host1:8080/"
     against_swarm near swarm_near "$near_ip" "${swarm_near_ip:-}"
     filter
@@ -140,7 +140,7 @@ for round in $(seq "$rounds"); do
     mbits vxlan_tcp "/run/netns/$LAB-1" 172.30.99.2
     requests vxlan_http "/run/netns/$LAB-1" "http://172.30.99.2:81/"
     against_swarm tunnel swarm "$far_ip" "${swarm_far_ip:-}"
-    pairs=1 compare connections tunnel_new "$client" "http://$far_ip/" swarm_new "${swarm_client:-}" "http://${swarm_far_ip:-}/"
+    compare connections tunnel_new "$client" "http://$far_ip/" swarm_new "${swarm_client:-}" "http://${swarm_far_ip:-}/"
     unfilter
     convergence
 done
@@ -182,5 +182,6 @@ tunnel_http|tunnel, requests: Wherry / Swarm|1
 tunnel_new|tunnel, a connection for each request: Wherry / Swarm|
 plain_tcp|plain routes, bytes: Wherry / no rules|0.97
 plain_http|plain routes, requests: Wherry / no rules|0.97
+service_http|plain routes, requests: service's address / task's|0.95
 ROWS
 . "$top/tests/bench/network_encrypted.sh"
