@@ -335,6 +335,7 @@ static int run_status(struct cli *cli, const void *options, int words_n, char **
     struct network_status_reply all = {0};
     (void)words_n;
     (void)words;
+    cli->stale = true; /* a broken network may be why there is no leader */
     if (cli_call(cli, "node.list", &(struct empty){0}, &nodes, err) < 0)
         return err->code;
     int rv = ask_members(cli, &nodes, o->node, &all, err);

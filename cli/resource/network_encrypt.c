@@ -178,6 +178,7 @@ static int run_encrypt(struct cli *cli, const void *options, int words_n, char *
     const bool wait = words_n > 0 && !((const struct encrypt_options *)options)->detach;
     cleanup_of(encryption_info) struct encryption_info info = {0};
     cleanup_buf struct buf late = BUF_INIT;
+    cli->stale = cli->stale || words_n == 0; /* showing the mode needs no leader */
     if ((words_n > 0 && set_mode(cli, words[0], err) < 0) ||
         (wait ? await_pairs : read_info)(cli, &info, err) < 0)
         return err->code;

@@ -55,4 +55,6 @@ test_case "and is no failure" w 1 network check --quick
 daemon_stop 2
 daemon_stop 4
 test_case "it works without a leader" holds '.[0] | .to == "n2" and .lost == 0 and .sent == 200' --quick n1 n2
+test_case "so does network status" grep -E '^n1 +n2 ' <(w 1 network status --node n1)
+test_case "and showing the encryption mode" grep '^Encryption is' <(w 1 network encrypt)
 finish
