@@ -23,7 +23,7 @@ serve() {
     local pid
     nsenter --net="$1" taskset -c "$server_cpu" iperf3 -s -p 5201 >/dev/null 2>&1 & pids+=($!)
     nsenter --net="$1" --mount="/proc/$nginx/ns/mnt" /bin/sh -c \
-        'sed -e s,/run/nginx.pid,/tmp/bare.pid, -e s,/dev/stderr,/dev/null, -e "/listen/s,80,81," /etc/nginx/nginx.conf >/etc/nginx/bare.conf
+        '/bin/sed -e s,/run/nginx.pid,/tmp/bare.pid, -e s,/dev/stderr,/dev/null, -e "/listen/s,80,81," /etc/nginx/nginx.conf >/etc/nginx/bare.conf
         exec /usr/sbin/nginx -c /etc/nginx/bare.conf' >/dev/null 2>&1 & pids+=($!)
     wait_for 10 iperf3 listens "$1" 5201 && wait_for 10 nginx listens "$1" 81 || exit 1
     for pid in $(pids_of "$1" nginx); do
