@@ -144,10 +144,9 @@ check-unsanitized: $(UNSANITIZED)
 
 # With sanitizers, -O0 compiles in a third of the time of -O1, which saves more than the tests lose.
 # What the simulations spend their time in stays optimized; base/ also has a recursion that must fit a thread's stack.
-$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1 -fno-sanitize-address-outline-instrumentation
-# Calls instead of inline address checks compile a fifth faster.
+$(foreach dir,base cluster/raft scheduler tests/sim,build/san-quick/$(dir)/%.o): ALL_CFLAGS += -O1
 check-san:
-	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only -fsanitize-address-outline-instrumentation' \
+	$(MAKE) SAN=address,undefined O=build/san-quick CFLAGS='-O0 -gline-tables-only' \
 	  check-unit check-sim fuzz FUZZ_SECONDS=2 FUZZ_SEED=1
 
 check-e2e: all $(DRIVERS)
