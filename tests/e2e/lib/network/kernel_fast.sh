@@ -19,29 +19,29 @@ services:
   far: {<<: *task, command: [nc, -ll, -p, "7", -e, cat], deploy: {placement: {constraints: [node.hostname == n2]}}}
 YAML
 )" >/dev/null && w 1 network encrypt on >/dev/null || exit 1
-client=$(netns_of client 1) far=$(netns_of far 2) address=$(address_of far)
+client=$(netns_of client 1) far=$(netns_of far 2) far_ip=$(address_of far)
 uses_kernel() { w 1 network status --json | jq -e 'length == 2 and all(.wireguard == "kernel")'; }
 test_case "the kernel encrypts" uses_kernel
 
-# exchange ADDRESS [FILE]: one connection echoes 1,000 short lines in turn, and then the file at once.
+# exchange ADDRESS FILE: one connection echoes 1,000 short lines in turn, and then FILE, if given, at once.
 exchange() {
     local i line
     exec 3<>"/dev/tcp/$1/7" || return 1
     for ((i = 0; i < 1000; i++)); do
         echo "$i" >&3 && read -rt 30 line <&3 && [ "$line" = "$i" ] || return 1
     done
-    [ -n "${2:-}" ] || return 0
+    [ -n "$2" ] || return 0
     cat "$2" >&3 &
     timeout 120 head -c "$(stat -c %s "$2")" <&3 | cmp - "$2"
 }
 export -f exchange
-from_client() { nsenter --net="$client" bash -c 'exchange "$@"' exchange "$address" "$@"; }
+from_client() { nsenter --net="$client" bash -c 'exchange "$@"' exchange "$far_ip" "$1"; }
 
 # Without the fast path, the device would see 2,000 packets.
 bypasses_vxlan() {
     local before
     before=$(vxlan_packets "$1")
-    from_client && [ $(($(vxlan_packets "$1") - before)) -lt 1000 ]
+    from_client "" && [ $(($(vxlan_packets "$1") - before)) -lt 1000 ]
 }
 for n in 1 2; do
     test_case "n$n handles the VXLAN headers without the device" wait_for 10 "the fast path" bypasses_vxlan $n
