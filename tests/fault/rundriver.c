@@ -349,6 +349,17 @@ static bool await_step(int fd, char which)
     return false;
 }
 
+/* An exiting process loses its namespaces before the shim has recorded the exit. */
+static bool keeps_running(struct runtime *rt, const char *id, struct container_state *state)
+{
+    for (int i = 0; i < 2000; i++) {
+        if (container_state(rt, id, state, NULL) < 0 || state->status != CONTAINER_RUNNING)
+            return false;
+        pause_us(5000);
+    }
+    return true;
+}
+
 /* One that was found: its state holds, it can be used again. */
 static void examine(struct runtime *rt, const char *id, const char *when)
 {
@@ -364,8 +375,7 @@ static void examine(struct runtime *rt, const char *id, const char *when)
     }
     if (state.status == CONTAINER_RUNNING && state.pid == 0)
         find("%s: it is started for ever", when);
-    if (state.status == CONTAINER_RUNNING && exec_true(rt, id) < 0 &&
-        container_state(rt, id, &state, NULL) == 0 && state.status == CONTAINER_RUNNING)
+    if (state.status == CONTAINER_RUNNING && exec_true(rt, id) < 0 && keeps_running(rt, id, &state))
         find("%s: it runs, but: %s", when, err.msg);
     if (state.status == CONTAINER_EXITED && state.exit_code != 3 && state.exit_code != 127 &&
         state.exit_code != 137 && state.exit_code != 143)
