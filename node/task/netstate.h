@@ -53,8 +53,8 @@ struct netstate {
  * with nothing to release, while there is no cluster in the store. */
 bool netstate_init(struct netstate *n, struct daemon *d, const struct netpaths *paths);
 
-/* After an application: whether a container that was not connected has been removed meanwhile. Its
- * error says nothing about the node's network. Loop thread. */
+/* Call after @n was applied. True if a container that could not be connected is being removed or
+ * is gone, so the error may not be a network failure. Loop thread. */
 bool netstate_is_outdated(const struct netstate *n, const struct daemon *d);
 
 /* Leave out published ports that processes of this machine hold: its own server keeps its port.

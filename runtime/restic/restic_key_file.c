@@ -27,7 +27,7 @@ struct cost {
 };
 
 static const struct cost generated_cost = {.n = 1024, .p = 1};
-/* 32 MiB, three times over: about what restic picks on an idle server. */
+/* Three passes over 32 MiB. */
 static const struct cost password_cost = {.n = 32768, .p = 3};
 
 static bool make_key_file(const struct restic *r, struct cost cost, struct buf *ret)

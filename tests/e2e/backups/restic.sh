@@ -24,7 +24,7 @@ test_case "a missing repository is created" creates
 key_costs() { jq -se "map(.N) | length == 1 and .[0] $1" "$(offsite_dir "$kind")"/keys/*; }
 test_case "a generated recovery key is quick to derive" key_costs '== 1024'
 is_stretched() { OFFSITE_NAME=weak && KEY=WHRK-password r create && key_costs '== 32768' && KEY=WHRK-password r open; }
-test_case "any other key is slow to derive, however busy the node is" is_stretched
+test_case "any other key is slow to derive, and opens its repository" is_stretched
 
 echo dump >"$work/dump"
 id=$(TZ=Asia/Tokyo save "dump=$work/dump" tag:method=dump at:1700000000123)
