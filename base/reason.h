@@ -197,6 +197,9 @@ struct err;
     X(DISK_QUOTA_WATCHED, "disk_quota_watched")                                                    \
     X(SWAP_LOW, "swap_low")                                                                        \
     X(SWAP_FAILED, "swap_failed")                                                                  \
+    X(OS_IMAGE_OUTDATED, "os_image_outdated")                                                      \
+    X(OS_ON_TRIAL, "os_on_trial")                                                                  \
+    X(OS_UPDATE_FAILED, "os_update_failed")                                                        \
     X(BACKUP_FAILED, "backup_failed")                                                              \
     X(NETWORK_ERROR, "network_error")                                                              \
     X(DNS_UNAVAILABLE, "dns_unavailable")                                                          \

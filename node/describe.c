@@ -9,6 +9,7 @@
 #include "base/container/vm_options.h"
 #include "cluster/pki/authority.h"
 #include "cluster/pki/identity.h"
+#include "node/common/os_image.h"
 #include "node/own_address.h"
 #include "node/swap/swap.h"
 #include "node/task/daemon_parts.h"
@@ -187,6 +188,10 @@ void describe_node(const struct daemon *d, struct node *ret_node)
     put_labels(d, &node);
     put_inventory(d, &node);
     swap_describe(d, &node.swap);
+    os_image_read("", &node.os_image);
+    /* The system that it may fall back to would not start at a higher level. */
+    if (node.os_image.on_trial && d->store)
+        node.level = store_level(d->store);
     node.resources_n = d->resources_n;
     node.resources = d->resources_n ? mem_alloc(d->resources_n, sizeof(*node.resources)) : NULL;
     for (size_t i = 0; i < d->resources_n; i++)

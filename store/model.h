@@ -14,6 +14,7 @@
 #define WHERRY_STORE_MODEL_H
 
 #include "store/author.h"
+#include "store/node_os_image.h"
 #include "store/node_swap.h"
 #include "store/replication_state.h"
 #include "store/spec.h"
@@ -382,6 +383,7 @@ struct node {
     struct device_inventory inventory FIELD(.since = 10);
     struct node_swap swap FIELD(.since = 10);
     char *address6 FIELD(.since = 10); /* "[fd00::1]:7400", if @address is IPv4 and it has both */
+    struct node_os_image os_image FIELD(.since = 10);
 } RECORD(node);
 
 /* A network that is a link of the machines, where tasks are as machines of their own (macvlan). */

@@ -263,6 +263,7 @@ struct node_info {
     size_t assigned_labels_n;
     struct node_swap swap;
     int64_t swap_reserved_bytes; /* what memory_reserved_bytes leaves out for sleeping tasks */
+    struct node_os_image os_image;
 } RECORD(node_info);
 
 struct node_list_reply {

@@ -107,6 +107,7 @@ void api_node_describe(struct daemon *d, struct node *node, struct node_info *in
         info->resources[info->resources_n++] = (struct resource_info){
             .name = str_copy(node->resources[i].name), .count = node->resources[i].count};
     record_copy(&node_swap_type, &node->swap, &info->swap);
+    record_copy(&node_os_image_type, &node->os_image, &info->os_image);
     count_tasks(d, node, info);
 }
 

@@ -11,6 +11,7 @@
 
 enum {
     MEMBERS_MAX = 256,
+    OS_UPDATE_MS = 3600 * 1000, /* for a reboot, a failed trial and the way back */
 };
 
 static bool is_voter(struct daemon *d, int64_t id)
@@ -23,6 +24,13 @@ static bool is_voter(struct daemon *d, int64_t id)
     return false;
 }
 
+/* True if @node may be down only because it is booting another OS image. */
+static bool may_be_on_trial(const struct daemon *d, const struct node *node)
+{
+    return *str_or_empty(node->os_image.version) &&
+           daemon_now_ms(d) - node->status_ms < OS_UPDATE_MS;
+}
+
 /* True when a member does not know @level, named in @who. One that is down and has no vote is not
  * waited for: it stops when it comes back and is still too old. */
 static bool has_laggard(struct daemon *d, int level, char *who, size_t size)
@@ -32,8 +40,11 @@ static bool has_laggard(struct daemon *d, int level, char *who, size_t size)
     bool found = false;
     store_list(d->store, TABLE_NODE, BY_NONE, 0, &nodes, &n);
     for (size_t i = 0; i < n && !found; i++) {
-        found = nodes[i].level < level && (nodes[i].status == NODE_UP || is_voter(d, nodes[i].id));
-        if (found)
+        found = nodes[i].level < level && (nodes[i].status == NODE_UP || is_voter(d, nodes[i].id) ||
+                                           may_be_on_trial(d, &nodes[i]));
+        if (found && nodes[i].os_image.on_trial)
+            snprintf(who, size, "%.63s has not finished the trial of its OS image", nodes[i].name);
+        else if (found)
             snprintf(who, size, "%.63s has version %.40s", nodes[i].name,
                      str_or_empty(nodes[i].version));
     }

@@ -4,7 +4,8 @@
  *
  * Every member's row has the level of changes that it knows. The leader raises the cluster's level
  * when every voter and every member that is up knows a higher one, and until then refuses to
- * propose what is above. Loop thread.
+ * propose what is above. A node whose OS image is on trial reports only the active level.
+ * Loop thread.
  */
 #ifndef WHERRY_NODE_MEMBER_FEATURE_LEVEL_H
 #define WHERRY_NODE_MEMBER_FEATURE_LEVEL_H

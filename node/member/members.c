@@ -10,6 +10,7 @@
 #include "cluster/bus/link.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
+#include "node/common/os_image.h"
 #include "node/common/tick.h"
 #include "node/member/daemon_parts.h"
 #include "node/member/expelled.h"
@@ -61,6 +62,7 @@ struct members {
     bool describe_again; /* it became another while it was written */
     bool described;      /* our own row is as it should be: only the level changes it */
     int described_level; /* the cluster's, when that was found */
+    bool on_trial;       /* our OS image was on trial then */
     bool describing;     /* it is being brought up to date */
     int64_t describe_ms; /* boot time of the next attempt */
     bool was_there;      /* the state had our row */
@@ -223,6 +225,7 @@ static void describe(struct members *m)
         return;
     struct change_node_update change = {.node_id = d->id, .set_self = true};
     daemon_describe(d, &change.node);
+    m->on_trial = change.node.os_image.on_trial;
     struct node merged;
     record_copy(&node_type, &change.node, &merged);
     record_lower(&node_type, &merged, level);
@@ -269,6 +272,8 @@ static void on_timer(uv_timer_t *timer)
     int64_t now = clock_boot_ms();
     if (m->leave_ms)
         members_on_change(m); /* it has handed on, or its time is over */
+    if (m->on_trial && !os_image_is_on_trial(""))
+        m->described = false;
     if (!m->described || m->described_level != store_level(m->daemon->store))
         describe(m);
     removal_check_step(m->expelled, now);

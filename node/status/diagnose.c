@@ -7,6 +7,7 @@
 #include "cluster/api/api.h"
 #include "node/member/clocks.h"
 #include "node/status/diagnose_encryption.h"
+#include "node/status/diagnose_os_image.h"
 #include "store/families.h"
 #include "store/replication.h"
 
@@ -347,8 +348,10 @@ static void judge_tokens(const struct diagnose_cluster *c, struct health_reply *
 void diagnose_cluster(const struct diagnose_cluster *c, struct health_reply *to)
 {
     judge_quorum(c, to);
-    for (size_t i = 0; i < c->members_n; i++)
+    for (size_t i = 0; i < c->members_n; i++) {
         judge_member(c, i, to);
+        diagnose_os_image(&c->nodes[i], c->now_ms, to);
+    }
     judge_releases(c, to);
     judge_restored(c, to);
     judge_authority(c, to);

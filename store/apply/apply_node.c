@@ -143,6 +143,9 @@ static int node_validate(const struct node *node, struct err *err)
         node->swap.bytes > MEMORY_BYTES_MAX ||
         strlen(str_or_empty(node->swap.unusable)) >= sizeof(((struct err *)0)->msg))
         return err_set(err, ERR_INVALID, "node %s reported invalid swap", name);
+    if (strlen(str_or_empty(node->os_image.version)) > OS_IMAGE_VERSION_MAX ||
+        strlen(str_or_empty(node->os_image.failed_update)) > OS_IMAGE_VERSION_MAX)
+        return err_set(err, ERR_INVALID, "node %s reported an invalid OS image version", name);
     if (!resources_are_valid(node->resources, node->resources_n))
         return err_set(err, ERR_INVALID, "node %s reported invalid resources", name);
     if (node->inventory.devices_n > NODE_DEVICES_MAX ||
@@ -348,6 +351,7 @@ static void set_self(struct node *node, const struct node *given)
     TAKE(resources_n);
     TAKE(inventory);
     TAKE(swap);
+    TAKE(os_image);
 #undef TAKE
 }
 

@@ -34,8 +34,30 @@ fi
 level_stays() { for _ in 1 2 3 4 5; do everywhere $old || return 1; done; }
 test_case "the level stays while one does not know it" level_stays
 
-upgrade 3
+# The last node boots this release on trial: its daemon sees the files that the OS image would have.
+os=$LAB_DATA/os
+mkdir -p "$os"/{lib/wherry-os,run/wherry-os,host}
+printf 'VERSION=new-1\nBUILT=%s\n' "$(date -d '100 days ago' +%s)" >"$os/lib/wherry-os/release"
+touch "$os/run/wherry-os/trial"
+for entry in /run/*; do [ "$entry" = /run/wherry-os ] || ln -s "$os/host/${entry##*/}" "$os/run/"; done
+cat >"$os/wherry" <<E
+#!/bin/sh
+exec unshare --mount sh -ec 'mount -t overlay -o "lowerdir=\$0/lib:/usr/lib" none /usr/lib
+    mount --rbind /run "\$0/host"; mount --rbind "\$0/run" /run; exec "\$@"' "$os" "$next" "\$@"
+E
+chmod +x "$os/wherry"
+try_image() { stop_for_upgrade 3 && WHERRY=$os/wherry daemon_start 3 && caught_up 3; }
+never_raised() { try_image && ! wait_for 4 "level $new" level_is 1 $new; }
+falls_back() { stop_for_upgrade 3 && daemon_start 3 && caught_up 3 && everywhere $old; }
+reports() { WHERRY=$next w 1 status --json | jq -e --arg reason "$1" 'any(.. | objects; .reason == $reason and .about == "n3")'; }
+is_kept() { WHERRY=$next w 1 node ls --json | jq -e '.[] | select(.name == "n3").os_image | .version == "new-1" and (.on_trial | not)'; }
+test_case "the level stays while a node is on trial" never_raised
+test_case "so that node can fall back to the previous release" falls_back
+try_image
+rm "$os/run/wherry-os/trial"
 test_case "when all know it, it is raised" wait_for 30 "level $new" everywhere $new
+test_case "the node reports its OS image" wait_for 20 "the image" is_kept
+test_case "and status says that the image is outdated" wait_for 20 "the warning" reports os_image_outdated
 test_case "what is new is used" use
 
 # One that goes back must stop: the log has what it does not know.
