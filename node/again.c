@@ -4,7 +4,7 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "node/common/sd_notify.h"
+#include "base/sd_notify.h"
 
 #include <errno.h>
 #include <sys/resource.h>

@@ -4,9 +4,9 @@
 #include "base/base.h"
 #include "base/clock.h"
 #include "base/plural.h"
+#include "base/sd_notify.h"
 #include "cluster/raft/consensus.h"
 #include "node/common/daemon.h"
-#include "node/common/sd_notify.h"
 #include "node/join/repair.h"
 
 enum {

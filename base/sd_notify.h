@@ -6,8 +6,8 @@
  * container wait for a message of its own. They are taken and given back before other threads begin
  * or after they ended.
  */
-#ifndef WHERRY_NODE_COMMON_SD_NOTIFY_H
-#define WHERRY_NODE_COMMON_SD_NOTIFY_H
+#ifndef WHERRY_BASE_SD_NOTIFY_H
+#define WHERRY_BASE_SD_NOTIFY_H
 
 #include <stdbool.h>
 #include <stdint.h>

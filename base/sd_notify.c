@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/common/sd_notify.h"
+#include "base/sd_notify.h"
 
 #include "base/base.h"
 
