@@ -82,6 +82,7 @@ struct image_pull_options {
     const char *platform;          /* "linux/arm64"; NULL or "": this machine's */
     const char *const *plain_http; /* NULL-terminated "host:port" of registries without TLS */
     bool peers_only;               /* ask no registry (peers.h); ERR_NOTFOUND: no peer has it */
+    bool registry_only;            /* it must grant access, even if all content is here */
     image_progress_cb progress;    /* may be NULL */
     void *arg;
 };

@@ -147,7 +147,7 @@ static int pull(struct pull *p, struct err *err)
     bool peers_only = p->pushed || p->options->peers_only || str_starts(p->name, FILESET_NAME "@");
     struct err why = {0};
     int rv = 0;
-    if (p->ref.digest[0])
+    if (p->ref.digest[0] && !p->options->registry_only)
         image_supply_manifest(&p->supply, p->ref.digest, &p->platform, p->manifest, NULL);
     if (p->pushed)
         rv = err_set(&why, ERR_NOTFOUND,
@@ -158,7 +158,7 @@ static int pull(struct pull *p, struct err *err)
                      "load' on one of the nodes");
     else
         rv = gather(p, &why);
-    if (rv < 0 && (peers_only || registry_failed(p, rv)))
+    if (rv < 0 && !p->options->registry_only && (peers_only || registry_failed(p, rv)))
         rv = gather_from_peers(p, &why);
     if (rv == 0)
         rv = image_fetch_install(p->fetch.rt, p->manifest, p->name, &p->platform, &p->listener,
