@@ -2,6 +2,7 @@
 #
 #   make deps       install the packages of Debian or Ubuntu that it needs (root); make deps-test: those of the tests
 #   make            wherry, wherry-shim, wherry-image, wherry-vm
+#   make cri        wherry-cri, the runtime for a Kubernetes node: runtime/cri/cri.mk
 #   sudo make demo  three hosts on this machine run a Compose app; make demo-down removes it all
 #   sudo make check what CI runs; make check-unit, check-sim, check-e2e, check-fault: one layer;
 #                   make check-long-PART: the long tests of one area; make check-long: all parts (tests/long.mk)
@@ -67,14 +68,14 @@ V ?= 0
 Q = $(if $(filter 0,$(V)),@,)
 say = $(if $(filter 0,$(V)),@echo "  $(1)",)
 
-# Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim, the image helper and wherry-vm,
-# which are programs of their own.
+# Rooms. Everything in a room's folder and its sub-folders belongs to it, but for the shim, the image helper,
+# wherry-vm and wherry-cri, which are programs of their own.
 sources = $(sort $(shell find $(1) -name '*.c'))
 BASE = $(wildcard base/*.c base/*/*.c)
 STORE = $(call sources,store)
 CLUSTER = $(call sources,cluster)
 SCHEDULER = $(wildcard scheduler/*.c)
-RUNTIME = $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/%,$(call sources,runtime))
+RUNTIME = $(filter-out runtime/shim/% runtime/image_helper/% runtime/vm/% runtime/cri/%,$(call sources,runtime))
 NODE = $(call sources,node)
 CLI = $(call sources,cli)
 SHIM = $(wildcard runtime/shim/*.c)
@@ -160,6 +161,7 @@ deps: as-root
 deps-test: deps
 	@[ -e /usr/sbin/unbound ] || [ ! -d /run/systemd/system ] || systemctl mask unbound.service unbound-resolvconf.service
 	$(call install,$(TEST_PACKAGES) $(STATIC_PACKAGES))
+	@$(MAKE) --no-print-directory cri-definition-if-possible
 
 # One command: what it needs, three hosts, an app, the loss of a host.
 demo: deps
@@ -182,6 +184,8 @@ clean:
 include deploy/static/static.mk
 include node/ui/ui.mk
 include deploy/package.mk
+include deploy/os/os.mk
+include runtime/cri/cri.mk
 include tests/tests.mk
 include tests/dev.mk
 

@@ -30,7 +30,7 @@ endif
 
 compile_commands.json:
 	$(Q)find $(filter-out build/,$(wildcard */)) -name '*.c' | sort | jq -Rn --arg directory '$(CURDIR)' \
-	  --arg compile '$(filter-out ccache -MMD -MP,$(CC) $(ALL_CFLAGS))' \
+	  --arg compile '$(filter-out ccache -MMD -MP,$(CC) $(ALL_CFLAGS) $(CRI_CFLAGS))' \
 	  '[inputs | {$$directory, file: ., command: "\($$compile) -c \(.)"}]' >$@
 
 check-lint:

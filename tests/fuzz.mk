@@ -6,7 +6,7 @@ FUZZ_SECONDS ?= 20
 # 0: another one each time.
 FUZZ_SEED ?= 0
 FOUND = build/fuzz
-FUZZ = $(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
+FUZZ = $(patsubst tests/fuzz/fuzz_%.c,%,$(filter-out $(CRI_LEFT_OUT),$(wildcard tests/fuzz/fuzz_*.c)))
 
 .PHONY: fuzz $(FUZZ:%=fuzz-%)
 
@@ -17,7 +17,7 @@ else
 
 $(O)/tests/fuzz/fuzz_%: $(O)/tests/fuzz/fuzz_%.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -fsanitize=fuzzer -o $@ $^ $(LIBS) $(FETCH_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS)
 
 # In a recipe: count one failure, if somebody counts, and fail.
 FUZZ_FAILED = tail -50 $(FOUND)/$*.log; [ -z "$$WHERRY_COUNTS" ] || echo "0 1 0" >>"$$WHERRY_COUNTS"; exit 1

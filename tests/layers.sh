@@ -77,6 +77,7 @@ cluster/bus          | connections between nodes                                
 cluster/rpc          | calls from the command line to a node                     | cluster/pki cluster/address cluster/listen_set cluster/source
 cluster/pki          | certificates, tokens and keys                             |
 cluster              | backup files and node addresses                           | cluster store base
+runtime/cri          | the binary that runs the pods of a Kubernetes node        | runtime
 runtime              | containers, images, volumes and networks of one node      | runtime base
 runtime/builder      | images from Dockerfiles: buildah in a sandbox             | runtime
 runtime/files        | files of containers: copied, compared and saved           | runtime
@@ -127,7 +128,7 @@ if [ $# -gt 0 ]; then
     build=$1
     place[store/apply]=${place[store]} # rows keep their indexes through it
     mapfile -t helper < <(find runtime/image_helper runtime/image/format base -name '*.c')
-    mapfile -t rest < <(find "${tops[@]}" -name '*.c' ! -path 'runtime/image_helper/*' ! -path 'runtime/shim/*')
+    mapfile -t rest < <(find "${tops[@]}" -name '*.c' ! -path 'runtime/image_helper/*' ! -path 'runtime/shim/*' ! -path 'runtime/cri/*')
     while read -r user definer symbol; do
         [ "$symbol" != syscall ] || continue # cluster/log/libraft_aio.c wraps libc's for the whole process
         layer_of "$user"
@@ -176,8 +177,10 @@ home 'archive' 'runtime/image_helper/'
 home 'curl/' 'runtime/image_helper/'
 home 'msgpack' 'base/record/'
 home 'libfyaml' 'cli/|runtime/cdi/cdi_yaml.c'
-home 'llhttp' 'node/http/'
+home 'llhttp' 'node/http/|runtime/cri/'
+home 'nghttp2/' 'runtime/cri/grpc/'
+home 'api\.' 'runtime/cri/common/message.h'
 home 'ldns/' 'node/'
 home 'seccomp.h' 'runtime/bundle/seccomp_bpf.c'
-home 'uv' 'cluster/|node/'
+home 'uv' 'cluster/|node/|runtime/cri/'
 exit $bad

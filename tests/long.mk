@@ -77,7 +77,7 @@ $(SCRIPT_PARTS:%=check-long-%): check-long-%: deps-test
 check-long-unit:
 	$(MAKE) -j$$(nproc) check-unit
 
-check-long-lint:
+check-long-lint: cri-header-if-possible
 	LONG=10 tests/tidy.sh
 
 # The default number of runs comes first: only then does cluster_test check how many faults it injected.

@@ -1,7 +1,7 @@
 # The layers of tests. Each unit or sim test is one program per file, linked with the rooms it needs.
 
 TEST_LIB = $(O)/libwherry.a
-UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(wildcard tests/unit/*/*_test.c))
+UNIT = $(patsubst tests/unit/%.c,$(O)/tests/unit/%,$(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*_test.c)))
 SIM = $(patsubst tests/sim/%.c,$(O)/tests/sim/%,$(wildcard tests/sim/*_test.c))
 FETCH_LIB_SRC = $(filter-out runtime/image_helper/main.c,$(FETCH))
 
@@ -13,7 +13,7 @@ $(TEST_LIB): $(call obj,$(LIB_SRC) $(FETCH_LIB_SRC) $(filter-out %/main.c,$(VM_S
 
 $(O)/tests/%_test: $(O)/tests/%_test.o $(TEST_LIB)
 	$(call say,LD $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
+	$(Q)$(CC) $(ALL_LDFLAGS) $(TEST_LDFLAGS) -o $@ $(filter %.o,$^) $(TEST_FIRST) $(TEST_LIB) $(LIBS) $(FETCH_LIBS) \
 	  -lcmocka
 
 # A whole cluster in one process: its parts come before the real ones, which it sees all calls of.
@@ -77,7 +77,7 @@ E2E = $(filter-out $(ONLY_LONG) tests/e2e/lib/%,$(wildcard tests/e2e/*/*.sh))
 FAULT = $(filter-out tests/fault/lib.sh,$(wildcard tests/fault/*.sh))
 VM = tests/vm/cgroup2.sh
 DRIVERS = $(addprefix $(O)/tests/,e2e/netdriver e2e/imagedriver e2e/resticdriver e2e/stranger fault/linear fault/writer \
-  fault/rundriver fault/rulechurn unit/runtime/container_test)
+  fault/rundriver fault/rulechurn unit/runtime/container_test) cri-if-possible
 # Those that take longest begin first, so that none of them goes on alone in the end.
 LONGEST = $(VM) $(patsubst %,tests/%.sh,e2e/network/ways e2e/volumes/storage e2e/services/breakages e2e/machines/upgrade e2e/machines/package fault/single e2e/network/docker_rules fault/kills \
   e2e/web/ui e2e/services/rollout e2e/cli/guide fault/reboots fault/daemon_kills fault/registry fault/nemesis)
@@ -117,10 +117,10 @@ check-layers:
 check-symbols: all
 	@tests/layers.sh $(O) && echo "ok     no symbol is used upwards" && { [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"; }
 
-check-tidy:
+check-tidy: cri-header-if-possible
 	tests/tidy.sh
 
-check-tidy-quick:
+check-tidy-quick: cri-header-if-possible
 	QUICK=1 tests/tidy.sh
 
 # Every script is run by make check or by a part of check-long, or is a helper of other scripts.
@@ -133,12 +133,13 @@ check-listed:
 	@echo "ok     every test script is run by a target"; [ -z "$$WHERRY_COUNTS" ] || echo "1 0 0" >>"$$WHERRY_COUNTS"
 
 # The sanitizer build has no warnings turned on.
-check-warnings:
-	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) -fsyntax-only $(wildcard tests/unit/*/*.c tests/sim/*.c)
+check-warnings: cri-header-if-possible
+	$(Q)$(CC) $(filter-out -MMD -MP,$(ALL_CFLAGS)) $(CRI_CFLAGS) -fsyntax-only \
+	  $(filter-out $(CRI_LEFT_OUT),$(wildcard tests/unit/*/*.c tests/sim/*.c))
 
 # Unit tests and simulations run under sanitizers. These also run without: they measure or limit memory,
 # which sanitizers prevent. So does the cluster simulation, to get through more runs.
-UNSANITIZED = $(patsubst %.c,$(O)/%,$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c)) \
+UNSANITIZED = $(patsubst %.c,$(O)/%,$(filter-out $(CRI_LEFT_OUT),$(shell grep -l __SANITIZE_ tests/unit/*/*_test.c))) \
   $(addprefix $(O)/tests/,unit/runtime/confine_test unit/runtime/image_load_test sim/cluster_test)
 check-unsanitized: $(UNSANITIZED)
 	SIM_CLUSTER_DAYS=30 tests/run.sh $^

@@ -21,6 +21,11 @@ if [ "${version:-14}" != 14 ]; then
     [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
     exit 0
 fi
+if [ ! -e build/cri/api.pb-c.h ]; then
+    echo "skip   tidy of wherry-cri: its generated header is missing (make cri)"
+    [ -z "$WHERRY_COUNTS" ] || echo "0 0 1" >>"$WHERRY_COUNTS"
+    files=$(grep -vE '/cri/|/fuzz_cri_' <<<"$files")
+fi
 mapfile -t new < <(grep '\.c$' <<<"$files")
 analyzed=$files
 [ -z "${QUICK:-}" ] || analyzed=$(tests/new_files.sh 41d6a19) || exit 2
@@ -29,7 +34,7 @@ export analyzed
 run() { # run FILE
     local out options=(--quiet)
     grep -qxF "$1" <<<"$analyzed" || options+=('--checks=-clang-analyzer-*')
-    if out=$(clang-tidy "${options[@]}" "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -include tests/tidy.h \
+    if out=$(clang-tidy "${options[@]}" "$1" -- -std=gnu17 -D_GNU_SOURCE -I. -isystem /usr/share/include/llhttp -isystem build/cri -include tests/tidy.h \
         -Xclang -analyzer-config -Xclang max-nodes=$((20000 * ${LONG:-1})) 2>/dev/null); then exit 0; fi
     printf 'FAILED tidy %s\n%s\n' "$1" "$out"
     exit 1

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cri - the state of wherry-cri, which serves Kubernetes' Container Runtime Interface (CRI v1).
+ *
+ * main.c fills it in before the first call is served. After that the struct itself does not change;
+ * each part guards its own state.
+ */
+#ifndef WHERRY_RUNTIME_CRI_COMMON_CRI_H
+#define WHERRY_RUNTIME_CRI_COMMON_CRI_H
+
+#include <stddef.h>
+
+struct cri_pods;
+struct cri_streams;
+struct runtime;
+
+/* The command line. Strings are never NULL unless noted; lists are NULL-terminated. */
+struct cri_options {
+    const char *socket;         /* "/run/wherry-cri/cri.sock" */
+    const char *data_dir;       /* "/var/lib/wherry-cri"; also the runtime core's */
+    const char *run_dir;        /* "/run/wherry-cri"; also the runtime core's */
+    const char *cgroup_parent;  /* "/wherry-cri": for pods that name no parent */
+    const char *program_dir;    /* where wherry-shim and wherry-image are */
+    const char *cni_conf_dir;   /* "/etc/cni/net.d" */
+    char **cni_bin_dirs;        /* "/opt/cni/bin", "/usr/lib/cni" */
+    const char *stream_address; /* "127.0.0.1:0": the server for exec, attach and port-forward */
+    const char *oci_runtime;    /* the default OCI runtime; NULL: the first that works */
+    char **runtime_classes;     /* "NAME=PATH" of further OCI runtimes */
+    char **insecure_registries; /* "HOST:PORT" of registries without TLS */
+    char **registry_mirrors;    /* "REGISTRY=MIRROR" */
+    char **imports;             /* image archives to load at the start */
+    const char *registry_certs_dir; /* holds HOST/ca.crt */
+};
+
+struct cri {
+    struct cri_options options;
+    struct runtime *rt;
+    struct cri_pods *pods;       /* pod/ */
+    struct cri_streams *streams; /* stream/ */
+};
+
+#endif

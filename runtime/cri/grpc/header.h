@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * header - an HTTP/2 header field for nghttp2.
+ */
+#ifndef WHERRY_RUNTIME_CRI_GRPC_HEADER_H
+#define WHERRY_RUNTIME_CRI_GRPC_HEADER_H
+
+#include <nghttp2/nghttp2.h>
+#include <string.h>
+
+/* nghttp2 copies both strings when the field is submitted. */
+static inline nghttp2_nv grpc_header(const char *name, const char *value)
+{
+    return (nghttp2_nv){.name = (uint8_t *)name,
+                        .value = (uint8_t *)value,
+                        .namelen = strlen(name),
+                        .valuelen = strlen(value)};
+}
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * server - serve unary gRPC calls on a listening socket.
+ *
+ * The calling thread moves bytes for all connections (connection.h) and never waits for a handler;
+ * those run on worker threads (workers.h).
+ */
+#ifndef WHERRY_RUNTIME_CRI_GRPC_SERVER_H
+#define WHERRY_RUNTIME_CRI_GRPC_SERVER_H
+
+#include <stdbool.h>
+
+struct grpc_service;
+
+/* Serve on the non-blocking @listen_fd until @stop_fd is readable. Then fail all calls, and wait
+ * five seconds for their handlers. False if some still run: then exit without freeing anything. */
+bool grpc_serve(const struct grpc_service *service, int listen_fd, int stop_fd);
+
+#endif

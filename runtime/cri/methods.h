@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * methods - the calls that wherry-cri serves, as a gRPC service. Any other is "unimplemented".
+ */
+#ifndef WHERRY_RUNTIME_CRI_METHODS_H
+#define WHERRY_RUNTIME_CRI_METHODS_H
+
+#include "runtime/cri/grpc/call.h"
+
+struct cri;
+
+/* It unpacks each request, calls its handler (common/call.h), packs the response and logs failures.
+ * @cri is borrowed. */
+struct grpc_service cri_service(struct cri *cri);
+
+#endif
