@@ -21,6 +21,7 @@ TEST_PACKAGES += btrfs-progs python3-gunicorn
 LONG_tenants = $(wildcard tests/e2e/tenants/*.sh tests/vm/tenants*.sh)
 LONG_security = $(wildcard tests/e2e/security/*_long.sh)
 TEST_PACKAGES += age
+TEST_PACKAGES += dosfstools mtools fdisk
 LONG_kubernetes = $(wildcard tests/e2e/kubernetes/*_long.sh)
 LONG_backups = $(wildcard tests/e2e/backups/*.sh)
 TEST_PACKAGES += vde-switch
