@@ -40,13 +40,17 @@ mkdir -p "$os"/{lib/wherry-os,run/wherry-os,host}
 printf 'VERSION=new-1\nBUILT=%s\n' "$(date -d '100 days ago' +%s)" >"$os/lib/wherry-os/release"
 touch "$os/run/wherry-os/trial"
 for entry in /run/*; do [ "$entry" = /run/wherry-os ] || ln -s "$os/host/${entry##*/}" "$os/run/"; done
-cat >"$os/wherry" <<E
+cat >"$os/wherry" <<'SCRIPT'
 #!/bin/sh
-exec unshare --mount sh -ec 'mount -t overlay -o "lowerdir=\$0/lib:/usr/lib" none /usr/lib
-    mount --rbind /run "\$0/host"; mount --rbind "\$0/run" /run; exec "\$@"' "$os" "$next" "\$@"
-E
+[ -n "$OWN_MOUNTS" ] || OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
+os=${0%/*}
+# Drop the mounts of other labs, or this namespace would keep their file systems busy.
+awk '$5 ~ /wherry-/ {print $5}' /proc/self/mountinfo | tac | xargs -r umount -ln 2>/dev/null
+mount -t overlay -o "lowerdir=$os/lib:/usr/lib" none /usr/lib &&
+    mount --rbind /run "$os/host" && mount --rbind "$os/run" /run && exec "$NEXT" "$@"
+SCRIPT
 chmod +x "$os/wherry"
-try_image() { stop_for_upgrade 3 && WHERRY=$os/wherry daemon_start 3 && caught_up 3; }
+try_image() { stop_for_upgrade 3 && NEXT=$next WHERRY=$os/wherry daemon_start 3 && caught_up 3; }
 never_raised() { try_image && ! wait_for 4 "level $new" level_is 1 $new; }
 falls_back() { stop_for_upgrade 3 && daemon_start 3 && caught_up 3 && everywhere $old; }
 reports() { WHERRY=$next w 1 status --json | jq -e --arg reason "$1" 'any(.. | objects; .reason == $reason and .about == "n3")'; }
