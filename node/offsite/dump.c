@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "base/file.h"
 #include "base/reason.h"
 #include "runtime/container/attach.h"
@@ -170,10 +169,8 @@ static int run(struct output *o, struct err *err)
 {
     const struct dump *dump = o->dump;
     cleanup_free const char **argv = dump_arguments(dump->command, dump->command_n);
-    unsigned char drawn[EXEC_NAME_LEN / 2];
     char name[EXEC_NAME_LEN + 1];
-    random_bytes(drawn, sizeof(drawn));
-    hex_encode(drawn, sizeof(drawn), name);
+    exec_name_new(name);
     cleanup_close int file = open(dump->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (file < 0)
         return err_errno(err, errno, "create %s", dump->path);

@@ -3,7 +3,6 @@
 
 #include "base/base.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "base/log.h"
 #include "base/reason.h"
 #include "node/common/daemon.h"
@@ -60,10 +59,8 @@ static void work_start(void *arg)
                                    .working_dir =
                                        *str_or_empty(hook->working_dir) ? hook->working_dir : NULL,
                                    .privileged = hook->privileged};
-    unsigned char drawn[EXEC_NAME_LEN / 2];
     char name[EXEC_NAME_LEN + 1];
-    random_bytes(drawn, sizeof(drawn));
-    hex_encode(drawn, sizeof(drawn), name);
+    exec_name_new(name);
     if (exec_start(job->runtime, job->id, name, &spec, &job->err) == 0)
         exec_attach(job->runtime, job->id, name, 0, &job->fd, &job->err);
 }

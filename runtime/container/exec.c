@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "runtime/container/exec.h"
 #include "base/base.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "runtime/bundle/container_record.h"
@@ -23,6 +24,13 @@
 
 #define OWNER_FILE   "owner"
 #define PROCESS_FILE "process.json"
+
+void exec_name_new(char ret_name[EXEC_NAME_LEN + 1])
+{
+    unsigned char drawn[EXEC_NAME_LEN / 2];
+    random_bytes(drawn, sizeof(drawn));
+    hex_encode(drawn, sizeof(drawn), ret_name);
+}
 
 bool exec_name_ok(const char *name)
 {
@@ -74,6 +82,13 @@ static void end_orphan(struct runtime *rt, const char *id, const char *dir)
     pid_t session = pid > 0 ? getsid(pid) : -1;
     if (session > 0 && (state.pid == 0 || session != getsid(state.pid)))
         cgroup_kill(rt, group, session);
+}
+
+void exec_kill(struct runtime *rt, const char *id, const char *name)
+{
+    check(exec_name_ok(name));
+    cleanup_free char *dir = exec_dir(rt, id, name);
+    end_orphan(rt, id, dir);
 }
 
 /* A folder that is being made has no shim yet: it is left alone for a while. */
@@ -183,7 +198,7 @@ static int launch(struct runtime *rt, const char *id, const char *dir, const str
     cleanup_free char *join =
         runs->hide ? str_printf("%s%s/cgroup.procs", runs->hide, group) : str_copy("");
     char flags[] = {'-', spec->tty ? SHIM_FLAG_TTY : '-', spec->stdin_open ? SHIM_FLAG_INPUT : '-',
-                    '\0'};
+                    spec->tied ? SHIM_FLAG_TIED : '-', '\0'};
     cleanup_free char *hide = str_copy(str_or_empty(runs->hide));
     char *const head[SHIM_EXEC_OCI] = {
         program, (char[]){SHIM_MODE_EXEC}, (char[]){"--"}, (char *)(uintptr_t)dir, flags, hide,

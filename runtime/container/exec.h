@@ -28,6 +28,7 @@ struct exec_spec {
     bool tty;
     bool stdin_open;
     bool privileged;        /* all capabilities this process has */
+    bool tied;              /* it is ended as soon as its client disconnects */
     uint16_t rows, columns; /* of the terminal, 0: unknown */
     const char *owner;      /* kept with it: exec_owner(); NULL: "" */
 };
@@ -44,6 +45,9 @@ enum {
 int exec_start(struct runtime *rt, const char *id, const char *name, const struct exec_spec *spec,
                struct err *err);
 
+/* Draw such a name. */
+void exec_name_new(char ret_name[EXEC_NAME_LEN + 1]);
+
 /* True for a name as above. */
 bool exec_name_ok(const char *name);
 
@@ -52,6 +56,15 @@ char *exec_dir(const struct runtime *rt, const char *id, const char *name);
 
 /* What was kept as its owner; the caller frees it. NULL: there is no such command. */
 char *exec_owner(const struct runtime *rt, const char *id, const char *name);
+
+/* SIGKILL command @name and all processes of its session. Fine when it is over. */
+void exec_kill(struct runtime *rt, const char *id, const char *name);
+
+/* @argv behind the reaper, if container @id has it (container_spec.reaper): after @ms, a decimal
+ * number, or on SIGHUP that kills and reaps all that the command started. The caller frees the
+ * array; its strings are borrowed. */
+const char **exec_with_reaper(struct runtime *rt, const char *id, const char *const *argv,
+                              const char *ms, bool *ret_reaped);
 
 /* Remove what commands left whose shims were killed, and end them. Returns how many commands are
  * running. */

@@ -34,10 +34,8 @@ static void kill_session(struct runtime *rt, const char *id, const char *pid_fil
         cgroup_kill(rt, group, session);
 }
 
-/* @argv with what reaps after it and ends it after @ms in front, if the container has that. The
- * strings are borrowed. */
-static const char **with_reaper(struct runtime *rt, const char *id, const char *const *argv,
-                                const char *ms, bool *ret_reaped)
+const char **exec_with_reaper(struct runtime *rt, const char *id, const char *const *argv,
+                              const char *ms, bool *ret_reaped)
 {
     const char *const reaper[] = {SHIM_INIT_PATH, SHIM_MODE_CHECK, "--", ms};
     cleanup_record struct container_record record = {0};
@@ -85,7 +83,7 @@ static int exec_and_wait(struct runtime *rt, const char *id, const char *const *
     bool reaped;
     char ms[24];
     snprintf(ms, sizeof(ms), "%lld", (long long)timeout_ms);
-    cleanup_free const char **all = with_reaper(rt, id, argv, ms, &reaped);
+    cleanup_free const char **all = exec_with_reaper(rt, id, argv, ms, &reaped);
     cleanup_free char *process = as_user ? str_printf("%s.json", pid_file) : NULL;
     if (process && (rv = write_process(dir, all, process, err)) < 0)
         return rv;

@@ -135,6 +135,7 @@ static void on_hello(struct shim *shim, struct shim_client *c, const struct shim
     for (int i = 0; shim->exec && i < SHIM_CLIENTS_MAX; i++)
         if (shim->clients[i].fd >= 0 && &shim->clients[i] != c && shim->clients[i].greeted)
             drop(&shim->clients[i]);
+    shim->had_client = true;
     c->greeted = true;
     c->lossless = m->flags & SHIM_LOSSLESS;
     c->owes_welcome = true;

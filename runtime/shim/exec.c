@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 _Noreturn static void leave(struct shim *shim)
@@ -70,6 +71,8 @@ void shim_exec_tick(struct shim *shim)
         shim->alone_ms = 0;
     else if (shim->alone_ms == 0)
         shim->alone_ms = now;
+    if (shim->tied && shim->had_client && shim->alone_ms)
+        shim->end_wanted = true;
     bool alone = shim->alone_ms && now - shim->alone_ms >= SHIM_ALONE_MS;
     if (!shim->ended) {
         if (shim->end_wanted || alone)
@@ -85,6 +88,7 @@ void shim_exec_tick(struct shim *shim)
 int shim_exec_main(struct shim *shim, char **argv)
 {
     shim->exec = true;
+    shim->tied = strchr(argv[SHIM_EXEC_FLAGS], SHIM_FLAG_TIED) != NULL;
     shim->argv = argv;
     shim->oci_argv = &argv[SHIM_EXEC_OCI];
     shim->hide = argv[SHIM_EXEC_HIDE];

@@ -31,7 +31,7 @@ _Noreturn static void start(char **argv, const sigset_t *before)
     execvp(argv[0], argv);
     int code = errno == ENOENT ? 127 : 126;
     const char *why = strerror(errno);
-    const char *parts[] = {"wherry-init: ", argv[0], ": ", why, "\n"};
+    const char *parts[] = {SHIM_INIT_FAILURE, argv[0], ": ", why, "\n"};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         ssize_t n = write(STDERR_FILENO, parts[i], strlen(parts[i]));
         (void)n;
@@ -116,6 +116,7 @@ int shim_check_main(char **argv)
     sigset_t ends, before;
     sigemptyset(&ends);
     sigaddset(&ends, SIGCHLD);
+    sigaddset(&ends, SIGHUP);
     sigprocmask(SIG_BLOCK, &ends, &before);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     pid_t child = fork();
@@ -125,7 +126,10 @@ int shim_check_main(char **argv)
         start(argv + 1, &before);
     for (int64_t left; (left = deadline - shim_boot_ms()) > 0;) {
         const struct timespec wait = {.tv_sec = left / 1000, .tv_nsec = left % 1000 * 1000000};
-        int code = sigtimedwait(&ends, NULL, &wait) == SIGCHLD ? reap(child) : -1;
+        int number = sigtimedwait(&ends, NULL, &wait);
+        if (number == SIGHUP)
+            break;
+        int code = number == SIGCHLD ? reap(child) : -1;
         if (code >= 0) /* what it left runs on */
             return code;
     }

@@ -42,8 +42,8 @@
  *
  * "wherry-shim init -- PROGRAM…" is a container's process 1, mounted at SHIM_INIT_PATH: it starts
  * the program, passes signals on to it and reaps. "wherry-shim check -- MS PROGRAM…" is around a
- * command in a container whose process 1 may not reap: after MS milliseconds it ends all that the
- * command started, reaps it, and ends as if it was killed itself.
+ * command in a container whose process 1 may not reap: after MS milliseconds, or on SIGHUP, it ends
+ * all that the command started, reaps it, and ends as if it was killed itself.
  *
  * Across versions: a daemon starts the shim that is installed beside it, which after an upgrade may
  * be newer than itself, and finds shims of earlier versions that run on. So arguments and files are
@@ -72,11 +72,15 @@ enum shim_flag {
     SHIM_FLAG_INPUT = 'i',  /* standard input is open */
     SHIM_FLAG_NO_LOG = 'n', /* output is thrown away, but for those who are attached */
     SHIM_FLAG_BOOTS = 'b',  /* a virtual machine: its start may take SHIM_BOOT_MAX_MS */
+    SHIM_FLAG_TIED = 'e',   /* an exec takes the loss of its client for END */
 };
 
 #define SHIM_MODE_EXEC  "exec"
 #define SHIM_MODE_INIT  "init"
 #define SHIM_MODE_CHECK "check"
+/* When one of those two cannot execute its program, it writes this and the cause to stderr, and
+ * exits with 126 or 127. */
+#define SHIM_INIT_FAILURE "wherry-init: "
 /* "statfs -- PATH" exits once the file system of PATH has answered. */
 #define SHIM_MODE_STATFS "statfs"
 

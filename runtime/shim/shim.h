@@ -95,6 +95,8 @@ struct shim {
     bool ended;     /* an exec's command has ended, with: */
     int code;
     bool end_wanted;        /* a client said END */
+    bool tied;              /* SHIM_FLAG_TIED */
+    bool had_client;        /* somebody has said HELLO */
     uint64_t taken;         /* an exec's input that was taken */
     int64_t alone_ms;       /* boot time since when nobody is connected, 0: somebody is */
     int64_t kill_ms;        /* boot time of the SIGKILL, 0: none is due */

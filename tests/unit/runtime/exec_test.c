@@ -107,9 +107,7 @@ static void hear_text(struct talk *t, const char *want)
 static const char *new_name(void)
 {
     static char name[EXEC_NAME_LEN + 1];
-    unsigned char bytes[EXEC_NAME_LEN / 2];
-    random_bytes(bytes, sizeof(bytes));
-    hex_encode(bytes, sizeof(bytes), name);
+    exec_name_new(name);
     return name;
 }
 
@@ -388,6 +386,33 @@ static void test_ends(void **unused)
     assert_ok(container_remove(rt, "ends", &err));
 }
 
+static void expect_only_process_1(const char *id)
+{
+    struct talk ps = sh(id, "cd /proc; for p in [0-9]*; do [ $p = $$ ] || echo $p; done");
+    hear_all(&ps);
+    assert_string_equal(ps.out.data, "1\n");
+    end(&ps);
+}
+
+/* The reaper leaves not even a zombie, although process 1 never reaps. */
+static void test_a_tied_command_ends_with_its_client(void **unused)
+{
+    (void)unused;
+    create("tied", "exec sleep 1000", &(struct container_spec){.reaper = true});
+    assert_ok(container_start(rt, "tied", 1, &err));
+    const char *argv[] = {"/bin/sh", "-c", "trap '' HUP; setsid sleep 904 & echo up; sleep 905",
+                          NULL};
+    bool reaped;
+    cleanup_free const char **all = exec_with_reaper(rt, "tied", argv, "900000", &reaped);
+    assert_true(reaped);
+    struct talk t = start("tied", &(struct exec_spec){.argv = all, .tied = true});
+    hear_text(&t, "up\n");
+    talk_release(&t);
+    wait_no_execs("tied");
+    expect_only_process_1("tied");
+    assert_ok(container_remove(rt, "tied", &err));
+}
+
 /* --- those who attach --------------------------------------------------------------------------
  */
 
@@ -606,6 +631,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_terminal),
         cmocka_unit_test(test_halt),
         cmocka_unit_test(test_ends),
+        cmocka_unit_test(test_a_tied_command_ends_with_its_client),
         cmocka_unit_test(test_attach),
         cmocka_unit_test(test_slow_client),
         cmocka_unit_test(test_hostile_client),
