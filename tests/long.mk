@@ -23,6 +23,8 @@ LONG_security = $(wildcard tests/e2e/security/*_long.sh)
 TEST_PACKAGES += age
 TEST_PACKAGES += dosfstools mtools fdisk
 LONG_kubernetes = $(wildcard tests/e2e/kubernetes/*_long.sh)
+LONG_cri = $(wildcard tests/e2e/cri/*_long.sh)
+TEST_PACKAGES += containernetworking-plugins
 LONG_backups = $(wildcard tests/e2e/backups/*.sh)
 TEST_PACKAGES += vde-switch
 LONG_network = $(wildcard tests/e2e/mesh/*.sh tests/vm/wireguard*.sh)
@@ -39,7 +41,7 @@ LONG_release = $(call scripts,e2e/machines/download)
 # This one also gets every fault script that no other part names.
 LONG_runtime = $(call scripts,e2e/docker/docker_streams e2e/docker/docker_lost_node) \
   $(filter-out $(foreach part,$(filter-out runtime,$(SCRIPT_PARTS)),$(LONG_$(part))),$(FAULT))
-SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress git security sleep tenants kubernetes ui vm replicas power-cuts boot machines release docs
+SCRIPT_PARTS = cluster network storage backups apps churn services runtime docker images ingress git security sleep tenants kubernetes cri ui vm replicas power-cuts boot machines release docs
 LONG_SCRIPTS = $(foreach part,$(SCRIPT_PARTS),$(LONG_$(part)))
 
 # Two guests keep two processors busy.
@@ -47,6 +49,9 @@ check-long-replicas: export CHECK_JOBS = 1
 
 # Swap is machine-wide, and these scripts turn it on and off.
 check-long-sleep: export CHECK_JOBS = 1
+
+# What else a part builds.
+BUILD_cri = cri
 
 # What a part runs after its scripts.
 AFTER_boot = BUILDS=1 tests/vm/check.sh
@@ -69,8 +74,14 @@ deps-dns: deps-test
 	$(call install,knot lego)
 check-long-ingress: deps-dns
 
+# gVisor, for a runtime class.
+.PHONY: deps-runsc
+deps-runsc: deps-test
+	$(call install,runsc)
+check-long-cri: deps-runsc
+
 $(SCRIPT_PARTS:%=check-long-%): check-long-%: deps-test
-	$(MAKE) -j$$(nproc) all $(DRIVERS)
+	$(MAKE) -j$$(nproc) all $(DRIVERS) $(BUILD_$*)
 	status=0; LONG=10 tests/run_scripts.sh $(LONG_$*) || status=1; \
 	$(if $(AFTER_$*),$(AFTER_$*) || status=1;) exit $$status
 
