@@ -78,7 +78,7 @@ static bool read_varint(const uint8_t **at, const uint8_t *end, uint64_t *ret_va
 /* Step over a field's key, and over its length if it has one; *@ret_len bytes of it remain. */
 static bool read_field(const uint8_t **at, const uint8_t *end, uint64_t *ret_key, uint64_t *ret_len)
 {
-    if (!read_varint(at, end, ret_key) || *ret_key > UINT32_MAX)
+    if (!read_varint(at, end, ret_key) || *ret_key > UINT32_MAX || *ret_key >> 3 == 0)
         return false;
     switch (*ret_key & 7) {
     case PROTOBUF_C_WIRE_TYPE_VARINT:
