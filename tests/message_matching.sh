@@ -16,6 +16,7 @@ node/leader/pins.c                    | err->msg          | an image's name, and
 node/status/diagnose.c                | "cut off"         | a role: a JSON value
 node/ui/app/screens/plan.jsx          | compose\.yaml     | a position, as FILE:LINE
 node/ui/app/screens/plan.jsx          | detail.split      | a list of field names
+runtime/cri/image/pull.c              | advice            | advice for another program; tests/e2e/cri/images.sh checks each
 cli/compose/yaml/text_encoding.c      | habits            | output of libfyaml
 cli/machine/ssh.c                     | said              | output of ssh
 cli/git/git_fetch.c                   | *                 | output of git and ssh

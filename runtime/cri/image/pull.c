@@ -51,6 +51,22 @@ static bool on_progress(void *call, const char *text)
     return !call || cri_call_check(call, NULL) == 0;
 }
 
+/* The core's advice names commands of Wherry's own clusters, which do not help here. */
+static int adapt_advice(struct err *err)
+{
+    static const char *const advice[][2] = {
+        {"run 'wherry registry login", "give the pod an imagePullSecret for it"},
+        {"add its CA with", "put its CA into --registry-certs-dir as HOST/ca.crt"},
+        {"use --plain-http", "use --insecure-registry"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(advice); i++) {
+        char *found = strstr(err->msg, advice[i][0]);
+        if (found)
+            str_fill(found, sizeof(err->msg) - (size_t)(found - err->msg), advice[i][1]);
+    }
+    return err->code;
+}
+
 int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) * request,
                    CRI(PullImageResponse) * response, struct err *err)
 {
@@ -71,8 +87,10 @@ int cri_pull_image(struct cri_call *call, const CRI(PullImageRequest) * request,
     registry_use_logins(&login, login.password ? 1 : 0);
     rv = image_pull_with(rt, spec->image, &options, err);
     registry_use_logins(NULL, 0);
+    if (rv < 0)
+        return adapt_advice(err);
     struct image image;
-    if (rv < 0 || (rv = image_lookup(rt, spec->image, &image, err)) < 0)
+    if ((rv = image_lookup(rt, spec->image, &image, err)) < 0)
         return rv;
     log_info("cri", "pulled %s (%s) in %" PRId64 " ms", spec->image, image.digest,
              clock_boot_ms() - began_ms);

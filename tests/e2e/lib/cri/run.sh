@@ -39,6 +39,9 @@ trap 'exit 1' INT TERM
 # The shell stays as process 1, which collects orphans such as the shims of a killed server.
 unshare --net --mount --ipc --uts --pid --fork --kill-child --mount-proc bash -ec '
     ip link set lo up
+    # The copies of mounts of other labs would keep their file systems busy.
+    cut -d" " -f5 /proc/self/mountinfo | grep -E "^/(run/netns/|(run|var/lib)/wherry-)" | tac |
+        xargs -r umount -ln 2>/dev/null || true
     mount -t tmpfs -o mode=755 run /run
     mkdir -p /var/lib/cni
     mount -t tmpfs cni /var/lib/cni
