@@ -5,6 +5,7 @@
 #   make deb                                        build/wherry_VERSION_ARCH.deb, for this release of Debian
 #   make deb-client                                 build/wherry-client_VERSION_ARCH.deb, without the daemon's service, for any release
 #   make deb-vm                                     build/wherry-vm_VERSION_amd64.deb, for "runtime: vm"
+#   make deb-cri                                    build/wherry-cri_VERSION_ARCH.deb, the runtime for Kubernetes nodes
 #   make tarball                                    build/wherry-VERSION-linux-ARCH.tar.xz, for any Linux
 #   make deb ARCH=arm64, make tarball ARCH=arm64    the same for another kind of machine, with no library needed
 #   sudo make release [URL=…] [KEY=…]               build/download: all of these for Debian 12 and 13, with install.sh,

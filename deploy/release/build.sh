@@ -28,7 +28,7 @@ for number in 12 13; do
     rm -rf "$root"/src/build/{*.deb,*.tar.xz,release*/{bin,static}}
     for arch in amd64 arm64; do
         targets=(deb deb-client)
-        [ $arch != amd64 ] || targets+=(deb-vm)
+        [ $arch != amd64 ] || targets+=(deb-vm deb-cri)
         [ $number != 12 ] || targets+=(tarball)
         echo "  Debian $number, $arch: ${targets[*]}"
         build ARCH=$arch REVISION=deb$number SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${targets[@]}" >>"$root.log"

@@ -70,6 +70,7 @@ root_prepare() {
     root_install make pkg-config rsync dpkg-dev xz-utils libcmocka-dev $(grep -ow ccache <<<"${CC:-}")
     root_copy_sources
     for arch in "${@:2}"; do logged build deps-static PAGE_PACKAGES= ARCH="$arch"; done
+    logged build deps-cri PAGE_PACKAGES=
     # make notices neither other flags nor newer libraries.
     if ! root_tools | cmp -s - "$root/src/build/tools"; then
         rm -rf "$root"/src/build/{release,release-*,libraries-*}

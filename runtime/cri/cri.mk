@@ -74,6 +74,11 @@ $(O)/bin/wherry-cri: $(call obj,runtime/cri/main.c) $(CRI_LIB) $(CRI_CORE_LIB)
 	$(call say,LD $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--gc-sections -o $@ $^ $(CRI_LIBS) $(LIBS)
 
+deb-cri: cri
+	$(if $(CROSS),$(error wherry-cri is only built for this machine's architecture))
+	deploy/cri/build.sh $(O)/bin $(DEB_VERSION) $(ARCH) build/wherry-cri_$(DEB_VERSION)_$(ARCH).deb \
+	  $(CRI_API_ROOT)/usr/share/doc/$(CRI_API_PACKAGE)/copyright $(LLHTTP_LICENSE)
+
 CRI_TESTS = $(patsubst %.c,$(O)/%,$(CRI_TEST_SRC))
 $(CRI_TESTS): $(CRI_LIB)
 $(CRI_TESTS): TEST_FIRST = $(CRI_LIB) $(CRI_LIBS)
