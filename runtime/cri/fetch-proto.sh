@@ -7,6 +7,7 @@
 # $DEBIAN_MIRROR: the server to ask; by default the one that this machine has its Debian packages from.
 set -e
 out=$1 package=golang-github-kubernetes-cri-api-dev keyring=/usr/share/keyrings/debian-archive-keyring.gpg
+# shellcheck disable=SC2016 # apt expands it
 mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -1)}
 [ "$mirror" ] || { echo "fetch-proto.sh: apt knows no Debian mirror: run 'apt-get update' or set DEBIAN_MIRROR" >&2; exit 1; }
 [ -e $keyring ] || { echo "fetch-proto.sh: $keyring is missing: install debian-archive-keyring" >&2; exit 1; }

@@ -139,7 +139,7 @@ static void request(struct exchange *exchange, const char *name, const char *val
         grpc_header("content-type", "application/grpc"),
         grpc_header("grpc-timeout", "1H"),
     };
-    for (size_t i = 0; i < ARRAY_SIZE(headers); i++)
+    for (size_t i = 0; name && i < ARRAY_SIZE(headers); i++)
         if (str_equal((const char *)headers[i].name, name))
             headers[i] = grpc_header(name, value);
     *exchange = (struct exchange){.body = body, .left = len, .status = -1};
