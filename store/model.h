@@ -330,7 +330,14 @@ struct task {
     /* Of its slot volumes (slot_data.h), and whether they start without the slot's data. */
     int64_t volume_generation FIELD(.since = 10);
     bool renews_volumes FIELD(.since = 10);
+    int64_t partner_task FIELD(.since = 10); /* that it runs beside (spec.partner); 0: none */
 } RECORD(task);
+
+/* The task that @task runs beside, for its network or other namespaces; 0: none. */
+static inline int64_t task_beside(const struct task *task)
+{
+    return task->network_task ?: task->partner_task;
+}
 
 enum availability {
     AVAILABLE_ACTIVE,

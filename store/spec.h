@@ -435,8 +435,10 @@ struct spec {
     /* Where its tasks may connect (base/egress_rule.h); empty: anywhere. */
     char **egress FIELD(.since = 10);
     size_t egress_n;
-    /* The container whose PID or IPC namespace it joins: its ID on the node ("t42"), or
-     * SPEC_NETWORK_TASK. "": none. */
+    /* Like @network_of, but each task keeps its own network: it is there for @pid_of or @ipc_of. */
+    char *partner FIELD(.since = 10);
+    /* The container whose PID or IPC namespace it joins: its ID on the node ("t42"),
+     * SPEC_NETWORK_TASK or SPEC_PARTNER_TASK. "": none. */
     char *pid_of FIELD(.since = 10);
     char *ipc_of FIELD(.since = 10);
     char **exposed FIELD(.since = 10); /* "80/tcp": Compose's expose, for Docker's API */
@@ -456,6 +458,13 @@ struct spec {
 
 #define SPEC_ANY_STACK    "*"       /* network_of is a container's name, still to be looked up */
 #define SPEC_NETWORK_TASK "network" /* the task whose network it shares */
+#define SPEC_PARTNER_TASK "partner" /* the task of spec.partner in its slot */
+
+/* The service that the tasks of @spec run beside, or "". Borrowed. */
+static inline const char *spec_beside(const struct spec *spec)
+{
+    return spec->network_of && *spec->network_of ? spec->network_of : spec->partner ?: "";
+}
 
 /* The stack of spec->network_of, for a service of @own_stack. Borrowed. */
 static inline const char *spec_network_stack(const struct spec *spec, const char *own_stack)

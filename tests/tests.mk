@@ -55,7 +55,7 @@ $(O)/tests/unit/runtime/conntrack_test: TEST_LDFLAGS = -Wl,--wrap=netlink_dump_r
 
 # Runs the real programs.
 $(O)/tests/unit/runtime/container_test $(O)/tests/unit/runtime/options_test \
-  $(O)/tests/unit/runtime/exec_test: \
+  $(O)/tests/unit/runtime/pod_test $(O)/tests/unit/runtime/exec_test: \
   | $(O)/bin/wherry-shim $(O)/bin/wherry-image
 $(O)/tests/unit/runtime/image_load_test $(O)/tests/unit/node/offsite_content_test: | $(O)/bin/wherry-image
 

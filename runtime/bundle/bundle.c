@@ -77,7 +77,7 @@ int bundle_write(const struct bundle *b, struct buf *out, struct err *err)
         json_pack("{s:s, s:o, s:{s:s, s:b}, s:o, s:o}", "ociVersion", "1.0.0", "process",
                   bundle_process(b, args, capabilities), "root", "path", root, "readonly",
                   b->spec->read_only, "mounts", bundle_mounts(b), "linux", bundle_linux(b));
-    if (config && *str_or_empty(b->spec->hostname))
+    if (config && *str_or_empty(b->spec->hostname) && !str_equal(b->spec->options.uts, "host"))
         json_object_set_new(config, "hostname", json_string(b->spec->hostname));
     json_auto_t *annotations = annotations_json(b);
     if (config && json_object_size(annotations) > 0)

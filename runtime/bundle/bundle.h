@@ -49,4 +49,14 @@ int bundle_write(const struct bundle *bundle, struct buf *out, struct err *err);
 /* The folder the program starts in. Borrowed from spec or image. */
 const char *bundle_working_dir(const struct container_spec *spec, const struct image *image);
 
+/* CPU time in each period, in microseconds. A quota of 0 is no limit. */
+struct cpu_limit {
+    int64_t quota_us;
+    int64_t period_us;
+};
+
+/* The limits of @spec, with defaults filled in; 0 processes is no limit. */
+struct cpu_limit bundle_cpu_limit(const struct container_spec *spec);
+int64_t bundle_pids_limit(const struct container_spec *spec);
+
 #endif

@@ -32,7 +32,7 @@ static const char *const read_only[] = {"/proc/bus", "/proc/fs", "/proc/irq", "/
 static void add_space(json_t *spaces, const char *type, const char *path)
 {
     json_t *space = json_pack("{s:s}", "type", type);
-    if (path)
+    if (*str_or_empty(path))
         json_object_set_new(space, "path", json_string(path));
     json_array_append_new(spaces, space);
 }
@@ -47,9 +47,9 @@ static json_t *namespaces_json(const struct bundle *b)
     if (options_have_userns(&spec->options))
         add_space(spaces, "user", NULL);
     if (!str_equal(spec->options.ipc, "host"))
-        add_space(spaces, "ipc", b->ipc_namespace);
+        add_space(spaces, "ipc", b->ipc_namespace ?: spec->pod.ipc_namespace);
     if (!str_equal(spec->options.uts, "host"))
-        add_space(spaces, "uts", NULL);
+        add_space(spaces, "uts", spec->pod.uts_namespace);
     if (*str_or_empty(spec->netns))
         add_space(spaces, "network", spec->netns);
     if (b->machine->cgroup_v2 ? !str_equal(spec->options.cgroup, "host")
@@ -121,6 +121,20 @@ static json_t *mapping_json(const struct bundle *b)
                      "size", (int)IDMAP_SIZE);
 }
 
+static void protect_paths(const struct container_spec *spec, json_t *part)
+{
+    const struct pod_options *pod = &spec->pod;
+    const bool given = pod->masked_paths_n + pod->readonly_paths_n > 0;
+    json_t *hidden = bundle_strings(masked, given ? 0 : ARRAY_SIZE(masked));
+    json_t *fixed = bundle_strings(read_only, given ? 0 : ARRAY_SIZE(read_only));
+    for (size_t i = 0; options_have_userns(&spec->options) && i < ARRAY_SIZE(masked_userns); i++)
+        json_array_append_new(hidden, json_string(masked_userns[i]));
+    bundle_append(hidden, pod->masked_paths, pod->masked_paths_n);
+    bundle_append(fixed, pod->readonly_paths, pod->readonly_paths_n);
+    json_object_set_new(part, "maskedPaths", hidden);
+    json_object_set_new(part, "readonlyPaths", fixed);
+}
+
 json_t *bundle_linux(const struct bundle *b)
 {
     const struct container_spec *spec = b->spec;
@@ -128,15 +142,8 @@ json_t *bundle_linux(const struct bundle *b)
                              namespaces_json(b), "resources", bundle_resources(b));
     if (!part)
         return NULL;
-    if (!spec->options.privileged) {
-        json_t *hidden = bundle_strings(masked, ARRAY_SIZE(masked));
-        for (size_t i = 0; options_have_userns(&spec->options) && i < ARRAY_SIZE(masked_userns);
-             i++)
-            json_array_append_new(hidden, json_string(masked_userns[i]));
-        json_object_set_new(part, "maskedPaths", hidden);
-        json_object_set_new(part, "readonlyPaths",
-                            bundle_strings(read_only, ARRAY_SIZE(read_only)));
-    }
+    if (!spec->options.privileged)
+        protect_paths(spec, part);
     if (options_have_userns(&spec->options)) {
         json_object_set_new(part, "uidMappings", mapping_json(b));
         json_object_set_new(part, "gidMappings", mapping_json(b));

@@ -74,9 +74,10 @@ static void add_system(const struct bundle *b, size_t i, json_t *mounts)
             add_bind(mounts, target, target, NULL, false);
         return;
     }
-    if (b->shm_dir && strcmp(target, "/dev/shm") == 0) {
+    const char *shm_dir = b->shm_dir ?: str_or_empty(spec->pod.shm_dir);
+    if (*shm_dir && strcmp(target, "/dev/shm") == 0) {
         json_decref(options);
-        add_bind(mounts, b->shm_dir, target, NULL, false);
+        add_bind(mounts, shm_dir, target, NULL, false);
         return;
     }
     /* Only who owns the network namespace may mount a sysfs for it. */
@@ -158,8 +159,8 @@ static void protect_below(const struct container_spec *spec, json_t *mounts, siz
     for (size_t i = 0; i < spec->mounts_n; i++) {
         const struct container_mount *m = &spec->mounts[i];
         struct stat st;
-        if (m->read_only && !has_below(mounts, m->target) && stat(m->source, &st) == 0 &&
-            S_ISDIR(st.st_mode))
+        if (m->read_only && !m->writable_below && !has_below(mounts, m->target) &&
+            stat(m->source, &st) == 0 && S_ISDIR(st.st_mode))
             json_array_append_new(json_object_get(json_array_get(mounts, first + i), "options"),
                                   json_string("rro"));
     }

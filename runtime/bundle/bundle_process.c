@@ -146,14 +146,6 @@ static json_t *limits_json(const struct bundle *b)
     return limits;
 }
 
-/* The daemon's own when nothing is said: it may not be lowered. */
-static int oom_score(const struct bundle *b)
-{
-    if (b->spec->options.oom_score_adj != 0)
-        return (int)b->spec->options.oom_score_adj;
-    return b->machine->oom_score_adj > 0 ? b->machine->oom_score_adj : 0;
-}
-
 static json_t *user_json(const struct bundle *b)
 {
     json_t *user = rootfs_user_json(b->user);
@@ -169,7 +161,8 @@ json_t *bundle_process(const struct bundle *b, json_t *args, uint64_t capabiliti
         "{s:b, s:o, s:o, s:o, s:s, s:o, s:b, s:i, s:o}", "terminal", spec->options.tty, "user",
         user_json(b), "args", args, "env", env_json(b), "cwd", bundle_working_dir(spec, b->image),
         "capabilities", capabilities_json(capabilities), "noNewPrivileges",
-        spec->options.no_new_privileges, "oomScoreAdj", oom_score(b), "rlimits", limits_json(b));
+        spec->options.no_new_privileges, "oomScoreAdj",
+        machine_oom_score(b->machine, (int)spec->options.oom_score_adj), "rlimits", limits_json(b));
     if (process && spec->options.tty)
         json_object_set_new(process, "consoleSize",
                             json_pack("{s:i, s:i}", "height", TTY_ROWS, "width", TTY_COLUMNS));

@@ -62,19 +62,45 @@ static json_t *memory_json(const struct bundle *b)
     return memory;
 }
 
+struct cpu_limit bundle_cpu_limit(const struct container_spec *spec)
+{
+    if (spec->cpu_milli > 0)
+        return (struct cpu_limit){spec->cpu_milli * (CPU_PERIOD_US / 1000), CPU_PERIOD_US};
+    return (struct cpu_limit){spec->pod.cpu_quota_us > 0 ? spec->pod.cpu_quota_us : 0,
+                              spec->pod.cpu_period_us ?: CPU_PERIOD_US};
+}
+
+int64_t bundle_pids_limit(const struct container_spec *spec)
+{
+    return spec->pids_max > 0 || spec->pod.enabled ? spec->pids_max : CONTAINER_PIDS_DEFAULT;
+}
+
 static json_t *cpu_json(const struct bundle *b)
 {
     const struct container_spec *spec = b->spec;
     json_t *cpu = json_object();
-    if (spec->cpu_milli > 0) {
-        json_object_set_new(cpu, "quota", json_integer(spec->cpu_milli * (CPU_PERIOD_US / 1000)));
-        json_object_set_new(cpu, "period", json_integer(CPU_PERIOD_US));
-    }
+    const struct cpu_limit limit = bundle_cpu_limit(spec);
+    if (limit.quota_us > 0)
+        json_object_set_new(cpu, "quota", json_integer(limit.quota_us));
+    if (limit.quota_us > 0 || limit.period_us != CPU_PERIOD_US)
+        json_object_set_new(cpu, "period", json_integer(limit.period_us));
     if (spec->options.cpu_shares > 0)
         json_object_set_new(cpu, "shares", json_integer(spec->options.cpu_shares));
     if (*str_or_empty(spec->options.cpuset))
         json_object_set_new(cpu, "cpus", json_string(spec->options.cpuset));
+    if (*str_or_empty(spec->pod.cpuset_mems))
+        json_object_set_new(cpu, "mems", json_string(spec->pod.cpuset_mems));
     return cpu;
+}
+
+static json_t *hugepages_json(const struct pod_options *pod)
+{
+    json_t *limits = json_array();
+    for (size_t i = 0; i < pod->hugepages_n; i++)
+        json_array_append_new(limits,
+                              json_pack("{s:s, s:I}", "pageSize", pod->hugepages[i].page_size,
+                                        "limit", (json_int_t)pod->hugepages[i].bytes));
+    return limits;
 }
 
 static json_t *io_json(const struct bundle *b)
@@ -124,9 +150,12 @@ json_t *bundle_resources(const struct bundle *b)
     set_unless_empty(resources, "memory", memory_json(b));
     set_unless_empty(resources, "cpu", cpu_json(b));
     set_unless_empty(resources, "blockIO", io_json(b));
-    if (b->machine->has_pids) {
-        int64_t most = b->spec->pids_max > 0 ? b->spec->pids_max : CONTAINER_PIDS_DEFAULT;
+    const int64_t most = bundle_pids_limit(b->spec);
+    if (b->machine->has_pids && most > 0)
         json_object_set_new(resources, "pids", json_pack("{s:I}", "limit", (json_int_t)most));
-    }
+    const struct pod_options *pod = &b->spec->pod;
+    if (b->machine->has_hugetlb && pod->hugepages_n > 0)
+        json_object_set_new(resources, "hugepageLimits", hugepages_json(pod));
+    set_unless_empty(resources, "unified", bundle_pairs(pod->unified, pod->unified_n));
     return resources;
 }

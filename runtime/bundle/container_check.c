@@ -6,6 +6,9 @@
 #include "base/container/signals.h"
 #include "runtime/bundle/container_record.h"
 #include "runtime/bundle/container_spec.h"
+#include "runtime/bundle/pod_check.h"
+
+#include <limits.h>
 
 enum {
     LIST_MAX = 4096,
@@ -33,6 +36,11 @@ static int refuse_path(const char *what, const char *path, struct err *err)
 {
     return err_set(err, ERR_INVALID, "%s '%.120s' is not a clean absolute path", what,
                    str_or_empty(path));
+}
+
+int container_check_path(const char *what, const char *path, struct err *err)
+{
+    return path_ok(path) ? 0 : refuse_path(what, path, err);
 }
 
 static int check_lists(const struct container_spec *spec, struct err *err)
@@ -84,7 +92,7 @@ static int check_mounts(const struct container_spec *spec, struct err *err)
 
 static int check_numbers(const struct container_spec *spec, struct err *err)
 {
-    if (spec->memory_bytes != 0 && spec->memory_bytes < MEMORY_MIN)
+    if (spec->memory_bytes != 0 && spec->memory_bytes < (spec->pod.enabled ? 0 : MEMORY_MIN))
         return err_set(err, ERR_INVALID, "memory_bytes: %lld is below the minimum of 6 MiB",
                        (long long)spec->memory_bytes);
     if (spec->cpu_milli != 0 && spec->cpu_milli < CPU_MILLI_MIN)
@@ -108,7 +116,8 @@ static int check_names(const struct container_spec *spec, struct err *err)
                        str_or_empty(spec->id));
     if (!*str_or_empty(spec->image))
         return err_set(err, ERR_INVALID, "image: missing");
-    if (strlen(hostname) > HOSTNAME_MAX || strpbrk(hostname, " \t\n/"))
+    if (strlen(hostname) > (spec->pod.enabled ? HOST_NAME_MAX : HOSTNAME_MAX) ||
+        strpbrk(hostname, " \t\n/"))
         return err_set(err, ERR_INVALID, "hostname: invalid host name '%.80s'", hostname);
     if (*dir && !path_ok(dir))
         return refuse_path("working_dir:", dir, err);
@@ -130,6 +139,11 @@ int container_check(const struct container_spec *spec, struct err *err)
     if (rv == 0)
         rv = check_numbers(spec, err);
     options.network_host = !*str_or_empty(spec->netns); /* whoever says so */
-    return rv == 0 ? container_options_check(&options, spec->hostname, spec->memory_bytes, err)
-                   : rv;
+    if (rv == 0)
+        rv = pod_check(spec, err);
+    if (spec->pod.enabled && spec->memory_bytes == 0)
+        options.memswap_bytes = 0;
+    /* A pod in the host's UTS namespace still has a name in /etc/hostname. */
+    const char *hostname = spec->pod.enabled ? NULL : spec->hostname;
+    return rv == 0 ? container_options_check(&options, hostname, spec->memory_bytes, err) : rv;
 }

@@ -14,4 +14,7 @@ struct err;
  * options as container_options_check() has it. */
 int container_check(const struct container_spec *spec, struct err *err);
 
+/* ERR_INVALID, beginning with @what, unless @path is absolute and has no "." or "..". */
+int container_check_path(const char *what, const char *path, struct err *err);
+
 #endif

@@ -6,6 +6,7 @@
 #define WHERRY_RUNTIME_BUNDLE_CONTAINER_SPEC_H
 
 #include "base/container/container_options.h"
+#include "runtime/bundle/pod_options.h"
 
 struct container_mount {
     char *source; /* absolute path on this machine */
@@ -18,6 +19,7 @@ struct container_mount {
     char *gid;
     int64_t mode;
     char *base; /* the host directory that @source is a subpath of, or "" (container/subpath.h) */
+    bool writable_below; /* @read_only does not cover what is mounted below @source */
 } RECORD(container_mount);
 
 /* What to run: a record, that container_create() borrows. An empty string means the default. */
@@ -59,6 +61,7 @@ struct container_spec {
     struct container_options options; /* but for names and networks, which are above already */
     char *pid_of;                     /* ID of the container whose PID namespace it joins */
     char *ipc_of;                     /* the same for its IPC namespace and /dev/shm */
+    struct pod_options pod;
 } RECORD(container_spec);
 
 #endif

@@ -7,6 +7,7 @@
 #include "runtime/bundle/capability.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/bundle/cpuset.h"
+#include "runtime/bundle/pod_check.h"
 #include "runtime/bundle/seccomp.h"
 #include "runtime/common/cgroup.h"
 #include "runtime/common/internal.h"
@@ -30,6 +31,7 @@ static void read_controllers(const struct runtime *rt, struct machine *m)
     m->has_cpu = cgroup_has(rt, "cpu");
     m->has_cpuset = cgroup_has(rt, "cpuset");
     m->has_pids = cgroup_has(rt, "pids");
+    m->has_hugetlb = cgroup_has_hugetlb(rt);
     m->has_swap = has_file(rt, "memory", v2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes");
     m->has_swappiness = !v2 && has_file(rt, "memory", "memory.swappiness");
     m->has_oom_control = !v2 && has_file(rt, "memory", "memory.oom_control");
@@ -95,7 +97,7 @@ static int check_controllers(const struct machine *m, const struct container_spe
         {"memory_bytes", spec->memory_bytes > 0, m->has_memory, "memory cgroup controller"},
         {"reserved_bytes", spec->options.reserved_bytes > 0, m->has_memory,
          "memory cgroup controller"},
-        {"memswap_bytes", spec->options.memswap_bytes != 0, m->has_swap,
+        {"memswap_bytes", spec->options.memswap_bytes != 0 && !spec->pod.enabled, m->has_swap,
          "swap limit support in its memory cgroup controller"},
         {"swappiness_set", spec->options.swappiness_set > 0, m->has_swappiness,
          v2 ? "per-container swappiness with cgroup v2" : "memory cgroup controller"},
@@ -138,6 +140,13 @@ int64_t machine_nofile(const struct machine *m, int64_t wanted)
     return !may_raise(m) && own >= 0 && (wanted < 0 || wanted > own) ? own : wanted;
 }
 
+int machine_oom_score(const struct machine *m, int wanted)
+{
+    if (wanted == 0)
+        return m->oom_score_adj > 0 ? m->oom_score_adj : 0;
+    return wanted < m->oom_score_adj && !may_raise(m) ? m->oom_score_adj : wanted;
+}
+
 static int check_ulimits(const struct machine *m, const struct container_spec *spec,
                          struct err *err)
 {
@@ -175,7 +184,9 @@ int machine_check(const struct machine *m, const struct container_spec *spec, st
         rv = check_ulimits(m, spec, err);
     if (rv == 0)
         rv = check_cpus(m, spec, err);
-    if (rv == 0 && spec->options.oom_score_adj < m->oom_score_adj &&
+    if (rv == 0)
+        rv = pod_check_machine(m, spec, err);
+    if (rv == 0 && !spec->pod.enabled && spec->options.oom_score_adj < m->oom_score_adj &&
         spec->options.oom_score_adj != 0 && !may_raise(m))
         return err_set(err, ERR_UNSUPPORTED,
                        "oom_score_adj: a value below the daemon's own (%d) requires "

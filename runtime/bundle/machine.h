@@ -30,6 +30,7 @@ struct machine {
     bool has_cpu;
     bool has_cpuset;
     bool has_pids;
+    bool has_hugetlb;
     bool has_io;
     bool has_io_weight;
     bool has_devices;
@@ -47,6 +48,9 @@ void machine_read(const struct runtime *rt, struct machine *ret);
 /* The limit of open files that a container gets for @wanted (-1: none). Published files ask for a
  * million to be safe, so a daemon that may not raise its own limit, as in LXC, gives that. */
 int64_t machine_nofile(const struct machine *machine, int64_t wanted);
+
+/* The oom_score_adj that a container gets for @wanted (0: none). */
+int machine_oom_score(const struct machine *machine, int wanted);
 
 /* ERR_UNSUPPORTED with the field's name for what @spec asks of a machine and this one has not,
  * ERR_INVALID for values it cannot have. Pure. */

@@ -123,6 +123,12 @@ static bool read_groups(char *text, const char *name, const char *member, struct
 
 int rootfs_user(int root_fd, const char *text, struct rootfs_user *ret_user, struct err *err)
 {
+    return rootfs_user_with(root_fd, text, ROOTFS_GROUPS_UNLESS_GIVEN, ret_user, err);
+}
+
+int rootfs_user_with(int root_fd, const char *text, enum rootfs_groups groups,
+                     struct rootfs_user *ret_user, struct err *err)
+{
     struct rootfs_user user = {.home = "/"};
     cleanup_buf struct buf passwd = BUF_INIT, group = BUF_INIT;
     int rv;
@@ -143,13 +149,15 @@ int rootfs_user(int root_fd, const char *text, struct rootfs_user *ret_user, str
             return err_set(err, ERR_NOTFOUND, "user '%s' is not in the image's /etc/passwd", copy);
         user.uid = uid;
     }
+    cleanup_free char *groups_copy = str_copy(group.data); /* reading cuts the text to pieces */
     if (colon && parse_id(colon + 1, &gid))
         user.gid = gid;
-    else if (colon && !read_groups(group.data, colon + 1, NULL, &user))
+    else if (colon && !read_groups(groups_copy, colon + 1, NULL, &user))
         return err_set(err, ERR_NOTFOUND, "group '%s' is not in the image's /etc/group", colon + 1);
     /* Else a setgid program would drop out of it, and get past what is closed to the group. */
     user.groups[user.groups_n++] = user.gid;
-    if (!colon && *name)
+    if (*name &&
+        (groups == ROOTFS_GROUPS_ALWAYS || (groups == ROOTFS_GROUPS_UNLESS_GIVEN && !colon)))
         read_groups(group.data, NULL, name, &user);
     if (user.uid == 0 && strcmp(user.home, "/") == 0)
         str_fill(user.home, sizeof(user.home), "/root");

@@ -31,6 +31,17 @@ struct rootfs_user {
  * ERR_NOTFOUND for a name that is not there. */
 int rootfs_user(int root_fd, const char *user, struct rootfs_user *ret_user, struct err *err);
 
+/* When a user gets the groups that the group file lists it in. */
+enum rootfs_groups {
+    ROOTFS_GROUPS_UNLESS_GIVEN, /* not with "user:group", as in Docker and rootfs_user() */
+    ROOTFS_GROUPS_ALWAYS,
+    ROOTFS_GROUPS_NEVER,
+};
+
+/* rootfs_user() with a choice of that. */
+int rootfs_user_with(int root_fd, const char *user, enum rootfs_groups groups,
+                     struct rootfs_user *ret_user, struct err *err);
+
 /* Add @names (names of the group file below @root_fd, or numbers) to the groups of @user.
  * ERR_NOTFOUND for a name that is not there. */
 int rootfs_groups(int root_fd, char *const *names, size_t n, struct rootfs_user *user,

@@ -190,6 +190,12 @@ bool cgroup_has(const struct runtime *rt, const char *controller)
     return find(rt, controller) != NULL;
 }
 
+bool cgroup_has_hugetlb(const struct runtime *rt)
+{
+    const struct cgroup_mount *m = find(rt, "hugetlb");
+    return m && m->v2 == (rt->cgroup_mode == CGROUP_V2);
+}
+
 char *cgroup_file(const struct runtime *rt, const char *controller, const char *group,
                   const char *file)
 {
@@ -209,11 +215,15 @@ static void pass_on(const char *dir)
     }
 }
 
-static int make_on(const struct cgroup_mount *m, const char *group, struct err *err)
+static int make_on(const struct runtime *rt, const struct cgroup_mount *m, const char *group,
+                   struct err *err)
 {
     cleanup_free char *path = str_printf("%s%s", m->path, group);
-    /* What is delegated to us is there; above it nothing is ours to change. */
-    for (char *p = path + strlen(m->path) + m->delegated;; p++) {
+    /* What is delegated to us is there; above it nothing is ours to change. A pod's group is
+     * somewhere else. */
+    const bool ours = m->delegated > 0 && strncmp(group, rt->cgroup_parent, m->delegated) == 0 &&
+                      (group[m->delegated] == '/' || !group[m->delegated]);
+    for (char *p = path + strlen(m->path) + (ours ? m->delegated : 0);; p++) {
         if (*p != '/' && *p)
             continue;
         char end = *p;
@@ -234,7 +244,7 @@ int cgroup_make(const struct runtime *rt, const char *group, struct err *err)
         /* A fresh cpuset group takes no process before it is set up: the OCI runtime's business. */
         if (mount_has(&rt->cgroup_mounts[i], "cpuset") && !rt->cgroup_mounts[i].v2)
             continue;
-        int rv = make_on(&rt->cgroup_mounts[i], group, err);
+        int rv = make_on(rt, &rt->cgroup_mounts[i], group, err);
         if (rv < 0)
             return rv;
     }

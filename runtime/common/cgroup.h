@@ -9,6 +9,7 @@
  *     PARENT/shim            all shims: stopping the daemon's unit does not reach them
  *     PARENT/container/ID    one per container; its name stays when only its shim was killed
  *     PARENT/container/quota.X/ID   the same under a quota (runtime/container/quota_group.h)
+ *     POD/ID                 a container of a pod (pod_options.cgroup_parent)
  */
 #ifndef WHERRY_RUNTIME_COMMON_CGROUP_H
 #define WHERRY_RUNTIME_COMMON_CGROUP_H
@@ -49,6 +50,10 @@ void cgroup_release(struct runtime *rt);
 
 /* True when limits of @controller ("memory", "pids", "cpu") can be set. */
 bool cgroup_has(const struct runtime *rt, const char *controller);
+
+/* The same for huge pages. In hybrid mode the version 2 hierarchy may offer that controller, but
+ * OCI runtimes do not use it. */
+bool cgroup_has_hugetlb(const struct runtime *rt);
 
 /* Path of @file of @group in the hierarchy of @controller, or NULL without one; the caller frees
  * it. */

@@ -58,7 +58,11 @@ char *container_group(const struct runtime *rt, const char *id);
 /* A symbolic link in a container's state directory, to the name of its quota's group. */
 #define CONTAINER_GROUP_LINK "quota-group"
 
-/* That name, or "" without the link. The caller frees it. */
+/* A symbolic link in its data directory, to its cgroup if that is in a pod's
+ * (pod_options.cgroup_parent). */
+#define CONTAINER_POD_LINK "pod-cgroup"
+
+/* The name of its quota's group, or "" without one. The caller frees it. */
 char *container_group_parent(const struct runtime *rt, const char *id);
 
 #endif

@@ -62,6 +62,12 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
         rv = oci_find(rt, spec->options.runtime, &oci, err);
     if (rv == 0 && oci->vm)
         rv = vm_guest_check(spec, err);
+    if (rv == 0 && *str_or_empty(spec->pod.pid_holder) &&
+        (oci->vm || str_starts(oci->version, "runsc ")))
+        rv = err_set(err, ERR_UNSUPPORTED,
+                     "runtime %s gives each container its own kernel, so they cannot share a PID "
+                     "namespace",
+                     oci->name);
     /* It enters the user namespace before the network's, which is not that one's own. */
     if (rv == 0 && options_have_userns(&spec->options) && *str_or_empty(spec->netns) &&
         str_starts(oci->version, "runc "))
@@ -80,6 +86,17 @@ static int check_machine(struct runtime *rt, const struct container_spec *spec, 
     return rv;
 }
 
+static int link_pod_cgroup(const char *dir, const struct container_spec *spec, struct err *err)
+{
+    const char *parent = str_or_empty(spec->pod.cgroup_parent);
+    if (!*parent)
+        return 0;
+    const char *name = *str_or_empty(spec->pod.cgroup_name) ? spec->pod.cgroup_name : spec->id;
+    cleanup_free char *group = str_printf("%s%s%s", parent, str_ends(parent, "/") ? "" : "/", name);
+    cleanup_free char *link = str_printf("%s/" CONTAINER_POD_LINK, dir);
+    return symlink(group, link) < 0 ? err_errno(err, errno, "write %s", link) : 0;
+}
+
 static int fill_dir(const struct runtime *rt, const char *dir, const struct container_spec *spec,
                     const struct image *image, struct err *err)
 {
@@ -96,6 +113,8 @@ static int fill_dir(const struct runtime *rt, const char *dir, const struct cont
     cleanup_free char *record = str_printf("%s/spec.json", dir);
     if (mkdir(log, 0750) < 0 || mkdir(etc, 0755) < 0)
         return err_errno(err, errno, "create directories in %s", dir);
+    if ((rv = link_pod_cgroup(dir, spec, err)) < 0)
+        return rv;
     return container_record_save(record, spec, image->digest, err); /* which syncs @dir too */
 }
 

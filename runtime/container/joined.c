@@ -6,8 +6,10 @@
 #include "base/reason.h"
 #include "runtime/bundle/container_spec.h"
 #include "runtime/common/internal.h"
+#include "runtime/container/pid_holder.h"
 #include "runtime/container/root.h"
 #include "runtime/container/state.h"
+#include "runtime/shim/protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -79,11 +81,43 @@ static int join(struct runtime *rt, const char *other, const char *kind, const c
     return rv;
 }
 
+static int join_holder(const char *file, char **ret_path, struct err *err)
+{
+    pid_t pid = pid_holder_pid(file);
+    if (pid == 0)
+        return err_set_reason(err, ERR_FAILED, REASON_START_FAILED, NULL,
+                              "the PID namespace of its pod no longer exists");
+    *ret_path = str_printf("/proc/%d/ns/pid", (int)pid);
+    return 0;
+}
+
+/* Version 2 has cgroup.kill, also in hybrid mode. */
+static char *group_dir(const struct runtime *rt, const char *group)
+{
+    for (size_t i = 0; i < rt->cgroup_mounts_n; i++)
+        if (rt->cgroup_mounts[i].v2)
+            return str_printf("%s%s", rt->cgroup_mounts[i].path, group);
+    return cgroup_file(rt, "freezer", group, "") ?: cgroup_file(rt, "memory", group, "");
+}
+
+int joined_note_cgroup(const struct runtime *rt, const struct container_spec *spec,
+                       const char *group, const char *state_dir, struct err *err)
+{
+    const bool shares = *str_or_empty(spec->pid_of) || *str_or_empty(spec->pod.pid_holder) ||
+                        (spec->pod.enabled && str_equal(spec->options.pid, "host"));
+    cleanup_free char *dir = shares ? group_dir(rt, group) : NULL;
+    cleanup_free char *path = str_printf("%s/" SHIM_FILE_CGROUP, state_dir);
+    return dir ? file_write_fast(path, dir, strlen(dir), 0600, err) : 0;
+}
+
 int joined_init(struct joined *joined, struct runtime *rt, const struct container_spec *spec,
                 struct err *err)
 {
     if (*str_or_empty(spec->pid_of) &&
         join(rt, spec->pid_of, "pid", NULL, &joined->pid_namespace, err) < 0)
+        return err->code;
+    if (*str_or_empty(spec->pod.pid_holder) &&
+        join_holder(spec->pod.pid_holder, &joined->pid_namespace, err) < 0)
         return err->code;
     if (!*str_or_empty(spec->ipc_of))
         return 0;

@@ -24,6 +24,11 @@ struct joined {
 int joined_init(struct joined *joined, struct runtime *rt, const struct container_spec *spec,
                 struct err *err);
 
+/* If @spec shares a PID namespace, tell the shim of @state_dir to empty cgroup @group when the
+ * first process exits. */
+int joined_note_cgroup(const struct runtime *rt, const struct container_spec *spec,
+                       const char *group, const char *state_dir, struct err *err);
+
 /* Unmount and free what @joined holds. */
 void joined_release(struct joined *joined);
 

@@ -37,6 +37,7 @@
 #include "runtime/container/mount_points.h"
 #include "runtime/container/mount_probe.h"
 #include "runtime/container/oci.h"
+#include "runtime/container/pod_log.h"
 #include "runtime/container/root.h"
 #include "runtime/container/shared_mounts.h"
 #include "runtime/container/shim_answer.h"
@@ -149,7 +150,8 @@ static int clear_leftovers(struct start *s, struct err *err)
         return err_errno(err, errno, "chmod %s", s->state_dir);
     /* ".pid": runc makes it before it renames it, and fails when a killed one left it. */
     static const char *const stale[] = {SHIM_FILE_PID,     "." SHIM_FILE_PID, SHIM_FILE_OCI_LOG,
-                                        SHIM_FILE_STARTED, SHIM_FILE_ASLEEP,  STATE_FILE_STOPPING};
+                                        SHIM_FILE_STARTED, SHIM_FILE_ASLEEP,  STATE_FILE_STOPPING,
+                                        SHIM_FILE_CGROUP};
     for (size_t i = 0; i < ARRAY_SIZE(stale); i++) {
         cleanup_free char *path = str_printf("%s/%s", s->state_dir, stale[i]);
         unlink(path);
@@ -362,6 +364,13 @@ static int fill_volumes(struct start *s, struct err *err)
     return rv;
 }
 
+static enum rootfs_groups groups_of(const struct pod_options *pod)
+{
+    if (!pod->enabled)
+        return ROOTFS_GROUPS_UNLESS_GIVEN;
+    return pod->strict_groups ? ROOTFS_GROUPS_NEVER : ROOTFS_GROUPS_ALWAYS;
+}
+
 static int prepare(struct start *s, struct err *err)
 {
     struct rootfs_user user;
@@ -381,7 +390,7 @@ static int prepare(struct start *s, struct err *err)
     const struct container_options *options = &s->record.spec.options;
     const char *who =
         *str_or_empty(s->record.spec.user) ? s->record.spec.user : str_or_empty(s->image.user);
-    if ((rv = rootfs_user(s->root_fd, who, &user, err)) == 0)
+    if ((rv = rootfs_user_with(s->root_fd, who, groups_of(&s->record.spec.pod), &user, err)) == 0)
         rv = rootfs_groups(s->root_fd, options->group_add, options->group_add_n, &user, err);
     if (rv == ERR_NOTFOUND) /* unlike a missing image, this does not change with a retry */
         err->reason = REASON_START_FAILED;
@@ -391,6 +400,8 @@ static int prepare(struct start *s, struct err *err)
         (rv = write_config(s, &user, err)) < 0 || (rv = oci_note(s->rt, s->id, s->oci, err)) < 0 ||
         (rv = container_root_note(s->rt, s->id, s->root_fd, err)) < 0 ||
         (rv = subpath_write_list(&s->record.spec, s->state_dir, err)) < 0 ||
+        (rv = pod_log_prepare(&s->record.spec, s->state_dir, err)) < 0 ||
+        (rv = joined_note_cgroup(s->rt, &s->record.spec, s->group, s->state_dir, err)) < 0 ||
         (rv = shared_mounts_write(&s->record.spec, s->state_dir, err)) < 0)
         return rv;
     prune_logs(s);
@@ -431,9 +442,10 @@ static char *log_argument(const struct container_spec *spec, bool boots)
     int64_t files = logging_number(&o->logging, "max-file");
     bytes = bytes <= 0 ? LOG_BYTES_DEFAULT : bytes < LOG_BYTES_MIN ? LOG_BYTES_MIN : bytes;
     files = files <= 0 ? SHIM_LOG_FILES : files > SHIM_LOG_FILES_MAX ? SHIM_LOG_FILES_MAX : files;
-    return str_printf("%lld %lld -%s%s%s%s", (long long)bytes, (long long)files, o->tty ? "t" : "",
-                      o->stdin_open ? "i" : "", str_equal(o->logging.driver, "none") ? "n" : "",
-                      boots ? "b" : "");
+    return str_printf("%lld %lld -%s%s%s%s%s", (long long)bytes, (long long)files,
+                      o->tty ? "t" : "", o->stdin_open ? "i" : "",
+                      str_equal(o->logging.driver, "none") ? "n" : "", boots ? "b" : "",
+                      spec->pod.enabled && !boots ? "o" : "");
 }
 
 static int launch(struct start *s, int status_fd, struct err *err)

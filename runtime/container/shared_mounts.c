@@ -46,6 +46,11 @@ int shared_mounts_write(const struct container_spec *spec, const char *state_dir
         const char *source = *str_or_empty(m->base) ? m->base : m->source; /* subpath.h */
         if (is_shared(mounts.data, source))
             buf_append(&list, source, strlen(source) + 1);
+        else if (spec->pod.enabled)
+            return err_set(err, ERR_INVALID,
+                           "mounts: %.100s is not on a shared mount, which bidirectional "
+                           "propagation requires (see 'mount --make-shared')",
+                           m->source);
         else
             log_warn("container",
                      "%s: mounts under %.100s will not propagate out of the container: it is not a "

@@ -90,7 +90,12 @@ static void read_memory_v1(struct reader *r, struct container_stats *s)
         s->memory_working_bytes = s->memory_bytes > inactive ? s->memory_bytes - inactive : 0;
         s->memory_anon_bytes = value_of(r->text.data, "total_rss");
         s->swap_bytes = value_of(r->text.data, "total_swap");
+        s->page_faults = value_of(r->text.data, "total_pgfault");
+        s->major_page_faults = value_of(r->text.data, "total_pgmajfault");
     }
+    int64_t total =
+        s->memory_limit_bytes ? read_number(r, "memory", "memory.memsw.limit_in_bytes") : 0;
+    s->swap_limit_bytes = total >= limit && total < NO_LIMIT ? total - limit : -1;
     if (read_file(r, "memory", "memory.oom_control"))
         s->oom_kills = value_of(r->text.data, "oom_kill");
 }
@@ -147,10 +152,14 @@ static void read_memory_v2(struct reader *r, struct container_stats *s)
     s->memory_peak_bytes = read_number(r, "memory", "memory.peak");
     s->memory_limit_bytes = read_number(r, "memory", "memory.max");
     s->swap_bytes = read_number(r, "memory", "memory.swap.current");
+    bool limited = read_file(r, "memory", "memory.swap.max") && !str_starts(r->text.data, "max");
+    s->swap_limit_bytes = limited ? number_of(r->text.data) : -1;
     if (read_file(r, "memory", "memory.stat")) {
         int64_t inactive = value_of(r->text.data, "inactive_file");
         s->memory_file_bytes = inactive + value_of(r->text.data, "active_file");
         s->memory_anon_bytes = value_of(r->text.data, "anon");
+        s->page_faults = value_of(r->text.data, "pgfault");
+        s->major_page_faults = value_of(r->text.data, "pgmajfault");
         s->memory_working_bytes = s->memory_bytes > inactive ? s->memory_bytes - inactive : 0;
     }
     if (read_file(r, "memory", "memory.events"))

@@ -46,6 +46,9 @@ struct container_stats {
     int64_t memory_peak_bytes;
     int64_t memory_limit_bytes; /* 0: none */
     int64_t swap_bytes;
+    int64_t swap_limit_bytes; /* -1: none */
+    int64_t page_faults;
+    int64_t major_page_faults;
     int64_t oom_kills; /* processes killed for want of memory */
 
     int64_t read_bytes; /* from and to block devices */

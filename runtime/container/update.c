@@ -4,8 +4,11 @@
 #include "base/base.h"
 #include "base/file.h"
 #include "base/reason.h"
+#include "runtime/bundle/bundle.h"
 #include "runtime/bundle/container_check.h"
 #include "runtime/bundle/container_record.h"
+#include "runtime/bundle/machine.h"
+#include "runtime/bundle/pod_check.h"
 #include "runtime/common/internal.h"
 #include "runtime/container/oci.h"
 #include "runtime/container/stats.h"
@@ -16,7 +19,6 @@
 #include <sys/sysmacros.h>
 
 enum {
-    PERIOD_US = 100000,
     SHARES_DEFAULT = 1024,
     IO_WEIGHT_DEFAULT = 500,
     WEIGHT_DEFAULT = 100, /* both, on version 2 (cgroup-v2.rst of the kernel) */
@@ -56,19 +58,23 @@ static bool has(const struct target *t, const char *controller, const char *file
 
 /* --- cpu -------------------------------------------------------------------------------------- */
 
-static int put_cpu(const struct target *t, int64_t milli, struct err *err)
+static int put_cpu(const struct target *t, struct cpu_limit from, struct cpu_limit to,
+                   struct err *err)
 {
     char text[48];
-    int64_t quota = milli * (PERIOD_US / 1000);
     if (t->v2) {
-        if (milli > 0)
-            snprintf(text, sizeof(text), "%lld %d", (long long)quota, (int)PERIOD_US);
+        if (to.quota_us > 0)
+            snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, to.quota_us, to.period_us);
         else
-            snprintf(text, sizeof(text), "max %d", (int)PERIOD_US);
+            snprintf(text, sizeof(text), "max %" PRId64, to.period_us);
         return put(t, "cpu", "cpu.max", text, err);
     }
-    /* The period stays the same from the container's start on, so the quota alone is enough. */
-    return put_number(t, "cpu", "cpu.cfs_quota_us", milli > 0 ? quota : -1, err);
+    /* The kernel compares quota and period with the parent's after each write. */
+    int rv = 0;
+    if (from.period_us != to.period_us &&
+        (rv = put_number(t, "cpu", "cpu.cfs_quota_us", -1, err)) == 0)
+        rv = put_number(t, "cpu", "cpu.cfs_period_us", to.period_us, err);
+    return rv < 0 ? rv : put_number(t, "cpu", "cpu.cfs_quota_us", to.quota_us ?: -1, err);
 }
 
 static int put_shares(const struct target *t, int64_t shares, struct err *err)
@@ -79,17 +85,17 @@ static int put_shares(const struct target *t, int64_t shares, struct err *err)
 }
 
 /* All that its parent may: version 1 has no word for that. */
-static int put_cpuset(const struct target *t, const char *cpus, struct err *err)
+static int put_cpuset(const struct target *t, const char *file, const char *cpus, struct err *err)
 {
     cleanup_buf struct buf all = BUF_INIT;
     if (!*str_or_empty(cpus) && !t->v2) {
         cleanup_free char *parent = str_copy(t->group);
         *strrchr(parent, '/') = '\0';
-        cleanup_free char *path = cgroup_file(t->rt, "cpuset", parent, "cpuset.cpus");
+        cleanup_free char *path = cgroup_file(t->rt, "cpuset", parent, file);
         if (path && file_read(path, FILE_MAX, &all, NULL) == 0)
             cpus = all.data;
     }
-    return put(t, "cpuset", "cpuset.cpus", *str_or_empty(cpus) ? cpus : "\n", err);
+    return put(t, "cpuset", file, *str_or_empty(cpus) ? cpus : "\n", err);
 }
 
 /* --- memory ----------------------------------------------------------------------------------- */
@@ -176,6 +182,17 @@ static int put_reserved(const struct target *t, int64_t bytes, struct err *err)
     return put_number(t, "memory", "memory.soft_limit_in_bytes", bytes > 0 ? bytes : -1, err);
 }
 
+static int put_hugepages(const struct target *t, const struct pod_options *pod, struct err *err)
+{
+    int rv = 0;
+    for (size_t i = 0; i < pod->hugepages_n && rv == 0; i++) {
+        cleanup_free char *file = str_printf("hugetlb.%s.%s", pod->hugepages[i].page_size,
+                                             t->v2 ? "max" : "limit_in_bytes");
+        rv = put_number(t, "hugetlb", file, pod->hugepages[i].bytes, err);
+    }
+    return rv;
+}
+
 /* --- blocks ----------------------------------------------------------------------------------- */
 
 static int put_io_weight(const struct target *t, int64_t weight, struct err *err)
@@ -257,6 +274,20 @@ static int put_devices(const struct target *t, const struct blkio_spec *blkio, b
 
 /* --- all -------------------------------------------------------------------------------------- */
 
+/* Last of all, as at the start: these take precedence over the other limits. */
+static int put_unified(const struct runtime *rt, const char *group, const struct pod_options *pod,
+                       struct err *err)
+{
+    const struct target t = {.rt = rt, .group = group, .v2 = true};
+    int rv = 0;
+    for (size_t i = 0; i < pod->unified_n && rv == 0; i++) {
+        const char *file = pod->unified[i].key;
+        cleanup_free char *controller = str_printf("%.*s", (int)strcspn(file, "."), file);
+        rv = put(&t, controller, file, str_or_empty(pod->unified[i].value), err);
+    }
+    return rv;
+}
+
 int update_group(const struct runtime *rt, const char *group, const struct container_spec *from,
                  const struct container_spec *to, unsigned set, struct err *err)
 {
@@ -268,14 +299,20 @@ int update_group(const struct runtime *rt, const char *group, const struct conta
     if (rv == 0 && set & CONTAINER_UPDATE_RESERVED)
         rv = put_reserved(&t, to->options.reserved_bytes, err);
     if (rv == 0 && set & CONTAINER_UPDATE_CPU)
-        rv = put_cpu(&t, to->cpu_milli, err);
+        rv = put_cpu(&t, bundle_cpu_limit(from), bundle_cpu_limit(to), err);
     if (rv == 0 && set & CONTAINER_UPDATE_CPU_SHARES)
         rv = put_shares(&t, to->options.cpu_shares, err);
     if (rv == 0 && set & CONTAINER_UPDATE_CPUSET)
-        rv = put_cpuset(&t, to->options.cpuset, err);
+        rv = put_cpuset(&t, "cpuset.cpus", to->options.cpuset, err);
+    if (rv == 0 && set & CONTAINER_UPDATE_CPUSET &&
+        (*str_or_empty(from->pod.cpuset_mems) || *str_or_empty(to->pod.cpuset_mems)))
+        rv = put_cpuset(&t, "cpuset.mems", to->pod.cpuset_mems, err);
     if (rv == 0 && set & CONTAINER_UPDATE_PIDS)
-        rv = put_number(&t, "pids", "pids.max",
-                        to->pids_max > 0 ? to->pids_max : CONTAINER_PIDS_DEFAULT, err);
+        rv = bundle_pids_limit(to) > 0
+                 ? put_number(&t, "pids", "pids.max", bundle_pids_limit(to), err)
+                 : put(&t, "pids", "pids.max", "max", err);
+    if (rv == 0 && set & CONTAINER_UPDATE_HUGEPAGES && cgroup_has_hugetlb(rt))
+        rv = put_hugepages(&t, &to->pod, err);
     if (rv == 0 && set & CONTAINER_UPDATE_IO_WEIGHT)
         rv = put_io_weight(&t, to->options.blkio.weight, err);
     if (rv == 0 && set & CONTAINER_UPDATE_IO) {
@@ -292,12 +329,25 @@ static void merge(struct container_spec *spec, unsigned set, const struct contai
     devices.weight =
         set & CONTAINER_UPDATE_IO_WEIGHT ? from->options.blkio.weight : o->blkio.weight;
     o->blkio = devices;
-    if (set & CONTAINER_UPDATE_CPU)
+    if (set & CONTAINER_UPDATE_CPU) {
         spec->cpu_milli = from->cpu_milli;
+        spec->pod.cpu_quota_us = from->pod.cpu_quota_us;
+        spec->pod.cpu_period_us = from->pod.cpu_period_us;
+    }
     if (set & CONTAINER_UPDATE_CPU_SHARES)
         o->cpu_shares = from->options.cpu_shares;
-    if (set & CONTAINER_UPDATE_CPUSET)
+    if (set & CONTAINER_UPDATE_CPUSET) {
         o->cpuset = from->options.cpuset;
+        spec->pod.cpuset_mems = from->pod.cpuset_mems;
+    }
+    if (set & CONTAINER_UPDATE_HUGEPAGES) {
+        spec->pod.hugepages = from->pod.hugepages;
+        spec->pod.hugepages_n = from->pod.hugepages_n;
+    }
+    if (set & CONTAINER_UPDATE_UNIFIED) {
+        spec->pod.unified = from->pod.unified;
+        spec->pod.unified_n = from->pod.unified_n;
+    }
     if (set & CONTAINER_UPDATE_MEMORY)
         spec->memory_bytes = from->memory_bytes;
     if (set & CONTAINER_UPDATE_MEMSWAP)
@@ -325,7 +375,12 @@ static int check_new(const struct runtime *rt, const struct container_spec *spec
         if (set & needs[i].bits && !cgroup_has(rt, name))
             return err_set(err, ERR_UNSUPPORTED, "this node has no %s cgroup controller", name);
     }
-    return container_check(spec, err);
+    int rv = container_check(spec, err);
+    if (rv < 0 || !spec->pod.enabled)
+        return rv;
+    struct machine machine;
+    machine_read(rt, &machine);
+    return pod_check_machine(&machine, spec, err);
 }
 
 int container_update(struct runtime *rt, const char *id, unsigned set,
@@ -355,11 +410,14 @@ int container_update(struct runtime *rt, const char *id, unsigned set,
         rv = update_group(rt, group, &record.spec, &spec, set, err);
     if (rv == 0 && runs)
         rv = put_weights(rt, id, &spec.options, set, err);
+    if (rv == 0 && runs)
+        rv = put_unified(rt, group, &spec.pod, err);
     if (rv == 0)
         rv = container_record_save(path, &spec, record.image_digest, err);
     if (rv < 0 && runs) {
         update_group(rt, group, &spec, &record.spec, set, NULL);
         put_weights(rt, id, &record.spec.options, set, NULL);
+        put_unified(rt, group, &record.spec.pod, NULL);
     }
     return rv < 0 ? err_wrap(err, "update container %s", id) : 0;
 }

@@ -16,15 +16,17 @@ struct err;
 struct runtime;
 
 enum container_update_field {
-    CONTAINER_UPDATE_CPU = 1,
+    CONTAINER_UPDATE_CPU = 1, /* with the quota and period of a pod's container */
     CONTAINER_UPDATE_CPU_SHARES = 2,
-    CONTAINER_UPDATE_CPUSET = 4,
+    CONTAINER_UPDATE_CPUSET = 4, /* with its cpuset_mems */
     CONTAINER_UPDATE_MEMORY = 8,
     CONTAINER_UPDATE_MEMSWAP = 16,
     CONTAINER_UPDATE_RESERVED = 32,
     CONTAINER_UPDATE_PIDS = 64,
     CONTAINER_UPDATE_IO_WEIGHT = 128,
     CONTAINER_UPDATE_IO = 256,
+    CONTAINER_UPDATE_HUGEPAGES = 512, /* these two leave a running container's other files alone */
+    CONTAINER_UPDATE_UNIFIED = 1024,
 };
 
 /* Change those limits of container @id that @set (of enum container_update_field) names to what

@@ -36,7 +36,9 @@ static struct {
     uint64_t lost; /* lines dropped since the last successful write */
     int lost_errno;
     size_t len;
-    unsigned lines; /* in out */
+    unsigned lines;           /* in out */
+    bool mid_line[2];         /* of stdout and stderr */
+    char path[SHIM_PATH_MAX]; /* the caller's, who rotates it; "": none */
     char out[OUT_MAX];
 } log_file;
 
@@ -52,9 +54,10 @@ static bool open_file(void)
 {
     char name[64];
     file_name(name, sizeof(name), 0);
-    if (log_file.dir_fd >= 0)
-        log_file.fd = openat(log_file.dir_fd, name,
-                             O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640);
+    if (log_file.dir_fd >= 0 || *log_file.path)
+        log_file.fd =
+            openat(log_file.dir_fd, *log_file.path ? log_file.path : name,
+                   O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0640);
     struct stat st;
     if (log_file.fd < 0 || fstat(log_file.fd, &st) < 0)
         return false;
@@ -89,6 +92,37 @@ void shim_log_open(int data_fd, long long run, const char *options)
     log_file.none = strchr(rest, SHIM_FLAG_NO_LOG) != NULL;
     log_file.fd = -1;
     open_file();
+}
+
+/* The run's own file stays, empty: after a reboot it shows that the run was. */
+bool shim_log_use_path(int state_fd)
+{
+    if (!shim_read_text(state_fd, SHIM_FILE_LOG_PATH, log_file.path, sizeof(log_file.path)))
+        return false;
+    if (log_file.fd >= 0)
+        close(log_file.fd);
+    log_file.fd = -1;
+    log_file.max_bytes = INT64_MAX;
+    open_file();
+    return true;
+}
+
+bool shim_log_is_mid_line(void)
+{
+    return log_file.mid_line[0] || log_file.mid_line[1];
+}
+
+int shim_log_reopen(void)
+{
+    shim_log_flush();
+    int old = log_file.fd;
+    if (!open_file()) {
+        log_file.fd = old;
+        return -errno;
+    }
+    if (old >= 0)
+        close(old);
+    return 0;
 }
 
 /* "2026-01-02T03:04:05.123456789Z stdout F " */
@@ -168,4 +202,6 @@ void shim_log_line(const char *stream, char tag, const char *text, size_t len)
     to[(size_t)head + len] = '\n';
     log_file.len += (size_t)head + len + 1;
     log_file.lines++;
+    log_file.mid_line[strcmp(stream, "stderr") == 0] = tag == 'P';
+    shim_reopen_serve(); /* the next line may come in parts again */
 }

@@ -25,6 +25,7 @@ enum slot {
     SLOT_CONSOLE,
     SLOT_LISTEN,
     SLOT_GUARD,
+    SLOT_REOPEN,
     SLOT_CLIENTS,
     SLOTS = SLOT_CLIENTS + SHIM_CLIENTS_MAX,
 };
@@ -83,6 +84,7 @@ static void fill(struct shim *shim, struct pollfd fds[SLOTS])
     fds[SLOT_CONSOLE] = (struct pollfd){.fd = shim->console_fd, .events = POLLIN};
     fds[SLOT_LISTEN] = (struct pollfd){.fd = shim->listen_fd, .events = POLLIN};
     fds[SLOT_GUARD] = (struct pollfd){.fd = shim_guard_fd(shim), .events = POLLIN};
+    fds[SLOT_REOPEN] = (struct pollfd){.fd = shim_reopen_fd(), .events = POLLIN};
     for (int i = 0; i < SHIM_CLIENTS_MAX; i++) {
         struct shim_client *c = &shim->clients[i];
         short events = (short)(POLLIN | (c->blocked ? POLLOUT : 0));
@@ -104,6 +106,8 @@ static void serve(struct shim *shim, const struct pollfd fds[SLOTS])
         if (shim->input.len < sizeof(shim->input.bytes) / 2)
             shim_clients_room(shim);
     }
+    if (fds[SLOT_REOPEN].revents)
+        shim_reopen_accept();
     if (fds[SLOT_LISTEN].revents)
         shim_clients_accept(shim);
     for (int i = 0; i < SHIM_CLIENTS_MAX; i++)
@@ -141,8 +145,10 @@ _Noreturn void shim_loop(struct shim *shim)
     for (;;) {
         struct pollfd fds[SLOTS];
         shim_clients_pump(shim);
+        int wait_ms = shim_reopen_serve();
         fill(shim, fds);
-        int wait_ms = shim->oci || shim->exec ? 1000 : -1;
+        if (wait_ms < 0 && (shim->oci || shim->exec))
+            wait_ms = 1000;
         if (shim->deadline_ms > 0 && !shim->exec) {
             int64_t left = deadline_tick(shim);
             wait_ms = wait_ms < 0 || left < wait_ms ? (int)left : wait_ms;

@@ -138,6 +138,8 @@ void shim_begin(struct shim *s, const char *flags, size_t ring_bytes)
     int rv = shim_clients_listen(s);
     if (rv < 0)
         shim_give_up(s, "listen on the attach socket", -rv);
+    if (!s->exec && shim_log_use_path(s->state_fd) && (rv = shim_reopen_listen()) < 0)
+        shim_give_up(s, "listen on the log socket", -rv);
     shim_clients_call(s);
     start(s);
 }
@@ -158,6 +160,7 @@ static void drain(void)
 
 _Noreturn static void finish(int code)
 {
+    shim_kill_leftovers(&shim);
     drain();
     long long kills = shim_oom_kills(shim.argv[SHIM_ARG_OOM_FILE]);
     shim_record_exit(&shim, code, kills);
@@ -183,6 +186,16 @@ void shim_on_end(struct shim *s, int code)
     }
 }
 
+/* An OCI runtime that fails removes the cgroup, and its count with it. Then a kill anywhere on the
+ * node during these few milliseconds is taken as the cause. */
+static long long oom_kills_in_start(const struct shim *s)
+{
+    const char *file = s->argv[SHIM_ARG_OOM_FILE];
+    if (!strchr(s->argv[SHIM_ARG_LOG], SHIM_FLAG_START_OOM) || !*file)
+        return 0;
+    return access(file, F_OK) == 0 ? shim_oom_kills(file) : shim_node_oom_kills() > s->node_kills;
+}
+
 void shim_on_oci_end(struct shim *s, int status)
 {
     /* What it sent before it ended is there. */
@@ -199,8 +212,9 @@ void shim_on_oci_end(struct shim *s, int status)
         shim_give_up(s, "", 0);
     /* The exit first: who reads the failure may look at the state at once. */
     drain();
-    shim_record_exit(s, SHIM_EXIT_START_FAILED, 0);
-    shim_say_failed(s, "", 0);
+    long long kills = oom_kills_in_start(s);
+    shim_record_exit(s, kills > 0 ? 128 + SIGKILL : SHIM_EXIT_START_FAILED, kills);
+    shim_say_failed(s, kills > 0 ? "it was OOM-killed while starting" : "", ENOMEM);
     unlink(SHIM_SOCKET);
     shim_keep_exit(s);
     _exit(0);
@@ -223,6 +237,8 @@ static void run(char **argv)
     shim.deadline_ms = deadline > 0 ? deadline : 0;
     if (shim.deadline_ms > 0 && shim_boot_ms() >= shim.deadline_ms)
         shim_give_up(&shim, "its deadline has passed", 0);
+    if (strchr(argv[SHIM_ARG_LOG], SHIM_FLAG_START_OOM))
+        shim.node_kills = shim_node_oom_kills();
     shim_log_open(shim.data_fd, shim.run, argv[SHIM_ARG_LOG]);
     shim_begin(&shim, argv[SHIM_ARG_LOG], SHIM_RING_BYTES);
     shim_loop(&shim);
@@ -240,6 +256,10 @@ int main(int argc, char **argv)
         return shim_fence_main(argc, argv);
     if (argc == 2 && strcmp(argv[1], SHIM_PROBE) == 0)
         return 0;
+    if (argc == 1 && strcmp(argv[0], SHIM_PAUSE_PATH) == 0)
+        return shim_pause_main(&shim);
+    if (is_mode(argc, argv, SHIM_MODE_HOLD) && argc == SHIM_HOLD_ARGS)
+        return shim_hold_main(&shim, argv);
     if (is_mode(argc, argv, SHIM_MODE_STATFS))
         return statfs(argv[3], &(struct statfs){0}) < 0;
     if (is_mode(argc, argv, SHIM_MODE_INIT))

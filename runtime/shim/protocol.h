@@ -45,6 +45,10 @@
  * command in a container whose process 1 may not reap: after MS milliseconds, or on SIGHUP, it ends
  * all that the command started, reaps it, and ends as if it was killed itself.
  *
+ * "wherry-shim hold -- FILE NETWORK IPC UTS" enters those namespaces ("": none) and leaves a
+ * process 1 of a new PID namespace behind. That writes its /proc/PID/stat to FILE, and the status
+ * line.
+ *
  * Across versions: a daemon starts the shim that is installed beside it, which after an upgrade may
  * be newer than itself, and finds shims of earlier versions that run on. So arguments and files are
  * only ever added to. Versions of the socket's protocol are agreed on in HELLO and WELCOME.
@@ -69,10 +73,11 @@ enum shim_arg {
 /* Letters in SHIM_ARG_LOG and SHIM_EXEC_FLAGS; "-" for none. */
 enum shim_flag {
     SHIM_FLAG_TTY = 't',
-    SHIM_FLAG_INPUT = 'i',  /* standard input is open */
-    SHIM_FLAG_NO_LOG = 'n', /* output is thrown away, but for those who are attached */
-    SHIM_FLAG_BOOTS = 'b',  /* a virtual machine: its start may take SHIM_BOOT_MAX_MS */
-    SHIM_FLAG_TIED = 'e',   /* an exec takes the loss of its client for END */
+    SHIM_FLAG_INPUT = 'i',     /* standard input is open */
+    SHIM_FLAG_NO_LOG = 'n',    /* output is thrown away, but for those who are attached */
+    SHIM_FLAG_BOOTS = 'b',     /* a virtual machine: its start may take SHIM_BOOT_MAX_MS */
+    SHIM_FLAG_TIED = 'e',      /* an exec takes the loss of its client for END */
+    SHIM_FLAG_START_OOM = 'o', /* a start that fails for want of memory counts as an OOM kill */
 };
 
 #define SHIM_MODE_EXEC  "exec"
@@ -81,6 +86,7 @@ enum shim_flag {
 /* When one of those two cannot execute its program, it writes this and the cause to stderr, and
  * exits with 126 or 127. */
 #define SHIM_INIT_FAILURE "wherry-init: "
+#define SHIM_MODE_HOLD    "hold"
 /* "statfs -- PATH" exits once the file system of PATH has answered. */
 #define SHIM_MODE_STATFS "statfs"
 
@@ -93,6 +99,17 @@ enum shim_exec_arg {
     SHIM_EXEC_HIDE,  /* as SHIM_ARG_HIDE */
     SHIM_EXEC_JOIN,  /* as SHIM_ARG_JOIN */
     SHIM_EXEC_OCI,   /* the OCI runtime's argv[0], and on to the end */
+};
+
+enum shim_hold_arg {
+    SHIM_HOLD_PROGRAM,
+    SHIM_HOLD_MODE, /* SHIM_MODE_HOLD */
+    SHIM_HOLD_DASHES,
+    SHIM_HOLD_FILE,
+    SHIM_HOLD_NETWORK,
+    SHIM_HOLD_IPC,
+    SHIM_HOLD_UTS,
+    SHIM_HOLD_ARGS,
 };
 
 enum shim_fd {
@@ -122,13 +139,22 @@ enum shim_fd {
  * each with a 0 at its end; there before the start, or not. */
 #define SHIM_FILE_SUBPATHS "subpaths"
 #define SHIM_SUBPATH       "subpath-" /* and the mount's number: such a mount point */
-#define SHIM_SOCKET        "attach"
+/* The path of its log, in place of the rotated files; there before the start, or not. With it the
+ * shim listens on SHIM_SOCKET_REOPEN: for each connection it opens that path again, and answers
+ * with one byte, 0 or an errno. */
+#define SHIM_FILE_LOG_PATH "log-path"
+#define SHIM_SOCKET_REOPEN "reopen"
+/* The directory of a cgroup whose processes are killed when the first one has ended; there before
+ * the start, or not. */
+#define SHIM_FILE_CGROUP "cgroup"
+#define SHIM_SOCKET      "attach"
 /* Sockets whose names begin so belong to clients that wait for the run. The shim connects to them
  * before the container starts, and goes on as after a lossless HELLO. */
 #define SHIM_AWAIT      "await."
 #define SHIM_CONSOLE    "console"
 #define SHIM_DIR_EXEC   "exec"
 #define SHIM_INIT_PATH  "/run/wherry-init"
+#define SHIM_PAUSE_PATH "/pause" /* the name under which a PID namespace's holder runs */
 #define SHIM_DIR_ROOTFS "rootfs"
 #define SHIM_DIR_LOG    "log" /* below the durable folder */
 

@@ -101,7 +101,7 @@ void shim_keep_exit(const struct shim *shim)
     replace(shim->data_fd, SHIM_FILE_EXIT, exit_text, true);
 }
 
-static bool read_text(int dir_fd, const char *name, char *text, size_t size)
+bool shim_read_text(int dir_fd, const char *name, char *text, size_t size)
 {
     int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -115,7 +115,7 @@ static bool read_text(int dir_fd, const char *name, char *text, size_t size)
 long long shim_read_number(int dir_fd, const char *name)
 {
     char text[32];
-    if (!read_text(dir_fd, name, text, sizeof(text)))
+    if (!shim_read_text(dir_fd, name, text, sizeof(text)))
         return -1;
     return strtoll(text, NULL, 10);
 }
@@ -123,8 +123,17 @@ long long shim_read_number(int dir_fd, const char *name)
 long long shim_oom_kills(const char *oom_file)
 {
     char text[512];
-    if (!*oom_file || !read_text(AT_FDCWD, oom_file, text, sizeof(text)))
+    if (!*oom_file || !shim_read_text(AT_FDCWD, oom_file, text, sizeof(text)))
         return 0;
     const char *count = strstr(text, "oom_kill ");
+    return count ? strtoll(count + strlen("oom_kill "), NULL, 10) : 0;
+}
+
+long long shim_node_oom_kills(void)
+{
+    char text[8192];
+    const char *count = shim_read_text(AT_FDCWD, "/proc/vmstat", text, sizeof(text))
+                            ? strstr(text, "oom_kill ")
+                            : NULL;
     return count ? strtoll(count + strlen("oom_kill "), NULL, 10) : 0;
 }

@@ -10,7 +10,8 @@
  *     launch.c   the OCI runtime's start          console.c  the terminal
  *     stream.c   output to log and ring           input.c    standard input
  *     clients.c  those who attach                 log.c, record.c  files
- *     guard.c    waking a sleeper
+ *     guard.c    waking a sleeper                 log_reopen.c  a log that the caller rotates
+ *     hold.c     process 1 of a pod               leftovers.c   the end in a shared PID namespace
  */
 #ifndef WHERRY_RUNTIME_SHIM_SHIM_H
 #define WHERRY_RUNTIME_SHIM_SHIM_H
@@ -80,6 +81,7 @@ struct shim {
     bool has_input;
     bool logs;
     bool boots;
+    long long node_kills; /* with SHIM_FLAG_START_OOM: shim_node_oom_kills() before the start */
     long long run;
     int state_fd; /* folders */
     int exits_fd;
@@ -139,6 +141,13 @@ int shim_check_main(char **argv);
 
 /* What is due by the clock. */
 void shim_exec_tick(struct shim *shim);
+
+/* --- hold.c: SHIM_MODE_HOLD, and what it starts as SHIM_PAUSE_PATH. */
+int shim_hold_main(struct shim *shim, char **argv);
+int shim_pause_main(struct shim *shim);
+
+/* --- leftovers.c: kill what is in the cgroup of SHIM_FILE_CGROUP, and wait for that. */
+void shim_kill_leftovers(const struct shim *shim);
 
 /* --- loop.c: wait, and serve everybody. Never returns. */
 _Noreturn void shim_loop(struct shim *shim);
@@ -226,11 +235,30 @@ void shim_guard_on_traffic(struct shim *shim);
  * what cannot be written is counted, and marked once writing works again. */
 void shim_log_open(int data_fd, long long run, const char *options);
 
+/* Write to the path in SHIM_FILE_LOG_PATH from now on. False if there is no such file. */
+bool shim_log_use_path(int state_fd);
+
+/* True while the last record of a stream is a part of a line. */
+bool shim_log_is_mid_line(void);
+
+/* Open that path again. Returns 0, or -errno and keeps the file that it has. */
+int shim_log_reopen(void);
+
 /* Add a line, or a part of one (@tag P). */
 void shim_log_line(const char *stream, char tag, const char *text, size_t len);
 
 /* Write out the lines collected. */
 void shim_log_flush(void);
+
+/* --- log_reopen.c: listen on SHIM_SOCKET_REOPEN in the working folder. Returns 0 or -errno. */
+int shim_reopen_listen(void);
+
+/* The descriptor to wait for now, or -1; and what to call when it is readable. */
+int shim_reopen_fd(void);
+void shim_reopen_accept(void);
+
+/* Answer the request if it is time. Returns the milliseconds that it may still wait, or -1. */
+int shim_reopen_serve(void);
 
 /* --- record.c: take the lock that says this shim lives. False when another holds it. */
 bool shim_lock(const struct shim *shim);
@@ -248,10 +276,16 @@ void shim_record_exit(const struct shim *shim, int code, long long oom_kills);
 /* Keep a copy of the exit file in the durable folder. */
 void shim_keep_exit(const struct shim *shim);
 
+/* Read the beginning of @name below folder @dir_fd as a string. False if it is missing or empty. */
+bool shim_read_text(int dir_fd, const char *name, char *text, size_t size);
+
 /* The number in @name below folder @dir_fd, or -1. */
 long long shim_read_number(int dir_fd, const char *name);
 
 /* How many processes of the container the kernel killed for want of memory. */
 long long shim_oom_kills(const char *oom_file);
+
+/* The same of the whole node, since its boot. */
+long long shim_node_oom_kills(void);
 
 #endif

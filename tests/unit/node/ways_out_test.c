@@ -124,7 +124,7 @@ static const char *const stack_twins[] = {
 
 /* Fields that lead out only through another object. The named test covers them. */
 static const char indirect[] =
-    "spec.image spec.network_of content.source " /* ..._through_what_it_shares */
+    "spec.image spec.network_of spec.partner content.source " /* ..._through_what_it_shares */
     "pre_start.image "
     "route_rules.auth route_rules.page route.certificate "
     "deploy_volume.files "

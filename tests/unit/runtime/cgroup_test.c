@@ -74,7 +74,8 @@ static void test_passed_on(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(files); i++)
         put(dir, files[i]);
     char controllers[] = ",cpu,memory,pids,";
-    struct runtime rt = {.cgroup_mode = CGROUP_V2,
+    struct runtime rt = {.cgroup_parent = (char[]){"/slice/unit/groups"},
+                         .cgroup_mode = CGROUP_V2,
                          .cgroup_mounts = {{.path = dir,
                                             .controllers = controllers,
                                             .v2 = true,
@@ -89,6 +90,10 @@ static void test_passed_on(void **unused)
     }
     cleanup_free char *made = str_printf("%s/slice/unit/groups/container", dir);
     assert_true(file_exists(made));
+    /* A pod's group is outside of the delegated one. */
+    cleanup_free char *pod = str_printf("%s/pods/a", dir);
+    assert_int_equal(cgroup_make(&rt, "/pods/a", &err), 0);
+    assert_true(file_exists(pod));
     assert_true(cgroup_has(&rt, "memory"));
     assert_false(cgroup_has(&rt, "io"));
     file_remove_tree(dir, &err);
