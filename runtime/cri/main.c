@@ -15,6 +15,7 @@
 #include "runtime/cri/image/import.h"
 #include "runtime/cri/methods.h"
 #include "runtime/cri/options.h"
+#include "runtime/cri/pod/pods.h"
 #include "runtime/runtime.h"
 
 #include <errno.h>
@@ -45,12 +46,15 @@ static int open_parts(struct cri *cri, struct err *err)
     int rv = runtime_open(&config, &cri->rt, err);
     if (rv == 0)
         rv = cri_images_open(cri, err);
+    if (rv == 0)
+        rv = cri_pods_open(cri, err);
     return rv;
 }
 
 /* Also after open_parts() has failed halfway. */
 static void close_parts(struct cri *cri)
 {
+    cri_pods_close(cri);
     runtime_close(cri->rt);
 }
 

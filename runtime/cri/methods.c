@@ -5,8 +5,10 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "runtime/cri/common/call.h"
+#include "runtime/cri/container/lifecycle.h"
 #include "runtime/cri/grpc/status.h"
 #include "runtime/cri/image/images.h"
+#include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/service/status.h"
 
 /* The name in api.proto, the handler, and its lane (grpc/call.h). */
@@ -16,6 +18,19 @@
     RUNTIME(RuntimeConfig, cri_runtime_config, QUICK)                                              \
     RUNTIME(UpdateRuntimeConfig, cri_update_runtime_config, QUICK)                                 \
     /* sandboxes and containers */                                                                 \
+    RUNTIME(RunPodSandbox, cri_run_pod_sandbox, SLOW)                                              \
+    RUNTIME(StopPodSandbox, cri_stop_pod_sandbox, SLOW)                                            \
+    RUNTIME(RemovePodSandbox, cri_remove_pod_sandbox, SLOW)                                        \
+    RUNTIME(PodSandboxStatus, cri_pod_sandbox_status, QUICK)                                       \
+    RUNTIME(ListPodSandbox, cri_list_pod_sandbox, QUICK)                                           \
+    RUNTIME(CreateContainer, cri_create_container, SLOW)                                           \
+    RUNTIME(StartContainer, cri_start_container, SLOW)                                             \
+    RUNTIME(StopContainer, cri_stop_container, SLOW)                                               \
+    RUNTIME(RemoveContainer, cri_remove_container, SLOW)                                           \
+    RUNTIME(ContainerStatus, cri_report_container, QUICK)                                          \
+    RUNTIME(ListContainers, cri_list_containers, QUICK)                                            \
+    RUNTIME(UpdateContainerResources, cri_update_container_resources, SLOW)                        \
+    RUNTIME(ReopenContainerLog, cri_reopen_container_log, SLOW)                                    \
                                                                                                    \
     /* exec, attach and port forwarding */                                                         \
                                                                                                    \

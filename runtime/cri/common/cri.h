@@ -16,19 +16,21 @@ struct runtime;
 
 /* The command line. Strings are never NULL unless noted; lists are NULL-terminated. */
 struct cri_options {
-    const char *socket;         /* "/run/wherry-cri/cri.sock" */
-    const char *data_dir;       /* "/var/lib/wherry-cri"; also the runtime core's */
-    const char *run_dir;        /* "/run/wherry-cri"; also the runtime core's */
-    const char *cgroup_parent;  /* "/wherry-cri": for pods that name no parent */
-    const char *program_dir;    /* where wherry-shim and wherry-image are */
-    const char *cni_conf_dir;   /* "/etc/cni/net.d" */
-    char **cni_bin_dirs;        /* "/opt/cni/bin", "/usr/lib/cni" */
-    const char *stream_address; /* "127.0.0.1:0": the server for exec, attach and port-forward */
-    const char *oci_runtime;    /* the default OCI runtime; NULL: the first that works */
-    char **runtime_classes;     /* "NAME=PATH" of further OCI runtimes */
-    char **insecure_registries; /* "HOST:PORT" of registries without TLS */
-    char **registry_mirrors;    /* "REGISTRY=MIRROR" */
-    char **imports;             /* image archives to load at the start */
+    const char *socket;           /* "/run/wherry-cri/cri.sock" */
+    const char *data_dir;         /* "/var/lib/wherry-cri"; also the runtime core's */
+    const char *run_dir;          /* "/run/wherry-cri"; also the runtime core's */
+    const char *cgroup_parent;    /* "/wherry-cri": for pods that name no parent */
+    const char *program_dir;      /* where wherry-shim and wherry-image are */
+    const char *cni_conf_dir;     /* "/etc/cni/net.d" */
+    char **cni_bin_dirs;          /* "/opt/cni/bin", "/usr/lib/cni" */
+    const char *netns_dir;        /* NULL: netns in the run directory */
+    const char *apparmor_profile; /* the default for containers; NULL: none */
+    const char *stream_address;   /* "127.0.0.1:0": the server for exec, attach and port-forward */
+    const char *oci_runtime;      /* the default OCI runtime; NULL: the first that works */
+    char **runtime_classes;       /* "NAME=PATH" of further OCI runtimes */
+    char **insecure_registries;   /* "HOST:PORT" of registries without TLS */
+    char **registry_mirrors;      /* "REGISTRY=MIRROR" */
+    char **imports;               /* image archives to load at the start */
     const char *registry_certs_dir; /* holds HOST/ca.crt */
 };
 

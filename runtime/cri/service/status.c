@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "node/node.h"
 #include "runtime/container/oci.h"
+#include "runtime/cri/pod/pods.h"
 #include "runtime/runtime.h"
 
 #include <jansson.h>
@@ -38,6 +39,9 @@ static void add_handler(struct cri_call *call, CRI(StatusResponse) * response, c
     CRI(RuntimeHandler) *handler = CRI_ADD(call->arena, response, runtime_handlers);
     handler->name = arena_string(call->arena, name);
     CRI_SET(call->arena, handler->features);
+    const struct oci_runtime *oci; /* it is known to work, so this does not wait for a trial */
+    if (oci_find(call->cri->rt, *name ? name : NULL, &oci, NULL) == 0)
+        handler->features->recursive_read_only_mounts = oci->rro;
 }
 
 /* For "crictl info". */
@@ -65,7 +69,7 @@ int cri_status(struct cri_call *call, const CRI(StatusRequest) * request,
 {
     (void)err;
     struct err network = {0};
-    err_set(&network, ERR_UNAVAILABLE, "this build runs no pods");
+    cri_pods_network_ready(call->cri, &network);
     CRI_SET(call->arena, response->status);
     /* Without a working OCI runtime, the server does not start. */
     add_condition(call->arena, response->status, "RuntimeReady", "", &(struct err){0});

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/base.h"
+#include "runtime/container/container.h"
+#include "runtime/container/oci.h"
+#include "runtime/cri/container/config.h"
+#include "runtime/cri/container/lifecycle.h"
+#include "runtime/cri/container/record.h"
+#include "runtime/cri/container/status.h"
+#include "runtime/cri/image/images.h"
+#include "runtime/cri/pod/stored.h"
+#include "runtime/cri/pod/table.h"
+#include "runtime/image/image.h"
+
+enum {
+    ONLY_RUN = 1,
+};
+
+static int check_ready(const struct sandbox_entry *sandbox, struct err *err)
+{
+    if (sandbox_phase(sandbox) != SANDBOX_READY)
+        return err_set(err, ERR_CONFLICT, "sandbox %.12s is not ready", sandbox->sandbox.id);
+    return 0;
+}
+
+/* Two kernels cannot share the pod's address and its loopback interface. */
+static int check_sibling(const struct container_entry *entry, const struct cri_container *other,
+                         struct err *err)
+{
+    const CRI(ContainerMetadata) *own = entry->container.config->metadata;
+    const CRI(ContainerMetadata) *name = other->config->metadata;
+    if (str_equal(name->name, own->name) && name->attempt == own->attempt)
+        return err_set(err, ERR_EXISTS, "attempt %u of container %.64s is already container %s",
+                       own->attempt, own->name, other->id);
+    if (entry->sandbox->sandbox.isolated && cri_container_status(other).state == CRI_RUNNING)
+        return err_set(err, ERR_UNSUPPORTED,
+                       "runtime class %s runs one container of a pod at a time, and %.64s is "
+                       "running; move the other container to a pod of its own",
+                       entry->sandbox->runtime, name->name);
+    return 0;
+}
+
+static int check_siblings(const struct container_entry *entry, struct err *err)
+{
+    struct cri_container **list = table_containers_of(entry->sandbox);
+    int rv = 0;
+    for (size_t i = 0; list[i] && rv == 0; i++)
+        if (list[i] != &entry->container)
+            rv = check_sibling(entry, list[i], err);
+    cri_container_list_free(list);
+    return rv;
+}
+
+static int find_image(struct cri *cri, struct container_entry *entry, struct err *err)
+{
+    const CRI(ContainerConfig) *config = entry->container.config;
+    struct image image = {0};
+    if (cri_image_find(cri, config->image->image, &image, err) < 0)
+        return err->code;
+    entry->container.image_id = arena_string(&entry->arena, image.digest);
+    entry->image_ref = cri_image_repo_digest(cri, &entry->arena, &image);
+    bool has_command = config->n_command + config->n_args > 0 ||
+                       (image.entrypoint && *image.entrypoint) || (image.cmd && *image.cmd);
+    image_release(&image);
+    return has_command ? 0 : err_set(err, ERR_INVALID, "neither it nor its image has a command");
+}
+
+static int create(struct cri_call *call, struct container_entry *entry,
+                  const CRI(ContainerConfig) * config, struct err *err)
+{
+    const struct cri_sandbox *sandbox = entry->container.sandbox;
+    struct container_spec spec = {0};
+    struct spec_draft draft = {.arena = call->arena,
+                               .config = config,
+                               .isolated = sandbox->isolated,
+                               .may_be_privileged =
+                                   sandbox->config->linux_->security_context->privileged,
+                               .apparmor_profile = call->cri->options.apparmor_profile,
+                               .spec = &spec};
+    if (check_ready(entry->sandbox, err) < 0 || check_siblings(entry, err) < 0 ||
+        find_image(call->cri, entry, err) < 0 ||
+        oci_find(call->cri->rt, entry->sandbox->runtime, &draft.oci, err) < 0 ||
+        container_config_translate(&draft, entry, err) < 0)
+        return err->code;
+    entry->container.log_path = arena_string(&entry->arena, spec.pod.log_path);
+    cri_record_label(entry, call->arena, &spec);
+    int rv = container_create(call->cri->rt, &spec, err);
+    if (rv < 0) /* it may have failed after the container got its name */
+        container_remove(call->cri->rt, spec.id, &(struct err){0});
+    return rv;
+}
+
+int cri_create_container(struct cri_call *call, const CRI(CreateContainerRequest) * request,
+                         CRI(CreateContainerResponse) * response, struct err *err)
+{
+    cleanup_sandbox struct cri_sandbox *sandbox = NULL;
+    CRI(ContainerConfig) *config = CRI_OR_EMPTY(call->arena, request->config);
+    container_config_complete(call->arena, config);
+    if (!*config->metadata->name)
+        return err_set(err, ERR_INVALID, "missing container name (config.metadata.name)");
+    if (!*config->image->image)
+        return err_set(err, ERR_INVALID, "missing image (config.image.image)");
+    if (cri_sandbox_find(call->cri->pods, request->pod_sandbox_id, &sandbox, err) < 0)
+        return err->code;
+    struct container_entry *entry = container_entry_new(sandbox_entry_of(sandbox), NULL);
+    cleanup_container struct cri_container *container = &entry->container;
+    CRI(ContainerConfig) kept = *config;
+    kept.n_envs = 0; /* they hold secrets, and only the core needs them */
+    container->config = CRI_CLONE(&entry->arena, &kept);
+    container->created_ns = stored_now_ns();
+    entry->resources = container->config->linux_->resources;
+    SCOPED_LOCK(&entry->sandbox->busy);
+    if (create(call, entry, config, err) < 0)
+        return err->code;
+    table_add_container(entry);
+    response->container_id = arena_string(call->arena, container->id);
+    return 0;
+}
+
+int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) * request,
+                        CRI(StartContainerResponse) * response, struct err *err)
+{
+    (void)response;
+    cleanup_container struct cri_container *container = NULL;
+    if (cri_container_find(call->cri->pods, request->container_id, &container, err) < 0)
+        return err->code;
+    struct container_entry *entry = container_entry_of(container);
+    SCOPED_LOCK(&entry->sandbox->busy);
+    SCOPED_LOCK(&entry->syncing);
+    if (entry->removed)
+        return err_set(err, ERR_NOTFOUND, "no such container: %s", container->id);
+    if (!status_sync(entry) || entry->status.state != CRI_CREATED)
+        return err_set(err, ERR_CONFLICT, "container %.12s %s", container->id,
+                       entry->status.state == CRI_EXITED ? "has exited" : "is already started");
+    if (check_ready(entry->sandbox, err) < 0 || check_siblings(entry, err) < 0)
+        return err->code;
+    int rv = container_start(call->cri->rt, container->core_id, ONLY_RUN, err);
+    if (rv == 0) {
+        status_sync(entry);
+        return 0;
+    }
+    status_fail_start(entry, err->msg + err->prefix_len);
+    /* To a client, NotFound would say that the container is gone. */
+    return err->code = rv == ERR_NOTFOUND ? ERR_FAILED : rv;
+}

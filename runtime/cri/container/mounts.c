@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/base.h"
+#include "base/container/device_request.h"
+#include "base/file.h"
+#include "base/path_dots.h"
+#include "runtime/bundle/container_spec.h"
+#include "runtime/container/mount_probe.h"
+#include "runtime/container/oci.h"
+#include "runtime/cri/container/config.h"
+
+#include <errno.h>
+
+#define PROPAGATION(VALUE) CRI_ENUM(MOUNT_PROPAGATION, PROPAGATION_##VALUE)
+
+/* Absolute, without dots and without doubled or trailing slashes: the core compares targets. */
+static char *clean_target(struct arena *arena, const char *path)
+{
+    return path_resolve_dots(arena_printf(arena, "/./%s", path));
+}
+
+static int check_mount(const struct spec_draft *d, const CRI(Mount) * m, struct err *err)
+{
+    if (m->image && *m->image->image)
+        return err_set(err, ERR_UNSUPPORTED, "image volumes are not supported");
+    if (m->n_uidmappings + m->n_gidmappings > 0)
+        return err_set(err, ERR_UNSUPPORTED, "ID mappings are not supported");
+    if (m->selinux_relabel && file_exists("/sys/fs/selinux/enforce"))
+        return err_set(err, ERR_UNSUPPORTED, "SELinux relabeling is not supported");
+    if (*m->host_path != '/')
+        return err_set(err, ERR_INVALID, "host path '%.80s' is not absolute", m->host_path);
+    if ((unsigned)m->propagation > PROPAGATION(BIDIRECTIONAL))
+        return err_set(err, ERR_INVALID, "unknown propagation %d", (int)m->propagation);
+    if (d->isolated && m->propagation != PROPAGATION(PRIVATE))
+        return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot propagate mounts",
+                       d->oci->name);
+    if (m->recursive_read_only && (!m->readonly || m->propagation != PROPAGATION(PRIVATE)))
+        return err_set(err, ERR_INVALID,
+                       "recursive_read_only requires readonly and private propagation");
+    if (m->recursive_read_only && !d->oci->rro)
+        return err_set(err, ERR_UNSUPPORTED, "%s cannot make mounts recursively read-only here",
+                       d->oci->version);
+    return 0;
+}
+
+static int resolve_source(struct arena *arena, const char *path, char **ret_source, struct err *err)
+{
+    if (mount_probe(path, err) < 0 || (!file_exists(path) && file_mkdirs(path, 0755, err) < 0))
+        return err->code;
+    cleanup_free char *real = realpath(path, NULL);
+    if (!real)
+        return err_set(err, ERR_INVALID, "host path %.120s: %s", path, strerror(errno));
+    *ret_source = arena_string(arena, real);
+    return 0;
+}
+
+static int add_mount(const struct spec_draft *d, const CRI(Mount) * m, struct err *err)
+{
+    static const char *const propagations[] = {"rprivate", "rslave", "rshared"};
+    struct container_mount *mount = &d->spec->mounts[d->spec->mounts_n++];
+    mount->target = clean_target(d->arena, m->container_path);
+    mount->read_only = m->readonly;
+    mount->writable_below = m->readonly && !m->recursive_read_only;
+    mount->propagation = arena_string(d->arena, propagations[m->propagation]);
+    return resolve_source(d->arena, m->host_path, &mount->source, err);
+}
+
+static bool has_target(const struct container_spec *spec, const char *target)
+{
+    for (size_t i = 0; i < spec->mounts_n; i++)
+        if (str_equal(spec->mounts[i].target, target))
+            return true;
+    return false;
+}
+
+static int set_devices(const struct spec_draft *d, struct err *err)
+{
+    const CRI(ContainerConfig) *config = d->config;
+    struct container_options *o = &d->spec->options;
+    if (d->isolated && config->n_devices + config->n_cdi_devices > 0)
+        return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot use the host's devices",
+                       d->oci->name);
+    o->devices = arena_alloc(d->arena, (config->n_devices + 1) * sizeof(*o->devices));
+    for (size_t i = 0; i < config->n_devices; i++) {
+        const CRI(Device) *device = config->devices[i];
+        o->devices[o->devices_n++] = (struct device_spec){
+            .source = device->host_path,
+            .target =
+                *device->container_path ? clean_target(d->arena, device->container_path) : NULL,
+            .access = device->permissions};
+    }
+    if (config->n_cdi_devices == 0)
+        return 0;
+    struct device_request *request = arena_alloc(d->arena, sizeof(*request));
+    request->driver = arena_string(d->arena, DEVICE_DRIVER_CDI);
+    request->ids = arena_alloc(d->arena, config->n_cdi_devices * sizeof(*request->ids));
+    for (size_t i = 0; i < config->n_cdi_devices; i++)
+        request->ids[request->ids_n++] = config->cdi_devices[i]->name;
+    o->device_requests = request;
+    o->device_requests_n = 1;
+    return 0;
+}
+
+int container_config_mounts(const struct spec_draft *d, const char *resolv_conf, struct err *err)
+{
+    const CRI(ContainerConfig) *config = d->config;
+    struct container_spec *spec = d->spec;
+    if (set_devices(d, err) < 0)
+        return err->code;
+    for (size_t i = 0; i < config->n_mounts; i++)
+        if (check_mount(d, config->mounts[i], err) < 0)
+            return err_wrap(err, "mount %.80s", config->mounts[i]->container_path);
+    spec->mounts = arena_alloc(d->arena, (config->n_mounts + 1) * sizeof(*spec->mounts));
+    for (size_t i = 0; i < config->n_mounts; i++)
+        if (add_mount(d, config->mounts[i], err) < 0)
+            return err_wrap(err, "mount %.80s", config->mounts[i]->container_path);
+    /* Its file is in /run, and must not be created in a volume or a directory of the host. */
+    spec->reaper = !has_target(spec, "/run") && !has_target(spec, "/var/run");
+    if (has_target(spec, "/etc/resolv.conf"))
+        return 0;
+    struct container_mount *mount = &spec->mounts[spec->mounts_n++];
+    mount->source = arena_string(d->arena, resolv_conf);
+    mount->target = arena_string(d->arena, "/etc/resolv.conf");
+    mount->read_only = spec->read_only;
+    return 0;
+}

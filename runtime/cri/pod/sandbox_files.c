@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "runtime/cri/pod/sandbox_files.h"
+
+#include "base/base.h"
+#include "base/file.h"
+#include "runtime/common/internal.h"
+#include "runtime/container/pid_holder.h"
+#include "runtime/cri/pod/sandbox_config.h"
+#include "runtime/cri/pod/table.h"
+#include "runtime/net/netns.h"
+#include "runtime/net/network.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define READY "ready" /* holds the boot ID, since a run directory may be on a disk */
+
+enum {
+    RESOLV_CONF_BYTES_MAX = 65536,
+};
+
+static char *file_of(const struct sandbox_entry *entry, const char *name)
+{
+    return str_printf("%s/%s", entry->dir, name);
+}
+
+char *sandbox_resolv_conf(const struct sandbox_entry *entry)
+{
+    return str_printf("%s/%s.resolv.conf", entry->pods->records_dir, entry->sandbox.id);
+}
+
+bool sandbox_shares_ipc(const struct sandbox_entry *entry)
+{
+    return !entry->sandbox.isolated &&
+           sandbox_config_namespaces(entry->sandbox.config)->ipc == CRI_MODE(POD);
+}
+
+bool sandbox_shares_uts(const struct sandbox_entry *entry)
+{
+    return !entry->sandbox.isolated && *entry->sandbox.netns;
+}
+
+bool sandbox_shares_pid(const struct sandbox_entry *entry)
+{
+    return !entry->sandbox.isolated &&
+           sandbox_config_namespaces(entry->sandbox.config)->pid == CRI_MODE(POD);
+}
+
+/* --- work inside its namespaces --------------------------------------------------------------- */
+
+struct visit {
+    int (*run)(const struct sandbox_entry *entry, struct err *err);
+    const struct sandbox_entry *entry;
+    struct err *err;
+    int rv;
+};
+
+static void *visit_main(void *arg)
+{
+    struct visit *visit = arg;
+    visit->rv = visit->run(visit->entry, visit->err);
+    return NULL;
+}
+
+/* Call @run on a thread that ends with it, so that it need not find its way back. */
+static int on_own_thread(int (*run)(const struct sandbox_entry *, struct err *),
+                         const struct sandbox_entry *entry, struct err *err)
+{
+    struct visit visit = {.run = run, .entry = entry, .err = err};
+    pthread_t thread;
+    int errnum = pthread_create(&thread, NULL, visit_main, &visit);
+    if (errnum != 0)
+        return err_errno(err, errnum, "create thread");
+    pthread_join(thread, NULL);
+    return visit.rv;
+}
+
+static int create_namespace(const struct sandbox_entry *entry, const char *kind, int flag,
+                            struct err *err)
+{
+    cleanup_free char *own = str_printf("/proc/thread-self/ns/%s", kind);
+    cleanup_free char *path = file_of(entry, kind);
+    if (unshare(flag) < 0 || mknod(path, S_IFREG | 0400, 0) < 0 ||
+        mount(own, path, NULL, MS_BIND, NULL) < 0)
+        return err_errno(err, errno, "create the %s namespace", kind);
+    return 0;
+}
+
+static int create_namespaces(const struct sandbox_entry *entry, struct err *err)
+{
+    const char *hostname = entry->sandbox.config->hostname;
+    if (sandbox_shares_ipc(entry) && create_namespace(entry, SANDBOX_IPC, CLONE_NEWIPC, err) < 0)
+        return err->code;
+    if (!sandbox_shares_uts(entry))
+        return 0;
+    if (create_namespace(entry, SANDBOX_UTS, CLONE_NEWUTS, err) < 0)
+        return err->code;
+    if (*hostname && sethostname(hostname, strlen(hostname)) < 0)
+        return err_errno(err, errno, "set the hostname");
+    return 0;
+}
+
+static int enter(const char *path, int flag, struct err *err)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd < 0 || setns(fd, flag) < 0 ? err_errno(err, errno, "enter %s", path) : 0;
+}
+
+/* sandbox_config_check() has made sure that each belongs to a namespace of the pod. */
+static int set_sysctls(const struct sandbox_entry *entry, struct err *err)
+{
+    const CRI(LinuxPodSandboxConfig) *config = entry->sandbox.config->linux_;
+    cleanup_free char *ipc = file_of(entry, SANDBOX_IPC);
+    if ((*entry->sandbox.netns && enter(entry->sandbox.netns, CLONE_NEWNET, err) < 0) ||
+        (sandbox_shares_ipc(entry) && enter(ipc, CLONE_NEWIPC, err) < 0))
+        return err->code;
+    for (size_t i = 0; i < config->n_sysctls; i++) {
+        cleanup_free char *file = sandbox_config_sysctl_file(config->sysctls[i]->key);
+        cleanup_free char *path = str_printf("/proc/sys/%s", file);
+        if (file_write_kernel(path, config->sysctls[i]->value, err) < 0) {
+            err->code = ERR_INVALID;
+            return err_wrap(err, "sysctl %.80s", config->sysctls[i]->key);
+        }
+    }
+    return 0;
+}
+
+/* --- creation --------------------------------------------------------------------------------- */
+
+static int mount_shm(const struct sandbox_entry *entry, struct err *err)
+{
+    cleanup_free char *path = file_of(entry, SANDBOX_SHM);
+    if (mkdir(path, 0700) < 0 ||
+        mount("shm", path, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=64m") < 0)
+        return err_errno(err, errno, "mount %s", path);
+    return 0;
+}
+
+static int write_resolv_conf(const struct sandbox_entry *entry, struct err *err)
+{
+    cleanup_free char *path = sandbox_resolv_conf(entry);
+    cleanup_buf struct buf text = BUF_INIT;
+    sandbox_config_resolv_conf(entry->sandbox.config, &text);
+    if (!entry->sandbox.config->dns_config &&
+        file_read("/etc/resolv.conf", RESOLV_CONF_BYTES_MAX, &text, NULL) < 0)
+        buf_reset(&text);
+    return file_write_fast(path, str_or_empty(text.data), text.len, 0644, err);
+}
+
+int sandbox_files_create(const struct sandbox_entry *entry, struct err *err)
+{
+    if (file_mkdirs(entry->dir, 0700, err) < 0 || write_resolv_conf(entry, err) < 0 ||
+        (sandbox_shares_ipc(entry) && mount_shm(entry, err) < 0) ||
+        on_own_thread(create_namespaces, entry, err) < 0)
+        return err->code;
+    return *entry->sandbox.netns ? network_netns_create(entry->sandbox.netns, err) : 0;
+}
+
+static int start_pid_holder(const struct sandbox_entry *entry, struct err *err)
+{
+    cleanup_free char *file = file_of(entry, SANDBOX_PID_HOLDER);
+    cleanup_free char *ipc = sandbox_shares_ipc(entry) ? file_of(entry, SANDBOX_IPC) : NULL;
+    cleanup_free char *uts = sandbox_shares_uts(entry) ? file_of(entry, SANDBOX_UTS) : NULL;
+    struct pid_holder_namespaces spaces = {.network = entry->sandbox.netns, .ipc = ipc, .uts = uts};
+    return pid_holder_start(entry->pods->rt, file, &spaces, err);
+}
+
+int sandbox_files_finish(const struct sandbox_entry *entry, struct err *err)
+{
+    const char *boot_id = entry->pods->rt->boot_id;
+    cleanup_free char *path = file_of(entry, READY);
+    bool has_sysctls = !entry->sandbox.isolated && entry->sandbox.config->linux_->n_sysctls > 0;
+    if ((has_sysctls && on_own_thread(set_sysctls, entry, err) < 0) ||
+        (sandbox_shares_pid(entry) && start_pid_holder(entry, err) < 0))
+        return err->code;
+    return file_write_fast(path, boot_id, strlen(boot_id), 0600, err);
+}
+
+bool sandbox_files_are_ready(const struct sandbox_entry *entry)
+{
+    cleanup_free char *path = file_of(entry, READY);
+    cleanup_free char *ipc = file_of(entry, SANDBOX_IPC);
+    cleanup_free char *holder = file_of(entry, SANDBOX_PID_HOLDER);
+    cleanup_buf struct buf boot_id = BUF_INIT;
+    ino_t inode;
+    return file_read(path, sizeof(entry->pods->rt->boot_id), &boot_id, NULL) == 0 &&
+           str_equal(boot_id.data, entry->pods->rt->boot_id) &&
+           (!*entry->sandbox.netns || netns_inode(entry->sandbox.netns, &inode, NULL) == 0) &&
+           (!sandbox_shares_ipc(entry) || netns_inode(ipc, &inode, NULL) == 0) &&
+           (!sandbox_shares_pid(entry) || pid_holder_pid(holder) > 0);
+}
+
+/* --- removal ---------------------------------------------------------------------------------- */
+
+int sandbox_files_unmark(const struct sandbox_entry *entry, struct err *err)
+{
+    cleanup_free char *path = file_of(entry, READY);
+    return unlink(path) < 0 && errno != ENOENT ? err_errno(err, errno, "remove %s", path) : 0;
+}
+
+int sandbox_files_remove(const struct sandbox_entry *entry, struct err *err)
+{
+    static const char *const mounted[] = {SANDBOX_SHM, SANDBOX_IPC, SANDBOX_UTS};
+    cleanup_free char *holder = file_of(entry, SANDBOX_PID_HOLDER);
+    cleanup_free char *resolv_conf = sandbox_resolv_conf(entry);
+    if (pid_holder_stop(holder, err) < 0 || file_remove_tree(resolv_conf, err) < 0 ||
+        (*entry->sandbox.netns && network_netns_remove(entry->sandbox.netns, err) < 0))
+        return err->code;
+    for (size_t i = 0; i < ARRAY_SIZE(mounted); i++) {
+        cleanup_free char *path = file_of(entry, mounted[i]);
+        while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
+            ;
+    }
+    /* This also detaches the copies of these mounts in other mount namespaces. */
+    return file_remove_tree(entry->dir, err);
+}
+
+int sandbox_files_share_netns_dir(const char *dir, struct err *err)
+{
+    if (file_mkdirs(dir, 0755, err) < 0)
+        return err->code;
+    if (mount(NULL, dir, NULL, MS_SHARED | MS_REC, NULL) == 0 ||
+        (errno == EINVAL && mount(dir, dir, NULL, MS_BIND | MS_REC, NULL) == 0 &&
+         mount(NULL, dir, NULL, MS_SHARED | MS_REC, NULL) == 0))
+        return 0;
+    return err_errno(err, errno, "make %s a shared mount", dir);
+}
