@@ -25,6 +25,10 @@
 #define OWNER_FILE   "owner"
 #define PROCESS_FILE "process.json"
 
+enum {
+    KILL_PASSES = 10,
+};
+
 void exec_name_new(char ret_name[EXEC_NAME_LEN + 1])
 {
     unsigned char drawn[EXEC_NAME_LEN / 2];
@@ -80,8 +84,11 @@ static void end_orphan(struct runtime *rt, const char *id, const char *dir)
         return;
     pid_t pid = (pid_t)atoi(text.data);
     pid_t session = pid > 0 ? getsid(pid) : -1;
-    if (session > 0 && (state.pid == 0 || session != getsid(state.pid)))
-        cgroup_kill(rt, group, session);
+    if (session <= 0 || (state.pid != 0 && session == getsid(state.pid)))
+        return;
+    /* A process may fork after the group's list was read. */
+    for (int i = 0; i < KILL_PASSES && cgroup_kill(rt, group, session) > 0; i++)
+        usleep(1000);
 }
 
 void exec_kill(struct runtime *rt, const char *id, const char *name)
@@ -197,8 +204,12 @@ static int launch(struct runtime *rt, const char *id, const char *dir, const str
     cleanup_free char *group = container_group(rt, id);
     cleanup_free char *join =
         runs->hide ? str_printf("%s%s/cgroup.procs", runs->hide, group) : str_copy("");
-    char flags[] = {'-', spec->tty ? SHIM_FLAG_TTY : '-', spec->stdin_open ? SHIM_FLAG_INPUT : '-',
-                    spec->tied ? SHIM_FLAG_TIED : '-', '\0'};
+    char flags[] = {'-',
+                    spec->tty ? SHIM_FLAG_TTY : '-',
+                    spec->stdin_open ? SHIM_FLAG_INPUT : '-',
+                    spec->tied ? SHIM_FLAG_TIED : '-',
+                    spec->reaped ? SHIM_FLAG_REAPED : '-',
+                    '\0'};
     cleanup_free char *hide = str_copy(str_or_empty(runs->hide));
     char *const head[SHIM_EXEC_OCI] = {
         program, (char[]){SHIM_MODE_EXEC}, (char[]){"--"}, (char *)(uintptr_t)dir, flags, hide,

@@ -29,6 +29,7 @@ struct exec_spec {
     bool stdin_open;
     bool privileged;        /* all capabilities this process has */
     bool tied;              /* it is ended as soon as its client disconnects */
+    bool reaped;            /* as exec_with_reaper() has said of @argv */
     uint16_t rows, columns; /* of the terminal, 0: unknown */
     const char *owner;      /* kept with it: exec_owner(); NULL: "" */
 };

@@ -7,9 +7,9 @@
 # The code of the CRI's messages is generated into build/cri from the definition that Debian 13 packages. Any other
 # system gets that package unpacked into build/cri-api (fetch-proto.sh).
 
-CRI_PACKAGES = protobuf-c-compiler libprotobuf-c-dev libnghttp2-dev debian-archive-keyring
+CRI_PACKAGES = protobuf-c-compiler libprotobuf-c-dev libnghttp2-dev libwslay-dev zlib1g-dev debian-archive-keyring
 CRI_PACKAGES += $(if $(shell grep -s '^VERSION_CODENAME=trixie' /etc/os-release),$(CRI_API_PACKAGE))
-CRI_LIBS = -lnghttp2 -lprotobuf-c
+CRI_LIBS = -lnghttp2 -lprotobuf-c -lwslay -lz
 TEST_PACKAGES += $(CRI_PACKAGES)
 
 CRI_API_PACKAGE = golang-github-kubernetes-cri-api-dev

@@ -16,6 +16,7 @@
 #include "runtime/cri/methods.h"
 #include "runtime/cri/options.h"
 #include "runtime/cri/pod/pods.h"
+#include "runtime/cri/stream/streams.h"
 #include "runtime/runtime.h"
 
 #include <errno.h>
@@ -48,12 +49,15 @@ static int open_parts(struct cri *cri, struct err *err)
         rv = cri_images_open(cri, err);
     if (rv == 0)
         rv = cri_pods_open(cri, err);
+    if (rv == 0)
+        rv = cri_streams_open(cri, err);
     return rv;
 }
 
 /* Also after open_parts() has failed halfway. */
 static void close_parts(struct cri *cri)
 {
+    cri_streams_close(cri);
     cri_pods_close(cri);
     runtime_close(cri->rt);
 }
@@ -101,7 +105,7 @@ static int serve(const struct cri_command_line *line, struct err *err)
                  listener.path, runtime_oci_version(cri.rt), runtime_cgroup_mode(cri.rt));
         sd_notify_send("READY=1\n");
         struct grpc_service service = cri_service(&cri);
-        bool idle = grpc_serve(&service, listener.fd, stop_fd);
+        bool idle = grpc_serve(&service, listener.fd, stop_fd) && cri_streams_close(&cri);
         log_info("cri", "stopping%s; containers keep running",
                  idle ? "" : " with calls still in progress");
         if (!idle) { /* they use the parts, and the next start cleans up after them */

@@ -10,6 +10,7 @@
 #include "runtime/cri/image/images.h"
 #include "runtime/cri/pod/sandbox.h"
 #include "runtime/cri/service/status.h"
+#include "runtime/cri/stream/streams.h"
 
 /* The name in api.proto, the handler, and its lane (grpc/call.h). */
 #define METHODS(RUNTIME, IMAGE)                                                                    \
@@ -33,6 +34,10 @@
     RUNTIME(ReopenContainerLog, cri_reopen_container_log, SLOW)                                    \
                                                                                                    \
     /* exec, attach and port forwarding */                                                         \
+    RUNTIME(ExecSync, cri_exec_sync, SLOW)                                                         \
+    RUNTIME(Exec, cri_exec, QUICK)                                                                 \
+    RUNTIME(Attach, cri_attach, QUICK)                                                             \
+    RUNTIME(PortForward, cri_port_forward, QUICK)                                                  \
                                                                                                    \
     /* statistics */                                                                               \
                                                                                                    \

@@ -2,6 +2,7 @@
 #include "runtime/net/netdial.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -63,14 +64,23 @@ static int dial_own(uint16_t port, int *ret_fd)
     return rv;
 }
 
+int netdial_address(const struct in6_addr *address, uint16_t port, int *ret_fd)
+{
+    if (netip_is4(address)) {
+        struct sockaddr_in four = {
+            .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = netip_to4(address)};
+        return dial_address((struct sockaddr *)&four, sizeof(four), ret_fd);
+    }
+    struct sockaddr_in6 six = {
+        .sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = *address};
+    return dial_address((struct sockaddr *)&six, sizeof(six), ret_fd);
+}
+
 int netdial(uint16_t port, int *ret_fd)
 {
-    struct sockaddr_in four = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct sockaddr_in6 six = {
-        .sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = IN6ADDR_LOOPBACK_INIT};
-    int rv = dial_address((struct sockaddr *)&four, sizeof(four), ret_fd);
-    if (rv == 0 || dial_address((struct sockaddr *)&six, sizeof(six), ret_fd) == 0 ||
+    struct in6_addr four = netip_from4((struct in_addr){htonl(INADDR_LOOPBACK)});
+    int rv = netdial_address(&four, port, ret_fd);
+    if (rv == 0 || netdial_address(&in6addr_loopback, port, ret_fd) == 0 ||
         dial_own(port, ret_fd) == 0)
         return 0;
     return rv;

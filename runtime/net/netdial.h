@@ -7,8 +7,13 @@
 
 #include <stdint.h>
 
+struct in6_addr;
+
 /* Try 127.0.0.1, ::1, then the other local addresses. *@ret_fd does not block, and may still be
  * connecting. Returns 0 or -errno. */
 int netdial(uint16_t port, int *ret_fd);
+
+/* The same for one given @address. */
+int netdial_address(const struct in6_addr *address, uint16_t port, int *ret_fd);
 
 #endif

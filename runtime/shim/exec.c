@@ -43,7 +43,8 @@ static void end_command(struct shim *shim, int64_t now)
 {
     if (shim->kill_ms == 0) {
         signal_command(shim, SIGHUP);
-        shim->kill_ms = now + SHIM_HANGUP_MS;
+        bool reaped = strchr(shim->argv[SHIM_EXEC_FLAGS], SHIM_FLAG_REAPED) != NULL;
+        shim->kill_ms = now + (reaped ? SHIM_REAP_MS : SHIM_HANGUP_MS);
     } else if (now >= shim->kill_ms) {
         signal_command(shim, SIGKILL);
     }

@@ -77,6 +77,7 @@ enum shim_flag {
     SHIM_FLAG_NO_LOG = 'n',    /* output is thrown away, but for those who are attached */
     SHIM_FLAG_BOOTS = 'b',     /* a virtual machine: its start may take SHIM_BOOT_MAX_MS */
     SHIM_FLAG_TIED = 'e',      /* an exec takes the loss of its client for END */
+    SHIM_FLAG_REAPED = 'r',    /* an exec's command is "check", which gets SHIM_REAP_MS to end */
     SHIM_FLAG_START_OOM = 'o', /* a start that fails for want of memory counts as an OOM kill */
 };
 
@@ -165,6 +166,7 @@ enum {
     SHIM_ALONE_MS = 60000,  /* an exec without a client lives so long */
     SHIM_LINGER_MS = 60000, /* an exec that has ended waits so long for its client */
     SHIM_HANGUP_MS = 2000,  /* between SIGHUP and SIGKILL when an exec is ended */
+    SHIM_REAP_MS = 30000,   /* the same for a reaper: killing it would free its children */
     SHIM_HALT_MS = 10000,   /* between SIGTERM and SIGKILL when the machine goes down */
     SHIM_START_MAX_MS = 60000,
     SHIM_BOOT_MAX_MS = 305000,

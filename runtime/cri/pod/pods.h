@@ -26,6 +26,7 @@
 struct cri;
 struct cri_pods;
 struct err;
+struct in6_addr;
 
 #define CRI_CREATED CRI_ENUM(CONTAINER_STATE, CONTAINER_CREATED)
 #define CRI_RUNNING CRI_ENUM(CONTAINER_STATE, CONTAINER_RUNNING)
@@ -105,6 +106,9 @@ struct cri_container **cri_container_list(struct cri_pods *pods, const struct cr
 /* Put back all references of such an array, and free it. */
 void cri_sandbox_list_free(struct cri_sandbox **list);
 void cri_container_list_free(struct cri_container **list);
+
+/* The first address that CNI gave it. False if it has none. */
+bool cri_sandbox_address(const struct cri_sandbox *sandbox, struct in6_addr *ret_address);
 
 bool cri_sandbox_is_ready(const struct cri_sandbox *sandbox);
 struct cri_container_status cri_container_status(const struct cri_container *container);

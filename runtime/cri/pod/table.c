@@ -2,6 +2,7 @@
 #include "runtime/cri/pod/table.h"
 
 #include "base/base.h"
+#include "base/netip.h"
 
 #include <sys/random.h>
 
@@ -104,6 +105,13 @@ void sandbox_set_phase(struct sandbox_entry *entry, enum sandbox_phase phase)
 {
     SCOPED_LOCK(&entry->pods->lock);
     entry->phase = phase;
+}
+
+bool cri_sandbox_address(const struct cri_sandbox *sandbox, struct in6_addr *ret_address)
+{
+    const struct sandbox_entry *entry = sandbox_entry_of(sandbox);
+    SCOPED_LOCK(&entry->pods->lock);
+    return entry->addresses.n > 0 && netip_parse(entry->addresses.text[0], ret_address);
 }
 
 bool cri_sandbox_is_ready(const struct cri_sandbox *sandbox)

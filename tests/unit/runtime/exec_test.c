@@ -405,7 +405,7 @@ static void test_a_tied_command_ends_with_its_client(void **unused)
     bool reaped;
     cleanup_free const char **all = exec_with_reaper(rt, "tied", argv, "900000", &reaped);
     assert_true(reaped);
-    struct talk t = start("tied", &(struct exec_spec){.argv = all, .tied = true});
+    struct talk t = start("tied", &(struct exec_spec){.argv = all, .tied = true, .reaped = true});
     hear_text(&t, "up\n");
     talk_release(&t);
     wait_no_execs("tied");

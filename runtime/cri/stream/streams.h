@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * streams - the CRI's calls that reach into a running pod.
+ *
+ * ExecSync answers with a command's output (exec_sync.h). Exec, Attach and PortForward answer with
+ * a URL of the streaming server (stream_server.h), to which the kubelet then connects its client:
+ *
+ *     upgrade.h -> client.h, mux.h -+- remote_command.h -> command.h -> the shim
+ *                                   +- port_forward.h   -> a socket in the pod
+ *
+ * Sessions do not survive wherry-cri, and neither do the commands that they started.
+ */
+#ifndef WHERRY_RUNTIME_CRI_STREAM_STREAMS_H
+#define WHERRY_RUNTIME_CRI_STREAM_STREAMS_H
+
+#include "runtime/cri/common/call.h"
+
+/* Start the streaming server, and set cri->streams. cri->pods is open. */
+int cri_streams_open(struct cri *cri, struct err *err);
+
+/* End all sessions. False if one is still blocked, so that nothing else of @cri may be closed. */
+bool cri_streams_close(struct cri *cri);
+
+int cri_exec_sync(struct cri_call *call, const CRI(ExecSyncRequest) * request,
+                  CRI(ExecSyncResponse) * response, struct err *err);
+int cri_exec(struct cri_call *call, const CRI(ExecRequest) * request, CRI(ExecResponse) * response,
+             struct err *err);
+int cri_attach(struct cri_call *call, const CRI(AttachRequest) * request,
+               CRI(AttachResponse) * response, struct err *err);
+int cri_port_forward(struct cri_call *call, const CRI(PortForwardRequest) * request,
+                     CRI(PortForwardResponse) * response, struct err *err);
+
+#endif

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * terminal_size - reads the resize stream of exec and attach: JSON objects, one after the other,
+ * such as {"Width":80,"Height":24}. Pure.
+ */
+#ifndef WHERRY_RUNTIME_CRI_STREAM_TERMINAL_SIZE_H
+#define WHERRY_RUNTIME_CRI_STREAM_TERMINAL_SIZE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Zeroed before the first byte. */
+struct terminal_size {
+    uint16_t rows, columns;
+    char text[128]; /* of an unfinished object */
+    size_t len;
+};
+
+/* Take the next @len bytes. True if they have set rows and columns. An object that is invalid or
+ * too long is skipped. */
+bool terminal_size_feed(struct terminal_size *size, const unsigned char *data, size_t len);
+
+#endif

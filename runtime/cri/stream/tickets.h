@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * tickets - streaming requests that wait for their client.
+ *
+ * Exec, Attach and PortForward only return a URL with a random token. Any local process can reach
+ * the streaming server, so that token is the only credential: it works once, and not for long.
+ * The caller locks.
+ */
+#ifndef WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
+#define WHERRY_RUNTIME_CRI_STREAM_TICKETS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct err;
+
+enum {
+    TICKETS_MAX = 1000,
+    TICKET_LIFE_MS = 60000,
+    TICKET_PORTS_MAX = 32,
+    TICKET_PATH_MAX = 48, /* with the final 0 */
+};
+
+enum ticket_kind {
+    TICKET_EXEC,
+    TICKET_ATTACH,
+    TICKET_PORT_FORWARD,
+};
+
+struct ticket {
+    enum ticket_kind kind;
+    char *id;    /* of the container in the core, or of the sandbox */
+    char **argv; /* exec: NULL-terminated */
+    bool wants_stdin, wants_stdout, wants_stderr, tty;
+    bool stdin_once;                  /* attach: the end of input closes the container's */
+    uint16_t ports[TICKET_PORTS_MAX]; /* for WebSocket; SPDY streams name their own */
+    size_t ports_n;
+
+    char path[TICKET_PATH_MAX]; /* "/exec/TOKEN", padded with zeros */
+    int64_t expires_ms;
+    struct ticket *next;
+};
+
+/* Zeroed, it is empty. */
+struct tickets {
+    struct ticket *first;
+};
+
+/* Free @ticket and its strings. NULL is fine. */
+void ticket_free(struct ticket *ticket);
+
+void tickets_release(struct tickets *tickets);
+
+/* Take over @ticket and set its path. At TICKETS_MAX it is freed, and ERR_NOSPACE is returned. */
+int tickets_add(struct tickets *tickets, struct ticket *ticket, int64_t now_ms, struct err *err);
+
+/* Remove the ticket for @path and return it; NULL if there is none. */
+struct ticket *tickets_take(struct tickets *tickets, const char *path, int64_t now_ms);
+
+#endif
