@@ -11,6 +11,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+/* A child that a killed server was just starting has its lock and its socket until it calls exec.
+ */
+enum {
+    BUSY_TRIES = 100,
+    BUSY_PAUSE_US = 20000,
+};
+
 static int address_of(const char *path, struct sockaddr_un *ret_address, struct err *err)
 {
     *ret_address = (struct sockaddr_un){.sun_family = AF_UNIX};
@@ -55,11 +62,20 @@ static int remove_stale(const char *path, struct err *err)
     return unlink(path) < 0 ? err_errno(err, errno, "remove %s", path) : 0;
 }
 
+/* Take the lock, unless *@lock_fd is open already, and clear the way for a new socket. */
+static int claim(const char *path, int *lock_fd, struct err *err)
+{
+    cleanup_free char *lock = str_printf("%s.lock", path);
+    int rv = *lock_fd >= 0 ? 0 : file_lock(lock, lock_fd, err);
+    if (rv == ERR_BUSY)
+        return err_set(err, ERR_BUSY, "wherry-cri is already running on %s", path);
+    return rv < 0 ? rv : remove_stale(path, err);
+}
+
 int grpc_socket_bind(struct grpc_socket *listener, const char *path, struct err *err)
 {
     struct sockaddr_un address;
     cleanup_free char *copy = str_copy(path);
-    cleanup_free char *lock = str_printf("%s.lock", path);
     cleanup_close int lock_fd = -1;
     const char *directory = dirname(copy);
     int rv = address_of(path, &address, err);
@@ -67,12 +83,10 @@ int grpc_socket_bind(struct grpc_socket *listener, const char *path, struct err 
         rv = file_mkdirs(directory, 0755, err);
     if (rv < 0)
         return rv;
-    /* A process that a killed server was just starting holds the lock until it calls exec. */
-    for (int tries = 0; (rv = file_lock(lock, &lock_fd, err)) == ERR_BUSY && tries < 50; tries++)
-        usleep(20000);
-    if (rv == ERR_BUSY)
-        return err_set(err, ERR_BUSY, "wherry-cri is already running on %s", path);
-    if (rv < 0 || (rv = remove_stale(path, err)) < 0)
+    for (int tries = 1; (rv = claim(path, &lock_fd, err)) == ERR_BUSY && tries < BUSY_TRIES;
+         tries++)
+        usleep(BUSY_PAUSE_US);
+    if (rv < 0)
         return rv;
     /* On Linux, the file gets the mode of the descriptor, so it is never more open. */
     cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -94,8 +94,7 @@ class Server:
         def listens():
             if self.process.poll() is not None:
                 raise RuntimeError("wherry-cri exited: " + self.log()[-2000:])
-            with socket.socket(socket.AF_UNIX) as probe:
-                return probe.connect_ex(self.socket) == 0
+            return self.listens()
         wait_for("wherry-cri to listen", listens)  # gRPC would wait for seconds after a refused connection
         self.channel = self.connect()
         self.Version()
@@ -114,7 +113,13 @@ class Server:
         return status
 
     def kill(self):
+        """A child that it was just starting has its socket until that child executes its program."""
         self.stop(signal.SIGKILL)
+        wait_for("its socket to close", lambda: not self.listens())
+
+    def listens(self):
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(self.socket) == 0
 
     def log(self):
         with open(self.log_path, errors="replace") as f:

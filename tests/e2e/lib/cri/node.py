@@ -68,15 +68,6 @@ class Node(Server):
             del self.argv[self.argv.index("--import"):self.argv.index("--import") + 2]
         return self
 
-    def kill(self):
-        """A child that it was just starting has its socket until that child executes its program."""
-        super().kill()
-
-        def closed():
-            with socket.socket(socket.AF_UNIX) as probe:
-                return probe.connect_ex(self.socket) != 0
-        wait_for("its socket to close", closed)
-
     def network(self, *plugins, version="1.0.0"):
         write(self.cni_dir + "/10-test.conflist", json.dumps({"cniVersion": version, "name": "test", "plugins": plugins}))
 
