@@ -3,7 +3,7 @@
 import json
 import stat
 
-from cri import *
+from node import *
 
 UNIMPLEMENTED = {"CheckpointContainer", "GetContainerEvents", "ListMetricDescriptors", "ListPodSandboxMetrics"}
 
@@ -236,6 +236,47 @@ def it_starts_again_after_kill_9():
     server.start("--log-format", "json")
     assert "listens on" in wait_for("a line in JSON", lambda: [
         json.loads(line)["message"] for line in server.log().splitlines(True) if line[0] == "{" and line[-1] == "\n"])[-1]
+
+
+node = Node(name="node")
+
+
+@case
+def a_large_list_arrives_whole():
+    node.start()
+    notes = [os.urandom(100000).hex() for _ in range(12)]
+    for note in notes:
+        node.pod(namespaces={"network": "NODE"}, annotations={"note": note})
+    for listing in [node.begin("ListPodSandbox") for _ in range(3)]:
+        assert sorted(pod.annotations["note"] for pod in listing.result().items) == sorted(notes)
+    node.remove_all()
+
+
+@case
+def sigterm_during_a_stop_leaves_the_container_running():
+    container = node.launch(node.pod(namespaces={"network": "NODE"}), "trap 'echo asked' TERM; echo up; while :; do sleep 9999 & wait; done")
+    wait_for("its trap", lambda: node.logs(container) == "up")
+    pid = node.pid(container)
+    stop = node.begin("StopContainer", container_id=container, timeout=3600)
+    wait_for("the stop signal", lambda: node.logs(container).endswith("asked"))
+    same([c.state for c in node.ListContainers().containers], [RUNNING])
+    same(node.status(container).state, RUNNING)
+    node.process.terminate()
+    fails("UNAVAILABLE", "", stop.result)
+    same(node.stop(), 0)
+    node.start()
+    same((node.status(container).state, node.pid(container)), (RUNNING, pid))
+
+
+@case
+def an_image_stays_until_its_last_container_is_removed():
+    container, = (c.id for c in node.ListContainers().containers)
+    node.StopContainer(container_id=container)
+    fails("FAILED_PRECONDITION", "is in use", node.RemoveImage, image={"image": BUSYBOX})
+    same([list(image.repo_tags) for image in node.ListImages().images], [[BUSYBOX]])
+    node.remove_all()
+    node.RemoveImage(image={"image": BUSYBOX})
+    same(os.listdir(node.data + "/images/layers"), [])
 
 
 finish()
