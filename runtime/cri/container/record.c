@@ -40,6 +40,7 @@ int cri_record_save_status(const struct container_entry *entry, bool durable, st
     message->exit_code = s->exit_code;
     message->reason = arena_string(&arena, s->reason);
     message->message = arena_string(&arena, s->message);
+    message->user = entry->user;
     CRI_SET(&arena, message->resources);
     message->resources->linux_ = entry->resources;
     cleanup_free char *text =
@@ -70,6 +71,7 @@ static void load_status(struct container_entry *entry)
     s->exit_code = message->exit_code;
     str_fill(s->reason, sizeof(s->reason), message->reason);
     str_fill(s->message, sizeof(s->message), message->message);
+    entry->user = CRI_CLONE(&entry->arena, message->user);
     if (message->resources && message->resources->linux_)
         entry->resources = CRI_CLONE(&entry->resources_arena, message->resources->linux_);
 }

@@ -30,6 +30,7 @@ static void describe_state(struct arena *arena, const struct container_entry *en
     status->exit_code = s->exit_code;
     status->reason = arena_string(arena, s->reason);
     status->message = arena_string(arena, s->message);
+    status->user = CRI_CLONE(arena, entry->user);
     CRI_SET(arena, status->resources);
     status->resources->linux_ = CRI_CLONE(arena, entry->resources);
 }

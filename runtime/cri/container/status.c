@@ -7,6 +7,7 @@
 #include "runtime/common/internal.h"
 #include "runtime/container/container.h"
 #include "runtime/cri/container/record.h"
+#include "runtime/cri/container/user.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/shim/protocol.h"
 
@@ -74,6 +75,15 @@ static void publish(struct container_entry *entry, const struct cri_container_st
     pthread_cond_broadcast(&pods->exited);
 }
 
+static void note_user(struct container_entry *entry)
+{
+    struct cri_pods *pods = entry->sandbox->pods;
+    CRI(ContainerUser) *user =
+        container_user_read(pods->rt, entry->container.core_id, &entry->arena);
+    SCOPED_LOCK(&pods->lock);
+    entry->user = user;
+}
+
 /* A full disk must not hide an exit from the kubelet. */
 static void save(const struct container_entry *entry, bool durable)
 {
@@ -110,6 +120,8 @@ bool status_sync(struct container_entry *entry)
     }
     bool decided = status.state == CRI_EXITED && state.status != CONTAINER_EXITED;
     bool new_start = status.started_ms != entry->status.started_ms;
+    if (new_start && !entry->user)
+        note_user(entry);
     publish(entry, &status);
     if (decided || new_start)
         save(entry, decided);

@@ -67,6 +67,7 @@ struct container_entry {
     struct cri_container_status status;
     CRI(LinuxContainerResources) * resources; /* those in force */
     struct arena resources_arena;
+    CRI(ContainerUser) * user; /* NULL until it was started */
 };
 
 struct cri_pods {

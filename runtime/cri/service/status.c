@@ -75,6 +75,7 @@ int cri_status(struct cri_call *call, const CRI(StatusRequest) * request,
     add_condition(call->arena, response->status, "RuntimeReady", "", &(struct err){0});
     add_condition(call->arena, response->status, "NetworkReady", "NetworkPluginNotReady", &network);
     CRI_SET(call->arena, response->features);
+    response->features->supplemental_groups_policy = true;
 
     struct runtime_oci *runtimes;
     size_t n;

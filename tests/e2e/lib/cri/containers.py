@@ -113,6 +113,8 @@ def command_arguments_environment_and_directory():
 def users_and_groups():
     same(process_status("Uid", "Gid", "Groups", run_as_user={"value": 1000}, run_as_group={"value": 3000}, supplemental_groups=[5000]),
          ["1000 1000 1000 1000", "3000 3000 3000 3000", "3000 5000"])
+    user = node.status(node.ListContainers().containers[-1].id).user.linux
+    same((user.uid, user.gid, list(user.supplemental_groups)), (1000, 3000, [3000, 5000]))
     same(process_status("Uid", run_as_username="nobody"), ["65534 65534 65534 65534"])
     refused("INVALID_ARGUMENT", "requires run_as_user", security={"run_as_group": {"value": 1}})
     refused("INVALID_ARGUMENT", "out of range", security={"run_as_user": {"value": 2 ** 32}})
