@@ -29,7 +29,7 @@ Maintainer: The Wherry developers <wherry@localhost>
 Section: admin
 Priority: optional
 Depends: ${libraries#shlibs:Depends=}, crun | runc, ca-certificates
-Recommends: containernetworking-plugins | kubernetes-cni, iptables
+Recommends: containernetworking-plugins | kubernetes-cni, iproute2, iptables
 Description: container runtime for Kubernetes nodes
  Runs the pods of a kubelet on Wherry's runtime core, in place of containerd
  or CRI-O. It needs no Wherry cluster.

@@ -7,6 +7,7 @@
 #include "runtime/cri/container/record.h"
 #include "runtime/cri/container/status.h"
 #include "runtime/cri/image/images.h"
+#include "runtime/cri/pod/sandbox_addresses.h"
 #include "runtime/cri/pod/stored.h"
 #include "runtime/cri/pod/table.h"
 #include "runtime/image/image.h"
@@ -133,7 +134,9 @@ int cri_start_container(struct cri_call *call, const CRI(StartContainerRequest) 
                        entry->status.state == CRI_EXITED ? "has exited" : "is already started");
     if (check_ready(entry->sandbox, err) < 0 || check_siblings(entry, err) < 0)
         return err->code;
-    int rv = container_start(call->cri->rt, container->core_id, ONLY_RUN, err);
+    int rv = sandbox_addresses_restore(entry->sandbox, err);
+    if (rv == 0)
+        rv = container_start(call->cri->rt, container->core_id, ONLY_RUN, err);
     if (rv == 0) {
         status_sync(entry);
         return 0;

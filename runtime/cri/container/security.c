@@ -223,6 +223,17 @@ static int set_profiles(const struct spec_draft *d, const CRI(LinuxContainerSecu
     return config_check_selinux(s->selinux_options, err);
 }
 
+/* runsc ignores masked and read-only paths. Its /proc and /sys show nothing of the host anyway. */
+static int check_protected(const struct spec_draft *d, char *const *paths, size_t n,
+                           struct err *err)
+{
+    for (size_t i = 0; d->isolated && !d->oci->vm && i < n; i++)
+        if (!str_starts(paths[i], "/proc/") && !str_starts(paths[i], "/sys/"))
+            return err_set(err, ERR_UNSUPPORTED, "runtime class %s cannot protect the path %.80s",
+                           d->oci->name, paths[i]);
+    return 0;
+}
+
 int container_config_security(const struct spec_draft *d, struct err *err)
 {
     const CRI(LinuxContainerSecurityContext) *s = d->config->linux_->security_context;
@@ -240,5 +251,9 @@ int container_config_security(const struct spec_draft *d, struct err *err)
     spec->pod.masked_paths_n = s->n_masked_paths;
     spec->pod.readonly_paths = s->readonly_paths;
     spec->pod.readonly_paths_n = s->n_readonly_paths;
-    return set_capabilities(d, s->capabilities, err) < 0 ? err->code : set_profiles(d, s, err);
+    if (check_protected(d, s->masked_paths, s->n_masked_paths, err) < 0 ||
+        check_protected(d, s->readonly_paths, s->n_readonly_paths, err) < 0 ||
+        set_capabilities(d, s->capabilities, err) < 0)
+        return err->code;
+    return set_profiles(d, s, err);
 }

@@ -9,6 +9,7 @@
 #include "runtime/cri/cni/cni.h"
 #include "runtime/cri/cni/cni_config.h"
 #include "runtime/cri/container/lifecycle.h"
+#include "runtime/cri/pod/sandbox_addresses.h"
 #include "runtime/cri/pod/sandbox_config.h"
 #include "runtime/cri/pod/sandbox_files.h"
 #include "runtime/cri/pod/sandbox_network.h"
@@ -188,7 +189,7 @@ void sandbox_guess(struct sandbox_entry *entry)
 static int add_network(struct sandbox_entry *entry, struct err *err)
 {
     struct cni_addresses addresses;
-    if (call_cni(entry, true, err) < 0 ||
+    if (call_cni(entry, true, err) < 0 || sandbox_addresses_save(entry, err) < 0 ||
         cni_result_addresses(json_object_get(entry->network, "result"), &addresses, err) < 0)
         return err->code;
     SCOPED_LOCK(&entry->pods->lock);

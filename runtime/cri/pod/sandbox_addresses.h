@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sandbox_addresses - keep a pod's addresses and routes across the starts of gVisor.
+ *
+ * runsc moves them from the network namespace into its own network stack and never puts them back,
+ * so the next container would have no network. They are saved and restored with ip(8). Blocking;
+ * the caller holds the sandbox's lock. Other runtimes need neither, and both then do nothing.
+ */
+#ifndef WHERRY_RUNTIME_CRI_POD_SANDBOX_ADDRESSES_H
+#define WHERRY_RUNTIME_CRI_POD_SANDBOX_ADDRESSES_H
+
+struct err;
+struct sandbox_entry;
+
+/* After CNI ADD. */
+int sandbox_addresses_save(const struct sandbox_entry *entry, struct err *err);
+
+/* Before a start, while none of its containers runs. */
+int sandbox_addresses_restore(const struct sandbox_entry *entry, struct err *err);
+
+#endif

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A runtime class whose containers have a kernel of their own: gVisor."""
+import urllib.request
+
+from node import *
+
+# Debian's runsc mistakes every network namespace of a recent kernel for the host's, and refuses to use its own network
+# stack (gVisor issue 10704). Its other mode uses the kernel's stack in the pod's namespace.
+OWN_STACK = subprocess.run(["unshare", "--net", "test", "-e", "/proc/sys/net/core/rmem_default"]).returncode != 0
+print("note runsc runs with", MODE := "--network=sandbox" if OWN_STACK else "--network=host")
+write(DIR + "/runsc", f'#!/bin/sh\nexec /usr/bin/runsc {MODE} "$@"\n', 0o755)
+node = Node("--runtime-class", f"gvisor={DIR}/runsc").start()
+node.network({**bridge("198.51.100.0/24", "2001:db8::/64"), "type": "ptp"})
+SERVER = "mkdir /w; cat /proc/version /etc/hostname /etc/resolv.conf /v/file >/w/index.html; httpd -h /w -p 80; " + IDLE
+VOLUME = {"host_path": DIR + "/volume", "container_path": "/v"}
+pod = node.pod("gvisor", hostname="guest", dns_config={"servers": ["192.0.2.53"]})
+
+
+def ip(*words):
+    return run("nsenter", f"--net={node.run_dir}/netns/cni-{pod}", "ip", *words)
+
+
+@case
+def each_container_finds_the_pods_network_as_the_first_did():
+    status, routes = node.pod_status(pod), ip("route")
+    same(status.runtime_handler, "gvisor")
+    node.output(pod, "echo from init >/v/file", mounts=[VOLUME])
+    for flushes in True, False:
+        if flushes:
+            ip("address", "flush", "dev", "eth0")  # as runsc does for its own stack
+        container = node.launch(pod, SERVER, mounts=[VOLUME], resources={"memory_limit_in_bytes": 256 << 20})
+        assert OWN_STACK or ip("route") == routes
+        for address in status.network.ip, f"[{status.network.additional_ips[0].ip}]":
+            kernel, *rest = urllib.request.urlopen(f"http://{address}/", timeout=PATIENCE).read().decode().splitlines()
+            assert kernel != read("/proc/version").strip()
+            same(rest, ["guest", "nameserver 192.0.2.53", "from init"])
+        fails("UNIMPLEMENTED", "one container of a pod at a time", node.create, pod)
+        node.kill()
+        node.start()
+        node.StopContainer(container_id=container, timeout=PATIENCE // 2)
+        same(node.status(container).exit_code, 0)
+    same(node.exited(node.launch(pod, "exit 9")).exit_code, 9)
+
+
+@case
+def what_it_cannot_do_is_refused():
+    for text, fields in (("hostNetwork", {"namespaces": {"network": "NODE"}}), ("hostPID", {"namespaces": {"pid": "NODE"}}),
+                         ("privileged", {"security": {"privileged": True}}), ("sysctls", {"linux": {"sysctls": {"kernel.shmmni": "9"}}})):
+        fails("UNIMPLEMENTED", "gvisor does not support " + text, node.pod, "gvisor", **fields)
+    for text, fields in (("devices", {"devices": [{"host_path": "/dev/zero"}]}),
+                         ("namespaces of the host", {"security": {"namespace_options": {"ipc": "NODE"}}}),
+                         ("AppArmor", {"security": {"apparmor": {"profile_type": "RuntimeDefault"}}}),
+                         ("seccomp", {"security": {"seccomp": {"profile_type": "Localhost", "localhost_ref": "/p.json"}}}),
+                         ("protect the path /etc/group", {"security": {"masked_paths": ["/etc/group"]}}),
+                         ("propagate", {"mounts": [{**VOLUME, "propagation": "PROPAGATION_HOST_TO_CONTAINER"}]})):
+        fails("UNIMPLEMENTED", text, node.create, pod, **fields)
+
+
+@case
+def the_security_settings_that_it_takes_hold():
+    same(node.output(pod, "id -u; id -G; grep CapBnd /proc/self/status; touch /x 2>&1 | grep -c Read-only",
+                     security={"run_as_user": {"value": 0}, "supplemental_groups": [8], "readonly_rootfs": True,
+                               "masked_paths": ["/proc/kcore"], "capabilities": {"drop_capabilities": ["ALL"]}}).splitlines(),
+         ["0", "0 8", "CapBnd:\t0000000000000000", "1"])
+
+
+@case
+def nothing_is_left():
+    node.launch(pod)
+    node.remove_all()
+    node.check_clean()
+    wait_for("its processes to end", lambda: not [line for line in processes().values() if line.startswith("runsc")])
+
+
+finish()
