@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """A runtime class whose containers have a kernel of their own: gVisor."""
-import urllib.request
-
 from node import *
 
 # Debian's runsc mistakes every network namespace of a recent kernel for the host's, and refuses to use its own network
@@ -31,7 +29,7 @@ def each_container_finds_the_pods_network_as_the_first_did():
         container = node.launch(pod, SERVER, mounts=[VOLUME], resources={"memory_limit_in_bytes": 256 << 20})
         assert OWN_STACK or ip("route") == routes
         for address in status.network.ip, f"[{status.network.additional_ips[0].ip}]":
-            kernel, *rest = urllib.request.urlopen(f"http://{address}/", timeout=PATIENCE).read().decode().splitlines()
+            kernel, *rest = get(address).decode().splitlines()
             assert kernel != read("/proc/version").strip()
             same(rest, ["guest", "nameserver 192.0.2.53", "from init"])
         fails("UNIMPLEMENTED", "one container of a pod at a time", node.create, pod)

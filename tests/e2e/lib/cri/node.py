@@ -11,6 +11,7 @@ import glob
 import itertools
 import json
 import socket
+import urllib.request
 
 from cri import *
 
@@ -38,6 +39,16 @@ def write(path, text, mode=0o644):
     with open(path, "w", newline="") as f:
         f.write(text)
     os.chmod(path, mode)
+
+
+def get(host):
+    """A pod's page, once it answers: a new IPv6 address is not usable at once."""
+    def page():
+        try:
+            return urllib.request.urlopen(f"http://{host}/", timeout=5).read()
+        except OSError:
+            return None
+    return wait_for("an answer from " + host, page)
 
 
 def cgroup_file(controller, group, v1, v2):

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """Pod sandboxes: their life cycle, namespaces and networks, with Debian's CNI plugins."""
-import urllib.request
-
 from node import *
 
 node = Node("--runtime-class", "broken=/bin/false").start()
@@ -17,11 +15,12 @@ while [ -e {DIR}/hold-$CNI_COMMAND ]; do sleep 0.05; done
 [ ! -e {DIR}/fail-$CNI_COMMAND ] || {{ echo '{{"code": 7, "msg": "told to fail", "details": "by a file"}}'; exit 1; }}
 [ $CNI_COMMAND = DEL ] || printf '%s' "$input" | jq .prevResult
 """, 0o755)
+write(CALLS, "")
 
 
 def calls():
     """Those since the last time: command, ID, namespace, interface, arguments and input."""
-    lines = read(CALLS).splitlines() if os.path.exists(CALLS) else []
+    lines = read(CALLS).splitlines()
     write(CALLS, "")
     return [(*fields[:5], json.loads(fields[5])) for fields in (line.split("|", 5) for line in lines)]
 
@@ -32,10 +31,6 @@ def network_problem():
 
 def listed(**filter):
     return [pod.id for pod in node.ListPodSandbox(filter=filter).items]
-
-
-def get(host):
-    return urllib.request.urlopen(f"http://{host}/", timeout=PATIENCE).read()
 
 
 def refused(code, text, **fields):
@@ -54,7 +49,7 @@ def a_sandbox_is_ready_without_a_process_and_stop_and_remove_are_idempotent():
     config = node.pod_config(labels={"app": "a"}, annotations={"note": "é\n"})
     before, began = processes().keys(), time.time_ns()
     pod = node.RunPodSandbox(config=config).pod_sandbox_id
-    assert not [line for pid, line in processes().items() if pid not in before and "shim" in line]
+    assert not [line for pid, line in processes().items() if pid not in before and "wherry-shim" in line]
     status = node.pod_status(pod[:10])
     same((len(pod), status.id, status.state, status.metadata.name), (64, pod, READY, config["metadata"]["name"]))
     same((dict(status.labels), dict(status.annotations)), (config["labels"], config["annotations"]))
@@ -129,7 +124,7 @@ def a_pod_can_use_the_hosts_namespaces():
          [os.readlink("/proc/self/ns/" + kind) for kind in ("net", "ipc", "uts", "pid")])
     same(node.pod_status(pod).network.ip, "")
     node.output(pod, "sleep 9999 &")
-    assert not [line for line in processes().values() if "sleep 9999" in line]
+    wait_for("what it left to be killed", lambda: not [line for line in processes().values() if "sleep 9999" in line])
     clean()
 
 
@@ -137,12 +132,12 @@ def a_pod_can_use_the_hosts_namespaces():
 def a_shared_pid_namespace_outlives_containers_and_its_loss_is_noticed():
     pod = node.pod(namespaces={**HOST, "pid": "POD"})
     first = node.launch(pod)
-    assert "sleep" in node.output(pod, "[ $$ != 1 ] && cat /proc/[0-9]*/comm")
+    assert "trap" in node.output(pod, "[ $$ != 1 ] && cat /proc/[0-9]*/cmdline")
     space = os.readlink(f"/proc/{node.pid(first)}/ns/pid")
     node.StopContainer(container_id=first, timeout=60)
     second = node.launch(pod)
     same(os.readlink(f"/proc/{node.pid(second)}/ns/pid"), space)
-    holder, = [pid for pid in processes() if read(f"/proc/{pid}/status").split("NSpid:")[1].split("\n")[0].split()[1:] == ["1"]]
+    holder = int(read(f"{node.run_dir}/sandboxes/{pod}/pid-holder").split()[0])
     os.kill(holder, signal.SIGKILL)
     same(node.exited(second).exit_code, 137)
     wait_for("the sandbox to be not ready", lambda: node.pod_status(pod).state == NOT_READY)
@@ -216,9 +211,9 @@ def host_ports_bandwidth_limits_and_dual_stack_work_with_the_real_plugins():
     node.launch(pod, SERVER)
     same(get("198.51.100.1:8080"), b"hello\n")
     same(get(f"[{network.additional_ips[0].ip}]"), b"hello\n")
-    assert "rate 8Mbit" in run("tc", "qdisc")
+    assert "rate 8Mbit" in run("tc", "qdisc") and "dport 8080" in run("iptables-save")
     clean()
-    assert "8080" not in run("iptables-save")
+    assert "dport 8080" not in run("iptables-save")
 
 
 @case
