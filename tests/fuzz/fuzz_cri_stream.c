@@ -78,9 +78,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         at += used;
     }
     cleanup_buf struct buf response = BUF_INIT;
-    const struct stream_protocol *protocol = rv > 0 && !strchr(upgrade_path(upgrade), '?')
-                                                 ? upgrade_accept(upgrade, data[0] % 2, &response)
-                                                 : NULL;
+    check(rv <= 0 || !strchr(upgrade_path(upgrade), '?'));
+    const struct stream_protocol *protocol =
+        rv > 0 ? upgrade_accept(upgrade, data[0] % 2, &response) : NULL;
     upgrade_free(upgrade);
     if (!protocol)
         return 0;

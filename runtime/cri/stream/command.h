@@ -7,8 +7,9 @@
  *     command_release(&c)
  *
  * Nothing is lost in either direction: a process whose output is not received has to wait. A
- * command does not outlive this connection, so it also ends when wherry-cri is killed.
- * One thread at a time.
+ * command does not outlive this connection, so it also ends when wherry-cri is killed. The
+ * exception is runsc, which passes no signals to a command without a terminal. One thread at a
+ * time.
  */
 #ifndef WHERRY_RUNTIME_CRI_STREAM_COMMAND_H
 #define WHERRY_RUNTIME_CRI_STREAM_COMMAND_H

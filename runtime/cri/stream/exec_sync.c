@@ -11,7 +11,7 @@
 
 enum {
     /* The reaper's own deadline is this much later than ours. It counts where signals from outside
-     * do not reach it. */
+     * do not reach it, as under runsc. */
     REAPER_LATER_MS = 1000,
     END_MS =
         SHIM_REAP_MS / 2, /* for a command that was told to end; a CPU limit can slow it down */

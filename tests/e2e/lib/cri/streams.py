@@ -353,6 +353,19 @@ def an_invalid_frame_ends_its_session_only():
 
 @case
 def sessions_leave_nothing_behind():
+    def sessions(rounds):
+        for _ in range(rounds):
+            s, f = execute("cat", "stdin", "stdout"), forwarder()
+            s.stdin.send(LARGE[:100000], end=True)
+            same(s.exit_code(), 0)
+            echoes(f.connect(echo_port), LARGE[:100000])
+            f.connect(echo_port).send(b"left open")
+            f.close()
+
+    sessions(3)
+    memory = memory_kib(node, "RssAnon")
+    sessions(5 * int(os.environ["LONG"]))
+    assert memory_kib(node, "RssAnon") < memory + 2048, f"{memory} KiB, then {memory_kib(node, 'RssAnon')}"
     wait_for("the commands to end", lambda: not commands(node))
     for container in node.ListContainers().containers:
         if container.id != box:
